@@ -112,13 +112,13 @@
         <directory>src/main/resources</directory>
         <filtering>true</filtering>
         <includes>
-          <include>dev/holdfast/agent/status/version</include>
+          <include>dev/holdfast/agent/monitoring/status/version</include>
         </includes>
       </resource>
       <resource>
         <directory>src/main/resources</directory>
         <excludes>
-          <exclude>dev/holdfast/agent/status/version</exclude>
+          <exclude>dev/holdfast/agent/monitoring/status/version</exclude>
         </excludes>
       </resource>
     </resources>

@@ -1,12 +1,12 @@
 package dev.holdfast.agent;
 
 import dev.holdfast.agent.cli.Cli.RunFailure;
-import dev.holdfast.agent.config.ConfigSupplier;
-import dev.holdfast.agent.jvm.HeapTrimmer;
-import dev.holdfast.agent.jvm.StartCache;
-import dev.holdfast.agent.systemd.SystemdNotifier;
-import dev.holdfast.agent.systemd.SystemdStatusLine;
-import dev.holdfast.agent.systemd.SystemdWatchdog;
+import dev.holdfast.agent.runtime.ConfigSupplier;
+import dev.holdfast.agent.runtime.jvm.HeapTrimmer;
+import dev.holdfast.agent.runtime.jvm.StartCache;
+import dev.holdfast.agent.runtime.systemd.SystemdNotifier;
+import dev.holdfast.agent.runtime.systemd.SystemdStatusLine;
+import dev.holdfast.agent.runtime.systemd.SystemdWatchdog;
 import dev.holdfast.config.report.ConfigException;
 import dev.holdfast.vrrp.engine.ffi.Libc;
 import java.lang.invoke.MethodHandle;

@@ -2,8 +2,8 @@ package dev.holdfast.agent;
 
 import dev.holdfast.agent.cli.Cli;
 import dev.holdfast.agent.cli.ExitCode;
-import dev.holdfast.agent.config.ConfigSupplier;
-import dev.holdfast.agent.log.LogSetup;
+import dev.holdfast.agent.runtime.ConfigSupplier;
+import dev.holdfast.agent.runtime.log.LogSetup;
 import dev.holdfast.config.report.ConfigException;
 import java.io.OutputStreamWriter;
 import java.io.PrintWriter;

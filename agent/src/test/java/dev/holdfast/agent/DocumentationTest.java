@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.holdfast.agent.cli.Cli;
 import dev.holdfast.agent.cli.ExitCode;
-import dev.holdfast.agent.config.ConfigLoader;
+import dev.holdfast.keepalived.ConfigLoader;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.io.StringWriter;

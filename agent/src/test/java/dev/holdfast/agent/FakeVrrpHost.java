@@ -1,6 +1,6 @@
 package dev.holdfast.agent;
 
-import dev.holdfast.agent.vrrp.VrrpEngineApi;
+import dev.holdfast.agent.failover.vrrp.VrrpEngineApi;
 import dev.holdfast.vrrp.engine.spec.EngineSpec;
 import dev.holdfast.vrrp.engine.spec.EngineSpec.GroupSpec;
 import dev.holdfast.vrrp.engine.spec.InstanceSpec;

@@ -1,7 +1,8 @@
 package dev.holdfast.keepalived;
 
+import dev.holdfast.config.keywords.Keywords;
+import dev.holdfast.config.keywords.Keywords.Block;
 import dev.holdfast.keepalived.HoconWriter.Item;
-import dev.holdfast.keepalived.Keywords.Block;
 import dev.holdfast.vrrp.engine.spec.AnnounceSpec;
 import java.time.Duration;
 import java.util.HashSet;

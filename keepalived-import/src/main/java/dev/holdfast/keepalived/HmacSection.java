@@ -1,9 +1,10 @@
 package dev.holdfast.keepalived;
 
+import dev.holdfast.config.keywords.Keywords;
+import dev.holdfast.config.keywords.Keywords.Block;
 import dev.holdfast.config.report.ConfigFault;
 import dev.holdfast.config.report.ConfigFault.FaultReason;
 import dev.holdfast.keepalived.HoconWriter.Item;
-import dev.holdfast.keepalived.Keywords.Block;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;

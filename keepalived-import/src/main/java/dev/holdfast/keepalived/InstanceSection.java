@@ -1,12 +1,13 @@
 package dev.holdfast.keepalived;
 
+import dev.holdfast.config.keywords.Keywords;
+import dev.holdfast.config.keywords.Keywords.Block;
 import dev.holdfast.config.report.ConfigFault;
 import dev.holdfast.config.report.ConfigFault.FaultReason;
 import dev.holdfast.config.report.ConfigWarning.WarningReason;
 import dev.holdfast.config.report.Position;
 import dev.holdfast.keepalived.GarpOptions.GarpGroup;
 import dev.holdfast.keepalived.HoconWriter.Item;
-import dev.holdfast.keepalived.Keywords.Block;
 import dev.holdfast.vrrp.engine.spec.VirtualRoute;
 import dev.holdfast.vrrp.net.IpFamily;
 import java.time.Duration;

@@ -1,5 +1,6 @@
 package dev.holdfast.keepalived;
 
+import dev.holdfast.config.keywords.Keywords;
 import dev.holdfast.config.report.ConfigFault.FaultReason;
 import dev.holdfast.config.report.Position;
 import dev.holdfast.keepalived.Preprocessor.Line;

@@ -1,8 +1,8 @@
 package dev.holdfast.keepalived;
 
+import dev.holdfast.config.keywords.Keywords.Block;
 import dev.holdfast.config.text.ShellWords;
 import dev.holdfast.keepalived.HoconWriter.Item;
-import dev.holdfast.keepalived.Keywords.Block;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.BiFunction;

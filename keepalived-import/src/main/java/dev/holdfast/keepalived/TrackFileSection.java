@@ -1,7 +1,7 @@
 package dev.holdfast.keepalived;
 
+import dev.holdfast.config.keywords.Keywords.Block;
 import dev.holdfast.keepalived.HoconWriter.Item;
-import dev.holdfast.keepalived.Keywords.Block;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;

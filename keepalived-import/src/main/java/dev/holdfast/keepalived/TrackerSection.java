@@ -1,8 +1,9 @@
 package dev.holdfast.keepalived;
 
+import dev.holdfast.config.keywords.Keywords;
+import dev.holdfast.config.keywords.Keywords.Block;
 import dev.holdfast.config.report.Position;
 import dev.holdfast.keepalived.HoconWriter.Item;
-import dev.holdfast.keepalived.Keywords.Block;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;

@@ -57,7 +57,7 @@ class ImageTest {
                         "@" + IMAGE + "/lib/java.options",
                         "-cp",
                         IMAGE + "/lib/holdfast.jar",
-                        "dev.holdfast.agent.heal.PinWatchdogProcess",
+                        "dev.holdfast.agent.cluster.heal.PinWatchdogProcess",
                         "unix:///no/engine")
                 .redirectInput(new File("/dev/null"))
                 .start();

@@ -1,6 +1,6 @@
 package dev.holdfast.lab;
 
-import dev.holdfast.agent.peers.PeerCodec;
+import dev.holdfast.agent.cluster.peers.PeerCodec;
 import dev.holdfast.peer.ClusterSecret;
 import dev.holdfast.peer.PeerChannel;
 import dev.holdfast.peer.PeerChannel.PeerState;

@@ -1,9 +1,9 @@
 package dev.holdfast.agent.cli;
 
-import dev.holdfast.agent.commands.ControlCommands;
-import dev.holdfast.agent.control.ControlClient;
-import dev.holdfast.agent.control.ControlException;
-import dev.holdfast.agent.control.ControlServer;
+import dev.holdfast.agent.api.commands.ControlCommands;
+import dev.holdfast.agent.api.control.ControlClient;
+import dev.holdfast.agent.api.control.ControlServer;
+import dev.holdfast.agent.runtime.ControlException;
 import dev.holdfast.vrrp.net.IpAddress;
 import java.time.Duration;
 import picocli.CommandLine.Model.CommandSpec;

@@ -1,10 +1,10 @@
 package dev.holdfast.agent.cli;
 
-import dev.holdfast.agent.alerts.Alerts;
-import dev.holdfast.agent.control.ControlClient;
-import dev.holdfast.agent.control.ControlException;
-import dev.holdfast.agent.status.ClusterReport;
-import dev.holdfast.agent.text.Layout;
+import dev.holdfast.agent.api.control.ControlClient;
+import dev.holdfast.agent.monitoring.alerts.Alerts;
+import dev.holdfast.agent.monitoring.status.ClusterReport;
+import dev.holdfast.agent.runtime.ControlException;
+import dev.holdfast.agent.runtime.text.Layout;
 import dev.holdfast.swarm.core.finding.Code;
 import dev.holdfast.swarm.core.finding.Finding;
 import java.time.Duration;

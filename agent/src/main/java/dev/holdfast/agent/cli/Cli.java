@@ -1,10 +1,10 @@
 package dev.holdfast.agent.cli;
 
-import dev.holdfast.agent.config.ConfigSupplier;
-import dev.holdfast.agent.control.ControlException;
-import dev.holdfast.agent.log.LogSetup;
-import dev.holdfast.agent.status.HoldfastVersion;
-import dev.holdfast.agent.text.Printable;
+import dev.holdfast.agent.monitoring.status.HoldfastVersion;
+import dev.holdfast.agent.runtime.ConfigSupplier;
+import dev.holdfast.agent.runtime.ControlException;
+import dev.holdfast.agent.runtime.log.LogSetup;
+import dev.holdfast.agent.runtime.text.Printable;
 import dev.holdfast.config.report.ConfigException;
 import dev.holdfast.config.report.Suggestions;
 import java.io.PrintWriter;

@@ -1,6 +1,6 @@
 package dev.holdfast.agent.cli;
 
-import dev.holdfast.agent.control.RunDir;
+import dev.holdfast.agent.api.control.RunDir;
 import java.nio.file.InvalidPathException;
 import java.nio.file.Path;
 import picocli.CommandLine;

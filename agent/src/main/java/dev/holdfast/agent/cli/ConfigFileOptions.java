@@ -1,10 +1,10 @@
 package dev.holdfast.agent.cli;
 
-import dev.holdfast.agent.config.ConfigLoader;
-import dev.holdfast.agent.config.ConfigSupplier;
-import dev.holdfast.agent.config.KeepalivedImporter;
-import dev.holdfast.agent.config.LoadedConfig;
+import dev.holdfast.agent.runtime.ConfigSupplier;
+import dev.holdfast.config.LoadedConfig;
 import dev.holdfast.config.report.ConfigException;
+import dev.holdfast.keepalived.ConfigLoader;
+import dev.holdfast.keepalived.KeepalivedImporter;
 import java.nio.file.Path;
 import picocli.CommandLine.Model.ArgGroupSpec;
 import picocli.CommandLine.Model.OptionSpec;

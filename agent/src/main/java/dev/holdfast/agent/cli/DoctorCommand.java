@@ -1,12 +1,12 @@
 package dev.holdfast.agent.cli;
 
-import dev.holdfast.agent.config.ConfigLoader;
-import dev.holdfast.agent.control.ControlClient;
-import dev.holdfast.agent.control.ControlException;
-import dev.holdfast.agent.doctor.Doctor;
-import dev.holdfast.agent.status.ClusterReport;
-import dev.holdfast.agent.text.Layout;
+import dev.holdfast.agent.api.control.ControlClient;
+import dev.holdfast.agent.cli.doctor.Doctor;
+import dev.holdfast.agent.monitoring.status.ClusterReport;
+import dev.holdfast.agent.runtime.ControlException;
+import dev.holdfast.agent.runtime.text.Layout;
 import dev.holdfast.config.report.ConfigException;
+import dev.holdfast.keepalived.ConfigLoader;
 import dev.holdfast.swarm.core.finding.Code;
 import dev.holdfast.swarm.core.finding.Finding;
 import java.nio.file.Files;

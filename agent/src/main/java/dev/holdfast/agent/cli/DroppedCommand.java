@@ -1,9 +1,9 @@
 package dev.holdfast.agent.cli;
 
-import dev.holdfast.agent.commands.DroppedHandler;
-import dev.holdfast.agent.control.ControlClient;
-import dev.holdfast.agent.control.ControlException;
-import dev.holdfast.agent.text.Printable;
+import dev.holdfast.agent.api.commands.DroppedHandler;
+import dev.holdfast.agent.api.control.ControlClient;
+import dev.holdfast.agent.runtime.ControlException;
+import dev.holdfast.agent.runtime.text.Printable;
 import dev.holdfast.swarm.core.cluster.DroppedChange;
 import java.time.Duration;
 import java.util.List;

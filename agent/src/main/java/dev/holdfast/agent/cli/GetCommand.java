@@ -1,10 +1,10 @@
 package dev.holdfast.agent.cli;
 
-import dev.holdfast.agent.config.EffectiveSettings;
-import dev.holdfast.agent.control.ControlClient;
-import dev.holdfast.agent.control.ControlException;
-import dev.holdfast.agent.status.SettingStatus;
-import dev.holdfast.agent.text.Layout;
+import dev.holdfast.agent.api.control.ControlClient;
+import dev.holdfast.agent.cluster.SettingStatus;
+import dev.holdfast.agent.runtime.ControlException;
+import dev.holdfast.agent.runtime.text.Layout;
+import dev.holdfast.config.EffectiveSettings;
 import dev.holdfast.swarm.core.peer.SettingKey;
 import java.util.List;
 import java.util.Optional;

@@ -1,8 +1,8 @@
 package dev.holdfast.agent.cli;
 
-import dev.holdfast.agent.commands.HandoverHandler;
-import dev.holdfast.agent.control.ControlClient;
-import dev.holdfast.agent.control.ControlException;
+import dev.holdfast.agent.api.commands.HandoverHandler;
+import dev.holdfast.agent.api.control.ControlClient;
+import dev.holdfast.agent.runtime.ControlException;
 import java.time.Duration;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.ParseResult;

@@ -1,8 +1,8 @@
 package dev.holdfast.agent.cli;
 
-import dev.holdfast.agent.commands.HealNow;
-import dev.holdfast.agent.control.ControlClient;
-import dev.holdfast.agent.control.ControlException;
+import dev.holdfast.agent.api.commands.HealNow;
+import dev.holdfast.agent.api.control.ControlClient;
+import dev.holdfast.agent.runtime.ControlException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Objects;

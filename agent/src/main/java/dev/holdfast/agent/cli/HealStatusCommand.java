@@ -1,9 +1,9 @@
 package dev.holdfast.agent.cli;
 
-import dev.holdfast.agent.control.ControlClient;
-import dev.holdfast.agent.control.ControlException;
-import dev.holdfast.agent.status.HealReport;
-import dev.holdfast.agent.status.HealText;
+import dev.holdfast.agent.api.control.ControlClient;
+import dev.holdfast.agent.monitoring.status.HealReport;
+import dev.holdfast.agent.monitoring.status.HealText;
+import dev.holdfast.agent.runtime.ControlException;
 import java.time.Instant;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.ParseResult;

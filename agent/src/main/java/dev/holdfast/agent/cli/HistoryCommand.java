@@ -1,10 +1,10 @@
 package dev.holdfast.agent.cli;
 
-import dev.holdfast.agent.commands.ControlCommands;
-import dev.holdfast.agent.control.ControlClient;
-import dev.holdfast.agent.control.ControlException;
-import dev.holdfast.agent.history.Event;
-import dev.holdfast.agent.text.Layout;
+import dev.holdfast.agent.api.commands.ControlCommands;
+import dev.holdfast.agent.api.control.ControlClient;
+import dev.holdfast.agent.monitoring.history.Event;
+import dev.holdfast.agent.runtime.ControlException;
+import dev.holdfast.agent.runtime.text.Layout;
 import java.time.Duration;
 import java.time.ZoneId;
 import java.time.ZonedDateTime;

@@ -1,7 +1,7 @@
 package dev.holdfast.agent.cli;
 
-import dev.holdfast.agent.config.KeepalivedImporter;
 import dev.holdfast.config.report.ConfigException;
+import dev.holdfast.keepalived.KeepalivedImporter;
 import java.nio.file.Path;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Model.PositionalParamSpec;

@@ -1,9 +1,9 @@
 package dev.holdfast.agent.cli;
 
+import dev.holdfast.agent.api.control.ControlClient;
+import dev.holdfast.agent.api.control.ControlServer;
 import dev.holdfast.agent.cluster.Maintenance;
-import dev.holdfast.agent.control.ControlClient;
-import dev.holdfast.agent.control.ControlException;
-import dev.holdfast.agent.control.ControlServer;
+import dev.holdfast.agent.runtime.ControlException;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.ParseResult;
 

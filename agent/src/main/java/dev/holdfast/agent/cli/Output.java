@@ -1,8 +1,8 @@
 package dev.holdfast.agent.cli;
 
 import dev.holdfast.agent.cli.Terminal.Colours;
-import dev.holdfast.agent.text.JsonCodec;
-import dev.holdfast.agent.text.Printable;
+import dev.holdfast.agent.runtime.text.JsonCodec;
+import dev.holdfast.agent.runtime.text.Printable;
 import dev.holdfast.config.report.ConfigException;
 import dev.holdfast.config.report.ConfigFault;
 import dev.holdfast.config.report.ConfigWarning;

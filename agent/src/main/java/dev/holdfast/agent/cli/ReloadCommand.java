@@ -1,9 +1,9 @@
 package dev.holdfast.agent.cli;
 
-import dev.holdfast.agent.commands.ControlCommands;
-import dev.holdfast.agent.control.ControlClient;
-import dev.holdfast.agent.control.ControlException;
-import dev.holdfast.agent.status.HostReport;
+import dev.holdfast.agent.api.commands.ControlCommands;
+import dev.holdfast.agent.api.control.ControlClient;
+import dev.holdfast.agent.monitoring.status.HostReport;
+import dev.holdfast.agent.runtime.ControlException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Optional;

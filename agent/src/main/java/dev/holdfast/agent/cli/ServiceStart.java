@@ -1,6 +1,6 @@
 package dev.holdfast.agent.cli;
 
-import dev.holdfast.agent.control.ControlClient;
+import dev.holdfast.agent.api.control.ControlClient;
 import java.nio.file.Path;
 
 /** Offers to enable and start Holdfast's systemd service, as the last step of {@code init} and {@code join}. */

@@ -1,12 +1,12 @@
 package dev.holdfast.agent.cli;
 
+import dev.holdfast.agent.api.control.ControlClient;
+import dev.holdfast.agent.api.control.ControlServer;
 import dev.holdfast.agent.cluster.ClusterSettings;
-import dev.holdfast.agent.config.EffectiveSettings;
-import dev.holdfast.agent.control.ControlClient;
-import dev.holdfast.agent.control.ControlException;
-import dev.holdfast.agent.control.ControlServer;
-import dev.holdfast.agent.status.ClusterReport;
-import dev.holdfast.agent.status.HostReport;
+import dev.holdfast.agent.monitoring.status.ClusterReport;
+import dev.holdfast.agent.monitoring.status.HostReport;
+import dev.holdfast.agent.runtime.ControlException;
+import dev.holdfast.config.EffectiveSettings;
 import dev.holdfast.swarm.core.peer.SettingKey;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;

@@ -1,10 +1,10 @@
 package dev.holdfast.agent.cli;
 
-import dev.holdfast.agent.control.ControlClient;
-import dev.holdfast.agent.control.ControlException;
-import dev.holdfast.agent.control.ControlServer;
-import dev.holdfast.agent.status.HostReport;
-import dev.holdfast.agent.status.PeersStatus;
+import dev.holdfast.agent.api.control.ControlClient;
+import dev.holdfast.agent.api.control.ControlServer;
+import dev.holdfast.agent.cluster.peers.PeersStatus;
+import dev.holdfast.agent.monitoring.status.HostReport;
+import dev.holdfast.agent.runtime.ControlException;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import picocli.CommandLine.Model.CommandSpec;

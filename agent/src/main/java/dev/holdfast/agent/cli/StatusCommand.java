@@ -1,11 +1,11 @@
 package dev.holdfast.agent.cli;
 
-import dev.holdfast.agent.control.ControlClient;
-import dev.holdfast.agent.control.ControlException;
-import dev.holdfast.agent.status.ClusterReport;
-import dev.holdfast.agent.status.ClusterStatusText;
-import dev.holdfast.agent.status.HostReport;
-import dev.holdfast.agent.status.HostStatusText;
+import dev.holdfast.agent.api.control.ControlClient;
+import dev.holdfast.agent.monitoring.status.ClusterReport;
+import dev.holdfast.agent.monitoring.status.ClusterStatusText;
+import dev.holdfast.agent.monitoring.status.HostReport;
+import dev.holdfast.agent.monitoring.status.HostStatusText;
+import dev.holdfast.agent.runtime.ControlException;
 import dev.holdfast.swarm.core.finding.Code;
 import dev.holdfast.swarm.core.finding.Finding;
 import java.nio.file.Path;

@@ -1,6 +1,6 @@
 package dev.holdfast.agent.cli;
 
-import dev.holdfast.agent.control.ControlException;
+import dev.holdfast.agent.runtime.ControlException;
 import dev.holdfast.config.report.ConfigException;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.ParseResult;

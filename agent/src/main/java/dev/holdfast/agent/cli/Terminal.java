@@ -1,6 +1,6 @@
 package dev.holdfast.agent.cli;
 
-import dev.holdfast.agent.text.Printable;
+import dev.holdfast.agent.runtime.text.Printable;
 import java.io.Console;
 import java.time.Duration;
 import java.util.Map;

@@ -1,9 +1,9 @@
 package dev.holdfast.agent.cli;
 
-import dev.holdfast.agent.config.ConfigLoader;
-import dev.holdfast.agent.control.ControlException;
-import dev.holdfast.agent.init.ConfigDraft;
+import dev.holdfast.agent.cli.init.ConfigDraft;
+import dev.holdfast.agent.runtime.ControlException;
 import dev.holdfast.config.report.ConfigException;
+import dev.holdfast.keepalived.ConfigLoader;
 import dev.holdfast.peer.ClusterSecret;
 import java.io.IOException;
 import java.nio.file.Files;

@@ -1,9 +1,9 @@
 package dev.holdfast.agent.cli;
 
-import dev.holdfast.agent.commands.ControlCommands;
-import dev.holdfast.agent.control.ControlClient;
-import dev.holdfast.agent.control.ControlException;
-import dev.holdfast.agent.whatif.WhatIf;
+import dev.holdfast.agent.api.commands.ControlCommands;
+import dev.holdfast.agent.api.control.ControlClient;
+import dev.holdfast.agent.monitoring.whatif.WhatIf;
+import dev.holdfast.agent.runtime.ControlException;
 import java.time.Duration;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Model.OptionSpec;

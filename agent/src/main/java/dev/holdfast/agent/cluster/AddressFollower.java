@@ -1,10 +1,10 @@
 package dev.holdfast.agent.cluster;
 
-import dev.holdfast.agent.address.ServiceRouters;
-import dev.holdfast.agent.config.HoldfastConfig;
-import dev.holdfast.agent.config.InstanceConfig;
-import dev.holdfast.agent.track.Trackers;
-import dev.holdfast.agent.vrrp.VrrpEngineApi;
+import dev.holdfast.agent.failover.track.Trackers;
+import dev.holdfast.agent.failover.vrrp.ServiceRouters;
+import dev.holdfast.agent.failover.vrrp.VrrpEngineApi;
+import dev.holdfast.config.HoldfastConfig;
+import dev.holdfast.config.InstanceConfig;
 import dev.holdfast.swarm.core.peer.AllowedAddress;
 import dev.holdfast.swarm.core.peer.Serving;
 import dev.holdfast.swarm.core.world.Following;

@@ -1,12 +1,12 @@
 package dev.holdfast.agent.cluster;
 
-import dev.holdfast.agent.address.ServiceRouters;
-import dev.holdfast.agent.config.HoldfastConfig;
-import dev.holdfast.agent.config.SharedSettings;
-import dev.holdfast.agent.peers.ClusterAdverts;
-import dev.holdfast.agent.peers.Membership;
-import dev.holdfast.agent.peers.PeerMessenger;
-import dev.holdfast.agent.vrrp.VrrpEngineApi;
+import dev.holdfast.agent.cluster.peers.ClusterAdverts;
+import dev.holdfast.agent.cluster.peers.Membership;
+import dev.holdfast.agent.cluster.peers.PeerMessenger;
+import dev.holdfast.agent.failover.vrrp.ServiceRouters;
+import dev.holdfast.agent.failover.vrrp.VrrpEngineApi;
+import dev.holdfast.config.HoldfastConfig;
+import dev.holdfast.config.SharedSettings;
 import dev.holdfast.config.report.ConfigException;
 import dev.holdfast.swarm.core.cluster.Endpoint;
 import dev.holdfast.swarm.core.peer.Member;

@@ -1,10 +1,9 @@
 package dev.holdfast.agent.cluster;
 
-import dev.holdfast.agent.config.EffectiveSettings;
-import dev.holdfast.agent.config.HoldfastConfig;
-import dev.holdfast.agent.control.ControlException;
-import dev.holdfast.agent.peers.Membership;
-import dev.holdfast.agent.status.SettingStatus;
+import dev.holdfast.agent.cluster.peers.Membership;
+import dev.holdfast.agent.runtime.ControlException;
+import dev.holdfast.config.EffectiveSettings;
+import dev.holdfast.config.HoldfastConfig;
 import dev.holdfast.peer.ClusterSecret;
 import dev.holdfast.swarm.core.peer.MemberList;
 import dev.holdfast.swarm.core.peer.SettingKey;

@@ -1,8 +1,8 @@
 package dev.holdfast.agent.cluster;
 
-import dev.holdfast.agent.control.ControlException;
-import dev.holdfast.agent.text.Layout;
-import dev.holdfast.agent.vrrp.VrrpEngineApi;
+import dev.holdfast.agent.failover.vrrp.VrrpEngineApi;
+import dev.holdfast.agent.runtime.ControlException;
+import dev.holdfast.agent.runtime.text.Layout;
 import dev.holdfast.swarm.host.StateFolder;
 import dev.holdfast.vrrp.engine.status.HandOverResult;
 import dev.holdfast.vrrp.fsm.VrrpState;

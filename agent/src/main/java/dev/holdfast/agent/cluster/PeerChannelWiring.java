@@ -1,14 +1,14 @@
 package dev.holdfast.agent.cluster;
 
-import dev.holdfast.agent.config.HoldfastConfig;
-import dev.holdfast.agent.config.InstanceConfig;
-import dev.holdfast.agent.control.ControlException;
-import dev.holdfast.agent.peers.ClusterAdverts;
-import dev.holdfast.agent.peers.Membership;
-import dev.holdfast.agent.peers.PeerMessenger;
-import dev.holdfast.agent.peers.PeerRequestRouter;
-import dev.holdfast.agent.peers.SwarmAddresses;
-import dev.holdfast.agent.status.PeersStatus;
+import dev.holdfast.agent.cluster.peers.ClusterAdverts;
+import dev.holdfast.agent.cluster.peers.Membership;
+import dev.holdfast.agent.cluster.peers.PeerMessenger;
+import dev.holdfast.agent.cluster.peers.PeerRequestRouter;
+import dev.holdfast.agent.cluster.peers.PeersStatus;
+import dev.holdfast.agent.cluster.peers.SwarmAddresses;
+import dev.holdfast.agent.runtime.ControlException;
+import dev.holdfast.config.HoldfastConfig;
+import dev.holdfast.config.InstanceConfig;
 import dev.holdfast.swarm.api.PeerRequestHandler;
 import dev.holdfast.swarm.api.Peers;
 import dev.holdfast.swarm.core.gate.OwnReport;

@@ -2,8 +2,8 @@ package dev.holdfast.agent.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.holdfast.agent.config.ConfigSupplier;
-import dev.holdfast.agent.config.LoadedConfig;
+import dev.holdfast.agent.runtime.ConfigSupplier;
+import dev.holdfast.config.LoadedConfig;
 import dev.holdfast.config.report.ConfigException;
 import java.io.IOException;
 import java.io.PrintWriter;

@@ -3,8 +3,8 @@ package dev.holdfast.agent.cli;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import dev.holdfast.agent.config.ConfigLoader;
-import dev.holdfast.agent.status.HostFindings;
+import dev.holdfast.agent.monitoring.status.HostFindings;
+import dev.holdfast.keepalived.ConfigLoader;
 import dev.holdfast.swarm.core.finding.Code;
 import java.io.PrintWriter;
 import java.io.StringWriter;

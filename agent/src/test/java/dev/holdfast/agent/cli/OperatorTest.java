@@ -4,11 +4,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
-import dev.holdfast.agent.control.ControlServer;
-import dev.holdfast.agent.control.RunDir;
-import dev.holdfast.agent.status.ClusterReport;
-import dev.holdfast.agent.status.ClusterStatusText;
-import dev.holdfast.agent.status.Reports;
+import dev.holdfast.agent.api.control.ControlServer;
+import dev.holdfast.agent.api.control.RunDir;
+import dev.holdfast.agent.monitoring.status.ClusterReport;
+import dev.holdfast.agent.monitoring.status.ClusterStatusText;
+import dev.holdfast.agent.monitoring.status.Reports;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.io.StringWriter;

@@ -6,10 +6,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.contentOf;
 
 import dev.holdfast.agent.cli.CommandReference;
-import dev.holdfast.agent.init.InitRefusedException.InitRefusal;
-import dev.holdfast.agent.metrics.MetricReference;
-import dev.holdfast.keepalived.Keywords;
-import dev.holdfast.keepalived.Keywords.Block;
+import dev.holdfast.agent.cluster.survey.InitRefusedException.InitRefusal;
+import dev.holdfast.agent.monitoring.metrics.MetricReference;
+import dev.holdfast.config.keywords.Keywords;
+import dev.holdfast.config.keywords.Keywords.Block;
 import dev.holdfast.peer.PeerRefusal;
 import dev.holdfast.swarm.core.finding.Code;
 import dev.holdfast.swarm.core.plan.Action;

@@ -1,16 +1,16 @@
 package dev.holdfast.lab.conf;
 
-import dev.holdfast.agent.config.ConfigLoader;
-import dev.holdfast.agent.config.InstanceConfig;
-import dev.holdfast.agent.config.NotifyConfig;
-import dev.holdfast.agent.config.NotifyConfig.Hook;
-import dev.holdfast.agent.config.TrackConfig;
-import dev.holdfast.agent.config.TrackConfig.TrackerReference;
-import dev.holdfast.agent.config.TrackerConfig.ScriptConfig;
-import dev.holdfast.agent.config.TrackerKind;
-import dev.holdfast.agent.config.VrrpConfig;
-import dev.holdfast.agent.config.VrrpConfig.GroupConfig;
+import dev.holdfast.config.InstanceConfig;
+import dev.holdfast.config.NotifyConfig;
+import dev.holdfast.config.NotifyConfig.Hook;
+import dev.holdfast.config.TrackConfig;
+import dev.holdfast.config.TrackConfig.TrackerReference;
+import dev.holdfast.config.TrackerConfig.ScriptConfig;
+import dev.holdfast.config.TrackerKind;
+import dev.holdfast.config.VrrpConfig;
+import dev.holdfast.config.VrrpConfig.GroupConfig;
 import dev.holdfast.config.report.ConfigException;
+import dev.holdfast.keepalived.ConfigLoader;
 import dev.holdfast.vrrp.engine.spec.AddressOptions;
 import dev.holdfast.vrrp.engine.spec.AnnounceSpec;
 import dev.holdfast.vrrp.engine.spec.InstanceSpec;

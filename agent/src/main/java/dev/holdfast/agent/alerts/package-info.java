@@ -1,8 +1,0 @@
-/**
- * Notifies operators of the cluster's problems through a webhook or a command. {@code Alerts} is the entry
- * point, and {@code AlertPolicy} decides when a message is sent, and by which host.
- */
-@NullMarked
-package dev.holdfast.agent.alerts;
-
-import org.jspecify.annotations.NullMarked;

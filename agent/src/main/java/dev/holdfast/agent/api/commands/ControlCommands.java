@@ -1,0 +1,178 @@
+package dev.holdfast.agent.api.commands;
+
+import dev.holdfast.agent.api.control.ControlServer;
+import dev.holdfast.agent.api.control.ControlServer.Handler;
+import dev.holdfast.agent.cluster.ClusterSettings;
+import dev.holdfast.agent.cluster.Maintenance;
+import dev.holdfast.agent.cluster.PeerChannelWiring;
+import dev.holdfast.agent.cluster.heal.SwarmSupervisor;
+import dev.holdfast.agent.cluster.peers.Membership;
+import dev.holdfast.agent.cluster.survey.AddressPermit;
+import dev.holdfast.agent.failover.vrrp.VrrpEngineApi;
+import dev.holdfast.agent.monitoring.alerts.Alerts;
+import dev.holdfast.agent.monitoring.firewall.FirewallProbes;
+import dev.holdfast.agent.monitoring.history.Event;
+import dev.holdfast.agent.monitoring.status.ClusterReport;
+import dev.holdfast.agent.monitoring.views.StatusViews;
+import dev.holdfast.agent.monitoring.whatif.WhatIf;
+import dev.holdfast.agent.runtime.ControlException;
+import dev.holdfast.agent.runtime.ReloadResult;
+import dev.holdfast.config.HoldfastConfig;
+import dev.holdfast.config.report.ConfigWarning;
+import dev.holdfast.swarm.api.Peers;
+import dev.holdfast.swarm.core.cluster.ApiReply;
+import dev.holdfast.swarm.core.cluster.Placements;
+import dev.holdfast.swarm.core.cluster.SwarmState;
+import dev.holdfast.swarm.core.cluster.Workload;
+import dev.holdfast.swarm.core.finding.Finding;
+import dev.holdfast.swarm.core.world.Question;
+import dev.holdfast.swarm.loop.Reconciler;
+import dev.holdfast.vrrp.net.IpAddress;
+import java.net.InetAddress;
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.function.Supplier;
+
+/**
+ * Maps each command of the control socket to the agent component that executes it. The nested records are the
+ * requests and responses that the command line exchanges with the agent as JSON.
+ */
+public final class ControlCommands {
+    /** The arguments of {@code whatif}: a comma-separated list of the hosts, networks or witnesses assumed to fail. */
+    public record Lose(String lose) {}
+
+    /** The result of {@code history}: the events of all hosts, oldest first, and the problems that are still open. */
+    public record Past(List<Event> events, List<Finding> problems) {}
+
+    /** The arguments of {@code address-allow} and {@code address-remove}: a virtual IP address for services. */
+    public record Address(String address) {}
+
+    /** The arguments of {@code forget}. */
+    public record Forget(String host) {}
+
+    /** The result of {@code reload}. If there are faults, the agent has kept its previous configuration. */
+    public record Reloaded(List<String> faults, List<String> warnings) {
+        static Reloaded of(ReloadResult result) {
+            return new Reloaded(
+                    result.faults(),
+                    result.warnings().stream().map(ConfigWarning::message).toList());
+        }
+    }
+
+    private static final Duration FORECAST_TIMEOUT = Duration.ofSeconds(5);
+
+    private ControlCommands() {}
+
+    /** Returns the handlers of all commands, by command name. */
+    public static Map<String, ControlServer.Handler> handlers(
+            StatusViews views,
+            Supplier<HoldfastConfig> config,
+            VrrpEngineApi engine,
+            SwarmSupervisor swarm,
+            PeerChannelWiring peers,
+            FirewallProbes probes,
+            Alerts alerts,
+            ClusterSettings settings,
+            Maintenance maintenance,
+            Supplier<ReloadResult> reload) {
+        Map<String, ControlServer.Handler> commands =
+                new HashMap<>(new HealCommandHandler(swarm::healer, swarm::status).handlers());
+        commands.putAll(new DroppedHandler(swarm::healer).handlers());
+        commands.put("status", _ -> requireStatus(views.own()));
+        commands.put(
+                "history",
+                _ -> new Past(
+                        views.history(),
+                        views.all().map(ClusterReport::problems).orElse(List.of())));
+        commands.put("status-all", _ -> requireStatus(views.all()));
+        commands.put("probe", _ -> probes.measure(requireStatus(views.all()), peers.peers()));
+        commands.put(
+                "whatif",
+                Handler.of(Lose.class, request -> whatIf(request.lose(), views, config.get(), swarm, peers.peers())));
+        commands.put(
+                "handover",
+                Handler.of(
+                        HandoverHandler.Request.class,
+                        new HandoverHandler(engine::handOver, peers::announceHandOver)::handle));
+        commands.put("set", Handler.of(ClusterSettings.Request.class, request -> {
+            settings.set(request);
+            return new ControlServer.Empty();
+        }));
+        commands.put("get", _ -> settings.values());
+        commands.put("maintenance", Handler.of(Maintenance.Request.class, request -> {
+            maintenance.set(request);
+            return new ControlServer.Empty();
+        }));
+        commands.put("alerts-test", _ -> alerts.test(config.get().node()));
+        commands.put("reload", _ -> Reloaded.of(reload.get()));
+        commands.putAll(membershipHandlers(config, peers));
+        return commands;
+    }
+
+    /** Returns the handlers that change the member list, which the agents replicate. */
+    private static Map<String, Handler> membershipHandlers(Supplier<HoldfastConfig> config, PeerChannelWiring peers) {
+        Map<String, Handler> commands = new HashMap<>();
+        commands.put("forget", Handler.of(Forget.class, request -> {
+            peers.membership().forget(request.host(), config.get().vrrp().nodes());
+            return new ControlServer.Empty();
+        }));
+        commands.put("sign", _ -> {
+            if (config.get().peers().signAdverts() == HoldfastConfig.SignAdverts.NEVER) {
+                throw new ControlException("the configuration says peers.sign-adverts = never");
+            }
+            peers.membership().sign();
+            return new ControlServer.Empty();
+        });
+        commands.put("address-allow", Handler.of(Address.class, request -> {
+            IpAddress address = IpAddress.parse(request.address());
+            Membership members = peers.membership();
+            members.allow(address.toInetAddress(), AddressPermit.routerId(address, config.get(), members.list()));
+            return new ControlServer.Empty();
+        }));
+        commands.put("address-remove", Handler.of(Address.class, request -> {
+            peers.membership().disallow(InetAddress.ofLiteral(request.address()));
+            return new ControlServer.Empty();
+        }));
+        return commands;
+    }
+
+    private static <T> T requireStatus(Optional<T> status) throws ControlException {
+        return status.orElseThrow(() -> new ControlException("the agent's event loop does not answer"));
+    }
+
+    private static WhatIf whatIf(
+            String lost, StatusViews views, HoldfastConfig config, SwarmSupervisor swarm, Peers peers)
+            throws ControlException, InterruptedException {
+        if (!config.peers().isOn()) {
+            throw new ControlException(
+                    "a forecast needs the other agents, and this one has no token; see: holdfast status");
+        }
+        Placements placements =
+                swarm.healer().flatMap(ControlCommands::fetchPlacements).orElse(null);
+        ClusterReport cluster = requireStatus(views.all());
+        String localAgent = cluster.agents().getFirst().name();
+        try {
+            return WhatIf.forecast(
+                    List.of(lost.split(",", -1)),
+                    cluster,
+                    placements,
+                    (agent, request) -> agent.equals(localAgent)
+                            ? swarm.answer(agent, request)
+                            : peers.ask(agent, request, FORECAST_TIMEOUT));
+        } catch (IllegalArgumentException e) {
+            throw new ControlException(String.valueOf(e.getMessage()));
+        }
+    }
+
+    /** Queries where the Swarm's services run. Returns empty if the Swarm has no leader or the query fails. */
+    private static Optional<Placements> fetchPlacements(Reconciler reconciler) {
+        if (reconciler.world().engine().is(SwarmState.HAS_LEADER)
+                && reconciler.ask(new Question.Services()) instanceof ApiReply.Ok<Workload>(Workload workload)) {
+            return reconciler.world().engine().withLeader().map(snapshot -> Placements.of(workload, snapshot.nodes()));
+        }
+        return Optional.empty();
+    }
+}

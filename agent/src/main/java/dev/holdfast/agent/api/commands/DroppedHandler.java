@@ -1,0 +1,59 @@
+package dev.holdfast.agent.api.commands;
+
+import dev.holdfast.agent.api.control.ControlServer;
+import dev.holdfast.agent.runtime.ControlException;
+import dev.holdfast.swarm.core.cluster.ApiReply;
+import dev.holdfast.swarm.core.cluster.DroppedChange;
+import dev.holdfast.swarm.core.cluster.Secret;
+import dev.holdfast.swarm.loop.DroppedChanges;
+import dev.holdfast.swarm.loop.Reconciler;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Handles the control commands behind {@code holdfast dropped}. They give access to the {@link DroppedChange}s
+ * that this host saved: changes to the Swarm that were lost when another manager forced a new cluster.
+ *
+ * @param healer supplies the healing loop; empty if the Swarm is not monitored
+ */
+public record DroppedHandler(Supplier<Optional<Reconciler>> healer) {
+
+    /** The saved changes, in an order in which an operator can apply them again. */
+    public record Listed(List<DroppedChange> changes) {}
+
+    /** The spec of one change, which may hold passwords; null if it was not kept. */
+    public record KeptSpec(@Nullable String json) {}
+
+    /** The result of dismissing all changes: the hosts that did not respond, and so still report theirs. */
+    public record Dismissed(List<String> silent) {}
+
+    Map<String, ControlServer.Handler> handlers() {
+        return Map.of(
+                "dropped", _ -> list(),
+                "dropped-spec",
+                        ControlServer.Handler.of(
+                                DroppedChange.class,
+                                change -> new KeptSpec(requireDroppedChanges()
+                                        .spec(change)
+                                        .map(Secret::reveal)
+                                        .orElse(null))),
+                "dropped-dismiss", _ -> new Dismissed(requireDroppedChanges().dismissEverywhere()));
+    }
+
+    private Listed list() throws ControlException {
+        ApiReply<List<DroppedChange>> reply = requireDroppedChanges().list();
+        if (reply instanceof ApiReply.Ok<List<DroppedChange>>(List<DroppedChange> changes)) {
+            return new Listed(changes);
+        }
+        throw new ControlException("the Swarm's specs can't be read: " + reply.text());
+    }
+
+    private DroppedChanges requireDroppedChanges() throws ControlException {
+        return healer.get()
+                .orElseThrow(() -> new ControlException("the Swarm is not watched (swarm.enabled is false)"))
+                .dropped();
+    }
+}

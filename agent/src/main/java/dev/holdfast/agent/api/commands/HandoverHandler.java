@@ -1,0 +1,96 @@
+package dev.holdfast.agent.api.commands;
+
+import dev.holdfast.agent.runtime.ControlException;
+import dev.holdfast.agent.runtime.log.LogRateLimiter;
+import dev.holdfast.vrrp.engine.status.EngineException;
+import dev.holdfast.vrrp.engine.status.HandOverResult;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutionException;
+import java.util.function.Function;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Handles the control command behind {@code holdfast handover}: makes the VRRP engine give up the MASTER role,
+ * waits for another host to take over, and describes the result.
+ */
+public final class HandoverHandler {
+    private static final Logger LOG = LoggerFactory.getLogger(HandoverHandler.class);
+
+    /** The name of the instance to hand over; empty for all instances that are MASTER. */
+    public record Request(String instance) {}
+
+    /** The result for one instance, with a description for the user. */
+    public record Outcome(String instance, boolean handedOver, String text) {}
+
+    private final Function<Optional<String>, CompletableFuture<List<HandOverResult>>> engine;
+    private final Runnable onHandedOver;
+
+    /**
+     * Creates the handler.
+     *
+     * @param engine hands over the named instance, or all MASTER instances if there is no name
+     * @param onHandedOver called when an address has gone to another host
+     */
+    public HandoverHandler(
+            Function<Optional<String>, CompletableFuture<List<HandOverResult>>> engine, Runnable onHandedOver) {
+        this.engine = engine;
+        this.onHandedOver = onHandedOver;
+    }
+
+    /**
+     * Performs the hand-over and returns one outcome per instance. Blocks until all have finished.
+     *
+     * @throws ControlException if there is nothing to hand over
+     */
+    public List<Outcome> handle(Request request) throws ControlException, InterruptedException {
+        Optional<String> instance = Optional.of(request.instance()).filter(name -> !name.isEmpty());
+        LOG.info(
+                "{}Handing over, as asked on the control socket",
+                instance.map(name -> "(" + name + ") ").orElse(""));
+        List<Outcome> outcomes = new ArrayList<>();
+        for (HandOverResult result : handOverAndWait(instance)) {
+            boolean handedOver = result.outcome() == HandOverResult.Outcome.HANDED_OVER;
+            if (handedOver) {
+                LOG.info(LogRateLimiter.ALWAYS, "({}) {}", result.instance(), describe(result));
+            } else {
+                LOG.warn(LogRateLimiter.ALWAYS, "({}) {}", result.instance(), describe(result));
+            }
+            outcomes.add(new Outcome(result.instance(), handedOver, describe(result)));
+        }
+        if (outcomes.stream().anyMatch(Outcome::handedOver)) {
+            onHandedOver.run();
+        }
+        if (outcomes.isEmpty()) {
+            throw new ControlException("no instance is MASTER on this host: there is nothing to hand over");
+        }
+        return outcomes;
+    }
+
+    private List<HandOverResult> handOverAndWait(Optional<String> instance)
+            throws ControlException, InterruptedException {
+        try {
+            return engine.apply(instance).get();
+        } catch (ExecutionException e) {
+            if (e.getCause() instanceof IllegalArgumentException || e.getCause() instanceof EngineException) {
+                throw new ControlException(String.valueOf(e.getCause().getMessage()));
+            }
+            throw new IllegalStateException("a hand-over failed", e);
+        }
+    }
+
+    private static String describe(HandOverResult result) {
+        String seconds = "%.2f s".formatted(result.took().toNanos() / 1e9);
+        return switch (result.outcome()) {
+            case HANDED_OVER ->
+                result.successor().map(Object::toString).orElse("another host") + " took over after " + seconds;
+            case NOBODY_FOLLOWED -> "nobody took over within " + seconds + "; this host is MASTER as before";
+            case NOT_MASTER -> "is " + result.state() + " on this host, not MASTER: there is nothing to hand over";
+            case OWN_ADDRESSES -> "priority 255 and an address that is this host's own: no other host can take it over";
+            case INTERRUPTED -> "the hand-over was interrupted after " + seconds + "; it is " + result.state() + " now";
+        };
+    }
+}

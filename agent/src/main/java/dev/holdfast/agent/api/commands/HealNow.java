@@ -1,0 +1,86 @@
+package dev.holdfast.agent.api.commands;
+
+import dev.holdfast.swarm.core.cluster.SwarmSnapshot;
+import dev.holdfast.swarm.core.cluster.SwarmState;
+import dev.holdfast.swarm.core.force.Evidence;
+import dev.holdfast.swarm.core.plan.Call;
+import dev.holdfast.swarm.core.plan.Plan;
+import dev.holdfast.swarm.core.plan.Result;
+import dev.holdfast.swarm.core.world.History;
+import dev.holdfast.swarm.core.world.World;
+import dev.holdfast.swarm.loop.Orders;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The agent's responses to {@code holdfast heal now}, with which an operator requests a force
+ * ({@code docker swarm init --force-new-cluster}) on this host.
+ */
+public final class HealNow {
+    private HealNow() {}
+
+    /** Another Swarm manager, and whether it is reachable. */
+    public record Other(String name, Evidence.Answer answer) {}
+
+    /** A condition that blocks automatic healing, but that the operator's request overrides. */
+    public record Overruled(String reason, String text) {}
+
+    /**
+     * What the command would do, shown to the operator for confirmation.
+     *
+     * @param state the Swarm's state as the local Docker daemon reports it, once it has been polled
+     * @param detail further information on that state
+     * @param advertise the address that the new cluster would advertise, if it would be forced
+     * @param reason the label of the reason for the decision
+     * @param explanation the same reason as a sentence
+     */
+    public record Preview(
+            @Nullable SwarmState state,
+            String detail,
+            boolean wouldForce,
+            @Nullable String advertise,
+            String reason,
+            String explanation,
+            List<Other> managers,
+            List<Overruled> overruled) {
+        static Preview of(Orders.Preview preview) {
+            World world = preview.world();
+            SwarmSnapshot snapshot = world.engine().snapshot();
+            Plan plan = preview.plan();
+            return new Preview(
+                    world.engine().state(),
+                    snapshot == null ? "" : snapshot.detail(),
+                    plan instanceof Plan.Act,
+                    plan instanceof Plan.Act act && act.call() instanceof Call.Force force
+                            ? force.request().advertiseAddress().getHostAddress()
+                            : null,
+                    plan.reasonLabel(),
+                    plan.explanation(),
+                    world.membership().others().stream()
+                            .map(manager -> new Other(manager.displayName(), Evidence.answer(manager, world)))
+                            .toList(),
+                    preview.overruled().stream()
+                            .map(condition -> new Overruled(condition.reasonLabel(), condition.explanation()))
+                            .toList());
+        }
+    }
+
+    /**
+     * What the command did.
+     *
+     * @param result the result of the force; {@link Result#CANCELLED} if Docker was never called
+     * @param networkWorks whether the force succeeded and the overlay network recovered
+     * @param detail Docker's response, or the reason for the cancellation
+     */
+    public record Outcome(Result result, boolean networkWorks, String detail) {
+        static Outcome order(Orders requests) {
+            Orders.Outcome outcome = requests.heal();
+            History.Entry entry = outcome.entry();
+            if (entry == null) {
+                return new Outcome(Result.CANCELLED, false, outcome.plan().withLabel());
+            }
+            boolean networkWorks = entry.result() == Result.SUCCESS && requests.awaitNetwork();
+            return new Outcome(entry.result(), networkWorks, entry.answer());
+        }
+    }
+}

@@ -1,0 +1,153 @@
+package dev.holdfast.agent.api.control;
+
+import dev.holdfast.agent.runtime.ControlException;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.net.StandardProtocolFamily;
+import java.net.UnixDomainSocketAddress;
+import java.nio.ByteBuffer;
+import java.nio.channels.Channels;
+import java.nio.channels.SocketChannel;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.AccessDeniedException;
+import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.stream.Stream;
+
+/**
+ * Sends commands to a running agent's {@link ControlServer}, through a Unix socket in the agent's run directory.
+ * Every failure becomes a {@link ControlException} with a message for the user.
+ */
+public final class ControlClient {
+    /** The command to suggest for starting the agent. The container image sets {@code HOLDFAST_CONTAINER}. */
+    public static final String START_COMMAND =
+            System.getenv("HOLDFAST_CONTAINER") == null ? "sudo systemctl start holdfast" : "docker compose up -d";
+
+    private static final int MAX_RESPONSE_BYTES = 16 << 20;
+    private static final Path DEFAULT_CONFIG_FILE = Path.of("/etc/holdfast/holdfast.conf");
+    private static final String START_HINT = "Start it: " + START_COMMAND;
+
+    private final Path runDir;
+    private final Duration timeout;
+
+    /** Creates a client with a timeout of five seconds. */
+    public ControlClient(Path runDir) {
+        this(runDir, Duration.ofSeconds(5));
+    }
+
+    /** Creates a client that waits up to {@code timeout} for each response. */
+    public ControlClient(Path runDir, Duration timeout) {
+        this.runDir = runDir;
+        this.timeout = timeout;
+    }
+
+    /**
+     * Sends a command and waits for its result.
+     *
+     * @throws ControlException if no agent responds, or the command fails
+     */
+    public <R> R ask(String command, Class<R> resultType) throws ControlException {
+        return ask(command, new ControlServer.Empty(), resultType);
+    }
+
+    /** Sends a command with arguments and waits for its result. */
+    public <R> R ask(String command, Record arguments, Class<R> resultType) throws ControlException {
+        Path socket = socketFor(command);
+        try {
+            return ControlCodec.result(exchange(socket, ControlCodec.request(command, arguments)), resultType);
+        } catch (IOException e) {
+            throw new ControlException("the program at " + socket + " is not a Holdfast agent of this version");
+        }
+    }
+
+    /**
+     * Chooses the public status socket only if this user lacks access to the control socket, which other users
+     * cannot overload.
+     */
+    private Path socketFor(String command) {
+        Path controlSocket = RunDir.socket(runDir);
+        return ControlServer.PUBLIC_COMMANDS.contains(command) && !Files.isWritable(controlSocket)
+                ? RunDir.statusSocket(runDir)
+                : controlSocket;
+    }
+
+    private String exchange(Path socket, String request) throws ControlException {
+        AtomicBoolean timedOut = new AtomicBoolean();
+        try (SocketChannel channel = SocketChannel.open(StandardProtocolFamily.UNIX)) {
+            Thread timer = closeOnTimeout(channel, timedOut);
+            try {
+                channel.connect(UnixDomainSocketAddress.of(socket));
+                ByteBuffer out = ByteBuffer.wrap(request.getBytes(StandardCharsets.UTF_8));
+                while (out.hasRemaining()) {
+                    channel.write(out);
+                }
+                return readAll(channel);
+            } finally {
+                timer.interrupt();
+            }
+        } catch (IOException e) {
+            throw new ControlException(describeFailure(socket, e, timedOut.get()));
+        } catch (IllegalArgumentException e) {
+            throw new ControlException(socket + " is not the path of a socket: " + e.getMessage());
+        }
+    }
+
+    private Thread closeOnTimeout(SocketChannel channel, AtomicBoolean timedOut) {
+        return Thread.ofVirtual().start(() -> {
+            try {
+                Thread.sleep(timeout);
+                timedOut.set(true);
+                channel.close();
+            } catch (InterruptedException e) {
+                // The exchange finished before the timeout.
+            } catch (IOException e) {
+                throw new UncheckedIOException(e);
+            }
+        });
+    }
+
+    private static String readAll(SocketChannel channel) throws IOException {
+        byte[] response = Channels.newInputStream(channel).readNBytes(MAX_RESPONSE_BYTES + 1);
+        if (response.length > MAX_RESPONSE_BYTES) {
+            throw new IOException("the answer is too long");
+        }
+        return new String(response, StandardCharsets.UTF_8);
+    }
+
+    private String describeFailure(Path socket, IOException e, boolean timedOut) {
+        if (timedOut) {
+            return "the agent at " + socket + " did not answer within " + timeout.toSeconds() + " s";
+        }
+        if (Files.notExists(socket)) {
+            return notRunning(runDir, DEFAULT_CONFIG_FILE);
+        }
+        if (e instanceof AccessDeniedException || !Files.isWritable(socket)) {
+            return "only the agent's user may do this. Try it with sudo";
+        }
+        return "the agent has stopped unexpectedly (" + socket + ": " + e.getMessage() + "). " + START_HINT;
+    }
+
+    /** Returns the message, including the next step, for a command that finds no running agent. */
+    static String notRunning(Path runDir, Path configuration) {
+        if (!runDir.equals(RunDir.DEFAULT)) {
+            return "no agent runs with --run-dir " + runDir;
+        }
+        return isUnconfigured(configuration)
+                ? "Holdfast is not running on this host, and has no configuration yet. Write one: sudo holdfast init"
+                : "Holdfast is not running on this host. " + START_HINT;
+    }
+
+    /** Returns whether the file is missing or has only comments. An unreadable file counts as configured. */
+    private static boolean isUnconfigured(Path configuration) {
+        try (Stream<String> lines = Files.lines(configuration)) {
+            return lines.allMatch(line -> line.isBlank() || line.strip().startsWith("#"));
+        } catch (NoSuchFileException e) {
+            return true;
+        } catch (IOException | UncheckedIOException e) {
+            return false;
+        }
+    }
+}

@@ -1,0 +1,120 @@
+package dev.holdfast.agent.api.control;
+
+import dev.holdfast.config.InstanceConfig;
+import dev.holdfast.config.VrrpConfig;
+import dev.holdfast.vrrp.engine.spec.InstanceSpec;
+import dev.holdfast.vrrp.fsm.VrrpState;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
+import java.time.Duration;
+import java.util.concurrent.Semaphore;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
+import java.util.function.Supplier;
+import java.util.function.ToIntFunction;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Maintains the file {@code state} in the run directory, from which shell scripts read the current VRRP states.
+ * A background thread replaces the file atomically after each change and retries failed writes, so
+ * {@link #changed} never blocks.
+ */
+public final class StateFile implements AutoCloseable {
+    private static final Logger LOG = LoggerFactory.getLogger(StateFile.class);
+
+    private final Path file;
+    private final Supplier<String> content;
+    private final Duration retryInterval;
+    private final Semaphore changes = new Semaphore(0);
+    private final Thread writer;
+    private volatile boolean closed;
+
+    /** Starts the writer thread, which calls {@code content} for each write. */
+    public StateFile(Path runDir, Supplier<String> content) {
+        this(runDir, content, Duration.ofSeconds(5));
+    }
+
+    StateFile(Path runDir, Supplier<String> content, Duration retryInterval) {
+        this.file = runDir.resolve("state");
+        this.content = content;
+        this.retryInterval = retryInterval;
+        this.writer = Thread.ofVirtual().name("state-file").start(this::writeLoop);
+    }
+
+    /**
+     * Returns the file's text: a line such as {@code INSTANCE VI_1 MASTER 100} for each instance, then one for each
+     * sync group. Groups have no priority, so their lines end in 0.
+     */
+    public static String lines(
+            VrrpConfig config,
+            Function<InstanceSpec, VrrpState> state,
+            ToIntFunction<InstanceSpec> priority,
+            Function<String, VrrpState> groupState) {
+        Stream<String> instances = config.instances().stream()
+                .map(InstanceConfig::spec)
+                .map(spec ->
+                        "INSTANCE " + spec.name() + " " + state.apply(spec) + " " + priority.applyAsInt(spec) + "\n");
+        Stream<String> groups = config.groups().stream()
+                .map(group -> "GROUP " + group.name() + " " + groupState.apply(group.name()) + " 0\n");
+        return Stream.concat(instances, groups).collect(Collectors.joining());
+    }
+
+    /** Signals that the content may have changed. */
+    public void changed() {
+        changes.release();
+    }
+
+    /** Writes any pending change and stops the writer thread, waiting at most one second. */
+    @Override
+    public void close() {
+        closed = true;
+        changes.release();
+        try {
+            writer.join(Duration.ofSeconds(1));
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+        }
+    }
+
+    private void writeLoop() {
+        boolean lastWriteOk = true;
+        boolean firstWrite = true;
+        while (!closed || changes.availablePermits() > 0) {
+            try {
+                if (!lastWriteOk) {
+                    boolean _ = changes.tryAcquire(retryInterval.toNanos(), TimeUnit.NANOSECONDS);
+                } else if (!firstWrite) {
+                    changes.acquire();
+                }
+            } catch (InterruptedException e) {
+                return;
+            }
+            changes.drainPermits();
+            lastWriteOk = write(lastWriteOk);
+            firstWrite = false;
+        }
+    }
+
+    private boolean write(boolean lastWriteOk) {
+        Path next = file.resolveSibling("state.new");
+        try {
+            Files.writeString(next, content.get());
+            Files.move(next, file, StandardCopyOption.ATOMIC_MOVE);
+            if (!lastWriteOk) {
+                LOG.info("{} can be written again", file);
+            }
+            return true;
+        } catch (IOException e) {
+            // Warn once, not on every retry.
+            if (lastWriteOk) {
+                LOG.warn("{} can't be written and is out of date: {}", file, RunDir.reason(e));
+            }
+            return false;
+        }
+    }
+}

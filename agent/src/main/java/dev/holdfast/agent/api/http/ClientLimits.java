@@ -1,0 +1,90 @@
+package dev.holdfast.agent.api.http;
+
+import dev.holdfast.agent.monitoring.status.HttpRefusal;
+import dev.holdfast.peer.net.NetworkLoop;
+import io.netty.channel.Channel;
+import io.netty.channel.ChannelFuture;
+import java.net.InetSocketAddress;
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.Comparator;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.SequencedMap;
+import java.util.function.Consumer;
+
+/**
+ * Limits the connections and the response memory of all HTTP clients together. At a limit it evicts the
+ * greediest or slowest client instead of refusing new ones, so a well-behaved client is never locked out. Except
+ * for {@link #write}, its methods must be called on the event loop.
+ */
+final class ClientLimits {
+    /** Above this many connections, the source network with the most connections loses its oldest one. */
+    static final int MAX_CLIENTS = 128;
+
+    /**
+     * The limit for responses that clients have not read yet. Clients share one copy of a page, but a slow client
+     * keeps an outdated copy in memory. Above the limit, the clients with the oldest responses are disconnected.
+     */
+    static final long MAX_BYTES = 8 << 20;
+
+    private final Consumer<HttpRefusal> refusals;
+
+    // Both maps are ordered from oldest to newest.
+    private final SequencedMap<Channel, ByteBuffer> networkByClient = new LinkedHashMap<>();
+    private final SequencedMap<Channel, byte[]> unread = new LinkedHashMap<>();
+
+    ClientLimits(Consumer<HttpRefusal> refusals) {
+        this.refusals = refusals;
+    }
+
+    /** Registers a new connection, and evicts another one if there are too many. */
+    void admit(Channel client) {
+        byte[] address =
+                ((InetSocketAddress) client.remoteAddress()).getAddress().getAddress();
+        // Group clients by IPv4 address or by IPv6 /64 prefix, because one host can use any address in a /64.
+        networkByClient.put(client, ByteBuffer.wrap(address, 0, Math.min(address.length, Long.BYTES)));
+        var _ = client.closeFuture().addListener(_ -> networkByClient.remove(client));
+        if (networkByClient.size() > MAX_CLIENTS) {
+            Map<ByteBuffer, List<Channel>> byNetwork = new LinkedHashMap<>();
+            networkByClient.forEach((channel, network) ->
+                    byNetwork.computeIfAbsent(network, _ -> new ArrayList<>()).add(channel));
+            refusals.accept(HttpRefusal.TOO_MANY_CONNECTIONS);
+            NetworkLoop.reset(Collections.max(byNetwork.values(), Comparator.comparingInt(List::size))
+                    .getFirst());
+        }
+    }
+
+    /** Writes a message, and counts its body towards the memory limit until it is sent. Any thread may call this. */
+    ChannelFuture write(Channel client, Object message, byte[] body) {
+        var sent = client.newPromise().addListener(_ -> unread.remove(client));
+        client.eventLoop().execute(() -> {
+            unread.put(client, body);
+            var _ = client.writeAndFlush(message, sent);
+            while (unread.size() > 1 && unreadBytes() > MAX_BYTES) {
+                cutOff(unread.sequencedKeySet().getFirst());
+            }
+        });
+        return sent;
+    }
+
+    private long unreadBytes() {
+        // Arrays are compared by identity, so a body that several clients share counts once.
+        return unread.values().stream()
+                .distinct()
+                .mapToLong(body -> body.length)
+                .sum();
+    }
+
+    /** Disconnects a client, and counts it as a slow reader if its response is still pending. */
+    void cutOff(Channel client) {
+        if (unread.remove(client) == null) {
+            NetworkLoop.close(client);
+        } else {
+            refusals.accept(HttpRefusal.SLOW_READER);
+            NetworkLoop.reset(client);
+        }
+    }
+}

@@ -1,0 +1,215 @@
+package dev.holdfast.agent.api.http;
+
+import dev.holdfast.agent.monitoring.status.HttpRefusal;
+import dev.holdfast.peer.net.Listener;
+import io.netty.handler.codec.TooLongFrameException;
+import io.netty.handler.codec.http.HttpMethod;
+import io.netty.handler.codec.http.HttpRequest;
+import io.netty.util.NetUtil;
+import java.io.IOException;
+import java.net.InetSocketAddress;
+import java.net.URI;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.BooleanSupplier;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The agent's read-only HTTP server for the status page, the JSON API, health checks and Prometheus metrics.
+ *
+ * <p>If the address cannot be bound, the agent runs without HTTP and retries. The server also shuts down
+ * temporarily when the process is almost out of file descriptors, to free those that its clients hold.
+ */
+public final class HttpApi implements AutoCloseable {
+    private static final Logger LOG = LoggerFactory.getLogger(HttpApi.class);
+    private static final String TOO_MANY_FILES = "too many open files in this process (ulimit -n)";
+    private static final Duration RETRY_INTERVAL = Duration.ofSeconds(5);
+
+    private final InetSocketAddress listenAddress;
+    private final List<String> names;
+    private final Map<String, PageCache> pages;
+    private final ServerSentEvents streams;
+    private final Duration retryInterval;
+    private final BooleanSupplier hasSpareDescriptors;
+    private final Thread supervisor;
+    private volatile AllowedHosts allowedHosts = new AllowedHosts(Set.of());
+    private volatile @Nullable Listener server;
+    private boolean closed;
+
+    /**
+     * Starts serving as soon as the address can be bound.
+     *
+     * @param names DNS names to answer under, besides this host's own
+     */
+    public HttpApi(InetSocketAddress listenAddress, List<String> names, Pages pages, ServerSentEvents streams) {
+        this(listenAddress, names, pages, streams, RETRY_INTERVAL, OpenFileLimit::hasRoom);
+    }
+
+    HttpApi(
+            InetSocketAddress listenAddress,
+            List<String> names,
+            Pages pages,
+            ServerSentEvents streams,
+            Duration retryInterval,
+            BooleanSupplier hasSpareDescriptors) {
+        this.listenAddress = listenAddress;
+        this.names = List.copyOf(names);
+        this.streams = streams;
+        this.retryInterval = retryInterval;
+        this.hasSpareDescriptors = hasSpareDescriptors;
+        this.pages = Map.of(
+                "/metrics", new PageCache(pages::metrics),
+                "/healthz", new PageCache(pages::health),
+                "/readyz", new PageCache(pages::readiness),
+                "/api/v1/status", new PageCache(pages::status),
+                "/api/v1/cluster", new PageCache(pages::cluster));
+        this.supervisor = Thread.ofVirtual().name("http-open").start(this::supervise);
+    }
+
+    /** Returns the bound address, if the server is listening. */
+    public @Nullable InetSocketAddress address() {
+        Listener current = server;
+        return current == null ? null : (InetSocketAddress) current.address();
+    }
+
+    /** Stops serving and aborts running requests. */
+    @Override
+    public void close() {
+        supervisor.interrupt();
+        synchronized (this) {
+            closed = true;
+            stopServing();
+        }
+    }
+
+    /** Periodically starts or stops the server as needed, until {@link #close} interrupts the thread. */
+    private void supervise() {
+        // Load the page now, so that the event loop never reads from disk.
+        var _ = StatusPage.get();
+        String addressText = NetUtil.toSocketAddressString(listenAddress);
+        boolean warned = false;
+        boolean serving = false;
+        while (true) {
+            // DHCP may name the host after the agent has started.
+            allowedHosts = AllowedHosts.ofThisHost(names);
+            try {
+                if (serving && !hasSpareDescriptors.getAsBoolean()) {
+                    stopServing();
+                    serving = false;
+                    warned = true;
+                    LOG.warn("HTTP closes {} and its connections and will try again: {}", addressText, TOO_MANY_FILES);
+                } else if (!serving) {
+                    serving = tryOpen();
+                    if (!serving) {
+                        return;
+                    }
+                    warned = false;
+                    LOG.info("HTTP listens on {}", addressText);
+                }
+            } catch (IOException e) {
+                if (!warned) {
+                    LOG.warn("HTTP can't listen on {}, will try again: {}", addressText, e.getMessage());
+                    warned = true;
+                }
+            }
+            try {
+                Thread.sleep(retryInterval);
+            } catch (InterruptedException e) {
+                return;
+            }
+        }
+    }
+
+    private synchronized void stopServing() {
+        if (server != null) {
+            server.close();
+            server = null;
+        }
+    }
+
+    private synchronized boolean tryOpen() throws IOException {
+        if (closed) {
+            return false;
+        }
+        if (!hasSpareDescriptors.getAsBoolean()) {
+            // A server that starts only partly would leak its descriptors.
+            throw new IOException(TOO_MANY_FILES);
+        }
+        ClientLimits limits = new ClientLimits(streams::refused);
+        server = new Listener(
+                listenAddress, Integer.MAX_VALUE, client -> new HttpExchange(client, limits, this::route).start());
+        return true;
+    }
+
+    private void route(HttpRequest request, HttpExchange exchange) {
+        Optional<String> path = parsePath(request);
+        if (path.isEmpty()) {
+            exchange.refuse(
+                    request.decoderResult().cause() instanceof TooLongFrameException ? 431 : 400,
+                    "bad request: expected HTTP/1.1 and at most " + HttpExchange.MAX_REQUEST + " bytes");
+        } else if (!request.method().equals(HttpMethod.GET) && !request.method().equals(HttpMethod.HEAD)) {
+            exchange.header("Allow", "GET, HEAD");
+            exchange.refuse(405, "only GET and HEAD: nothing can be changed here");
+        } else if (!allowedHosts.permits(path.get(), request.headers())) {
+            HttpRefusal refusal = HttpRefusal.UNKNOWN_HOST;
+            streams.refused(refusal);
+            exchange.refuse(403, refusal.label() + ": " + refusal.text());
+        } else {
+            serve(path.get(), request, exchange);
+        }
+    }
+
+    private void serve(String path, HttpRequest request, HttpExchange exchange) {
+        if (pages.containsKey(path)) {
+            exchange.send(pages.get(path).get());
+        } else if (path.equals("/api/v1/events")) {
+            exchange.stream(request, "text/event-stream", () -> streams.serve(exchange));
+        } else if (path.equals("/")) {
+            exchange.header("Content-Security-Policy", StatusPage.get().contentSecurityPolicy());
+            exchange.send(StatusPage.get().answer());
+        } else {
+            exchange.send(
+                    PageCache.Answer.text(
+                            404,
+                            "not found; the paths are /, /api/v1/status, /api/v1/cluster, /api/v1/events, /metrics, /healthz and /readyz"));
+        }
+    }
+
+    /** Returns the decoded path without its query, or empty if the request is invalid. */
+    private static Optional<String> parsePath(HttpRequest request) {
+        if (!request.decoderResult().isSuccess() || request.protocolVersion().majorVersion() != 1) {
+            return Optional.empty();
+        }
+        try {
+            return Optional.ofNullable(URI.create(request.uri()).getPath());
+        } catch (IllegalArgumentException e) {
+            return Optional.empty();
+        }
+    }
+
+    /** The pages that the server offers. Several virtual threads may call these methods at once. */
+    public interface Pages {
+        /** The status code, content type and body of an HTTP response. */
+        record Page(int status, String contentType, String body) {}
+
+        /** {@code /metrics}: Prometheus' text format. */
+        Page metrics();
+
+        /** {@code /healthz}: 200 while the event loop answers within a second, 503 otherwise. */
+        Page health();
+
+        /** {@code /readyz}: 200 once the VRRP engine has applied the configuration. */
+        Page readiness();
+
+        /** {@code /api/v1/status}: JSON. */
+        Page status();
+
+        /** {@code /api/v1/cluster}: JSON, the status of all agents. */
+        Page cluster();
+    }
+}

@@ -1,0 +1,102 @@
+package dev.holdfast.agent.api.http;
+
+import dev.holdfast.agent.api.http.HttpApi.Pages;
+import dev.holdfast.agent.monitoring.metrics.AgentMetrics;
+import dev.holdfast.agent.monitoring.views.ClusterStatusCollector;
+import dev.holdfast.agent.monitoring.views.StatusViews;
+import dev.holdfast.agent.runtime.text.JsonCodec;
+import dev.holdfast.config.HoldfastConfig;
+import java.util.function.BooleanSupplier;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Implements the agent's read-only HTTP endpoints: liveness, readiness, Prometheus metrics, and the status as
+ * JSON.
+ */
+public final class HttpPages implements Pages {
+    private static final String TEXT = "text/plain; charset=utf-8";
+    private static final String EVENT_LOOP_UNRESPONSIVE = "the event loop does not answer";
+
+    private final StatusViews statusService;
+    private final StatusPageFeed statusFeed;
+    private final BooleanSupplier alive;
+    private final BooleanSupplier ready;
+    private final Supplier<HoldfastConfig> config;
+    private @Nullable AgentMetrics meters;
+
+    /**
+     * Creates the endpoints.
+     *
+     * @param alive whether the VRRP event loop responds
+     * @param ready whether the VRRP engine runs the configured instances
+     */
+    public HttpPages(
+            StatusViews statusService,
+            StatusPageFeed statusFeed,
+            Supplier<HoldfastConfig> config,
+            BooleanSupplier alive,
+            BooleanSupplier ready) {
+        this.alive = alive;
+        this.statusService = statusService;
+        this.statusFeed = statusFeed;
+        this.ready = ready;
+        this.config = config;
+    }
+
+    /** Creates the meters lazily, because many hosts are never scraped. */
+    private synchronized AgentMetrics meters() {
+        if (meters == null) {
+            meters = new AgentMetrics(
+                    statusService::snapshot,
+                    statusService::betweenHosts,
+                    () -> config.get().http().keepalivedMetrics());
+        }
+        return meters;
+    }
+
+    @Override
+    public Page metrics() {
+        return new Page(200, "text/plain; version=0.0.4; charset=utf-8", meters().scrape());
+    }
+
+    @Override
+    public Page health() {
+        return alive.getAsBoolean() ? new Page(200, TEXT, "ok\n") : new Page(503, TEXT, EVENT_LOOP_UNRESPONSIVE + "\n");
+    }
+
+    @Override
+    public Page readiness() {
+        return ready.getAsBoolean() ? new Page(200, TEXT, "ready\n") : new Page(503, TEXT, "not ready\n");
+    }
+
+    @Override
+    public Page status() {
+        return statusService
+                .own()
+                .map(JsonCodec::write)
+                .map(HttpPages::json)
+                .orElseGet(() -> unavailable(EVENT_LOOP_UNRESPONSIVE));
+    }
+
+    @Override
+    public Page cluster() {
+        try {
+            return statusFeed
+                    .complete(ClusterStatusCollector.TIMEOUT.multipliedBy(2))
+                    .map(version -> json(version.json()))
+                    .orElseGet(() -> unavailable("not known yet"));
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+            return unavailable("the agent is leaving");
+        }
+    }
+
+    private static Page json(String body) {
+        return new Page(200, "application/json", body + "\n");
+    }
+
+    private static Page unavailable(String error) {
+        return new Page(503, "application/json", "{\"error\":\"" + error + "\"}\n");
+    }
+}

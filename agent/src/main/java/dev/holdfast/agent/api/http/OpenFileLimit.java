@@ -1,0 +1,35 @@
+package dev.holdfast.agent.api.http;
+
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.file.Files;
+import java.nio.file.Path;
+
+/** Checks whether this process can open a few more files before it reaches {@code ulimit -n}. */
+final class OpenFileLimit {
+    /** Enough for a script's pipes, a file in the run-dir and a VRRP socket at the same time. */
+    private static final int SPARE_DESCRIPTORS = 8;
+
+    private static final Path DEV_NULL = Path.of("/dev/null");
+
+    private OpenFileLimit() {}
+
+    /** Tests by opening files, because the limit can change while the process runs. */
+    static boolean hasRoom() {
+        try {
+            openTogether(SPARE_DESCRIPTORS);
+            return true;
+        } catch (IOException e) {
+            // The open may have failed because the file is missing. Checking that needs no descriptor.
+            return !Files.exists(DEV_NULL);
+        }
+    }
+
+    private static void openTogether(int count) throws IOException {
+        try (InputStream _ = Files.newInputStream(DEV_NULL)) {
+            if (count > 1) {
+                openTogether(count - 1);
+            }
+        }
+    }
+}

@@ -1,0 +1,109 @@
+package dev.holdfast.agent.api.http;
+
+import dev.holdfast.agent.monitoring.status.HttpRefusal;
+import java.nio.charset.StandardCharsets;
+import java.time.Duration;
+import java.util.EnumMap;
+import java.util.Map;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Pushes the cluster's status to the status page as server-sent events (WHATWG HTML, section 9.2). It also keeps
+ * the HTTP server's refusal counters.
+ *
+ * <p>Each stream ends before the server's response timeout, and the browser then reconnects. Streams have no
+ * limit besides {@link ClientLimits}, because a single client could exhaust a separate limit.
+ */
+public final class ServerSentEvents {
+    private static final Logger LOG = LoggerFactory.getLogger(ServerSentEvents.class);
+
+    /** Below {@link HttpExchange}'s limit of 30 s, with room for a last write. */
+    static final Duration STREAM_LIFETIME = Duration.ofSeconds(25);
+
+    /** The longest time between two events. After 1.5 s without one, the page treats the host as unreachable. */
+    private static final Duration HEARTBEAT_INTERVAL = Duration.ofSeconds(1);
+
+    private static final byte[] RECONNECT_DELAY_FIELD = bytes("retry: 500\n\n");
+    private static final byte[] HEARTBEAT = bytes("event: beat\ndata: 1\n\n");
+
+    private final Feed feed;
+    private final Map<HttpRefusal, Long> refusals = new EnumMap<>(HttpRefusal.class);
+    private byte @Nullable [] latestChunk;
+    private long latestNumber;
+
+    public ServerSentEvents(Feed feed) {
+        this.feed = feed;
+    }
+
+    /** Returns the number of refused clients by reason. Reasons that never occurred are omitted. */
+    public Map<HttpRefusal, Long> refusals() {
+        synchronized (refusals) {
+            return Map.copyOf(refusals);
+        }
+    }
+
+    /** Streams events until the stream's lifetime ends or the client disconnects. */
+    void serve(HttpExchange exchange) {
+        long deadline = System.nanoTime() + STREAM_LIFETIME.toNanos();
+        try {
+            byte[] next = RECONNECT_DELAY_FIELD;
+            long lastSent = 0;
+            while (exchange.part(next) && deadline - System.nanoTime() > 0) {
+                Optional<Feed.Version> version = feed.next(lastSent, HEARTBEAT_INTERVAL);
+                lastSent = version.map(Feed.Version::number).orElse(lastSent);
+                next = version.map(this::encode).orElse(HEARTBEAT);
+            }
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+        }
+    }
+
+    /** Encodes each version once, so that all clients share the bytes. */
+    private synchronized byte[] encode(Feed.Version version) {
+        byte[] chunk = latestChunk;
+        if (chunk == null || version.number() != latestNumber) {
+            chunk = bytes("event: cluster\ndata: " + version.json() + "\n\n");
+            latestChunk = chunk;
+            latestNumber = version.number();
+        }
+        return chunk;
+    }
+
+    private static byte[] bytes(String text) {
+        return text.getBytes(StandardCharsets.UTF_8);
+    }
+
+    /** Counts a refused client. */
+    void refused(HttpRefusal reason) {
+        LOG.debug("HTTP refuses a client: {}: {}", reason.label(), reason.text());
+        synchronized (refusals) {
+            refusals.merge(reason, 1L, Long::sum);
+        }
+    }
+
+    /**
+     * A changing value of which only the latest version matters. A slow reader skips versions, so nothing queues up in
+     * memory.
+     */
+    public interface Feed {
+        /**
+         * One version of the value.
+         *
+         * @param number increases with each version
+         * @param json the value as a single line of JSON
+         */
+        record Version(long number, String json) {}
+
+        /**
+         * Waits for a version newer than the given one. Several virtual threads may call this at once.
+         *
+         * @param afterVersion a version number; 0 accepts any version
+         * @param timeout how long to wait
+         * @return empty if there was none in time
+         */
+        Optional<Version> next(long afterVersion, Duration timeout) throws InterruptedException;
+    }
+}

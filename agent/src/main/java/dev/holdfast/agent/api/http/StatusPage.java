@@ -1,0 +1,51 @@
+package dev.holdfast.agent.api.http;
+
+import dev.holdfast.agent.api.http.HttpApi.Pages;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.UncheckedIOException;
+import java.nio.charset.StandardCharsets;
+import java.security.MessageDigest;
+import java.security.NoSuchAlgorithmException;
+import java.util.Base64;
+
+/**
+ * The HTML status page and its Content Security Policy. The policy allows only the page's own style and script,
+ * identified by hash, and only connections to this agent. So HTML injected through a name can't run code.
+ *
+ * @param contentSecurityPolicy the header's value
+ * @param answer the encoded page, shared by all clients
+ */
+record StatusPage(String contentSecurityPolicy, PageCache.Answer answer) {
+    private static final StatusPage PAGE = load();
+
+    static StatusPage get() {
+        return PAGE;
+    }
+
+    private static StatusPage load() {
+        try (InputStream in = StatusPage.class.getResourceAsStream("status.html")) {
+            if (in == null) {
+                throw new IllegalStateException("the build left out the status page");
+            }
+            String html = new String(in.readAllBytes(), StandardCharsets.UTF_8);
+            return new StatusPage(
+                    "default-src 'none'; base-uri 'none'; form-action 'none'; frame-ancestors 'none'; connect-src 'self'; "
+                            + "style-src " + hash(html, "style") + "; script-src " + hash(html, "script"),
+                    new PageCache.Answer(new Pages.Page(200, "text/html; charset=utf-8", html)));
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+    }
+
+    private static String hash(String html, String element) {
+        int start = html.indexOf("<" + element + ">") + element.length() + 2;
+        String content = html.substring(start, html.indexOf("</" + element + ">", start));
+        try {
+            byte[] hash = MessageDigest.getInstance("SHA-256").digest(content.getBytes(StandardCharsets.UTF_8));
+            return "'sha256-" + Base64.getEncoder().encodeToString(hash) + "'";
+        } catch (NoSuchAlgorithmException e) {
+            throw new IllegalStateException("every Java has SHA-256", e);
+        }
+    }
+}

@@ -1,0 +1,193 @@
+package dev.holdfast.agent.api.http;
+
+import dev.holdfast.agent.api.http.ServerSentEvents.Feed;
+import dev.holdfast.agent.monitoring.history.Event;
+import dev.holdfast.agent.monitoring.status.ClusterReport.Agent;
+import dev.holdfast.agent.monitoring.status.ClusterReport;
+import dev.holdfast.agent.monitoring.status.HostReport;
+import dev.holdfast.agent.monitoring.status.ReportCodec;
+import dev.holdfast.agent.runtime.schedule.Scheduler;
+import dev.holdfast.swarm.core.finding.Finding;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Publishes the status of all agents to the web status page, as numbered versions that clients wait for. Polling
+ * runs only while a client is reading. This host and its peers are polled by separate jobs, so an unresponsive
+ * peer never delays this host's status.
+ */
+public final class StatusPageFeed implements Feed, AutoCloseable {
+    /** How often the status is polled. VRRP transitions also trigger an update. */
+    private static final Duration POLL_INTERVAL = Duration.ofSeconds(1);
+
+    /** Updates continue for this long after the last request. */
+    private static final Duration IDLE_TIMEOUT = Duration.ofSeconds(15);
+
+    private final Source source;
+    private List<Agent> peerReports = List.of();
+    private final Map<String, LastAnswer> lastAnswers = new HashMap<>();
+    private boolean peersPolled;
+    private @Nullable Version latest;
+    private boolean latestIsComplete;
+
+    /** The checksum of the latest version, without its timestamp. */
+    private @Nullable String latestChecksum;
+
+    private long activeUntilNanos;
+    private final Scheduler.Job localJob;
+    private final Scheduler.Job peersJob;
+    private long lastVersionNumber;
+    private boolean running;
+    private boolean closed;
+
+    /** Where the agents' status comes from. */
+    public interface Source {
+        /** Returns this agent's report, or empty if its event loop does not respond. */
+        Optional<HostReport> own();
+
+        /** Polls the other agents, which may take up to {@link ClusterStatusCollector#TIMEOUT}. */
+        List<Agent> others() throws InterruptedException;
+
+        /** Returns the events of all hosts, oldest first. */
+        List<Event> history();
+    }
+
+    /** The name and time of an agent's last answer. */
+    private record LastAnswer(String node, Instant at) {}
+
+    public StatusPageFeed(Source source, Scheduler scheduler) {
+        this.source = source;
+        localJob = scheduler.every("page-own", this::nextDelay, this::pollLocal);
+        peersJob = scheduler.every("page-others", this::nextDelay, this::pollPeers);
+    }
+
+    @Override
+    public synchronized Optional<Version> next(long afterVersion, Duration timeout) throws InterruptedException {
+        long deadline = System.nanoTime() + timeout.toNanos();
+        activeUntilNanos = System.nanoTime() + timeout.plus(IDLE_TIMEOUT).toNanos();
+        start();
+        while (latest == null || latest.number() <= afterVersion) {
+            long remaining = deadline - System.nanoTime();
+            if (remaining <= 0 || closed) {
+                return Optional.empty();
+            }
+            wait(TimeUnit.NANOSECONDS.toMillis(remaining) + 1);
+        }
+        return Optional.of(latest);
+    }
+
+    /** Waits for a version that has the other agents' answers. Returns the latest version after the timeout. */
+    public synchronized Optional<Version> complete(Duration timeout) throws InterruptedException {
+        long deadline = System.nanoTime() + timeout.toNanos();
+        Optional<Version> version = next(0, timeout);
+        while (version.isPresent() && !latestIsComplete) {
+            Duration remaining = Duration.ofNanos(deadline - System.nanoTime());
+            if (!remaining.isPositive()) {
+                break;
+            }
+            Optional<Version> later = next(version.get().number(), remaining);
+            version = later.isPresent() ? later : version;
+        }
+        return version;
+    }
+
+    /** Triggers an update for all clients. Never blocks; may be called on the event loop. */
+    public void changed() {
+        localJob.wake();
+    }
+
+    @Override
+    public synchronized void close() {
+        closed = true;
+        notifyAll();
+    }
+
+    private void start() {
+        if (!running && !closed) {
+            running = true;
+            latest = null;
+            latestChecksum = null;
+            latestIsComplete = false;
+            peersPolled = false;
+            peerReports = List.of();
+            localJob.wake();
+            peersJob.wake();
+        }
+    }
+
+    private void pollLocal() {
+        if (hasReaders()) {
+            publish(source.own());
+        }
+    }
+
+    private void pollPeers() throws InterruptedException {
+        if (hasReaders()) {
+            List<Agent> answers = source.others();
+            synchronized (this) {
+                peerReports = answers;
+                peersPolled = true;
+            }
+            localJob.wake();
+        }
+    }
+
+    private Duration nextDelay() {
+        return hasReaders() ? POLL_INTERVAL : Scheduler.UNTIL_WOKEN;
+    }
+
+    private synchronized boolean hasReaders() {
+        running = running && !closed && System.nanoTime() - activeUntilNanos <= 0;
+        return running;
+    }
+
+    private void publish(Optional<HostReport> localReport) {
+        List<Agent> answers;
+        boolean isComplete;
+        synchronized (this) {
+            answers = peerReports;
+            isComplete = peersPolled;
+        }
+        lastAnswers.keySet().retainAll(answers.stream().map(Agent::address).toList());
+        List<Agent> agents = Stream.concat(
+                        Stream.of(Agent.here(localReport.orElse(null))),
+                        answers.stream().map(this::withLastAnswer))
+                .toList();
+        ClusterReport report =
+                isComplete ? ClusterReport.of(agents, Instant.now()) : partialReport(agents, localReport);
+        ReportCodec.ForPage page = ReportCodec.forPage(report, source.history());
+        synchronized (this) {
+            if (!page.checksum().equals(latestChecksum)) {
+                latestChecksum = page.checksum();
+                latest = new Version(++lastVersionNumber, page.json());
+                latestIsComplete = isComplete;
+                notifyAll();
+            }
+        }
+    }
+
+    /** Returns a report with only this host's problems, for use until the peers have been polled. */
+    private static ClusterReport partialReport(List<Agent> agents, Optional<HostReport> localReport) {
+        List<Finding> problems = localReport.map(HostReport::problems).orElse(List.of());
+        return new ClusterReport(agents, problems, List.of(), false, Instant.now());
+    }
+
+    /** Remembers when an agent responds, and fills in that name and time once it stops responding. */
+    private Agent withLastAnswer(Agent agent) {
+        if (agent.status() != null) {
+            lastAnswers.put(agent.address(), new LastAnswer(agent.name(), Instant.now()));
+            return agent;
+        }
+        LastAnswer last = lastAnswers.get(agent.address());
+        return last == null
+                ? agent
+                : Agent.silent(agent.address(), last.node(), agent.error(), agent.silence(), last.at());
+    }
+}

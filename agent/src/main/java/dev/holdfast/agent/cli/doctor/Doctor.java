@@ -1,0 +1,374 @@
+package dev.holdfast.agent.cli.doctor;
+
+import dev.holdfast.agent.api.control.ControlClient;
+import dev.holdfast.agent.monitoring.firewall.FirewallProbes;
+import dev.holdfast.agent.monitoring.status.ClusterReport;
+import dev.holdfast.agent.monitoring.status.HostFindings;
+import dev.holdfast.agent.runtime.ControlException;
+import dev.holdfast.config.ConfigHostChecks.Host;
+import dev.holdfast.config.HoldfastConfig;
+import dev.holdfast.config.LoadedConfig;
+import dev.holdfast.config.TrackConfig;
+import dev.holdfast.config.report.ConfigWarning;
+import dev.holdfast.swarm.core.finding.Causes;
+import dev.holdfast.swarm.core.finding.Code;
+import dev.holdfast.swarm.core.finding.Finding;
+import dev.holdfast.vrrp.engine.advert.NetworkScan;
+import dev.holdfast.vrrp.engine.advert.ObservedAdvert;
+import dev.holdfast.vrrp.engine.host.InterfaceInfo;
+import dev.holdfast.vrrp.engine.spec.InstanceSpec;
+import dev.holdfast.vrrp.engine.spec.Transport;
+import dev.holdfast.vrrp.engine.spec.VipAddress;
+import dev.holdfast.vrrp.engine.status.EngineException;
+import dev.holdfast.vrrp.net.IpAddress;
+import dev.holdfast.vrrp.net.IpFamily;
+import dev.holdfast.vrrp.wire.Authentication;
+import java.io.IOException;
+import java.net.UnixDomainSocketAddress;
+import java.nio.channels.SocketChannel;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermission;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.Consumer;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/**
+ * Runs the checks of {@code holdfast doctor}: the configuration file, scripts, capabilities, Docker's socket,
+ * network interfaces, other VRRP routers and firewalls. Each problem becomes a {@link Finding} with a command
+ * that fixes it. The checks change nothing, but block for a few seconds while they listen for VRRP adverts.
+ */
+public final class Doctor {
+    /** The word in {@link Result#openPorts} that the user has to replace with the hosts' subnet. */
+    public static final String SUBNET_PLACEHOLDER = "NETWORK";
+
+    /** The number of advert intervals for which to listen for other routers. */
+    private static final int LISTEN_INTERVALS = 3;
+
+    private static final Duration MAX_LISTEN_TIME = Duration.ofSeconds(10);
+    private static final Set<PosixFilePermission> WORLD_READABLE = Set.of(PosixFilePermission.OTHERS_READ);
+
+    private final HoldfastConfig config;
+    private final ConfigFix fix;
+    private final List<Finding> findings = new ArrayList<>();
+    private final List<String> skipped = new ArrayList<>();
+    private final HostFacts host = new HostFacts(skipped);
+    private int checks;
+
+    private final Consumer<String> progress;
+
+    private Doctor(HoldfastConfig config, ConfigFix fix, Consumer<String> progress) {
+        this.config = config;
+        this.fix = fix;
+        this.progress = progress;
+    }
+
+    /**
+     * The result of all checks, and the output of {@code doctor --json}.
+     *
+     * @param checks the number of checks that ran
+     * @param findings the problems, most severe first
+     * @param unseen the checks that were skipped, each with its reason
+     * @param unmeasured the traffic that could not be tested against firewalls, each with its reason
+     * @param openPorts commands that open all required ports; empty if all traffic was tested
+     */
+    public record Result(
+            int checks, List<Finding> findings, List<String> unseen, List<String> unmeasured, List<String> openPorts) {
+        public Result {
+            findings = List.copyOf(findings);
+            unseen = List.copyOf(unseen);
+            unmeasured = List.copyOf(unmeasured);
+            openPorts = List.copyOf(openPorts);
+        }
+    }
+
+    /** Returns the result for a host that has no configuration file. */
+    public static Result ofMissingConfig(Path file) {
+        Path keepalived = Path.of("/etc/keepalived/keepalived.conf");
+        String remedy = Files.exists(keepalived)
+                ? "holdfast init   # takes over " + keepalived
+                : "holdfast init   # asks, and writes it";
+        Finding missing = new Finding(
+                Code.CONFIGURATION_MISSING,
+                file.toString(),
+                "there is no " + file + ", and no other file was given with -c",
+                remedy);
+        return new Result(1, List.of(missing), List.of(), List.of(), List.of());
+    }
+
+    /**
+     * Runs all checks on this host.
+     *
+     * @param loaded the configuration that the agent uses or will use
+     * @param file the path of that configuration
+     * @param hocon whether the file is in Holdfast's own format
+     * @param cluster the cluster's status; empty if no agent is running
+     * @param agent a client of the local agent, which exchanges test packets with the other hosts
+     * @param progress receives the name of each check as it starts
+     */
+    public static Result of(
+            LoadedConfig loaded,
+            Path file,
+            boolean hocon,
+            Optional<ClusterReport> cluster,
+            ControlClient agent,
+            Consumer<String> progress)
+            throws InterruptedException {
+        HoldfastConfig config = loaded.config();
+        Doctor doctor = new Doctor(config, new ConfigFix(file, hocon), progress);
+        progress.accept("the configuration " + file);
+        doctor.checkFilePermissions(file);
+        ScriptCheck.all(config, doctor::add);
+        doctor.checkConfigWarnings(loaded);
+        if (cluster.isEmpty()) {
+            // A running agent has its capabilities, even if this user does not.
+            doctor.checkCapabilities();
+        }
+        doctor.checkDockerSocket(cluster.isPresent());
+        doctor.checkNetwork();
+        List<String> unmeasured;
+        if (cluster.isPresent()) {
+            unmeasured = doctor.checkFirewalls(agent);
+            doctor.addClusterFindings(cluster.get());
+        } else {
+            unmeasured = List.of("packets between the hosts: no agent runs here");
+            doctor.skipped.add("the other agents: no agent runs here that could ask them");
+        }
+        return new Result(
+                doctor.checks,
+                Causes.fold(doctor.findings),
+                doctor.skipped.stream().distinct().toList(),
+                unmeasured,
+                unmeasured.isEmpty() ? List.of() : FirewallAdvice.openAll(config));
+    }
+
+    private void checkCapabilities() {
+        host.capabilities()
+                .ifPresent(effective -> add(SystemSettingsCheck.capabilities(
+                        effective, config.vrrp().realTime())));
+    }
+
+    private void addClusterFindings(ClusterReport cluster) {
+        progress.accept("the status of the agents");
+        // Warnings about this file have already been reported, with more specific fixes.
+        boolean sameFile = cluster.file().equals(fix.file().toString());
+        add(cluster.findings()
+                .filter(problem -> !(sameFile && HostFindings.isOwnWarning(problem)))
+                .toList());
+    }
+
+    /** Has the agent exchange test packets with the other hosts, and returns the traffic that it could not test. */
+    private List<String> checkFirewalls(ControlClient agent) {
+        progress.accept("packets to and from the other hosts");
+        try {
+            FirewallProbes.Report report = agent.ask("probe", FirewallProbes.Report.class);
+            Map<String, String> outputs = new HashMap<>();
+            FirewallAdvice advice =
+                    new FirewallAdvice(command -> outputs.computeIfAbsent(command, this::commandOutput));
+            add(report.lost().stream().map(advice::problem).toList());
+            return report.unmeasured();
+        } catch (ControlException e) {
+            return List.of("packets between the hosts: " + e.getMessage());
+        }
+    }
+
+    private String commandOutput(String command) {
+        try {
+            return host.tool(command.split(" ", -1)).orElse("");
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+            return "";
+        }
+    }
+
+    /** Returns only the problems that the agents report, for a user who may not read the configuration. */
+    public static Result ofAgentsAlone(ClusterReport cluster) {
+        return new Result(
+                1,
+                cluster.problems(),
+                List.of("everything else: this user may not read the configuration"),
+                List.of("packets between the hosts: that needs sudo"),
+                List.of());
+    }
+
+    private void checkConfigWarnings(LoadedConfig loaded) {
+        List<ConfigWarning> warnings = loaded.warningsOnThisHost().stream()
+                // ScriptCheck and InterfaceCheck report these problems, each with a fix.
+                .filter(warning -> switch (warning.reason()) {
+                    case SCRIPT_MISSING,
+                            SCRIPT_NOT_EXECUTABLE,
+                            SCRIPT_WRITABLE_BY_OTHERS,
+                            USER_MISSING,
+                            INTERFACE_MISSING,
+                            INTERFACE_IS_PORT -> false;
+                    default -> true;
+                })
+                .toList();
+        List<Finding> problems = HostFindings.ofWarnings(warnings, fix.file().toString());
+        add(problems);
+        if (warnings.size() > problems.size()) {
+            skipped.add(
+                    (warnings.size() - problems.size()) + " notes on the configuration: holdfast check " + fix.file());
+        }
+    }
+
+    /** Counts one check and records its findings. */
+    private void add(List<Finding> problems) {
+        checks++;
+        findings.addAll(problems);
+    }
+
+    private void checkFilePermissions(Path file) {
+        boolean hasPassword =
+                config.vrrp().specs().stream().anyMatch(spec -> spec.authentication() instanceof Authentication.Pass);
+        if (hasPassword && HostFacts.permits(file, WORLD_READABLE)) {
+            add(List.of(new Finding(
+                    Code.PASSWORD_READABLE,
+                    file.toString(),
+                    "everybody may read " + file + ", which holds a password",
+                    "chmod o= " + file)));
+        } else {
+            add(List.of());
+        }
+    }
+
+    private void checkDockerSocket(boolean agentRuns) {
+        if (!config.swarm().enabled()
+                || !"unix".equals(config.swarm().dockerHost().getScheme())) {
+            return;
+        }
+        Path socket = Path.of(config.swarm().dockerHost().getPath());
+        progress.accept("Docker");
+        if (agentRuns && Files.exists(socket) && !Files.isWritable(socket)) {
+            // This user lacks access to the socket, but the running agent may well have it.
+            return;
+        }
+        if (!Files.exists(socket) && !expectsDocker()) {
+            skipped.add("Docker: it is not installed; it will be watched when it comes");
+        } else if (!Files.exists(socket)) {
+            add(List.of(new Finding(
+                    Code.DOCKER_SOCKET_MISSING,
+                    socket.toString(),
+                    "the Swarm is watched, and " + socket + " is not there",
+                    "systemctl start docker")));
+        } else if (!Files.isReadable(socket) || !Files.isWritable(socket)) {
+            add(List.of(new Finding(
+                    Code.DOCKER_SOCKET_REFUSED,
+                    socket.toString(),
+                    "this user may not use " + socket,
+                    "sudo holdfast doctor   # or: usermod -aG docker USER, which gives that user root access")));
+        } else if (!acceptsConnections(socket)) {
+            add(List.of(new Finding(
+                    Code.DOCKER_SOCKET_REFUSED,
+                    socket.toString(),
+                    "the Swarm is watched, and Docker does not run: nobody listens at " + socket,
+                    "systemctl start docker   # if it stops again: journalctl -u docker, and holdfast heal status")));
+        } else {
+            add(List.of());
+        }
+    }
+
+    private boolean expectsDocker() {
+        boolean hasUnit = Stream.of("/etc", "/lib", "/usr/lib")
+                .anyMatch(root -> Files.exists(Path.of(root, "systemd/system/docker.service")));
+        boolean requiresSwarm = config.vrrp().groupedInstances().stream()
+                .flatMap(instance -> instance.track().swarm().stream())
+                .anyMatch(TrackConfig.SwarmTracking.ON::equals);
+        return hasUnit || requiresSwarm;
+    }
+
+    private static boolean acceptsConnections(Path socket) {
+        try (SocketChannel _ = SocketChannel.open(UnixDomainSocketAddress.of(socket))) {
+            return true;
+        } catch (IOException e) {
+            return false;
+        }
+    }
+
+    private void checkNetwork() throws InterruptedException {
+        List<InterfaceInfo> interfaces;
+        try {
+            interfaces = NetworkScan.networkCards();
+        } catch (EngineException e) {
+            skipped.add("interfaces: " + e.getMessage());
+            return;
+        }
+        List<InstanceSpec> specs = config.vrrp().specs();
+        progress.accept("interfaces");
+        Set<IpAddress> virtualAddresses = specs.stream()
+                .flatMap(spec -> Stream.concat(spec.addresses().stream(), spec.excludedAddresses().stream()))
+                .map(VipAddress::address)
+                .collect(Collectors.toSet());
+        List<InstanceSpec> runningKeepalived = host.keepalived();
+        List<InstanceSpec> enabledKeepalived = runningKeepalived.isEmpty() ? host.keepalivedAfterBoot() : List.of();
+        Map<Segment, List<InstanceSpec>> segments = new LinkedHashMap<>();
+        for (InstanceSpec spec : specs) {
+            checkInterface(spec, interfaces, virtualAddresses);
+            add(OtherRoutersCheck.keepalived(spec, runningKeepalived));
+            add(OtherRoutersCheck.keepalivedAfterBoot(spec, enabledKeepalived));
+            for (InterfaceInfo nic : interfaces) {
+                if (nic.name().equals(spec.interfaceName())) {
+                    checkNetworkd(spec, nic);
+                    if (nic.up() && spec.transport() instanceof Transport.Multicast) {
+                        segments.computeIfAbsent(new Segment(nic.index(), spec.family()), _ -> new ArrayList<>())
+                                .add(spec);
+                    }
+                }
+            }
+        }
+        for (var segment : segments.entrySet()) {
+            checkAdverts(segment.getKey(), segment.getValue());
+        }
+    }
+
+    private void checkInterface(InstanceSpec spec, List<InterfaceInfo> interfaces, Set<IpAddress> virtualAddresses) {
+        add(InterfaceCheck.card(spec, interfaces, virtualAddresses, fix));
+        add(InterfaceCheck.sideEffects(spec, interfaces, virtualAddresses, fix));
+        add(InterfaceCheck.port(spec, Host.ofThisHost()::masterOf, fix));
+        if (Host.isWireless(spec.interfaceName())) {
+            add(InterfaceCheck.wireless(spec, fix));
+        }
+        add(SystemSettingsCheck.kernel(spec, HostFacts::sysctl));
+    }
+
+    private void checkNetworkd(InstanceSpec spec, InterfaceInfo nic) {
+        // systemd-networkd treats an address with a lifetime as a DHCP lease, so there is no safe fix to suggest for
+        // it.
+        if (spec.vipLifetime().isZero()) {
+            host.networkd(nic.index())
+                    .ifPresent(files -> add(SystemSettingsCheck.networkd(nic.name(), files.link(), files.network())));
+        }
+    }
+    /** An interface and IP family. One scan covers all instances on it. */
+    private record Segment(int ifindex, IpFamily family) {}
+
+    private void checkAdverts(Segment segment, List<InstanceSpec> specs) throws InterruptedException {
+        Set<IpAddress> groups = new HashSet<>();
+        Duration listenTime = Duration.ZERO;
+        for (InstanceSpec spec : specs) {
+            if (spec.transport() instanceof Transport.Multicast multicast) {
+                groups.add(multicast.group(spec.family()));
+            }
+            Duration needed = spec.advertInterval().multipliedBy(LISTEN_INTERVALS);
+            listenTime = needed.compareTo(listenTime) > 0 ? needed : listenTime;
+        }
+        listenTime = listenTime.compareTo(MAX_LISTEN_TIME) > 0 ? MAX_LISTEN_TIME : listenTime;
+        progress.accept("adverts on " + specs.getFirst().interfaceName() + ", for "
+                + Math.max(1, listenTime.toSeconds()) + " s");
+        try {
+            Set<ObservedAdvert> adverts = NetworkScan.overhear(segment.ifindex(), segment.family(), groups, listenTime);
+            specs.forEach(spec -> add(OtherRoutersCheck.adverts(spec, adverts, fix)));
+        } catch (EngineException e) {
+            skipped.add("adverts on " + specs.getFirst().interfaceName() + ": " + e.getMessage());
+        }
+    }
+}

@@ -1,0 +1,179 @@
+package dev.holdfast.agent.cli.doctor;
+
+import dev.holdfast.agent.monitoring.firewall.FirewallProbes;
+import dev.holdfast.config.HoldfastConfig;
+import dev.holdfast.swarm.core.finding.Code;
+import dev.holdfast.swarm.core.finding.Finding;
+import dev.holdfast.vrrp.engine.ffi.Linux;
+import dev.holdfast.vrrp.net.IpFamily;
+import java.util.ArrayList;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.function.Function;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+
+/**
+ * Turns a lost test packet into a {@link Finding} with the command that opens this host's firewall. It detects
+ * which firewall is in use (firewalld, ufw, nftables or iptables), but does not interpret the existing rules.
+ */
+final class FirewallAdvice {
+    /** Matches a table header or a filter chain in the output of {@code nft list chains}. */
+    private static final Pattern TABLE_OR_CHAIN = Pattern.compile("(?m)^table (?<table>\\w+ \\S+)"
+            + "|chain (?<chain>[\\w.-]+) \\{[^}]*?type filter hook (?<hook>input|prerouting|output|postrouting)");
+
+    private final Function<String, String> commandOutput;
+
+    /** Creates an instance that inspects the firewall through a function from a command line to its output. */
+    FirewallAdvice(Function<String, String> commandOutput) {
+        this.commandOutput = commandOutput;
+    }
+
+    Finding problem(FirewallProbes.Lost lost) {
+        String packets = lost.traffic().text() + " from " + lost.from();
+        if (lost.traffic().large() && !lost.atSender()) {
+            return new Finding(
+                    Code.LARGE_PACKETS_LOST,
+                    lost.address(),
+                    packets + " do not reach " + lost.to() + ", but small ones do",
+                    "ip link show   # on both: the MTU must be the same, and the network between them must carry it");
+        }
+        String host = lost.atSender() ? lost.from() : lost.to();
+        boolean droppedByOtherHost = lost.inbound() == lost.atSender();
+        String remedy = droppedByOtherHost
+                ? "sudo holdfast doctor   # on " + host + ": it prints the command for that firewall"
+                : commandsToAllow(lost.traffic(), lost.address(), lost.inbound());
+        return new Finding(
+                Code.FIREWALL_DROPS,
+                lost.address(),
+                packets + " do not reach " + lost.to() + ": the firewall of " + host
+                        + (lost.atSender() ? " drops them on the way out" : " or the network drops them"),
+                remedy);
+    }
+
+    /** Returns one command for each firewall chain in use, because a packet has to pass all of them. */
+    private String commandsToAllow(RequiredTraffic traffic, String peer, boolean inbound) {
+        String family = nftFamily(traffic.group().orElse(peer));
+        String iptables = family + "tables";
+        Set<String> commands = nftablesCommands(traffic, peer, inbound, family);
+
+        String chain = inbound ? "INPUT" : "OUTPUT";
+        String rules = commandOutput.apply(iptables + " -S " + chain).strip();
+        if (rules.contains("-j ufw") && commandOutput.apply("ufw status").contains(": active")) {
+            commands.add(ufwCommand(traffic, peer, inbound));
+        } else if (!rules.isEmpty() && !rules.equals("-P " + chain + " ACCEPT")) {
+            commands.add(iptables + " -I " + chain + " " + iptablesRule(traffic, peer, inbound));
+        }
+        if (commands.isEmpty()) {
+            return "nft list ruleset; " + iptables
+                    + "-save   # if no rule drops them, check the switch or the cloud's firewall";
+        }
+        String note = inbound && needsSourceFilter(traffic)
+                ? "   # and for every other node, also those without an agent"
+                : "";
+        return String.join("\n", commands) + note;
+    }
+
+    /** Returns the commands for firewalld and for the nftables chains that the administrator manages directly. */
+    private Set<String> nftablesCommands(RequiredTraffic traffic, String peer, boolean inbound, String family) {
+        Set<String> commands = new LinkedHashSet<>();
+        String table = "";
+        Matcher match = TABLE_OR_CHAIN.matcher(commandOutput.apply("nft list chains"));
+        while (match.find()) {
+            if (match.group("table") != null) {
+                table = match.group("table");
+                continue;
+            }
+            String chain = table + " " + match.group("chain");
+            boolean isCustomTable = table.matches("(inet|" + family + ") (?!firewalld|docker)[\\w.-]+");
+            boolean isInboundChain = match.group("hook").matches("input|prerouting");
+            boolean belongsToIptables = chain.matches("ip6? (filter|raw|mangle|security) [A-Z]+");
+            if (inbound && table.equals("inet firewalld")) {
+                commands.add(firewalldCommand(List.of(traffic), peer));
+            } else if (isCustomTable && isInboundChain == inbound && !belongsToIptables) {
+                commands.add("nft insert rule " + chain + " " + nftRule(traffic, peer, inbound));
+            }
+        }
+        return commands;
+    }
+
+    /** Returns commands that open all ports that the configuration needs, one line for each kind of firewall. */
+    static List<String> openAll(HoldfastConfig config) {
+        List<RequiredTraffic> required = new ArrayList<>(
+                config.vrrp().specs().stream().map(RequiredTraffic::adverts).toList());
+        required.addAll(RequiredTraffic.ofAgents(config, address -> !address.isLoopbackAddress()));
+        if (config.swarm().enabled()) {
+            required.addAll(RequiredTraffic.ofSwarm(RequiredTraffic.OVERLAY_PORT));
+        }
+        boolean ipv6 = config.vrrp().specs().stream().anyMatch(spec -> spec.family() == IpFamily.IPV6);
+        String subnet = Doctor.SUBNET_PLACEHOLDER;
+        return List.of(
+                firewalldCommand(required, subnet),
+                join(required, traffic -> ufwCommand(traffic, subnet, true), " && "),
+                join(
+                        required,
+                        traffic -> "nft insert rule inet filter input " + nftRule(traffic, subnet, true),
+                        " && "),
+                join(required, traffic -> "iptables -I INPUT " + iptablesRule(traffic, subnet, true), " && ")
+                        + (ipv6 ? "   # and with ip6tables" : ""));
+    }
+
+    /** Swarm's UDP ports are opened only to known hosts, because overlay (VXLAN) packets are not authenticated. */
+    private static boolean needsSourceFilter(RequiredTraffic traffic) {
+        return traffic.protocol() == Linux.IPPROTO_UDP;
+    }
+
+    /**
+     * Calls firewall-cmd once per rule, because it rejects different kinds of rules in one call. Each rule is added
+     * to both the runtime and the permanent configuration, because a reload would delete Docker's ingress rules.
+     */
+    private static String firewalldCommand(List<RequiredTraffic> required, String peer) {
+        String rules = join(required, traffic -> firewalldRule(traffic, peer), " ");
+        return "for rule in " + rules + "; do firewall-cmd \"$rule\" && firewall-cmd --permanent \"$rule\"; done"
+                + "   # add --zone if the interface is not in the default zone";
+    }
+
+    private static String firewalldRule(RequiredTraffic traffic, String peer) {
+        if (needsSourceFilter(traffic)) {
+            return "'--add-rich-rule=rule family=%s source address=%s port port=%d protocol=udp accept'"
+                    .formatted(peer.contains(":") ? "ipv6" : "ipv4", peer, traffic.port());
+        }
+        return traffic.isVrrp() ? "--add-protocol=vrrp" : "--add-port=" + traffic.port() + "/" + traffic.protocolName();
+    }
+
+    private static String ufwCommand(RequiredTraffic traffic, String peer, boolean inbound) {
+        String allow = inbound ? "ufw allow " : "ufw allow out ";
+        if (traffic.isVrrp()) {
+            // Not every version of ufw supports the VRRP protocol, so the rule matches addresses instead.
+            String unicastMatch = (inbound ? "from " : "to ") + peer;
+            return allow + traffic.group().map(group -> "to " + group).orElse(unicastMatch);
+        }
+        if (inbound && needsSourceFilter(traffic)) {
+            return allow + "from " + peer + " to any port " + traffic.port() + " proto udp";
+        }
+        return allow + traffic.port() + "/" + traffic.protocolName();
+    }
+
+    private static String nftRule(RequiredTraffic traffic, String peer, boolean inbound) {
+        String source = inbound && needsSourceFilter(traffic) ? nftFamily(peer) + " saddr " + peer + " " : "";
+        String match = traffic.isVrrp() ? "meta l4proto 112" : traffic.protocolName() + " dport " + traffic.port();
+        return source + match + " accept";
+    }
+
+    private static String iptablesRule(RequiredTraffic traffic, String peer, boolean inbound) {
+        String source = inbound && needsSourceFilter(traffic) ? "-s " + peer + " " : "";
+        String match = traffic.isVrrp() ? "112" : traffic.protocolName() + " --dport " + traffic.port();
+        return source + "-p " + match + " -j ACCEPT";
+    }
+
+    private static String nftFamily(String address) {
+        return address.contains(":") ? "ip6" : "ip";
+    }
+
+    private static String join(
+            List<RequiredTraffic> required, Function<RequiredTraffic, String> format, String separator) {
+        return required.stream().map(format).distinct().collect(Collectors.joining(separator));
+    }
+}

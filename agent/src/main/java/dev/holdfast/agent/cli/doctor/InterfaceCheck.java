@@ -1,0 +1,204 @@
+package dev.holdfast.agent.cli.doctor;
+
+import dev.holdfast.swarm.core.finding.Code;
+import dev.holdfast.swarm.core.finding.Finding;
+import dev.holdfast.vrrp.engine.host.InterfaceInfo;
+import dev.holdfast.vrrp.engine.spec.InstanceSpec;
+import dev.holdfast.vrrp.engine.spec.Transport;
+import dev.holdfast.vrrp.engine.spec.VipAddress;
+import dev.holdfast.vrrp.fsm.RouterSettings;
+import dev.holdfast.vrrp.net.IpAddress;
+import dev.holdfast.vrrp.net.IpFamily;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.Function;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/** The {@link Doctor}'s checks of a VRRP instance's network interface: link, subnet, bridge or bond, and Wi-Fi. */
+final class InterfaceCheck {
+    private static final int IPV6_HOST_PREFIX_LENGTH = 128;
+    private static final int WIFI_DOWN_TIMER_ADVERTS = 8;
+
+    private InterfaceCheck() {}
+
+    /**
+     * Checks that the interface exists, is up, has a link, and is in the subnet of each virtual address.
+     *
+     * @param virtualAddresses the virtual addresses of all instances; they do not count as the host's own
+     */
+    static List<Finding> card(
+            InstanceSpec spec, List<InterfaceInfo> interfaces, Set<IpAddress> virtualAddresses, ConfigFix fix) {
+        String name = spec.interfaceName();
+        Optional<InterfaceInfo> found =
+                interfaces.stream().filter(nic -> nic.name().equals(name)).findFirst();
+        if (found.isEmpty()) {
+            String available = interfaces.stream().map(InterfaceInfo::name).collect(Collectors.joining(", "));
+            return List.of(new Finding(
+                    Code.INTERFACE_MISSING,
+                    name,
+                    spec.name() + ": this host has no interface " + name + "; it has " + available,
+                    "ip link show   # then set the key interface of " + spec.name()));
+        }
+        InterfaceInfo nic = found.get();
+        if (!nic.up()) {
+            return List.of(new Finding(
+                    Code.INTERFACE_DOWN,
+                    name,
+                    spec.name() + ": the interface " + name + " is down",
+                    "ip link set " + name + " up"));
+        }
+        if (!nic.carrier()) {
+            return List.of(new Finding(
+                    Code.NO_CARRIER,
+                    name,
+                    spec.name() + ": the interface " + name + " has no link; check the cable and the switch",
+                    "ip link show " + name));
+        }
+        List<Finding> findings = new ArrayList<>();
+        for (VipAddress vip : spec.addresses()) {
+            if (spec.deviceOf(vip).equals(name)) {
+                checkPrefix(spec, vip, nic, virtualAddresses, fix).ifPresent(findings::add);
+            }
+        }
+        return List.copyOf(findings);
+    }
+
+    private static Optional<Finding> checkPrefix(
+            InstanceSpec spec, VipAddress vip, InterfaceInfo nic, Set<IpAddress> virtualAddresses, ConfigFix fix) {
+        List<VipAddress> sameSubnet = nic.addresses().stream()
+                .filter(address -> !virtualAddresses.contains(address.address()))
+                .filter(address -> address.networkContains(vip.address()))
+                .toList();
+        // A /32 or /128 needs no subnet: it is routed to the host, like a cloud provider's floating address.
+        boolean isHostRoute = vip.prefixLength() == vip.address().family().addressBytes() * Byte.SIZE;
+        if (isHostRoute) {
+            return Optional.empty();
+        }
+        if (sameSubnet.isEmpty()) {
+            if (vip.address().isLinkLocal()) {
+                return Optional.empty();
+            }
+            return Optional.of(new Finding(
+                    Code.NO_ADDRESS_IN_PREFIX,
+                    spec.name(),
+                    spec.name() + ": " + nic.name() + " has no address of its own in the network of " + vip,
+                    "ip address add ADDRESS/" + vip.prefixLength() + " dev " + nic.name()));
+        }
+        if (sameSubnet.stream().anyMatch(address -> address.prefixLength() == vip.prefixLength())) {
+            return Optional.empty();
+        }
+        VipAddress ownAddress = sameSubnet.getFirst();
+        return Optional.of(new Finding(
+                Code.PREFIX_MISMATCH,
+                spec.name(),
+                spec.name() + ": the virtual address is " + vip + ", and " + nic.name() + " has " + ownAddress
+                        + ", with a different prefix length",
+                fix.edit("write " + vip.address() + "/" + ownAddress.prefixLength())));
+    }
+
+    /**
+     * Checks whether a virtual address disturbs other programs: an IPv4 address by being the source of outgoing
+     * connections, or an IPv6 address by leaking its short lifetime into router advertisements.
+     */
+    static List<Finding> sideEffects(
+            InstanceSpec spec, List<InterfaceInfo> interfaces, Set<IpAddress> virtualAddresses, ConfigFix fix) {
+        if (spec.priority() == RouterSettings.OWNER_PRIORITY) {
+            // At priority 255, the virtual addresses are the host's permanent ones.
+            return List.of();
+        }
+        List<Finding> findings = new ArrayList<>();
+        for (VipAddress vip : Stream.concat(spec.addresses().stream(), spec.excludedAddresses().stream())
+                .toList()) {
+            String device = spec.deviceOf(vip);
+            // The list is in the kernel's order. For IPv4, the kernel uses a subnet's first address as the source.
+            List<IpAddress> subnet = interfaces.stream()
+                    .filter(nic -> nic.name().equals(device))
+                    .flatMap(nic -> nic.addresses().stream())
+                    .filter(other -> other.prefixLength() == vip.prefixLength() && vip.networkContains(other.address()))
+                    .map(VipAddress::address)
+                    .toList();
+            Optional<IpAddress> ownAddress = subnet.stream()
+                    .filter(address -> !virtualAddresses.contains(address))
+                    .findFirst();
+            if (vip.address().family() == IpFamily.IPV4) {
+                ownAddress
+                        .filter(_ -> subnet.getFirst().equals(vip.address()))
+                        .ifPresent(address -> findings.add(vipIsSourceFinding(vip, address, device)));
+            } else if (ownAddress.isEmpty()
+                    && vip.prefixLength() < IPV6_HOST_PREFIX_LENGTH
+                    && !vip.address().isLinkLocal()
+                    && !spec.vipLifetime().isZero()) {
+                findings.add(lifetimeAdvertisedFinding(spec, vip, fix));
+            }
+        }
+        return List.copyOf(findings);
+    }
+
+    private static Finding vipIsSourceFinding(VipAddress vip, IpAddress ownAddress, String device) {
+        return new Finding(
+                Code.VIP_IS_SOURCE,
+                vip.address().toString(),
+                "this host's own connections start from the virtual address " + vip.address()
+                        + " and break when it moves, because " + ownAddress + " was added to " + device + " after it",
+                "sysctl -w net/ipv4/conf/" + device + "/promote_secondaries=1 && ip address del " + vip.address() + "/"
+                        + vip.prefixLength() + " dev " + device
+                        + "   # the agent puts it back at once. As a /32 it is never the source");
+    }
+
+    private static Finding lifetimeAdvertisedFinding(InstanceSpec spec, VipAddress vip, ConfigFix fix) {
+        String remedy = fix.hocon()
+                ? fix.edit("write vip-lifetime = off in " + spec.name())
+                : "holdfast import " + fix.file() + "   # use the result, with vip-lifetime = off in " + spec.name();
+        return new Finding(
+                Code.VIP_LIFETIME_ADVERTISED,
+                vip.address().toString(),
+                spec.name() + ": " + vip + " is the only address of its prefix here, and has a lifetime of "
+                        + spec.vipLifetime().toSeconds()
+                        + " s. If dnsmasq sends router advertisements for it, clients get that lifetime and keep losing their addresses",
+                remedy);
+    }
+
+    /**
+     * Checks whether the instance's interface is a port of a bridge or bond.
+     *
+     * @param masterOf the bridge or bond that an interface is a port of
+     */
+    static List<Finding> port(InstanceSpec spec, Function<String, Optional<String>> masterOf, ConfigFix fix) {
+        String name = spec.interfaceName();
+        return masterOf.apply(name).stream()
+                .map(master -> new Finding(
+                        Code.INTERFACE_IS_PORT,
+                        name,
+                        spec.name() + ": " + name + " is a port of " + master + ", which receives all its packets",
+                        fix.edit("write " + master + " as interface of " + spec.name())))
+                .toList();
+    }
+
+    /**
+     * Checks an instance on Wi-Fi, where access points do not retransmit multicast and drop frames from a second MAC
+     * address.
+     */
+    static List<Finding> wireless(InstanceSpec spec, ConfigFix fix) {
+        String messagePrefix = spec.name() + ": " + spec.interfaceName() + " is Wi-Fi, ";
+        if (spec.virtualMac().isPresent()) {
+            return List.of(new Finding(
+                    Code.WIFI_SETTINGS,
+                    spec.interfaceName(),
+                    messagePrefix + "where a virtual MAC does not work",
+                    fix.edit("remove the virtual MAC of " + spec.name())));
+        }
+        if (spec.transport() instanceof Transport.Multicast
+                && spec.downTimerAdverts() <= RouterSettings.DEFAULT_DOWN_TIMER_ADVERTS) {
+            return List.of(new Finding(
+                    Code.WIFI_SETTINGS,
+                    spec.interfaceName(),
+                    messagePrefix
+                            + "which often loses multicast, so this host may take over without need; use unicast, or wait for more adverts",
+                    fix.command(spec.name(), "down-timer-adverts", WIFI_DOWN_TIMER_ADVERTS)));
+        }
+        return List.of();
+    }
+}

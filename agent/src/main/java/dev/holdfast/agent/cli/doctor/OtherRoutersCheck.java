@@ -1,0 +1,124 @@
+package dev.holdfast.agent.cli.doctor;
+
+import dev.holdfast.swarm.core.finding.Advice;
+import dev.holdfast.swarm.core.finding.Code;
+import dev.holdfast.swarm.core.finding.Finding;
+import dev.holdfast.vrrp.engine.advert.ObservedAdvert;
+import dev.holdfast.vrrp.engine.spec.InstanceSpec;
+import dev.holdfast.vrrp.engine.spec.VipAddress;
+import dev.holdfast.vrrp.net.IpAddress;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.List;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.stream.Collectors;
+
+/**
+ * The {@link Doctor}'s checks for conflicts between a VRRP instance and other routers, both on the network and
+ * in a keepalived on this host.
+ */
+final class OtherRoutersCheck {
+    private static final int MAX_VRID = 255;
+
+    private OtherRoutersCheck() {}
+
+    /** Reports routers that use the instance's id for other addresses, and more than one MASTER of the instance. */
+    static List<Finding> adverts(InstanceSpec spec, Collection<ObservedAdvert> adverts, ConfigFix fix) {
+        int id = spec.virtualRouterId();
+        Set<IpAddress> ownAddresses =
+                spec.addresses().stream().map(VipAddress::address).collect(Collectors.toUnmodifiableSet());
+        List<Finding> findings = new ArrayList<>();
+        Set<IpAddress> foreignRouters = new TreeSet<>();
+        Set<IpAddress> foreignAddresses = new TreeSet<>();
+        Set<IpAddress> masters = new TreeSet<>();
+        for (ObservedAdvert advert : adverts) {
+            if (advert.virtualRouterId() != id || advert.source().family() != spec.family()) {
+                continue;
+            }
+            // An empty address list matches any other, because cloud setups move the address with a hook instead.
+            boolean sharesAddresses = ownAddresses.isEmpty()
+                    || advert.addresses().isEmpty()
+                    || advert.addresses().stream().anyMatch(ownAddresses::contains);
+            if (!sharesAddresses) {
+                foreignRouters.add(advert.source());
+                foreignAddresses.addAll(advert.addresses());
+            } else if (advert.priority() > 0) {
+                // Priority 0 is excluded because it marks a MASTER that is resigning.
+                masters.add(advert.source());
+            }
+        }
+        if (!foreignRouters.isEmpty()) {
+            findings.add(
+                    new Finding(
+                            Code.VRID_IN_USE,
+                            spec.name(),
+                            spec.name() + ": " + joined(foreignRouters) + " uses the virtual router id " + id + " on "
+                                    + spec.interfaceName() + " for " + joined(foreignAddresses),
+                            fix.command(spec.name(), "virtual-router-id", nextFreeId(adverts, id))
+                                    + "   # on all hosts; stop the BACKUPs first and start them last, or two hosts hold the address"));
+        }
+        if (masters.size() > 1) {
+            findings.add(new Finding(
+                    Code.TWO_MASTERS,
+                    spec.name(),
+                    spec.name() + ": " + joined(masters)
+                            + " both advertise virtual router id " + id + " on " + spec.interfaceName()
+                            + "; they don't hear each other",
+                    Advice.remedy(Code.TWO_MASTERS)));
+        }
+        return findings;
+    }
+
+    private static String joined(Set<IpAddress> addresses) {
+        return addresses.stream().map(IpAddress::toString).collect(Collectors.joining(", "));
+    }
+
+    /** Returns the first unused virtual router id after {@code taken}, wrapping around. */
+    private static int nextFreeId(Collection<ObservedAdvert> adverts, int taken) {
+        Set<Integer> used =
+                adverts.stream().map(ObservedAdvert::virtualRouterId).collect(Collectors.toSet());
+        int candidate = taken;
+        do {
+            candidate = candidate % MAX_VRID + 1;
+        } while (used.contains(candidate) && candidate != taken);
+        return candidate;
+    }
+
+    /** Reports a stopped but enabled keepalived that will claim the same virtual router or address after a reboot. */
+    static List<Finding> keepalivedAfterBoot(InstanceSpec spec, List<InstanceSpec> keepalivedInstances) {
+        List<IpAddress> ownAddresses =
+                spec.addresses().stream().map(VipAddress::address).toList();
+        return keepalivedInstances.stream()
+                .filter(other -> isSameRouter(spec, other)
+                        || other.addresses().stream().map(VipAddress::address).anyMatch(ownAddresses::contains))
+                .map(other -> new Finding(
+                        Code.KEEPALIVED_BESIDE,
+                        spec.name(),
+                        spec.name() + ": keepalived is still enabled; after the next boot its instance " + other.name()
+                                + " fights for the address",
+                        "systemctl disable --now keepalived"))
+                .toList();
+    }
+
+    private static boolean isSameRouter(InstanceSpec spec, InstanceSpec other) {
+        return other.interfaceName().equals(spec.interfaceName())
+                && other.virtualRouterId() == spec.virtualRouterId()
+                && other.family() == spec.family();
+    }
+
+    /** Reports a keepalived on this host that is running the same virtual router. */
+    static List<Finding> keepalived(InstanceSpec spec, List<InstanceSpec> keepalivedInstances) {
+        return keepalivedInstances.stream()
+                .filter(other -> isSameRouter(spec, other))
+                .map(
+                        other -> new Finding(
+                                Code.KEEPALIVED_BESIDE,
+                                spec.name(),
+                                spec.name() + ": a keepalived on this host runs the virtual router id "
+                                        + spec.virtualRouterId() + " on " + spec.interfaceName() + " too, as "
+                                        + other.name(),
+                                "systemctl disable --now keepalived && systemctl enable --now holdfast   # this also stops everything else that keepalived does on this host"))
+                .toList();
+    }
+}

@@ -1,0 +1,86 @@
+package dev.holdfast.agent.cli.doctor;
+
+import dev.holdfast.config.HoldfastConfig;
+import dev.holdfast.vrrp.engine.ffi.Linux;
+import dev.holdfast.vrrp.engine.spec.InstanceSpec;
+import dev.holdfast.vrrp.engine.spec.Transport;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.Predicate;
+
+/**
+ * A kind of packet that firewalls must let through between the hosts. {@link FirewallProbes} tests each kind.
+ *
+ * @param purpose a description for the user
+ * @param protocol the IP protocol number
+ * @param port the destination port; unused for VRRP, which has no ports
+ * @param group the multicast group; empty for unicast
+ * @param large whether the test packet is padded to the MTU, to detect MTU mismatches
+ */
+record RequiredTraffic(String purpose, int protocol, int port, Optional<String> group, boolean large) {
+    static final int OVERLAY_PORT = 4789;
+    private static final int MANAGER_PORT = 2377;
+    private static final int GOSSIP_PORT = 7946;
+
+    /** Returns the VRRP traffic of an instance. */
+    static RequiredTraffic adverts(InstanceSpec spec) {
+        Optional<String> group = Optional.empty();
+        if (spec.transport() instanceof Transport.Multicast multicast) {
+            group = Optional.of(multicast.group(spec.family()).toString());
+        }
+        return new RequiredTraffic("VRRP packets", Linux.IPPROTO_VRRP, /* port= */ 0, group, /* large= */ false);
+    }
+
+    /** Returns the traffic between agents, or nothing if the filter rejects the peer channel's listen address. */
+    static List<RequiredTraffic> ofAgents(HoldfastConfig config, Predicate<InetAddress> addressFilter) {
+        InetSocketAddress listen = config.peers().listen();
+        if (!addressFilter.test(listen.getAddress())) {
+            return List.of();
+        }
+        return List.of(tcp("packets between agents", listen.getPort()));
+    }
+
+    /** Returns the traffic of Docker Swarm: cluster management, gossip and overlay networks. */
+    static List<RequiredTraffic> ofSwarm(int overlayPort) {
+        return List.of(
+                tcp("packets for Swarm managers", MANAGER_PORT),
+                tcp("packets between Swarm nodes", GOSSIP_PORT),
+                udp("packets between Swarm nodes", GOSSIP_PORT),
+                udp("packets of overlay networks", overlayPort),
+                udp("large packets of overlay networks", overlayPort).withLarge(true));
+    }
+
+    static RequiredTraffic tcp(String purpose, int port) {
+        return new RequiredTraffic(purpose, Linux.IPPROTO_TCP, port, Optional.empty(), /* large= */ false);
+    }
+
+    static RequiredTraffic udp(String purpose, int port) {
+        return new RequiredTraffic(purpose, Linux.IPPROTO_UDP, port, Optional.empty(), /* large= */ false);
+    }
+
+    RequiredTraffic withLarge(boolean large) {
+        return new RequiredTraffic(purpose, protocol, port, group, large);
+    }
+
+    boolean isVrrp() {
+        return protocol == Linux.IPPROTO_VRRP;
+    }
+
+    /** Returns the key that identifies this traffic in requests between agents. */
+    String id() {
+        return protocol + "/" + port + "/" + (large ? "large" : group.orElse(""));
+    }
+
+    /** Returns "tcp" or "udp". Not meaningful for VRRP. */
+    String protocolName() {
+        return protocol == Linux.IPPROTO_TCP ? "tcp" : "udp";
+    }
+
+    /** Returns a text such as "packets for Swarm managers (2377/tcp)". */
+    String text() {
+        String details = isVrrp() ? "IP protocol 112, " + group.orElse("unicast") : port + "/" + protocolName();
+        return purpose + " (" + details + ")";
+    }
+}

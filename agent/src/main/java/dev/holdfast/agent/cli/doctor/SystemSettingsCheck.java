@@ -1,0 +1,123 @@
+package dev.holdfast.agent.cli.doctor;
+
+import dev.holdfast.swarm.core.finding.Code;
+import dev.holdfast.swarm.core.finding.Finding;
+import dev.holdfast.vrrp.engine.spec.InstanceSpec;
+import dev.holdfast.vrrp.net.IpFamily;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.function.Function;
+import java.util.regex.Pattern;
+
+/**
+ * The {@link Doctor}'s checks of the system settings that VRRP depends on: capabilities, sysctls and
+ * systemd-networkd.
+ */
+final class SystemSettingsCheck {
+    private static final Pattern KEEP_CONFIGURATION =
+            Pattern.compile("(?m)^\\s*KeepConfiguration\\s*=\\s*(yes|true|on|1|static)\\s*$");
+
+    /** The bit number of each required capability; see capabilities(7). */
+    private static final Map<String, Integer> REQUIRED_CAPABILITIES = Map.of("CAP_NET_ADMIN", 12, "CAP_NET_RAW", 13);
+
+    private static final int CAP_SYS_NICE_BIT = 23;
+
+    private SystemSettingsCheck() {}
+
+    /**
+     * Reports the capabilities that the agent needs and this process lacks.
+     *
+     * @param effective the process's effective capabilities as a bit set
+     * @param realTime whether the event loop is to be scheduled in real time
+     */
+    static List<Finding> capabilities(long effective, boolean realTime) {
+        List<Finding> findings = new ArrayList<>();
+        REQUIRED_CAPABILITIES.forEach((name, bit) -> {
+            if ((effective >>> bit & 1) == 0) {
+                findings.add(new Finding(
+                        Code.CAPABILITY_MISSING,
+                        name,
+                        "this process lacks " + name + ", without which the agent can't run",
+                        "sudo holdfast doctor   # in a container: --cap-add " + name.substring("CAP_".length())));
+            }
+        });
+        if (realTime && (effective >>> CAP_SYS_NICE_BIT & 1) == 0) {
+            findings.add(new Finding(
+                    Code.REAL_TIME_REFUSED,
+                    "CAP_SYS_NICE",
+                    "this process lacks CAP_SYS_NICE: without it the agent gets no real-time scheduling, and may be late "
+                            + "on a busy host",
+                    "sudo holdfast doctor   # in a container: --cap-add SYS_NICE"));
+        }
+        return findings;
+    }
+
+    /**
+     * Reports kernel settings that keep a virtual address from working.
+     *
+     * @param sysctl looks up a setting such as {@code net.ipv4.conf.all.arp_ignore}
+     */
+    static List<Finding> kernel(InstanceSpec spec, Function<String, Optional<String>> sysctl) {
+        String name = spec.interfaceName();
+        // sysctl(8) writes the dot of a name such as eth0.100 as a slash.
+        String nameInKey = name.replace('.', '/');
+        if (spec.family() == IpFamily.IPV6) {
+            String key = "net.ipv6.conf." + nameInKey + ".disable_ipv6";
+            return sysctl.apply(key).filter("1"::equals).stream()
+                    .map(_ -> new Finding(
+                            Code.KERNEL_SETTING,
+                            name,
+                            spec.name() + ": IPv6 is turned off on " + name,
+                            "sysctl -w " + key + "=0"))
+                    .toList();
+        }
+        List<Finding> findings = new ArrayList<>();
+        // The kernel uses the larger of the global and the per-interface value; 8 suppresses all ARP replies.
+        for (String scope : List.of("all", nameInKey)) {
+            String key = "net.ipv4.conf." + scope + ".arp_ignore";
+            if (sysctl.apply(key).filter("8"::equals).isPresent()) {
+                findings.add(new Finding(
+                        Code.KERNEL_SETTING,
+                        name,
+                        spec.name() + ": " + key + " is 8, so this host answers no ARP request for its addresses",
+                        "sysctl -w " + key + "=0"));
+            }
+        }
+        return List.copyOf(findings);
+    }
+
+    /**
+     * Reports an interface from which systemd-networkd would remove the virtual address when it restarts.
+     *
+     * @param link the interface's state file, {@code KEY=value} lines
+     * @param network the interface's .network file, with drop-ins
+     */
+    static List<Finding> networkd(String interfaceName, String link, String network) {
+        Optional<String> file = value(link, "NETWORK_FILE");
+        boolean managed =
+                value(link, "ADMIN_STATE").filter("configured"::equals).isPresent();
+        if (!managed || file.isEmpty() || KEEP_CONFIGURATION.matcher(network).find()) {
+            return List.of();
+        }
+        String name = file.get().substring(file.get().lastIndexOf('/') + 1);
+        String dropInDirectory = "/etc/systemd/network/" + name + ".d";
+        return List.of(new Finding(
+                Code.NETWORKD_REMOVES_ADDRESS,
+                interfaceName,
+                "systemd-networkd manages " + interfaceName + " by " + file.get()
+                        + ", and removes the virtual address whenever it restarts",
+                "mkdir -p " + dropInDirectory + " && printf '[Network]\\nKeepConfiguration=static\\n' > "
+                        + dropInDirectory + "/holdfast.conf && networkctl reload"));
+    }
+
+    /** Returns the first non-empty value of the key in text that consists of {@code KEY=value} lines. */
+    static Optional<String> value(String lines, String key) {
+        return lines.lines()
+                .filter(line -> line.startsWith(key + "="))
+                .map(line -> line.substring(key.length() + 1).strip())
+                .filter(value -> !value.isEmpty())
+                .findFirst();
+    }
+}

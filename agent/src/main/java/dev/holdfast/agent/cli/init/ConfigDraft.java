@@ -1,0 +1,116 @@
+package dev.holdfast.agent.cli.init;
+
+import dev.holdfast.agent.runtime.text.JsonCodec;
+import dev.holdfast.config.HoconLoader;
+import dev.holdfast.config.LoadedConfig;
+import dev.holdfast.config.report.ConfigException;
+import dev.holdfast.config.report.ConfigWarning;
+import dev.holdfast.peer.ClusterSecret;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
+import java.nio.file.StandardOpenOption;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A pending change to a configuration file and its secret file, used by {@code init}, {@code join} and
+ * {@code token}. Callers edit the draft, validate it with {@link #check}, and write it with {@link #commit}; the
+ * real files are untouched until then.
+ */
+public final class ConfigDraft implements AutoCloseable {
+    private final Path file;
+    private final List<Path> temporary = new ArrayList<>();
+    private String text;
+    private @Nullable ClusterSecret secret;
+
+    /** Creates a draft with the initial {@code text}, to be written to {@code file}. */
+    public ConfigDraft(Path file, String text) {
+        this.file = file.toAbsolutePath().normalize();
+        this.text = text.stripTrailing() + "\n";
+    }
+
+    /**
+     * Returns whether the file exists and contains more than comments, unlike the placeholder that packages install.
+     */
+    public static boolean hasSettings(Path file) throws IOException {
+        if (!Files.exists(file)) {
+            return false;
+        }
+        try (Stream<String> lines = Files.lines(file, StandardCharsets.ISO_8859_1)) {
+            return lines.map(String::strip).anyMatch(line -> !line.isEmpty() && !line.startsWith("#"));
+        }
+    }
+
+    /** Returns the secret file of a configuration: {@code holdfast.secret} for {@code holdfast.conf}. */
+    public static Path secretFile(Path file) {
+        return Path.of(file.toAbsolutePath().normalize().toString().replaceFirst("\\.conf$", "") + ".secret");
+    }
+
+    /**
+     * Sets a key under {@code holdfast} by appending a line, since the last value wins in HOCON. A line that was
+     * previously appended for the same key is removed.
+     */
+    public void set(String key, Object value) {
+        String assignment = "holdfast." + key + " = ";
+        // JSON is valid HOCON.
+        String json = JsonCodec.verbatim(value);
+        text = text.replaceAll("(?m)^" + Pattern.quote(assignment) + ".*[\"\\]]\n", "") + assignment + json + "\n";
+    }
+
+    /** Sets the secret that {@link #commit} writes, and points the configuration at the secret file. */
+    public void setSecret(ClusterSecret value) {
+        secret = value;
+        set("peers.secret.file", secretFile(file).toString());
+    }
+
+    /** Returns the current text of the configuration. */
+    public String text() {
+        return text;
+    }
+
+    /** Verifies that the target directory is writable, and loads the text as if it were already in the file. */
+    public LoadedConfig check() throws IOException, ConfigException {
+        var _ = writeBeside(file, text);
+        return HoconLoader.ofThisHost().forCheck().load(file, text);
+    }
+
+    /** Returns the configuration's warnings, except those caused by the files not having been written yet. */
+    public static List<ConfigWarning> warnings(LoadedConfig checked) {
+        return checked.warningsOnThisHost().stream()
+                .filter(warning -> !warning.key().endsWith("peers.secret.file"))
+                .filter(warning -> warning.reason() != ConfigWarning.WarningReason.SECRET_READABLE)
+                .toList();
+    }
+
+    /**
+     * Replaces each file atomically. Only the owner can read them, because URLs and commands may contain passwords.
+     */
+    public void commit() throws IOException {
+        Path target = Files.exists(file) ? file.toRealPath() : file;
+        Path draft = writeBeside(target, text);
+        if (secret != null) {
+            Files.move(writeBeside(file, secret.token() + "\n"), secretFile(file), StandardCopyOption.ATOMIC_MOVE);
+        }
+        Files.move(draft, target, StandardCopyOption.ATOMIC_MOVE);
+    }
+
+    /** Only its owner can read a temporary file. */
+    private Path writeBeside(Path target, String content) throws IOException {
+        Path draft = Files.createTempFile(Files.createDirectories(target.resolveSibling("")), ".holdfast", ".tmp");
+        temporary.add(draft);
+        return Files.writeString(draft, content, StandardOpenOption.WRITE, StandardOpenOption.SYNC);
+    }
+
+    @Override
+    public void close() throws IOException {
+        for (Path draft : temporary) {
+            Files.deleteIfExists(draft);
+        }
+    }
+}

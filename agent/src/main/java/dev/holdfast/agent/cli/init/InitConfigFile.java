@@ -1,0 +1,191 @@
+package dev.holdfast.agent.cli.init;
+
+import dev.holdfast.agent.runtime.text.JsonCodec;
+import dev.holdfast.config.text.Durations;
+import dev.holdfast.vrrp.engine.advert.ObservedAdvert;
+import dev.holdfast.vrrp.engine.spec.VipAddress;
+import dev.holdfast.vrrp.net.IpAddress;
+import dev.holdfast.vrrp.net.IpFamily;
+import dev.holdfast.vrrp.wire.Authentication;
+import java.net.InetAddress;
+import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.stream.Collectors;
+
+/**
+ * Renders the commented HOCON file that {@code holdfast init} writes, with a single VRRP instance.
+ *
+ * @param addresses the requested virtual address, followed by any others of the same virtual router
+ * @param wireless whether the interface is a Wi-Fi adapter
+ * @param virtualRouterId the VRRP router id, 1..255
+ * @param settings the VRRP settings that must match on all hosts
+ * @param priorities the VRRP priorities by host name, in output order; a single entry is this host's priority
+ * @param peers the known addresses of all hosts
+ * @param unicast whether adverts are sent to the peers; if false, the peers appear only in a comment
+ * @param gateway the default gateway, which healing probes to verify that this host is not isolated
+ */
+public record InitConfigFile(
+        List<VipAddress> addresses,
+        String interfaceName,
+        boolean wireless,
+        int virtualRouterId,
+        ObservedAdvert.Settings settings,
+        Map<String, Integer> priorities,
+        List<IpAddress> peers,
+        boolean unicast,
+        Optional<InetAddress> gateway) {
+    /** The hop limit that VRRP prescribes. Adverts with a lower one are dropped unless {@code min-ttl} allows them. */
+    private static final int VRRP_HOP_LIMIT = 255;
+
+    public InitConfigFile {
+        addresses = List.copyOf(addresses);
+        peers = List.copyOf(peers);
+    }
+
+    /** Returns the content of the file. */
+    public String text() {
+        return """
+                # Holdfast: one virtual address. %s
+                # After a change: sudo holdfast reload
+
+                holdfast {
+                  vrrp.instances.VI_1 {
+                    # The network interface.
+                    interface = "%s"
+
+                    # 1..255, the same on all nodes, and not used by another virtual router on this network.
+                    virtual-router-id = %d
+
+                    # The address that is always on one healthy node.
+                    addresses = [%s]
+                %s
+                %s%s%s  }
+
+                %s}
+                """.formatted(
+                        isForAllNodes() ? "This file is the same on all nodes." : "This file is for this node.",
+                        interfaceName,
+                        virtualRouterId,
+                        addresses.stream()
+                                .map(vip -> "\"" + vip.address() + "/" + vip.prefixLength() + "\"")
+                                .collect(Collectors.joining(", ")),
+                        renderPriority(),
+                        renderSharedSettings(),
+                        renderUnicastPeers() + renderWifiSettings(),
+                        renderSwarmTracking(),
+                        renderHealingComment());
+    }
+
+    /** Returns whether the file lists every node's priority, so that all nodes can use it unchanged. */
+    private boolean isForAllNodes() {
+        return priorities.size() > 1;
+    }
+
+    private String renderPriority() {
+        if (!isForAllNodes()) {
+            return """
+
+                        # A different number on each node. When the address must move, the highest one gets it.
+                        priority = %s\
+                    """.formatted(priorities.values().iterator().next());
+        }
+        return """
+
+                    # By host name. When the address must move, the highest one gets it.
+                    priorities {
+                %s
+                    }\
+                """.formatted(priorities.entrySet().stream()
+                .map(node -> "      \"" + node.getKey() + "\" = " + node.getValue())
+                .collect(Collectors.joining("\n")));
+    }
+
+    /** Renders the shared settings that differ from the defaults. */
+    private String renderSharedSettings() {
+        List<String> lines = new ArrayList<>();
+        if (settings.version() == 3 && addresses.getFirst().address().family() == IpFamily.IPV4) {
+            lines.add("version = 3");
+        }
+        if (!settings.interval().equals(ObservedAdvert.Settings.USUAL.interval())) {
+            lines.add("advert-interval = " + Durations.format(settings.interval()));
+        }
+        // A JSON string is valid HOCON.
+        password().ifPresent(text -> lines.add("authentication.password = " + JsonCodec.verbatim(text)));
+        if (lines.isEmpty()) {
+            return "";
+        }
+        return "\n    # These settings must be the same on all nodes.\n"
+                + lines.stream().map(line -> "    " + line + "\n").collect(Collectors.joining());
+    }
+
+    /** Returns the VRRPv2 password, without the NUL bytes that pad it in an advert. */
+    private Optional<String> password() {
+        return settings.authentication()
+                .filter(Authentication.Pass.class::isInstance)
+                .map(pass -> new String(((Authentication.Pass) pass).data(), StandardCharsets.UTF_8))
+                .map(text -> text.replaceFirst("\0+$", ""));
+    }
+
+    private String renderUnicastPeers() {
+        if (peers.isEmpty()) {
+            return "";
+        }
+        String peerFormat = settings.hopLimit() < VRRP_HOP_LIMIT
+                ? "{ address = \"%s\", min-ttl = " + settings.hopLimit() + " }"
+                : "\"%s\"";
+        String peerList = peers.stream().map(peerFormat::formatted).collect(Collectors.joining(", "));
+        if (unicast) {
+            return """
+
+                    # The addresses of all nodes: adverts go to each of them, not to a multicast group.
+                    unicast.peers = [%s]
+                """.formatted(peerList);
+        }
+        return """
+
+                    # If the network has no multicast, list the addresses of all nodes. Adverts then go to each of them.
+                    #unicast.peers = [%s]
+                """.formatted(peerList);
+    }
+
+    private String renderWifiSettings() {
+        if (!wireless) {
+            return "";
+        }
+        return """
+
+                    # Wi-Fi loses packets, so a BACKUP waits for 8 missed adverts instead of 3. Unicast helps too: holdfast init --peers.
+                    down-timer-adverts = 8
+                """;
+    }
+
+    private static String renderSwarmTracking() {
+        return """
+
+                    # Once this node is in a Swarm, the address leaves it when Docker is down, or the node is drained or not ready,
+                    # or when a published port answers only on other nodes.
+                    track.swarm = auto
+
+                    # A node that comes back leaves the address where it is, because each move breaks open connections.
+                    # Write true if it should return to the highest priority, or if your checks have weights.
+                    preempt = false
+                """;
+    }
+
+    private String renderHealingComment() {
+        if (gateway.isPresent()) {
+            return """
+                  # If the Swarm loses its quorum, the node that has the address heals it. A witness must first show that this node
+                  # is not cut off: the default gateway, here %s. To only watch, on all hosts: sudo holdfast set policy observe
+                """.formatted(gateway.get().getHostAddress());
+        }
+        return """
+                  # If the Swarm loses its quorum, the node that has the address heals it. A witness must first show that this node
+                  # is not cut off. There is no default gateway here: name an address that every node reaches, or nothing is healed.
+                  # For all hosts: sudo holdfast set witnesses ADDRESS
+                """;
+    }
+}

@@ -1,0 +1,170 @@
+package dev.holdfast.agent.cli.init;
+
+import dev.holdfast.agent.cluster.survey.HostSurvey;
+import dev.holdfast.vrrp.engine.advert.ObservedAdvert;
+import dev.holdfast.vrrp.engine.host.InterfaceInfo;
+import dev.holdfast.vrrp.engine.spec.VipAddress;
+import dev.holdfast.vrrp.net.IpAddress;
+import dev.holdfast.vrrp.net.IpFamily;
+import java.util.Collection;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/**
+ * Parses the user's input to {@code holdfast init}, and derives the missing values (interface, prefix length,
+ * router id, priorities) from a {@link HostSurvey} and the observed VRRP adverts. It performs no I/O.
+ */
+public final class InitDefaults {
+    private static final int DEFAULT_VRID = 51;
+    private static final int MAX_VRID = 255;
+    private static final int FIRST_NODE_PRIORITY = 100;
+    private static final int PRIORITY_STEP = 10;
+    /** Priority 255 is reserved for the owner of an address. */
+    private static final int MAX_PRIORITY = 254;
+
+    private InitDefaults() {}
+
+    /**
+     * Returns the interface whose subnet contains the address. Falls back to the interface of the default route, and
+     * then to the only usable interface.
+     */
+    public static Optional<InterfaceInfo> card(IpAddress vip, HostSurvey host) {
+        List<InterfaceInfo> usable = usableInterfaces(host);
+        return usable.stream()
+                .filter(nic -> nic.addresses().stream().anyMatch(own -> own.networkContains(vip)))
+                .findFirst()
+                .or(() -> host.route()
+                        .flatMap(route -> usable.stream()
+                                .filter(nic -> nic.name().equals(route.interfaceName()))
+                                .findFirst()))
+                .or(() -> usable.size() == 1 ? Optional.of(usable.getFirst()) : Optional.empty());
+    }
+
+    private static List<InterfaceInfo> usableInterfaces(HostSurvey host) {
+        return host.cards().stream()
+                .filter(nic ->
+                        nic.up() && !nic.name().equals("lo") && !nic.addresses().isEmpty())
+                .toList();
+    }
+
+    /**
+     * Parses a virtual address. A missing prefix length is taken from the host's own address in the same subnet.
+     *
+     * @param text {@code ADDRESS} or {@code ADDRESS/PREFIX}
+     * @throws IllegalArgumentException if the text is invalid, is a multicast address, or needs a prefix; the message
+     *     is for the user
+     */
+    public static VipAddress vip(String text, HostSurvey host) {
+        if (text.isEmpty()) {
+            throw new IllegalArgumentException("--vip ADDRESS[/PREFIX] is missing");
+        }
+        VipAddress parsed = VipAddress.parse(text);
+        IpAddress address = parsed.address();
+        if (address.isMulticast()) {
+            throw new IllegalArgumentException(address + " is a multicast address");
+        }
+        if (text.indexOf('/') >= 0) {
+            return parsed;
+        }
+        return withLocalPrefix(address, host)
+                .orElseThrow(() -> new IllegalArgumentException("this host has no address in the network of " + address
+                        + "; write it with its prefix, as in " + address
+                        + (address.family() == IpFamily.IPV4 ? "/24" : "/64")));
+    }
+
+    private static Optional<VipAddress> withLocalPrefix(IpAddress address, HostSurvey host) {
+        return usableInterfaces(host).stream()
+                .flatMap(nic -> nic.addresses().stream())
+                .filter(own -> own.networkContains(address))
+                .findFirst()
+                .map(own -> new VipAddress(address, own.prefixLength()));
+    }
+
+    /**
+     * Returns {@code vip}, followed by the other addresses that the MASTER advertises. A joining host needs them
+     * all, or they would disappear when it takes over.
+     */
+    public static List<VipAddress> addresses(VipAddress vip, Optional<ObservedAdvert> master, HostSurvey host) {
+        Stream<VipAddress> others = master.stream()
+                .flatMap(router -> router.addresses().stream())
+                .filter(address -> !address.equals(vip.address()))
+                .sorted()
+                .map(address -> withLocalPrefix(address, host).orElseGet(() -> VipAddress.parse(address.toString())));
+        return Stream.concat(Stream.of(vip), others).toList();
+    }
+
+    /**
+     * Returns a priority below that of an existing MASTER. BACKUP routers send no adverts, so their priorities are
+     * unknown; subtracting the last digit of this host's address makes a collision less likely.
+     */
+    public static int priorityBelow(ObservedAdvert master, InterfaceInfo nic) {
+        int lastDigit = nic.addresses().stream()
+                .map(VipAddress::address)
+                .filter(own -> own.family() == master.source().family())
+                .findFirst()
+                .map(own -> (int) (own.low() & 0xff) % PRIORITY_STEP)
+                .orElse(0);
+        return Math.max(1, master.priority() - PRIORITY_STEP - lastDigit);
+    }
+
+    /** Returns the first virtual router id from 51 on, wrapping around, that none of the adverts uses. */
+    public static int virtualRouterId(Collection<ObservedAdvert> adverts) {
+        Set<Integer> used =
+                adverts.stream().map(ObservedAdvert::virtualRouterId).collect(Collectors.toSet());
+        int candidate = DEFAULT_VRID;
+        while (used.contains(candidate) && used.size() < MAX_VRID) {
+            candidate = candidate % MAX_VRID + 1;
+        }
+        return candidate;
+    }
+
+    /**
+     * Assigns a distinct priority to each node. A node without an explicit priority ranks below its predecessor.
+     *
+     * @param nodes each {@code NAME} or {@code NAME=PRIORITY}, highest priority first
+     * @throws IllegalArgumentException if a name or a priority is given twice, or a priority is not in 1..254; the
+     *     message is for the user
+     */
+    public static Map<String, Integer> priorities(List<String> nodes) {
+        Map<String, Integer> priorities = new LinkedHashMap<>();
+        int step = Math.clamp(FIRST_NODE_PRIORITY / Math.max(1, nodes.size()), 1, PRIORITY_STEP);
+        int nextPriority = Math.max(FIRST_NODE_PRIORITY, nodes.size());
+        for (String node : nodes) {
+            int separator = node.indexOf('=');
+            String name = (separator < 0 ? node : node.substring(0, separator)).strip();
+            int priority = separator < 0
+                    ? nextPriority
+                    : parsePriority(node.substring(separator + 1).strip());
+            if (name.isEmpty()) {
+                throw new IllegalArgumentException("\"" + node + "\" is not NAME or NAME=PRIORITY");
+            }
+            if (priorities.containsKey(name)) {
+                throw new IllegalArgumentException(
+                        name + " is named twice; each host needs its own name: sudo hostnamectl set-hostname NAME");
+            }
+            if (priority < 1) {
+                throw new IllegalArgumentException(
+                        "no priority is left for " + name + "; give it one of 1..254, as in " + name + "=1");
+            }
+            if (priorities.containsValue(priority)) {
+                throw new IllegalArgumentException("two nodes would have the priority " + priority);
+            }
+            priorities.put(name, priority);
+            nextPriority = priority - step;
+        }
+        return priorities;
+    }
+
+    private static int parsePriority(String text) {
+        int priority = text.matches("\\d{1,3}") ? Integer.parseInt(text) : 0;
+        if (priority < 1 || priority > MAX_PRIORITY) {
+            throw new IllegalArgumentException("\"" + text + "\" is not a priority of 1..254");
+        }
+        return priority;
+    }
+}

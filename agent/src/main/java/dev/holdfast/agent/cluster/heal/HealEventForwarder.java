@@ -1,0 +1,40 @@
+package dev.holdfast.agent.cluster.heal;
+
+import dev.holdfast.agent.failover.track.LatestSwarmSnapshot;
+import dev.holdfast.swarm.core.cluster.SwarmSnapshot;
+import dev.holdfast.swarm.core.gate.Round;
+import dev.holdfast.swarm.core.services.Recovery;
+import dev.holdfast.swarm.core.world.Following;
+import dev.holdfast.swarm.loop.HealListener;
+import java.util.function.Consumer;
+
+/**
+ * Forwards the results of each reconciliation round to the VRRP side of the agent: the Swarm's state to the
+ * health trackers, and the ratings of service addresses to the given consumer.
+ */
+public final class HealEventForwarder implements HealListener {
+
+    private final LatestSwarmSnapshot latestSnapshot;
+
+    private final Consumer<Following> addressListener;
+
+    public HealEventForwarder(LatestSwarmSnapshot latestSnapshot, Consumer<Following> addressListener) {
+        this.addressListener = addressListener;
+        this.latestSnapshot = latestSnapshot;
+    }
+
+    @Override
+    public void followed(Following latest) {
+        addressListener.accept(latest);
+    }
+
+    @Override
+    public void round(Round round) {
+        SwarmSnapshot snapshot = round.world().engine().snapshot();
+        // While this host recovers from a force, Docker is disrupted on purpose. Hide that from the trackers, so that
+        // the host keeps its virtual address.
+        if (snapshot != null && !Recovery.keepsAddress(round.world())) {
+            latestSnapshot.polled(snapshot, round.world().memory().everInSwarm());
+        }
+    }
+}

@@ -1,0 +1,119 @@
+package dev.holdfast.agent.cluster.heal;
+
+import com.fasterxml.jackson.databind.ObjectMapper;
+import com.fasterxml.jackson.databind.ObjectReader;
+import dev.holdfast.agent.runtime.log.LogSetup;
+import dev.holdfast.swarm.api.HostGateway;
+import dev.holdfast.swarm.core.plan.Call;
+import dev.holdfast.swarm.docker.DockerServiceGateway;
+import dev.holdfast.swarm.docker.DockerSwarmGateway;
+import dev.holdfast.swarm.docker.EngineClient;
+import dev.holdfast.swarm.host.Detached;
+import dev.holdfast.swarm.host.HealClock;
+import dev.holdfast.swarm.host.Threads;
+import dev.holdfast.swarm.loop.PinWatchdog;
+import java.io.IOException;
+import java.io.OutputStream;
+import java.io.UncheckedIOException;
+import java.net.URI;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executors;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.Collectors;
+
+/**
+ * Runs a {@link PinWatchdog} in a child JVM. After {@code docker swarm init --force-new-cluster}, services must
+ * be pinned to the nodes that hold their data before Swarm reschedules them. The child process adds these
+ * placement constraints even if the agent crashes during the force.
+ *
+ * <p>{@link #main} is the child's side, and an instance is the agent's handle. The child writes one byte when it
+ * is ready and then reads the pins as JSON from stdin. It exits if stdin closes without any input.
+ */
+final class PinWatchdogProcess implements HostGateway.Watchdog {
+
+    private static final Duration READY_TIMEOUT = Duration.ofMinutes(1);
+    private static final int READY_BYTE = 0;
+
+    private final Process process;
+    private boolean armed;
+
+    private PinWatchdogProcess(Process process) {
+        this.process = process;
+    }
+
+    /** Runs the child process. The only argument is the URI of the Docker daemon. */
+    static void main(String[] args) throws IOException, InterruptedException {
+        EngineClient docker = new EngineClient(URI.create(args[0]));
+        PinWatchdog watchdog = new PinWatchdog(
+                new DockerSwarmGateway(docker),
+                new DockerServiceGateway(docker),
+                HealClock.system(),
+                Threads.of(Executors.newVirtualThreadPerTaskExecutor()));
+        ObjectReader reader = new ObjectMapper().readerForListOf(Call.Tie.class);
+        watchdog.warmUp();
+        System.out.write(READY_BYTE);
+        System.out.flush();
+        byte[] pins = System.in.readAllBytes();
+        if (pins.length > 0) {
+            watchdog.watch(reader.readValue(pins));
+        }
+        LogSetup.flush();
+    }
+
+    /** Starts the child process. */
+    static PinWatchdogProcess start(URI dockerHost) throws IOException {
+        // Reuse the agent's own java command and JVM options, including its AOT cache.
+        List<String> command = Arrays.stream(
+                        Files.readString(Path.of("/proc/self/cmdline")).split("\0"))
+                .takeWhile(argument -> !argument.equals("dev.holdfast.agent.Main"))
+                .collect(Collectors.toCollection(ArrayList::new));
+        command.addAll(List.of(PinWatchdogProcess.class.getName(), dockerHost.toString()));
+        return new PinWatchdogProcess(Detached.process(command)
+                .redirectError(ProcessBuilder.Redirect.INHERIT)
+                .start());
+    }
+
+    @Override
+    public void awaitReady() throws IOException {
+        CompletableFuture<Void> killTimer = CompletableFuture.runAsync(
+                process::destroyForcibly,
+                CompletableFuture.delayedExecutor(READY_TIMEOUT.toSeconds(), TimeUnit.SECONDS));
+        try {
+            // Skip any warnings that the JVM prints before the ready byte.
+            for (int read; (read = process.getInputStream().read()) != READY_BYTE; ) {
+                if (read < 0) {
+                    throw new IOException("it ended, or was not ready within a minute; is the memory full?");
+                }
+            }
+        } finally {
+            killTimer.cancel(false);
+        }
+    }
+
+    @Override
+    public void arm(List<Call.Tie> pins) {
+        try (OutputStream input = process.getOutputStream()) {
+            input.write(new ObjectMapper().writeValueAsBytes(pins));
+        } catch (IOException e) {
+            throw new UncheckedIOException("the watchdog has ended", e);
+        }
+        armed = true;
+    }
+
+    @Override
+    public void close() {
+        if (!armed) {
+            end();
+        }
+    }
+
+    void end() {
+        process.destroyForcibly();
+    }
+}

@@ -1,0 +1,190 @@
+package dev.holdfast.agent.cluster.heal;
+
+import dev.holdfast.agent.failover.vrrp.ArpProbes;
+import dev.holdfast.agent.failover.vrrp.MasterStateTracker;
+import dev.holdfast.agent.monitoring.status.AgentStatus;
+import dev.holdfast.swarm.SwarmHealer;
+import dev.holdfast.swarm.api.Peers;
+import dev.holdfast.swarm.core.config.SwarmConfig;
+import dev.holdfast.swarm.core.config.Witness;
+import dev.holdfast.swarm.core.peer.PeerReply;
+import dev.holdfast.swarm.core.peer.PeerRequest;
+import dev.holdfast.swarm.core.reason.Reason;
+import dev.holdfast.swarm.core.world.Observation;
+import dev.holdfast.swarm.core.world.Settings;
+import dev.holdfast.swarm.docker.DockerEvents;
+import dev.holdfast.swarm.docker.DockerServiceGateway;
+import dev.holdfast.swarm.docker.DockerSwarmAdministration;
+import dev.holdfast.swarm.docker.DockerSwarmGateway;
+import dev.holdfast.swarm.docker.EngineClient;
+import dev.holdfast.swarm.docker.StaleLeaderDetector;
+import dev.holdfast.swarm.host.HealClock;
+import dev.holdfast.swarm.host.HostUptime;
+import dev.holdfast.swarm.host.LocalAddresses;
+import dev.holdfast.swarm.host.StateFolder;
+import dev.holdfast.swarm.host.Threads;
+import dev.holdfast.swarm.loop.HealListener;
+import dev.holdfast.swarm.loop.Reconciler;
+import dev.holdfast.swarm.probe.ManagerProbe.TcpManagerProbe;
+import dev.holdfast.swarm.probe.WitnessProbe;
+import dev.holdfast.swarm.probe.WitnessProbe.NetworkWitnessProbe;
+import dev.holdfast.swarm.sense.Ports;
+import dev.holdfast.vrrp.engine.ffi.SystemCallException;
+import dev.holdfast.vrrp.engine.netlink.TcpConnections;
+import java.net.InetAddress;
+import java.net.URI;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.Collection;
+import java.util.List;
+import java.util.Optional;
+import java.util.Random;
+import java.util.function.Predicate;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Manages the lifecycle of the {@link SwarmHealer}, and wires it to Docker and to this host. A reload
+ * reconfigures the healer, restarts it if the Docker daemon's address has changed, or stops it if Swarm support
+ * was disabled.
+ */
+public final class SwarmSupervisor implements AutoCloseable {
+    private static final Logger LOG = LoggerFactory.getLogger(SwarmSupervisor.class);
+
+    private final Path stateDir;
+    private final MasterStateTracker mastership;
+    private final HealListener listener;
+    private final Supplier<Peers> peers;
+    private final Supplier<List<InetAddress>> competingMasters;
+    private volatile @Nullable Running running;
+
+    private record Running(URI dockerHost, SwarmHealer healer) {}
+
+    /**
+     * Creates a supervisor that is idle until the first {@link #apply}.
+     *
+     * @param listener receives the results of each reconciliation round
+     * @param peers supplies access to the other agents each time the healer starts
+     * @param competingMasters supplies the addresses of other routers that send VRRP adverts while this host is MASTER
+     */
+    public SwarmSupervisor(
+            Path stateDir,
+            MasterStateTracker mastership,
+            HealListener listener,
+            Supplier<Peers> peers,
+            Supplier<List<InetAddress>> competingMasters) {
+        this.competingMasters = competingMasters;
+        this.stateDir = stateDir;
+        this.mastership = mastership;
+        this.listener = listener;
+        this.peers = peers;
+    }
+
+    /** Starts, reconfigures or stops the healer to match the configuration. */
+    public synchronized void apply(SwarmConfig config) {
+        Running current = running;
+        if (current != null && current.dockerHost().equals(config.dockerHost()) && config.enabled()) {
+            current.healer().loop().tell(new Observation.Configured(config));
+            return;
+        }
+        close();
+        if (config.enabled()) {
+            start(Settings.of(config));
+        }
+    }
+
+    private void start(Settings settings) {
+        EngineClient docker = new EngineClient(settings.swarm().dockerHost());
+        StaleLeaderDetector staleLeaderDetector =
+                new StaleLeaderDetector(SwarmSupervisor::connectionIdleTimes, System::nanoTime);
+        SwarmHealer healer =
+                new SwarmHealer(settings, threads -> createPorts(docker, staleLeaderDetector, threads), listener);
+        Reconciler reconciler = healer.loop();
+        running = new Running(settings.swarm().dockerHost(), healer);
+        mastership.setListener(master -> reconciler.tell(new Observation.Mastership(master)));
+        healer.follow(new DockerEvents(docker));
+    }
+
+    private Ports createPorts(EngineClient docker, StaleLeaderDetector staleLeaderDetector, Threads threads) {
+        StateFolder folder = StateFolder.in(stateDir);
+        LocalAddresses addresses = LocalAddresses.ofThisHost();
+        DockerSwarmGateway swarmGateway = new DockerSwarmGateway(docker, staleLeaderDetector);
+        return new Ports(
+                swarmGateway,
+                new DockerServiceGateway(docker),
+                new DockerSwarmAdministration(docker, swarmGateway),
+                new ThisHost(docker.dockerHost()),
+                new TcpManagerProbe(hostReachability(), competingMasters),
+                new NetworkWitnessProbe(addresses, ArpProbes::witnessAnswers),
+                addresses,
+                HostUptime.ofThisHost(),
+                peers.get(),
+                folder,
+                HealClock.system(),
+                new Random(),
+                threads);
+    }
+
+    /** Returns a predicate that tests whether a manager's host responds to ARP or ping. */
+    private static Predicate<InetAddress> hostReachability() {
+        WitnessProbe probe = new NetworkWitnessProbe(LocalAddresses.ofThisHost(), ArpProbes::managerAnswers);
+        return host -> probe.ask(new Witness.Host(host), null).outcome() == Witness.Outcome.ANSWERED;
+    }
+
+    /** Returns the running reconciler, or empty if Swarm support is disabled. */
+    public Optional<Reconciler> healer() {
+        return Optional.ofNullable(running).map(current -> current.healer().loop());
+    }
+
+    /** Returns the latest reconciliation round and the healer's counters, or empty if Swarm support is disabled. */
+    public Optional<AgentStatus.Healing> status() {
+        return Optional.ofNullable(running).map(current -> {
+            Reconciler reconciler = current.healer().loop();
+            return new AgentStatus.Healing(
+                    reconciler.round(), reconciler.journal().counts(), reconciler.refusals());
+        });
+    }
+
+    /**
+     * Returns whether Docker seems not to be installed: the default socket is configured but missing, and this host
+     * has never been in a Swarm.
+     */
+    public boolean isWithoutDocker() {
+        return healer().map(Reconciler::world)
+                        .filter(world -> !world.memory().everInSwarm()
+                                && world.settings().swarm().dockerHost().equals(SwarmConfig.DEFAULT_DOCKER_HOST))
+                        .isPresent()
+                && Files.notExists(Path.of(SwarmConfig.DEFAULT_DOCKER_HOST.getPath()));
+    }
+
+    /** Answers another agent's request about the Swarm. */
+    public PeerReply answer(String from, PeerRequest request) {
+        Running current = running;
+        if (current == null) {
+            return PeerReply.refused(Reason.DISABLED, "the Swarm is not watched");
+        }
+        return current.healer().loop().answer(from, request);
+    }
+
+    @Override
+    public synchronized void close() {
+        mastership.removeListener();
+        Running current = running;
+        running = null;
+        if (current != null) {
+            current.healer().close();
+        }
+    }
+
+    private static Collection<Duration> connectionIdleTimes(int port) {
+        try {
+            return TcpConnections.silencesTo(port).values();
+        } catch (SystemCallException e) {
+            LOG.debug("Swarm: {}", e.getMessage());
+            return List.of();
+        }
+    }
+}

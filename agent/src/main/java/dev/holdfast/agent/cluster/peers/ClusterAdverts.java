@@ -1,0 +1,181 @@
+package dev.holdfast.agent.cluster.peers;
+
+import dev.holdfast.config.HoldfastConfig;
+import dev.holdfast.config.HoldfastConfig.PeersConfig;
+import dev.holdfast.swarm.core.peer.Member;
+import dev.holdfast.swarm.core.peer.MemberList;
+import dev.holdfast.vrrp.engine.host.InterfaceInfo;
+import dev.holdfast.vrrp.engine.spec.EngineSpec;
+import dev.holdfast.vrrp.engine.spec.InstanceSpec;
+import dev.holdfast.vrrp.engine.spec.Transport;
+import dev.holdfast.vrrp.engine.spec.VipAddress;
+import dev.holdfast.vrrp.fsm.RouterSettings;
+import dev.holdfast.vrrp.net.IpAddress;
+import dev.holdfast.vrrp.net.IpFamily;
+import dev.holdfast.vrrp.wire.HmacKey;
+import dev.holdfast.vrrp.wire.HmacSettings;
+import dev.holdfast.vrrp.wire.HmacSettings.HmacMode;
+import java.math.BigInteger;
+import java.net.InetAddress;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.Comparator;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.Predicate;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/**
+ * Completes the configured VRRP instances from the cluster's state. The cluster's secret provides the key that
+ * signs VRRP adverts, and the {@link MemberList} provides the unicast peers. So a new host can join without an
+ * edit of the other hosts' files. All methods are pure functions.
+ */
+public final class ClusterAdverts {
+    private ClusterAdverts() {}
+
+    /** Returns this host's stage of advert signing: the cluster's stage, unless the configuration overrides it. */
+    public static MemberList.Signing signing(PeersConfig peers, MemberList list) {
+        return switch (peers.signAdverts()) {
+            case AUTO -> list.signing();
+            case ALWAYS -> MemberList.Signing.REQUIRED;
+            case NEVER -> MemberList.Signing.OFF;
+        };
+    }
+
+    /**
+     * Returns the configured VRRP setup with signing keys and unicast peers added. An instance that has its own keys
+     * keeps them. The configuration must have a secret.
+     */
+    public static EngineSpec engineSpec(HoldfastConfig config, MemberList list) {
+        EngineSpec configured = config.vrrp().engineSpec();
+        List<HmacKey> keys = config.peers().secrets().stream()
+                .map(secret -> new HmacKey(secret.advertKeyId(), secret.advertKey()))
+                .toList();
+        MemberList.Signing stage = signing(config.peers(), list);
+        MemberList effectiveList = new MemberList(list.entries(), stage, list.addresses(), list.settings());
+        return new EngineSpec(
+                configured.instances().stream()
+                        .map(spec -> spec.with(
+                                transport(spec, config.node(), effectiveList),
+                                spec.hmac().or(() -> Optional.of(hmac(spec, keys, stage)))))
+                        .toList(),
+                configured.groups(),
+                configured.startupDelay(),
+                configured.linkDelays());
+    }
+
+    private static HmacSettings hmac(InstanceSpec spec, List<HmacKey> keys, MemberList.Signing stage) {
+        int id = keys.getFirst().id();
+        int window = HmacSettings.defaultWindowSeconds(spec.advertInterval().toNanos());
+        return switch (stage) {
+            // A host that does not sign can't challenge a MASTER whose clock differs, so it must ignore the time.
+            case OFF -> new HmacSettings(keys, id, HmacMode.RECEIVE_ONLY, HmacSettings.MONOTONIC);
+            case STARTED -> new HmacSettings(keys, id, HmacMode.PERMISSIVE, window);
+            case REQUIRED -> new HmacSettings(keys, id, HmacMode.ENFORCE, window);
+        };
+    }
+
+    /** Returns the instance's transport. For unicast, the other members are added to the configured peers. */
+    public static Transport transport(InstanceSpec spec, String localName, MemberList list) {
+        if (!(spec.transport() instanceof Transport.Unicast configured)) {
+            return spec.transport();
+        }
+        List<Transport.Peer> peers = new ArrayList<>(configured.peers());
+        boolean signed = list.signing() == MemberList.Signing.REQUIRED;
+        // Removed members are dropped only once adverts are signed. Until then such a host may have returned to
+        // keepalived, and must still receive the MASTER's adverts.
+        if (signed) {
+            peers.removeIf(peer -> list.forgot(peer.address().toInetAddress()));
+        }
+        Optional<Transport.Peer> template = configured.peers().stream()
+                .findFirst()
+                .or(() -> spec.addresses().stream().findFirst().map(vip -> new Transport.Peer(vip.address())));
+        for (Member member : list.members()) {
+            Member.Details host = member.details();
+            if (!member.name().equals(localName)
+                    && host.unicastIds().contains(spec.virtualRouterId())
+                    && peers.stream().noneMatch(peer -> host.has(peer.address().toInetAddress()))) {
+                template.flatMap(peer -> closestPeer(peer, host)).ifPresent(peers::add);
+            }
+        }
+        // Accept signed adverts from unlisted senders, because the MASTER may have joined while this host was down.
+        boolean peersOnly = configured.peersOnly() && !signed;
+        return new Transport.Unicast(
+                configured.source(), peers, configured.hopLimit(), peersOnly, configured.oldChecksum());
+    }
+
+    /** Creates a unicast peer from the host's address that shares the longest prefix with the template. */
+    private static Optional<Transport.Peer> closestPeer(Transport.Peer template, Member.Details host) {
+        BigInteger templateBits = new BigInteger(1, template.address().toBytes());
+        return host.addresses().stream()
+                .map(IpAddress::parse)
+                .filter(address -> address.family() == template.address().family())
+                .min(Comparator.comparingInt(address ->
+                        new BigInteger(1, address.toBytes()).xor(templateBits).bitLength()))
+                .map(address -> new Transport.Peer(address, template.minHopLimit(), template.maxHopLimit()));
+    }
+
+    /**
+     * Builds this host's entry for the member list.
+     *
+     * @param extraAddresses further addresses of this host, such as its Swarm node address
+     */
+    public static Member.Details describe(
+            HoldfastConfig config,
+            List<InterfaceInfo> interfaces,
+            Collection<InetAddress> extraAddresses,
+            boolean signs) {
+        List<InstanceSpec> specs = config.vrrp().specs();
+        Set<InetAddress> virtual = virtualAddresses(specs);
+        Set<InetAddress> localAddresses =
+                new LinkedHashSet<>(List.of(config.peers().listen().getAddress()));
+        for (InstanceSpec spec : specs) {
+            localAddresses.addAll(instanceAddresses(spec, interfaces, virtual));
+        }
+        localAddresses.addAll(extraAddresses);
+        List<String> addresses = localAddresses.stream()
+                .filter(address -> !address.isAnyLocalAddress() && !virtual.contains(address))
+                .limit(Member.Details.MAX_ADDRESSES)
+                .map(InetAddress::getHostAddress)
+                .toList();
+        List<Integer> unicastRouterIds = specs.stream()
+                .filter(spec -> spec.transport() instanceof Transport.Unicast)
+                .map(InstanceSpec::virtualRouterId)
+                .distinct()
+                .toList();
+        int lowestPriority =
+                specs.stream().mapToInt(InstanceSpec::priority).min().orElse(RouterSettings.OWNER_PRIORITY);
+        return new Member.Details(
+                addresses, config.peers().listen().getPort(), unicastRouterIds, lowestPriority, signs);
+    }
+
+    /** Picks the first IPv4, the first global and the first link-local address of the instance's interface. */
+    private static List<InetAddress> instanceAddresses(
+            InstanceSpec spec, List<InterfaceInfo> interfaces, Set<InetAddress> virtual) {
+        Stream<IpAddress> interfaceAddresses = interfaces.stream()
+                .filter(nic -> nic.name().equals(spec.interfaceName()))
+                .flatMap(nic -> nic.addresses().stream())
+                .map(VipAddress::address);
+        List<IpAddress> candidates = Stream.concat(spec.transport().source().stream(), interfaceAddresses)
+                .filter(address -> !virtual.contains(address.toInetAddress()))
+                .toList();
+        Predicate<IpAddress> ipv4 = address -> address.family() == IpFamily.IPV4;
+        Predicate<IpAddress> global = address -> address.family() == spec.family() && !address.isLinkLocal();
+        Predicate<IpAddress> linkLocal = address -> address.family() == spec.family() && address.isLinkLocal();
+        return Stream.of(ipv4, global, linkLocal)
+                .flatMap(kind -> candidates.stream().filter(kind).limit(1))
+                .map(IpAddress::toInetAddress)
+                .toList();
+    }
+
+    /** Returns the virtual addresses of all these instances. */
+    public static Set<InetAddress> virtualAddresses(List<InstanceSpec> specs) {
+        return specs.stream()
+                .flatMap(spec -> Stream.concat(spec.addresses().stream(), spec.excludedAddresses().stream()))
+                .map(vip -> vip.address().toInetAddress())
+                .collect(Collectors.toSet());
+    }
+}

@@ -1,0 +1,354 @@
+package dev.holdfast.agent.cluster.peers;
+
+import dev.holdfast.agent.runtime.ControlException;
+import dev.holdfast.config.HoldfastConfig.PeersConfig;
+import dev.holdfast.peer.ClusterSecret;
+import dev.holdfast.peer.PeerRefusal;
+import dev.holdfast.swarm.core.cluster.Endpoint;
+import dev.holdfast.swarm.core.peer.Member;
+import dev.holdfast.swarm.core.peer.MemberList;
+import dev.holdfast.swarm.core.peer.PeerReply;
+import dev.holdfast.swarm.core.peer.PeerRequest;
+import dev.holdfast.swarm.core.peer.SettingKey;
+import dev.holdfast.swarm.host.StateFolder;
+import java.net.InetAddress;
+import java.util.Collections;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.HexFormat;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Holds this agent's replica of the {@link MemberList}: the cluster's hosts, shared settings and allowed service
+ * addresses. Operator commands change the replica, {@link PeerMessenger} merges the other agents' replicas into
+ * it, and each change is saved to the state folder.
+ *
+ * <p>The list is tied to the tokens (cluster secrets) under which it was written. When a token is retired, the
+ * list is rebuilt, because whoever held that token could have forged entries. This class is thread-safe.
+ */
+public final class Membership {
+    private static final String FILE = "members";
+    private static final Logger LOG = LoggerFactory.getLogger(Membership.class);
+
+    private final Supplier<StateFolder> folder;
+
+    /** The list that each connected agent sent last. */
+    private final Map<String, MemberList> peerLists = new HashMap<>();
+
+    private volatile MemberList list = MemberList.EMPTY;
+
+    /** The ids of the tokens whose holders could have written to the list. */
+    private Set<String> tokenIds = Set.of();
+
+    /** The ids of the tokens that the configuration accepts. */
+    private Set<String> acceptedTokenIds = Set.of();
+
+    /** The ids of the tokens that the configuration accepted in the past, but no longer does. */
+    private final Set<String> retiredTokenIds = new HashSet<>();
+
+    /** The members that have connected since the channel opened, which proves that they have an accepted token. */
+    private final Set<String> verifiedMembers = new HashSet<>();
+
+    private Consumer<Change> listener = _ -> {};
+    private boolean loaded;
+    private boolean maintenance;
+    private boolean saved = true;
+    private Surroundings network = new Surroundings("", Set.of(), Set.of(), Set.of());
+
+    /**
+     * The other hosts that this agent currently knows about.
+     *
+     * @param self this agent's name
+     * @param connected the names of the connected agents
+     * @param routers the other hosts that are known to take part in VRRP
+     * @param seeds the configured addresses for finding the first member
+     */
+    record Surroundings(String self, Set<String> connected, Set<InetAddress> routers, Set<InetAddress> seeds) {}
+
+    /**
+     * A change of the member list.
+     *
+     * @param news false if users need no notice, for example because this host is only catching up after a restart
+     * @param running this agent's name, followed by the names of the connected agents
+     */
+    public record Change(MemberList before, MemberList after, boolean news, List<String> running) {}
+
+    /**
+     * Creates an empty replica. The state folder is opened lazily, because an agent without a token never needs it.
+     */
+    public Membership(Supplier<StateFolder> folder) {
+        this.folder = folder;
+    }
+
+    /** Returns the current list without taking the lock. */
+    public MemberList list() {
+        return list;
+    }
+
+    /** Sets the listener for changes. It is called under this object's lock, so it must not block. */
+    public synchronized void onChange(Consumer<Change> next) {
+        listener = next;
+    }
+
+    /** The content of the state file. */
+    record Saved(Set<String> tokenIds, Set<String> retiredIds, MemberList list) {}
+
+    /**
+     * Returns the list, and loads it from disk on the first call. Returns an empty list if it was written under none
+     * of these secrets, so that a host never carries its list into another cluster.
+     */
+    public synchronized MemberList listFor(List<ClusterSecret> secrets) {
+        if (!loaded) {
+            Saved state = Objects.requireNonNullElse(
+                    folder.get().loadOrNull(FILE, Saved.class), new Saved(Set.of(), Set.of(), MemberList.EMPTY));
+            loaded = true;
+            tokenIds = state.tokenIds();
+            retiredTokenIds.addAll(state.retiredIds());
+            list = state.list();
+        }
+        return secrets.stream().map(Membership::idOf).anyMatch(tokenIds::contains) ? list : MemberList.EMPTY;
+    }
+
+    /** Switches to these secrets. Must be called while the peer channel is closed. */
+    synchronized void open(List<ClusterSecret> secrets) {
+        MemberList kept = listFor(secrets);
+        if (!kept.equals(list)) {
+            LOG.warn("Peers: the token is new, so the members and the cluster's settings start anew");
+            tokenIds = Set.of();
+        }
+        list = kept;
+        acceptedTokenIds = secrets.stream().map(Membership::idOf).collect(Collectors.toSet());
+        tokenIds = Stream.concat(tokenIds.stream(), acceptedTokenIds.stream()).collect(Collectors.toSet());
+        retiredTokenIds.removeAll(acceptedTokenIds);
+        saved = false;
+        peerLists.clear();
+        verifiedMembers.clear();
+    }
+
+    /**
+     * Rebuilds the list from the verified members if a token is no longer accepted. Call this only after the members
+     * have had time to reconnect.
+     *
+     * @return whether the list was rebuilt
+     */
+    synchronized boolean renewIfTokenRetired() {
+        if (tokenIds.equals(acceptedTokenIds)) {
+            return false;
+        }
+        retiredTokenIds.addAll(tokenIds);
+        retiredTokenIds.removeAll(acceptedTokenIds);
+        tokenIds = acceptedTokenIds;
+        saved = false;
+        store(list().renewed(verifiedMembers, System.currentTimeMillis()));
+        LOG.warn("Peers: the old token is gone, so the members start anew: {}", new TreeSet<>(verifiedMembers));
+        return true;
+    }
+
+    /** Returns the request that sends this replica to another agent. */
+    synchronized PeerRequest.Members offer() {
+        return new PeerRequest.Members(list, tokenIds);
+    }
+
+    private static String idOf(ClusterSecret secret) {
+        return StateFolder.checksum(HexFormat.of().formatHex(secret.advertKey()));
+    }
+
+    /** Updates this host's entry, and advances advert signing to the next stage if all members are ready. */
+    synchronized void round(Surroundings view, Member.Details localDetails, MemberList.Signing signing) {
+        network = view;
+        peerLists.keySet().retainAll(view.connected());
+        running().stream()
+                .filter(name -> name.equals(view.self()) || list().has(name))
+                .forEach(verifiedMembers::add);
+        store(list().describe(view.self(), localDetails)
+                .withMaintenance(view.self(), maintenance)
+                .atLeast(signing)
+                .finishSigning());
+    }
+
+    /** Returns whether the list that an agent sent last equals the current list. */
+    synchronized boolean isKnownTo(String agent) {
+        return list().equals(peerLists.get(agent));
+    }
+
+    /** Merges another agent's replica into this one, and returns the result. */
+    synchronized MemberList merge(String from, MemberList remoteList, Set<String> remoteTokenIds) {
+        boolean isCatchingUp =
+                peerLists.isEmpty() && (list().has(from) || !network.seeds().isEmpty());
+        peerLists.put(from, remoteList);
+        if (Collections.disjoint(remoteTokenIds, retiredTokenIds)) {
+            store(list().merge(remoteList), !isCatchingUp);
+        } else if (!list().has(from)) {
+            // That agent has not renewed its list yet, so only its own entry can be trusted.
+            remoteList.entry(from).ifPresent(entry -> store(list().join(from, entry.details())));
+        }
+        return list();
+    }
+
+    /** Adds a host that runs {@code holdfast join}. */
+    synchronized PeerReply join(PeerRequest.Join host) {
+        store(list().join(host.name(), host.details()));
+        return list().has(host.name())
+                ? new PeerReply.Done("")
+                : new PeerReply.Refused(PeerRefusal.TOO_MANY.label(), "the list of members is full");
+    }
+
+    /** Returns this agent's name, followed by the names of the connected agents. */
+    synchronized List<String> running() {
+        return Stream.concat(Stream.of(network.self()), network.connected().stream())
+                .toList();
+    }
+
+    /**
+     * Removes a host permanently, for {@code holdfast forget}.
+     *
+     * @param host the host's name or address
+     * @param configuredNames the host names in the configured priorities, which can be removed even if they never joined
+     * @throws ControlException if the host is unknown, or its agent is still running
+     */
+    public synchronized void forget(String host, Set<String> configuredNames) throws ControlException {
+        Endpoint endpoint = Endpoint.parse(host, PeersConfig.PORT);
+        InetAddress address = endpoint == null ? null : endpoint.address();
+        MemberList next = list();
+        // A host that never joined gets an entry to mark as removed, so that no member keeps waiting for it.
+        if (address != null && !next.knows(address) && isRouterOrSeed(address)) {
+            String literal = address.getHostAddress();
+            next = next.join(literal.replaceAll("[:%]", "-"), placeholderDetails(List.of(literal)));
+        }
+        if (configuredNames.contains(host) && next.entry(host).isEmpty()) {
+            next = next.join(host, placeholderDetails(List.of()));
+        }
+        String name = next.entries().stream()
+                .filter(entry -> entry.name().equals(host)
+                        || (address != null && entry.details().has(address)))
+                .max(Comparator.comparing(Member::present))
+                .orElseThrow(() -> new ControlException(
+                        "unknown-host: " + host + " is not a member. If it is a node of the Swarm: docker node rm"))
+                .name();
+        if (running().contains(name)) {
+            throw new ControlException("host-runs: stop Holdfast on " + name + " first, and forget it on another host");
+        }
+        store(next.forget(name));
+        requireChanged(!list().has(name));
+    }
+
+    private boolean isRouterOrSeed(InetAddress address) {
+        return network.routers().contains(address) || network.seeds().contains(address);
+    }
+
+    private static Member.Details placeholderDetails(List<String> addresses) {
+        return new Member.Details(addresses, PeersConfig.PORT, List.of(), /* priority= */ 0, false);
+    }
+
+    /**
+     * Starts signing the adverts on all members.
+     *
+     * @throws ControlException if a host is known that might not understand them
+     */
+    public synchronized void sign() throws ControlException {
+        List<String> nonMembers = network.routers().stream()
+                .filter(router -> !list().knows(router))
+                .map(InetAddress::getHostAddress)
+                .sorted()
+                .toList();
+        if (!nonMembers.isEmpty()) {
+            throw new ControlException(
+                    "not-joined: " + String.join(", ", nonMembers)
+                            + " takes part in VRRP and is no member. Run holdfast join there, or holdfast forget here if it is gone");
+        }
+        List<String> unreachable = list().members().stream()
+                .map(Member::name)
+                .filter(name -> !running().contains(name))
+                .toList();
+        if (!unreachable.isEmpty()) {
+            throw new ControlException("host-silent: " + String.join(", ", unreachable)
+                    + " does not answer. Start Holdfast there, or run holdfast forget here if it is gone");
+        }
+        store(list().atLeast(MemberList.Signing.STARTED));
+    }
+
+    /** Allows services to claim this virtual address with the {@code holdfast.address} label, on all members. */
+    public synchronized void allow(InetAddress address, int routerId) throws ControlException {
+        store(list().allow(address, routerId));
+        if (!list().allows(address)) {
+            throw new ControlException("too-many: the list of addresses is full");
+        }
+    }
+
+    /** Reverts {@link #allow}. */
+    public synchronized void disallow(InetAddress address) throws ControlException {
+        if (!list().allows(address)) {
+            throw new ControlException("unknown-address: " + address.getHostAddress()
+                    + " is not allowed; holdfast status lists those that are");
+        }
+        store(list().disallow(address));
+        requireChanged(!list().allows(address));
+    }
+
+    /** Changes a setting on all members. */
+    public synchronized void set(SettingKey key, String value) throws ControlException {
+        store(list().set(key, value, network.self(), System.currentTimeMillis()));
+        requireChanged(list().setting(key).orElseThrow().value().equals(value));
+    }
+
+    /** Sets a default value. Its timestamp is 0, so every {@link #set} on any host overrides it. */
+    synchronized void initialize(SettingKey key, String value) {
+        if (list().setting(key).isEmpty()) {
+            store(list().set(key, value, network.self(), 0), false);
+        }
+    }
+
+    /** Records in this host's entry whether it is in maintenance. */
+    public synchronized void setMaintenance(boolean on) {
+        maintenance = on;
+        if (list().has(network.self())) {
+            store(list().withMaintenance(network.self(), on));
+        }
+    }
+
+    /** Fails if a change had no effect, which happens when an entry was forged with the maximum version number. */
+    private static void requireChanged(boolean changed) throws ControlException {
+        if (!changed) {
+            throw new ControlException(
+                    "forged-entry: somebody with your token has made that entry unchangeable; change the token");
+        }
+    }
+
+    private void store(MemberList next) {
+        store(next, true);
+    }
+
+    /** Saves and publishes a list. If saving fails the list is still used, because VRRP adverts depend on it. */
+    private void store(MemberList next, boolean shouldAnnounce) {
+        MemberList before = list();
+        if (saved && next.equals(before)) {
+            return;
+        }
+        for (Member entry : next.entries()) {
+            long previousGeneration =
+                    before.entry(entry.name()).map(Member::generation).orElse(0L);
+            if (entry.generation() > previousGeneration) {
+                LOG.info("Peers: {} {}", entry.name(), entry.present() ? "has joined" : "is forgotten");
+            }
+        }
+        if (next.signing() != before.signing()) {
+            LOG.info(
+                    "Peers: signed adverts are {}",
+                    next.signing() == MemberList.Signing.REQUIRED ? "required" : "sent");
+        }
+        saved = folder.get().trySave(FILE, new Saved(tokenIds, retiredTokenIds, next));
+        list = next;
+        listener.accept(new Change(before, next, shouldAnnounce, running()));
+    }
+}

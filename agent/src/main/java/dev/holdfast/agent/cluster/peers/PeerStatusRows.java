@@ -1,0 +1,108 @@
+package dev.holdfast.agent.cluster.peers;
+
+import dev.holdfast.peer.PeerChannel.PeerState;
+import dev.holdfast.peer.PeerRefusal;
+import dev.holdfast.swarm.core.peer.AgentReport;
+import dev.holdfast.swarm.core.peer.Member;
+import dev.holdfast.swarm.core.world.Hosts;
+import java.net.InetSocketAddress;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
+import java.util.stream.Collectors;
+
+/**
+ * Builds the table of other agents for {@code holdfast status}. It has one row per agent, even if the agent has
+ * several addresses.
+ */
+final class PeerStatusRows {
+    private PeerStatusRows() {}
+
+    /**
+     * Combines connection states, reports and the member list into rows, sorted by name.
+     *
+     * @param nowNanos the current {@link System#nanoTime}, for the age of the reports
+     */
+    static List<PeersStatus.Peer> of(
+            List<PeerState> states, ConfiguredPeers addresses, List<Hosts.Host> hosts, long nowNanos) {
+        Set<InetSocketAddress> memberAddresses = addresses.counting();
+        Map<String, Hosts.Host> hostsByName =
+                hosts.stream().collect(Collectors.toMap(Hosts.Host::name, Function.identity()));
+        // The first row for a name wins, so prefer a member's address, and then a connected one.
+        Comparator<PeerState> preferredFirst = Comparator.comparing(
+                        (PeerState state) -> !memberAddresses.contains(state.address()))
+                .thenComparing(state -> !state.connected());
+
+        Map<String, PeersStatus.Peer> rows = new TreeMap<>();
+        for (PeerState state : states.stream().sorted(preferredFirst).toList()) {
+            Optional<String> name = Optional.ofNullable(state.name()).or(() -> addresses.nameAt(state.address()));
+            // The leading space sorts addresses without a name first.
+            String key = name.orElse(" " + text(state.address()));
+            boolean isMember = memberAddresses.contains(state.address());
+            rows.putIfAbsent(key, row(name, isMember, Optional.of(state), name.map(hostsByName::get), nowNanos));
+        }
+        // Add the agents for which no address is known.
+        for (Hosts.Host host : hosts) {
+            rows.putIfAbsent(
+                    host.name(),
+                    row(
+                            Optional.of(host.name()),
+                            /* isMember= */ false,
+                            Optional.empty(),
+                            Optional.of(host),
+                            nowNanos));
+        }
+        for (Member member : addresses.members()) {
+            rows.putIfAbsent(
+                    member.name(),
+                    row(
+                            Optional.of(member.name()),
+                            /* isMember= */ true,
+                            Optional.empty(),
+                            Optional.empty(),
+                            nowNanos));
+        }
+        return List.copyOf(rows.values());
+    }
+
+    private static PeersStatus.Peer row(
+            Optional<String> name,
+            boolean isMember,
+            Optional<PeerState> state,
+            Optional<Hosts.Host> host,
+            long nowNanos) {
+        Optional<AgentReport> report = host.map(Hosts.Host::report);
+        Optional<Long> reportAgeSeconds =
+                host.map(Hosts.Host::heard).map(time -> TimeUnit.NANOSECONDS.toSeconds(nowNanos - time.nanos()));
+        return new PeersStatus.Peer(
+                name.orElse(""),
+                state.map(PeerState::address).map(PeerStatusRows::text).orElse(""),
+                isMember,
+                state.map(PeerState::connected).orElse(false),
+                reportAgeSeconds.orElse(null),
+                report.map(AgentReport::master).orElse(false),
+                report.map(AgentReport::state).map(Enum::name).orElse(""),
+                state.map(PeerStatusRows::describeFailure).orElse("its address is unknown"));
+    }
+
+    private static String describeFailure(PeerState state) {
+        if (state.connected()) {
+            return "";
+        }
+        PeerRefusal refusal = state.refusal();
+        if (refusal == null) {
+            return "not connected yet";
+        }
+        return refusal.label() + ": " + (state.detail().isEmpty() ? refusal.text() : state.detail());
+    }
+
+    static String text(InetSocketAddress address) {
+        String host = address.getAddress().getHostAddress();
+        return host.indexOf(':') < 0 ? host + ":" + address.getPort() : "[" + host + "]:" + address.getPort();
+    }
+}

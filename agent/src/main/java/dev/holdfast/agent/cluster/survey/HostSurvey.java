@@ -1,0 +1,254 @@
+package dev.holdfast.agent.cluster.survey;
+
+import dev.holdfast.agent.cluster.survey.InitRefusedException.InitRefusal;
+import dev.holdfast.config.HoconLoader;
+import dev.holdfast.config.HoldfastConfig.PeersConfig;
+import dev.holdfast.swarm.api.ServiceGateway;
+import dev.holdfast.swarm.core.cluster.ApiReply;
+import dev.holdfast.swarm.core.cluster.EngineReplies;
+import dev.holdfast.swarm.core.cluster.SwarmClassifier;
+import dev.holdfast.swarm.core.cluster.SwarmNode;
+import dev.holdfast.swarm.core.cluster.SwarmSnapshot;
+import dev.holdfast.swarm.core.cluster.SwarmState;
+import dev.holdfast.swarm.core.finding.DataFindings;
+import dev.holdfast.swarm.core.finding.Finding;
+import dev.holdfast.swarm.core.time.Moment;
+import dev.holdfast.swarm.docker.DockerServiceGateway;
+import dev.holdfast.swarm.docker.DockerSwarmGateway;
+import dev.holdfast.swarm.docker.EngineClient;
+import dev.holdfast.swarm.host.DefaultGateway;
+import dev.holdfast.swarm.host.HealClock;
+import dev.holdfast.swarm.probe.HalfOpenSocket;
+import dev.holdfast.swarm.sense.Sensors;
+import dev.holdfast.vrrp.engine.advert.NetworkScan;
+import dev.holdfast.vrrp.engine.advert.ObservedAdvert;
+import dev.holdfast.vrrp.engine.ffi.SystemCallException;
+import dev.holdfast.vrrp.engine.host.InterfaceInfo;
+import dev.holdfast.vrrp.engine.neighbours.ArpPing;
+import dev.holdfast.vrrp.engine.spec.Transport;
+import dev.holdfast.vrrp.engine.spec.VipAddress;
+import dev.holdfast.vrrp.engine.status.EngineException;
+import dev.holdfast.vrrp.net.IpAddress;
+import dev.holdfast.vrrp.net.IpFamily;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.net.InetSocketAddress;
+import java.net.URI;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.Collection;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/**
+ * A snapshot of this host's network setup and Swarm nodes, from which {@code holdfast init} and {@code join}
+ * derive their defaults. It also scans the network for a virtual address. No method changes anything on the
+ * host.
+ *
+ * @param cards the host's network interfaces
+ * @param nodes the host names of the Swarm's nodes, managers first; empty if Docker cannot list them
+ * @param nodeAddresses the known addresses of those nodes
+ */
+public record HostSurvey(
+        String hostName,
+        List<InterfaceInfo> cards,
+        Optional<DefaultGateway.DefaultRoute> route,
+        List<String> nodes,
+        List<IpAddress> nodeAddresses) {
+    /** How long to listen for VRRP adverts: three of keepalived's default one-second intervals, plus a margin. */
+    private static final Duration LISTEN_TIME = Duration.ofMillis(3_200);
+
+    /** How much longer to listen if the address is in use but no advert arrived, in case the interval is longer. */
+    private static final Duration EXTRA_LISTEN_TIME = Duration.ofSeconds(7);
+
+    private static final Duration PING_TIMEOUT = Duration.ofMillis(500);
+
+    private static final Set<IpAddress> UNSPECIFIED = Set.of(IpAddress.parse("0.0.0.0"), IpAddress.parse("::"));
+
+    public HostSurvey {
+        cards = List.copyOf(cards);
+        nodes = List.copyOf(nodes);
+        nodeAddresses = List.copyOf(nodeAddresses);
+    }
+
+    /** Returns whether any of the addresses is assigned to an interface of this host. */
+    public boolean has(Collection<IpAddress> addresses) {
+        return cards.stream()
+                .flatMap(nic -> nic.addresses().stream())
+                .anyMatch(own -> addresses.contains(own.address()));
+    }
+
+    /**
+     * Reads this host's name, interfaces, default route and Swarm nodes.
+     *
+     * @param docker the address of the Docker daemon
+     * @throws EngineException if the kernel does not list its interfaces
+     */
+    public static HostSurvey collect(URI docker) throws EngineException {
+        List<SwarmNode> nodes = List.of();
+        if (mayBeInstalled(docker)) {
+            DockerSwarmGateway gateway = new DockerSwarmGateway(new EngineClient(docker));
+            nodes = swarmNodes(gateway.observe());
+        }
+        return of(nodes);
+    }
+
+    private static boolean mayBeInstalled(URI docker) {
+        return !"unix".equals(docker.getScheme()) || Files.exists(Path.of(docker.getPath()));
+    }
+
+    /**
+     * Returns findings for services that Swarm could reschedule onto a node that lacks their local data. The list is
+     * empty unless this host is a manager of a Swarm that has a leader.
+     */
+    public static List<Finding> dataAtRisk(URI docker) {
+        if (!mayBeInstalled(docker)) {
+            return List.of();
+        }
+        EngineClient client = new EngineClient(docker);
+        Moment now = HealClock.system().moment();
+        SwarmSnapshot snapshot = SwarmClassifier.classify(new DockerSwarmGateway(client).observe(), now.nanos());
+        if (snapshot.state() != SwarmState.HAS_LEADER) {
+            return List.of();
+        }
+        ServiceGateway services = new DockerServiceGateway(client);
+        return DataFindings.of(snapshot, Sensors.workload(services), services.containers(), now);
+    }
+
+    /** Like {@link #collect}, without the Swarm's nodes. */
+    public static HostSurvey withoutDocker() throws EngineException {
+        return of(List.of());
+    }
+
+    private static HostSurvey of(List<SwarmNode> nodes) {
+        return new HostSurvey(
+                HoconLoader.kernelHostName(),
+                NetworkScan.networkCards(),
+                DefaultGateway.defaultRoute(),
+                nodes.stream().map(SwarmNode::hostname).distinct().toList(),
+                nodes.stream().flatMap(HostSurvey::address).distinct().toList());
+    }
+
+    private static List<SwarmNode> swarmNodes(EngineReplies replies) {
+        if (!(replies.nodes() instanceof ApiReply.Ok<List<SwarmNode>>(List<SwarmNode> nodes))) {
+            return List.of();
+        }
+        Comparator<SwarmNode> managersFirst = Comparator.comparing(node -> !node.isManagerByRole());
+        return nodes.stream()
+                .filter(node -> !node.hostname().isEmpty())
+                .sorted(managersFirst.thenComparing(SwarmNode::hostname))
+                .toList();
+    }
+
+    /** Returns the node's address, or nothing for a node that has never connected. */
+    private static Stream<IpAddress> address(SwarmNode node) {
+        try {
+            IpAddress address = IpAddress.parse(node.hostAddress());
+            return UNSPECIFIED.contains(address) ? Stream.empty() : Stream.of(address);
+        } catch (IllegalArgumentException e) {
+            return Stream.empty();
+        }
+    }
+
+    /**
+     * Finds the current holder of a virtual address, on this host or in the interface's network. Blocks for about 3
+     * s, or 10 s if the address is in use but not advertised.
+     *
+     * @throws InitRefusedException if the interface has no link, a Holdfast cluster already holds the address, or
+     *     this process may not open a raw socket
+     */
+    public VipHolderToJoin find(IpAddress vip, InterfaceInfo nic) throws InitRefusedException, InterruptedException {
+        if (has(Set.of(vip))) {
+            return new VipHolderToJoin(identifyLocalHolder(vip), Set.of(), false);
+        }
+        if (!nic.carrier()) {
+            throw new InitRefusedException(
+                    InitRefusal.NO_LINK,
+                    "can't check whether another host has the address: " + nic.name()
+                            + " has no link; connect it first");
+        }
+        if (isPeerPortOpen(vip)) {
+            throw new InitRefusedException(
+                    InitRefusal.CLUSTER_RUNS,
+                    "Holdfast has " + vip + " on another host. To add this host: sudo holdfast join " + vip);
+        }
+        Set<ObservedAdvert> adverts = listenForAdverts(nic, vip.family(), LISTEN_TIME);
+        if (adverts.stream().anyMatch(router -> router.addresses().contains(vip)) || !respondsToPing(vip, nic)) {
+            return new VipHolderToJoin(VipHolderToJoin.Here.NOTHING, adverts, false);
+        }
+        return new VipHolderToJoin(
+                VipHolderToJoin.Here.NOTHING, listenForAdverts(nic, vip.family(), EXTRA_LISTEN_TIME), true);
+    }
+
+    /** Returns whether the agents' peer port is open at the address, which indicates an agent that has a token. */
+    private static boolean isPeerPortOpen(IpAddress address) {
+        try {
+            HalfOpenSocket.connect(new InetSocketAddress(address.toInetAddress(), PeersConfig.PORT), PING_TIMEOUT)
+                    .close();
+            return true;
+        } catch (IOException e) {
+            return false;
+        }
+    }
+
+    private static VipHolderToJoin.Here identifyLocalHolder(IpAddress own) {
+        if (isPeerPortOpen(own)) {
+            return VipHolderToJoin.Here.HOLDFAST;
+        }
+        boolean keepalived = ProcessHandle.allProcesses()
+                .flatMap(process -> process.info().command().stream())
+                .anyMatch(command -> command.endsWith("/keepalived"));
+        return keepalived ? VipHolderToJoin.Here.KEEPALIVED : VipHolderToJoin.Here.HOST;
+    }
+
+    private static Set<ObservedAdvert> listenForAdverts(InterfaceInfo nic, IpFamily family, Duration duration)
+            throws InitRefusedException, InterruptedException {
+        Transport.Multicast defaultMulticast = new Transport.Multicast(Optional.empty());
+        try {
+            return NetworkScan.overhear(nic.index(), family, Set.of(defaultMulticast.group(family)), duration);
+        } catch (EngineException e) {
+            throw new InitRefusedException(
+                    InitRefusal.CAN_NOT_LISTEN,
+                    "can't check whether another host has the address: " + e.getMessage() + "; run it with sudo");
+        }
+    }
+
+    /**
+     * Returns whether any host responds at the address. IPv4 uses ARP, which also works for an address outside this
+     * host's subnets, such as a hosting provider's failover address.
+     */
+    private static boolean respondsToPing(IpAddress vip, InterfaceInfo nic) {
+        try {
+            if (vip.family() != IpFamily.IPV4) {
+                return vip.toInetAddress().isReachable((int) PING_TIMEOUT.toMillis());
+            }
+            for (VipAddress own : nic.addresses()) {
+                if (own.address().family() == IpFamily.IPV4) {
+                    return ArpPing.macOf(vip, own.address(), routerMacs(vip, own), PING_TIMEOUT)
+                            .isPresent();
+                }
+            }
+            return false;
+        } catch (IOException | UncheckedIOException | SystemCallException e) {
+            return false;
+        }
+    }
+
+    /**
+     * Returns the MAC addresses whose ARP replies must be ignored, because a router with proxy ARP replies for every
+     * address outside the subnet.
+     */
+    private static Set<Long> routerMacs(IpAddress vip, VipAddress own) {
+        return DefaultGateway.ipv4Routers().stream()
+                .map(router -> IpAddress.of(router.getAddress()))
+                .filter(router -> !own.networkContains(vip) && !router.equals(vip))
+                .flatMap(router -> ArpPing.macOf(router, own.address(), Set.of(), PING_TIMEOUT).stream()
+                        .boxed())
+                .collect(Collectors.toSet());
+    }
+}

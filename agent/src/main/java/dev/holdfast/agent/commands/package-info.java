@@ -1,7 +1,0 @@
-/**
- * The handlers that execute control socket commands in the running agent, and their request and response types.
- */
-@NullMarked
-package dev.holdfast.agent.commands;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,91 @@
+package dev.holdfast.agent.failover.notify;
+
+import dev.holdfast.config.Command;
+import dev.holdfast.config.NotifyConfig;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+
+/**
+ * Counts the results of notify hooks for each VRRP instance, and remembers the hooks whose last run failed. The
+ * status and the metrics read them as {@link Totals}. This class is thread-safe.
+ */
+public final class HookCounters {
+    private final Map<String, Long> succeeded = new ConcurrentHashMap<>();
+    private final Map<String, Long> failed = new ConcurrentHashMap<>();
+    private final Map<String, Long> dropped = new ConcurrentHashMap<>();
+
+    /** Identifies a hook by its whole command, because several hooks may use the same interpreter. */
+    private record Key(String instance, Command command) {
+        Path program() {
+            return command.program();
+        }
+
+        /** Returns whether the program is the given hook, or is in the given hook directory. */
+        boolean belongsTo(Path hook) {
+            return hook.equals(program()) || hook.equals(program().getParent());
+        }
+    }
+
+    private final Map<Key, Totals.Failing> failing = new ConcurrentHashMap<>();
+
+    HookCounters() {}
+
+    void succeeded(String instance, Command command) {
+        succeeded.merge(instance, 1L, Long::sum);
+        failing.remove(new Key(instance, command));
+    }
+
+    void failed(String instance, Command command, String failure) {
+        failed.merge(instance, 1L, Long::sum);
+        failing.put(
+                new Key(instance, command),
+                new Totals.Failing(instance, "hook " + command.program() + " for " + failure));
+    }
+
+    void dropped(String instance) {
+        dropped.merge(instance, 1L, Long::sum);
+    }
+
+    /** Clears the failures of a hook directory that could be listed again, and of the programs no longer in it. */
+    void forgetRemovedPrograms(String instance, Path directory, List<Path> programs) {
+        failing.keySet()
+                .removeIf(key -> key.instance().equals(instance)
+                        && key.belongsTo(directory)
+                        && !programs.contains(key.program()));
+    }
+
+    /**
+     * Returns the current totals. Failures of hooks that are no longer configured are cleared here instead of at the
+     * reload, because a removed hook may still be running then, and fail later.
+     */
+    Totals totals(Map<String, NotifyConfig> hooks) {
+        failing.keySet()
+                .removeIf(key -> hooks.getOrDefault(key.instance(), NotifyConfig.NONE)
+                        .all()
+                        .noneMatch(hook -> key.command().equals(hook.command())
+                                || hook.command().program().equals(key.program().getParent())));
+        return new Totals(
+                Map.copyOf(succeeded), Map.copyOf(failed), Map.copyOf(dropped), List.copyOf(failing.values()));
+    }
+
+    /**
+     * The hook results since the agent started. The maps are keyed by instance and omit zero counts.
+     *
+     * @param succeeded the runs that exited with status 0
+     * @param failed the runs that exited with another status, timed out, or could not be started
+     * @param dropped the runs that were killed or skipped because the queue was full
+     * @param failing the hooks whose last run failed
+     */
+    public record Totals(
+            Map<String, Long> succeeded, Map<String, Long> failed, Map<String, Long> dropped, List<Failing> failing) {
+        /**
+         * A hook whose last run failed.
+         *
+         * @param subject the name of the instance or sync group
+         * @param text describes the hook, the state that triggered it, and the error
+         */
+        public record Failing(String subject, String text) {}
+    }
+}

@@ -1,0 +1,64 @@
+package dev.holdfast.agent.failover.track;
+
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.security.GeneralSecurityException;
+import java.security.KeyStore;
+import java.security.cert.Certificate;
+import java.security.cert.CertificateFactory;
+import java.util.List;
+import javax.net.ssl.TrustManager;
+import javax.net.ssl.TrustManagerFactory;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Loads the certificate authorities that the operating system trusts, for outgoing HTTPS connections. The
+ * bundled Java runtime has its own trust store, which lacks any authorities that an operator has added to the
+ * host.
+ */
+public final class HostCertificates {
+    /** The locations of the CA bundle on Debian and on RHEL. */
+    private static final List<Path> BUNDLES =
+            List.of(Path.of("/etc/ssl/certs/ca-certificates.crt"), Path.of("/etc/pki/tls/certs/ca-bundle.crt"));
+
+    private static TrustManager @Nullable [] cached;
+
+    private HostCertificates() {}
+
+    /** Returns trust managers for the host's bundle, which is read once and then cached. */
+    static synchronized TrustManager[] trustManagers() throws IOException, GeneralSecurityException {
+        if (cached == null) {
+            cached = current();
+        }
+        return cached;
+    }
+
+    /**
+     * Reads the host's bundle without caching it. This suits rare connections: it holds no memory between them, and
+     * picks up new authorities immediately.
+     */
+    public static TrustManager[] current() throws IOException, GeneralSecurityException {
+        return trustManagers(BUNDLES);
+    }
+
+    /** Trusts the first of these PEM files that exists, or else Java's own list. */
+    static TrustManager[] trustManagers(List<Path> bundles) throws IOException, GeneralSecurityException {
+        Path bundle = bundles.stream().filter(Files::isRegularFile).findFirst().orElse(null);
+        KeyStore store = null;
+        if (bundle != null) {
+            store = KeyStore.getInstance(KeyStore.getDefaultType());
+            store.load(null, null);
+            try (InputStream in = Files.newInputStream(bundle)) {
+                for (Certificate certificate :
+                        CertificateFactory.getInstance("X.509").generateCertificates(in)) {
+                    store.setCertificateEntry("ca" + store.size(), certificate);
+                }
+            }
+        }
+        TrustManagerFactory factory = TrustManagerFactory.getInstance(TrustManagerFactory.getDefaultAlgorithm());
+        factory.init(store);
+        return factory.getTrustManagers();
+    }
+}

@@ -1,0 +1,81 @@
+package dev.holdfast.agent.failover.track;
+
+import dev.holdfast.config.TrackerKind;
+import dev.holdfast.vrrp.engine.status.LinkState;
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.Optional;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/** Checks whether an interface is up and has a carrier. Each check blocks until the state changes. */
+final class InterfaceProbe implements Probe {
+    private final String name;
+    private final Links linkStates;
+    private @Nullable LinkState lastState;
+
+    InterfaceProbe(String name, Links linkStates) {
+        this.name = name;
+        this.linkStates = linkStates;
+    }
+
+    @Override
+    public String name() {
+        return name;
+    }
+
+    @Override
+    public TrackerKind kind() {
+        return TrackerKind.INTERFACE;
+    }
+
+    @Override
+    public Duration interval() {
+        return Duration.ZERO;
+    }
+
+    @Override
+    public void check(Consumer<ProbeResult> onResult) throws InterruptedException {
+        LinkState current = linkStates.awaitChange(name, Optional.ofNullable(lastState));
+        lastState = current;
+        onResult.accept(ProbeResult.of(current == LinkState.UP, current.text()));
+    }
+
+    @Override
+    public boolean equals(@Nullable Object other) {
+        return other instanceof InterfaceProbe probe && name.equals(probe.name);
+    }
+
+    @Override
+    public int hashCode() {
+        return name.hashCode();
+    }
+
+    /** The current link states, fed by the VRRP engine's netlink events so that no probe has to poll. */
+    static final class Links {
+        private final Map<String, LinkState> states = new HashMap<>();
+
+        /** Records the new state of an interface. Never blocks for long. */
+        synchronized void changed(String name, LinkState state) {
+            // Remove deleted interfaces, because each container start creates new names and the map would grow
+            // forever.
+            states.compute(name, (_, _) -> state == LinkState.ABSENT ? null : state);
+            notifyAll();
+        }
+
+        /** Waits until an interface's state differs from the previous one. Returns immediately if there is none. */
+        synchronized LinkState awaitChange(String name, Optional<LinkState> previous) throws InterruptedException {
+            LinkState current = state(name);
+            while (previous.equals(Optional.of(current))) {
+                wait();
+                current = state(name);
+            }
+            return current;
+        }
+
+        private LinkState state(String name) {
+            return states.getOrDefault(name, LinkState.ABSENT);
+        }
+    }
+}

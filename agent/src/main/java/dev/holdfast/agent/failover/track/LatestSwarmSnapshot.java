@@ -1,0 +1,71 @@
+package dev.holdfast.agent.failover.track;
+
+import dev.holdfast.swarm.core.cluster.SwarmSnapshot;
+import java.time.Duration;
+import java.util.Optional;
+import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Passes the healer's latest Swarm snapshot to each {@link SwarmProbe}, so that the probes need not poll Docker
+ * themselves. This class is thread-safe.
+ */
+public final class LatestSwarmSnapshot {
+    private final BooleanSupplier othersLeadOrCanHeal;
+    private final BooleanSupplier isInDoubt;
+    private @Nullable Poll latest;
+
+    /**
+     * The result of one poll of the local Docker daemon, with the context needed to evaluate it.
+     *
+     * @param beforeFirstSwarm whether this host has never been in a Swarm
+     * @param othersLeadOrCanHeal whether another agent sees a Swarm leader, or is MASTER and able to heal
+     * @param isInDoubt whether this host, while it sees no leader, should leave the virtual address to another
+     *     MASTER
+     */
+    record Poll(
+            SwarmSnapshot snapshot,
+            boolean beforeFirstSwarm,
+            BooleanSupplier othersLeadOrCanHeal,
+            BooleanSupplier isInDoubt) {}
+
+    /** Creates an empty holder. The arguments are passed on in each {@link Poll}. */
+    public LatestSwarmSnapshot(BooleanSupplier othersLeadOrCanHeal, BooleanSupplier isInDoubt) {
+        this.othersLeadOrCanHeal = othersLeadOrCanHeal;
+        this.isInDoubt = isInDoubt;
+    }
+
+    /**
+     * Records a new snapshot. Never blocks for long.
+     *
+     * @param everInSwarm whether this host was ever seen in a Swarm
+     */
+    public synchronized void polled(SwarmSnapshot snapshot, boolean everInSwarm) {
+        Poll poll = new Poll(snapshot, !everInSwarm, othersLeadOrCanHeal, isInDoubt);
+        if (!poll.equals(latest)) {
+            latest = poll;
+            notifyAll();
+        }
+    }
+
+    /** Returns the latest snapshot, or empty before the first poll. */
+    public synchronized Optional<SwarmSnapshot> latest() {
+        return Optional.ofNullable(latest).map(Poll::snapshot);
+    }
+
+    /**
+     * Waits for a poll other than {@code previous}, and returns the previous one again after the timeout. The wait for
+     * the very first poll has no timeout.
+     */
+    synchronized Poll awaitNewer(Optional<Poll> previous, Duration timeout) throws InterruptedException {
+        long deadline = System.nanoTime() + timeout.toNanos();
+        while (latest == null) {
+            wait();
+        }
+        while (previous.equals(Optional.of(latest)) && deadline - System.nanoTime() > 0) {
+            TimeUnit.NANOSECONDS.timedWait(this, deadline - System.nanoTime());
+        }
+        return latest;
+    }
+}

@@ -1,0 +1,203 @@
+package dev.holdfast.agent.failover.track;
+
+import dev.holdfast.config.TrackConfig.SwarmTracking;
+import dev.holdfast.config.TrackerKind;
+import dev.holdfast.swarm.core.cluster.AdvertiseAddress;
+import dev.holdfast.swarm.core.cluster.ConnectionFault;
+import dev.holdfast.swarm.core.cluster.SwarmNode;
+import dev.holdfast.swarm.core.cluster.SwarmSnapshot;
+import dev.holdfast.swarm.core.cluster.SwarmState;
+import dev.holdfast.swarm.host.LocalAddresses;
+import java.net.InetAddress;
+import java.time.Duration;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Checks whether the local Swarm node is healthy enough to hold a virtual address. It evaluates the snapshots
+ * that the healer takes, instead of polling Docker itself.
+ *
+ * <p>Only a VRRP MASTER heals the Swarm, so a lost quorum must not put every host into FAULT. A node without a
+ * leader therefore counts as healthy as long as its Docker daemon responds, even if the last leader had marked
+ * it as down.
+ *
+ * <p>An inconclusive snapshot yields no result, so the tracker keeps its state. Examples are a leader election,
+ * a starting manager, and a Docker socket that this process may not open.
+ */
+final class SwarmProbe implements Probe {
+    /** The {@link ProbeResult#value} of a host that is healthy, but must not take the address from another MASTER. */
+    static final int IN_DOUBT = 1;
+
+    private static final int RISE = 2;
+    private static final int FALL = 3;
+
+    /** The healer polls a failing Docker daemon every 2 s, so a longer gap means that a request is hanging. */
+    private static final Duration POLL_OVERDUE = Duration.ofSeconds(3);
+
+    private final String name;
+    private final SwarmTracking tracking;
+    private final Set<InetAddress> vips;
+    private final LatestSwarmSnapshot polls;
+    private LatestSwarmSnapshot.@Nullable Poll lastPoll;
+
+    SwarmProbe(String name, SwarmTracking tracking, Set<InetAddress> vips, LatestSwarmSnapshot polls) {
+        this.vips = vips;
+        this.name = name;
+        this.tracking = tracking;
+        this.polls = polls;
+    }
+
+    @Override
+    public String name() {
+        return name;
+    }
+
+    @Override
+    public TrackerKind kind() {
+        return TrackerKind.SWARM;
+    }
+
+    @Override
+    public Duration interval() {
+        return Duration.ZERO;
+    }
+
+    @Override
+    public int rise() {
+        return RISE;
+    }
+
+    @Override
+    public int fall() {
+        return FALL;
+    }
+
+    @Override
+    public void check(Consumer<ProbeResult> onResult) throws InterruptedException {
+        LatestSwarmSnapshot.Poll poll = polls.awaitNewer(Optional.ofNullable(lastPoll), POLL_OVERDUE);
+        if (poll.equals(lastPoll)) {
+            whileWaiting(poll, tracking).ifPresent(onResult);
+            return;
+        }
+        lastPoll = poll;
+        lostAddress(poll, vips, LocalAddresses.ofThisHost())
+                .or(() -> health(poll, tracking))
+                .ifPresent(onResult);
+    }
+
+    /**
+     * Repeats the last failure while the next poll is overdue. A restarting Docker daemon blocks requests for ten
+     * seconds or more, which would otherwise delay the failover.
+     */
+    static Optional<ProbeResult> whileWaiting(LatestSwarmSnapshot.Poll lastPoll, SwarmTracking tracking) {
+        if (lastPoll.beforeFirstSwarm() && tracking == SwarmTracking.AUTO) {
+            return Optional.empty();
+        }
+        ConnectionFault fault = lastPoll.snapshot().fault();
+        // A daemon that has timed out may only be slow, so that is a failure only if another host can take over.
+        if (fault == ConnectionFault.NOT_RUNNING
+                || (fault == ConnectionFault.NO_ANSWER
+                        && lastPoll.othersLeadOrCanHeal().getAsBoolean())) {
+            return unhealthy(lastPoll.snapshot().detail());
+        }
+        return Optional.empty();
+    }
+
+    /**
+     * Evaluates a snapshot. With tracking set to {@code auto}, a host that has never been in a Swarm is healthy.
+     *
+     * @return the result, or empty if the snapshot is inconclusive
+     */
+    static Optional<ProbeResult> health(LatestSwarmSnapshot.Poll poll, SwarmTracking tracking) {
+        SwarmSnapshot snapshot = poll.snapshot();
+        if (poll.beforeFirstSwarm() && tracking == SwarmTracking.AUTO) {
+            if (poll.othersLeadOrCanHeal().getAsBoolean()) {
+                // The other hosts have a Swarm, whose services this new or reinstalled host cannot serve yet.
+                return healthyWithoutPreemption("not in the Swarm yet: it takes the address from no other MASTER");
+            }
+            return healthy("counts once this host is in a Swarm");
+        }
+        return switch (snapshot.state()) {
+            case STARTING, ELECTING -> Optional.empty();
+            case DOCKER_DOWN -> {
+                ConnectionFault fault = snapshot.fault();
+                // A permission error or an unreadable response shows that the daemon is running.
+                boolean down = fault == ConnectionFault.NOT_RUNNING || fault == ConnectionFault.NO_ANSWER;
+                yield down ? unhealthy(snapshot.detail()) : Optional.empty();
+            }
+            case INACTIVE, LOCKED, BROKEN -> unhealthy(snapshot.detail());
+            case NO_LEADER ->
+                poll.isInDoubt().getAsBoolean()
+                        ? healthyWithoutPreemption("no leader: it takes the address from no other MASTER")
+                        : healthy("no leader: only Docker itself counts");
+            case WORKER -> healthy("worker");
+            case HAS_LEADER -> checkNodeState(snapshot);
+        };
+    }
+
+    /**
+     * Fails if this host no longer has the IP address under which it joined the Swarm, and another host can take
+     * over. Such a node is cut off from its overlay networks and cannot heal the Swarm.
+     */
+    static Optional<ProbeResult> lostAddress(
+            LatestSwarmSnapshot.Poll poll, Set<InetAddress> vips, LocalAddresses host) {
+        SwarmSnapshot snapshot = poll.snapshot();
+        InetAddress nodeAddress = AdvertiseAddress.literal(snapshot.nodeAddress());
+        // A manager whose address has changed is a worker for some time before it rejoins.
+        boolean affectedState = snapshot.state() == SwarmState.NO_LEADER || snapshot.state() == SwarmState.WORKER;
+        // If the node address is a virtual address, a host in FAULT would never get it back.
+        if (!affectedState || nodeAddress == null || vips.contains(nodeAddress)) {
+            return Optional.empty();
+        }
+        if (host.replacementFor(nodeAddress) != null
+                && poll.othersLeadOrCanHeal().getAsBoolean()) {
+            return unhealthy("this host has lost " + snapshot.nodeAddress() + ", by which the Swarm knows it");
+        }
+        return Optional.empty();
+    }
+
+    private static Optional<ProbeResult> checkNodeState(SwarmSnapshot snapshot) {
+        Optional<SwarmNode> self = snapshot.self();
+        if (self.isEmpty()) {
+            return unhealthy("the leader does not know this node");
+        }
+        SwarmNode node = self.get();
+        // After a change of leader every node is "unknown" for a while. That does not mean down.
+        boolean lost = node.state().equals("down") || node.state().equals("disconnected");
+        if (lost) {
+            return unhealthy("node " + node.state());
+        }
+        if (node.availability().equals("drain")) {
+            return unhealthy("node drained");
+        }
+        return healthy("node " + node.state() + ", " + node.availability());
+    }
+
+    private static Optional<ProbeResult> healthy(String detail) {
+        return Optional.of(ProbeResult.of(true, detail));
+    }
+
+    private static Optional<ProbeResult> healthyWithoutPreemption(String detail) {
+        return Optional.of(new ProbeResult(true, IN_DOUBT, detail));
+    }
+
+    private static Optional<ProbeResult> unhealthy(String detail) {
+        return Optional.of(ProbeResult.of(false, detail));
+    }
+
+    @Override
+    public boolean equals(@Nullable Object other) {
+        return other instanceof SwarmProbe probe
+                && name.equals(probe.name)
+                && tracking.equals(probe.tracking)
+                && vips.equals(probe.vips);
+    }
+
+    @Override
+    public int hashCode() {
+        return Objects.hash(name, tracking, vips);
+    }
+}

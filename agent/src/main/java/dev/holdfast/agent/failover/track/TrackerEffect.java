@@ -1,0 +1,33 @@
+package dev.holdfast.agent.failover.track;
+
+import dev.holdfast.config.TrackConfig.TrackerReference;
+import dev.holdfast.config.TrackerKind;
+import dev.holdfast.vrrp.policy.EffectivePriority.TrackerState;
+import dev.holdfast.vrrp.policy.RiseFall;
+
+/**
+ * The current effect of one tracker (a health check) on the priority of one VRRP instance.
+ *
+ * @param tracker the tracker's status
+ * @param weight the configured weight for this instance, -254..254; 0 means that a failure is a fault
+ * @param points the amount that the tracker currently adds to the priority, before the sum is clamped to 1..254
+ * @param fault whether this tracker keeps the instance in FAULT
+ */
+public record TrackerEffect(TrackerStatus tracker, int weight, int points, boolean fault) {
+    /** Computes the effect. A tracker in state UNKNOWN has none. */
+    static TrackerEffect of(TrackerReference tracked, TrackerStatus tracker) {
+        if (tracker.state() == RiseFall.State.UNKNOWN) {
+            return new TrackerEffect(tracker, tracked.weight(), 0, false);
+        }
+        TrackerState state = state(tracked, tracker);
+        return new TrackerEffect(tracker, tracked.weight(), state.contribution(), state.isFault());
+    }
+
+    /** Converts the status for the priority calculation. */
+    static TrackerState state(TrackerReference tracked, TrackerStatus tracker) {
+        String name = tracker.kind().label() + " " + tracked.name();
+        return tracker.kind() == TrackerKind.FILE
+                ? FileProbe.state(name, tracked, tracker.value())
+                : new TrackerState(name, tracked.weight(), tracked.reverse(), tracker.state() == RiseFall.State.UP);
+    }
+}

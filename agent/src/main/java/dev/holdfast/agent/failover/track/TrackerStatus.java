@@ -1,0 +1,20 @@
+package dev.holdfast.agent.failover.track;
+
+import dev.holdfast.config.TrackerKind;
+import dev.holdfast.vrrp.policy.RiseFall;
+
+/**
+ * The current status of a tracker, which is a health check that affects the priority of VRRP instances.
+ *
+ * @param name the tracker's name in the configuration
+ * @param state UP, DOWN, or UNKNOWN if there is no usable result yet; a file tracker is UP once its value was
+ *     read
+ * @param value the {@link ProbeResult#value} of the latest result
+ * @param detail a short description of the latest result; empty before the first check
+ */
+public record TrackerStatus(String name, TrackerKind kind, RiseFall.State state, int value, String detail) {
+    /** Returns the status of a tracker that has not run yet. */
+    static TrackerStatus unknown(String name, TrackerKind kind) {
+        return new TrackerStatus(name, kind, RiseFall.State.UNKNOWN, 0, "");
+    }
+}

@@ -1,0 +1,140 @@
+package dev.holdfast.agent.failover.track;
+
+import dev.holdfast.config.TrackerKind;
+import dev.holdfast.vrrp.policy.RiseFall;
+import java.io.IOException;
+import java.nio.file.AccessDeniedException;
+import java.time.Duration;
+import java.util.Optional;
+import java.util.concurrent.locks.LockSupport;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Runs one {@link Probe} at a fixed rate on its own virtual thread, and debounces the results into an UP or DOWN
+ * state with {@link RiseFall}. Checks never overlap.
+ */
+final class TrackerThread implements AutoCloseable {
+    private static final Logger LOG = LoggerFactory.getLogger(TrackerThread.class);
+
+    private final Probe probe;
+    private final Runnable onChange;
+    private final RiseFall riseFall;
+    private final boolean replacesAnother;
+    private final Thread thread;
+    private volatile TrackerStatus status;
+
+    /**
+     * Creates a tracker without starting it.
+     *
+     * @param previous the status of the tracker that this one replaces in a reload, which is kept until a new result
+     * @param onChange called on the tracker's thread after its state or value changed
+     */
+    TrackerThread(Probe probe, Optional<TrackerStatus> previous, Runnable onChange) {
+        this.probe = probe;
+        this.onChange = onChange;
+        this.riseFall = new RiseFall(probe.rise(), probe.fall());
+        this.replacesAnother = previous.isPresent();
+        TrackerStatus initial = previous.orElseGet(() -> TrackerStatus.unknown(probe.name(), probe.kind()));
+        RiseFall.State state = initial.state() == RiseFall.State.UNKNOWN ? probe.initialState() : initial.state();
+        if (state != RiseFall.State.UNKNOWN) {
+            riseFall.record(state == RiseFall.State.UP);
+        }
+        this.status = new TrackerStatus(probe.name(), probe.kind(), state, initial.value(), initial.detail());
+        this.thread = Thread.ofVirtual().name("track-" + probe.name()).unstarted(this::runChecks);
+    }
+
+    void start() {
+        thread.start();
+    }
+
+    Probe probe() {
+        return probe;
+    }
+
+    TrackerStatus status() {
+        return status;
+    }
+
+    /** Stops the tracker and kills a running script. */
+    @Override
+    public void close() {
+        thread.interrupt();
+    }
+
+    /** Waits at most this many nanoseconds for the thread and its script to end. */
+    void awaitEnd(long nanos) {
+        try {
+            thread.join(Duration.ofNanos(nanos));
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+        }
+    }
+
+    private void runChecks() {
+        long nextCheckNanos = System.nanoTime();
+        try {
+            if (!replacesAnother) {
+                probe.prepare();
+            }
+            while (!Thread.interrupted()) {
+                check();
+                nextCheckNanos = Math.max(nextCheckNanos + probe.interval().toNanos(), System.nanoTime());
+                for (long left = nextCheckNanos - System.nanoTime();
+                        left > 0;
+                        left = nextCheckNanos - System.nanoTime()) {
+                    if (Thread.currentThread().isInterrupted()) {
+                        return;
+                    }
+                    LockSupport.parkNanos(left);
+                }
+            }
+        } catch (InterruptedException e) {
+            // The tracker was closed.
+        }
+    }
+
+    /**
+     * Runs one check. An I/O error keeps the previous state. Any other exception counts as a failed check, because
+     * the thread would otherwise die and leave a stale result.
+     */
+    private void check() throws InterruptedException {
+        try {
+            probe.check(this::record);
+        } catch (IOException e) {
+            TrackerStatus last = status;
+            String reason = e instanceof AccessDeniedException ? "permission denied" : e.getMessage();
+            String detail = "can't be read, keeps value " + last.value() + ": " + reason;
+            if (!detail.equals(last.detail())) {
+                LOG.warn("{} {} {}", title(probe.kind()), probe.name(), detail);
+                status = new TrackerStatus(probe.name(), probe.kind(), last.state(), last.value(), detail);
+            }
+        } catch (RuntimeException | Error e) {
+            LOG.debug("{} {} can't be checked", title(probe.kind()), probe.name(), e);
+            record(ProbeResult.of(false, "can't be checked: " + e));
+        }
+    }
+
+    private void record(ProbeResult result) {
+        TrackerStatus previous = status;
+        boolean stateChanged = riseFall.record(result.success());
+        boolean falling = !result.success() && riseFall.state() == RiseFall.State.UP;
+        String detail = result.detail() + (falling ? "; DOWN after " + probe.fall() + " failures in a row" : "");
+        status = new TrackerStatus(probe.name(), probe.kind(), riseFall.state(), result.value(), detail);
+        if (stateChanged || previous.value() != result.value()) {
+            LOG.info("{} {} is {}: {}", title(probe.kind()), probe.name(), riseFall.state(), result.log());
+            onChange.run();
+        }
+    }
+
+    private static String title(TrackerKind kind) {
+        return switch (kind) {
+            case SCRIPT -> "Script";
+            case INTERFACE -> "Interface";
+            case CHECK -> "Check";
+            case FILE -> "File";
+            case PROCESS -> "Process";
+            case SWARM -> "Swarm";
+        };
+    }
+}

@@ -1,0 +1,102 @@
+package dev.holdfast.agent.failover.vrrp;
+
+import dev.holdfast.swarm.core.peer.AllowedAddress;
+import dev.holdfast.vrrp.engine.spec.InstanceSpec;
+import dev.holdfast.vrrp.engine.spec.VipAddress;
+import dev.holdfast.vrrp.fsm.RouterSettings;
+import dev.holdfast.vrrp.net.IpAddress;
+import dev.holdfast.vrrp.wire.VrrpVersion;
+import java.math.BigInteger;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Optional;
+import java.util.stream.Stream;
+
+/**
+ * Generates a VRRP instance, called a service router, for each address that services may claim with the
+ * {@code holdfast.address} label. A service router copies its interface, peers and keys from the closest
+ * configured instance, its template. All methods are pure functions.
+ */
+public final class ServiceRouters {
+    /** The space prevents name clashes, because configured instance names cannot contain one. */
+    private static final String NAME_PREFIX = "address ";
+    /** The interval is short because a successor waits for a part of it after a container has crashed. */
+    private static final Duration ADVERT_INTERVAL = Duration.ofMillis(200);
+    /**
+     * Gives an unresponsive MASTER the same three seconds as VRRP's defaults, so that a short pause causes no
+     * failover.
+     */
+    private static final int MISSED_ADVERTS = 15;
+    /** The kernel must keep the address for as long as the other hosts wait. */
+    private static final Duration ADDRESS_LIFETIME = Duration.ofSeconds(4);
+
+    private ServiceRouters() {}
+
+    /**
+     * Returns whether an instance name belongs to a service router. Such an instance is in FAULT whenever its
+     * service runs on another host, and being its MASTER does not entitle a host to heal the Swarm.
+     */
+    public static boolean isOne(String name) {
+        return name.startsWith(NAME_PREFIX);
+    }
+
+    /** Returns the service routers. An address is skipped if another instance already uses it or its router id. */
+    public static List<InstanceSpec> of(List<InstanceSpec> configured, List<AllowedAddress> allowed) {
+        List<InstanceSpec> instances = new ArrayList<>(configured);
+        for (AllowedAddress entry : allowed) {
+            IpAddress address = IpAddress.parse(entry.address());
+            model(configured, address)
+                    .map(template -> createRouter(template, address, entry.routerId()))
+                    .filter(router -> instances.stream()
+                            .noneMatch(
+                                    other -> has(other, address) || other.id().equals(router.id())))
+                    .ifPresent(instances::add);
+        }
+        return List.copyOf(instances.subList(configured.size(), instances.size()));
+    }
+
+    /** Returns whether the address is one of the instance's virtual addresses. */
+    public static boolean has(InstanceSpec spec, IpAddress address) {
+        return Stream.concat(spec.addresses().stream(), spec.excludedAddresses().stream())
+                .anyMatch(vip -> vip.address().equals(address));
+    }
+
+    /** Returns the configured instance whose virtual address shares the longest prefix with the given address. */
+    static Optional<InstanceSpec> model(List<InstanceSpec> configured, IpAddress address) {
+        return configured.stream()
+                .filter(spec -> spec.family() == address.family())
+                .min(Comparator.comparingInt(spec -> distance(spec, address)));
+    }
+
+    /** Returns the number of bits after the longest prefix that the address shares with an address of the instance. */
+    private static int distance(InstanceSpec spec, IpAddress address) {
+        BigInteger bits = new BigInteger(1, address.toBytes());
+        return spec.addresses().stream()
+                .map(vip -> new BigInteger(1, vip.address().toBytes()))
+                .mapToInt(vipBits -> vipBits.xor(bits).bitLength())
+                .min()
+                .orElse(Integer.MAX_VALUE);
+    }
+
+    private static InstanceSpec createRouter(InstanceSpec template, IpAddress address, int id) {
+        // A template with a raised down timer indicates a lossy link, such as Wi-Fi, which needs slower timing.
+        boolean lossy = template.downTimerAdverts() > RouterSettings.DEFAULT_DOWN_TIMER_ADVERTS;
+        return InstanceSpec.builder(NAME_PREFIX + address, template.interfaceName(), id)
+                .version(VrrpVersion.V3)
+                .family(address.family())
+                .priority(Math.min(template.priority(), RouterSettings.OWNER_PRIORITY - 1))
+                .advertInterval(lossy ? Duration.ofSeconds(1) : ADVERT_INTERVAL)
+                .downTimerAdverts(lossy ? template.downTimerAdverts() : MISSED_ADVERTS)
+                .vipLifetime(ADDRESS_LIFETIME)
+                // Avoid needless moves, because each move resets the open connections.
+                .preempt(false)
+                // Without a subnet prefix, the kernel never picks the address as the source of outgoing connections.
+                .addresses(List.of(VipAddress.parse(address.toString())))
+                .transport(template.transport())
+                .hmac(template.hmac())
+                .announcements(template.announcements())
+                .build();
+    }
+}

@@ -1,0 +1,165 @@
+package dev.holdfast.agent.failover.vrrp;
+
+import dev.holdfast.agent.failover.notify.NotifyEvent;
+import dev.holdfast.agent.failover.track.TrackerEffect;
+import dev.holdfast.agent.failover.track.Trackers;
+import dev.holdfast.agent.runtime.log.LogRateLimiter;
+import dev.holdfast.agent.runtime.text.Layout;
+import dev.holdfast.vrrp.engine.spec.InstanceSpec;
+import dev.holdfast.vrrp.engine.spec.RouterId;
+import dev.holdfast.vrrp.engine.status.EngineListener;
+import dev.holdfast.vrrp.engine.status.LinkState;
+import dev.holdfast.vrrp.engine.status.VipConflict;
+import dev.holdfast.vrrp.fsm.TransitionReason;
+import dev.holdfast.vrrp.fsm.VrrpState;
+import dev.holdfast.vrrp.net.IpAddress;
+import dev.holdfast.vrrp.wire.RejectReason;
+import java.time.Duration;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Consumer;
+import java.util.stream.Collectors;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Receives the VRRP engine's events. It logs them, remembers the state of each instance and sync group, and
+ * forwards transitions to the hooks, the history and healing. It runs on the VRRP event loop, so nothing here
+ * may block.
+ */
+public final class TransitionLog implements EngineListener {
+    private static final Logger LOG = LoggerFactory.getLogger(TransitionLog.class);
+
+    private final Map<RouterId, VrrpState> states = new ConcurrentHashMap<>();
+    private final Map<String, VrrpState> groups = new ConcurrentHashMap<>();
+    private final Consumer<Move> history;
+    private final MasterStateTracker mastership;
+    private final Trackers trackers;
+    private final Consumer<NotifyEvent> onTransition;
+    private final Consumer<NotifyEvent> onRivalGone;
+
+    /**
+     * Creates the listener. None of the consumers may block.
+     *
+     * @param history receives each move of a virtual address to or from this host
+     * @param onTransition receives each transition of an instance or a sync group
+     * @param onRivalGone is called when a competing MASTER has stepped down and this host remains MASTER
+     */
+    public TransitionLog(
+            Consumer<Move> history,
+            MasterStateTracker mastership,
+            Trackers trackers,
+            Consumer<NotifyEvent> onTransition,
+            Consumer<NotifyEvent> onRivalGone) {
+        this.history = history;
+        this.mastership = mastership;
+        this.trackers = trackers;
+        this.onTransition = onTransition;
+        this.onRivalGone = onRivalGone;
+    }
+
+    /** Returns the instance's current effective priority. */
+    public int priority(InstanceSpec instance) {
+        return trackers.effective(instance.name(), instance.priority()).priority();
+    }
+
+    /** Returns the state that the instance last entered. */
+    public VrrpState state(InstanceSpec instance) {
+        return states.getOrDefault(instance.id(), VrrpState.INIT);
+    }
+
+    @Override
+    public void stateChanged(
+            InstanceSpec instance, VrrpState from, VrrpState to, TransitionReason reason, String detail) {
+        states.put(instance.id(), to);
+        LOG.info(
+                LogRateLimiter.ALWAYS,
+                "({}) Entering {} STATE: {}{}",
+                instance.name(),
+                to,
+                reason.text(),
+                detail.isEmpty() ? "" : " (" + detail + ")");
+        if (!ServiceRouters.isOne(instance.name())) {
+            mastership.entered(instance.id(), to);
+        }
+        onTransition.accept(new NotifyEvent(instance.name(), NotifyEvent.State.of(to), priority(instance)));
+    }
+
+    @Override
+    public void moved(
+            InstanceSpec instance,
+            boolean taken,
+            TransitionReason reason,
+            Optional<IpAddress> other,
+            Duration silence) {
+        history.accept(new Move(
+                instance.addresses(),
+                taken,
+                reason,
+                other,
+                silence,
+                () -> describeFailingTrackers(instance.name(), reason),
+                System.nanoTime()));
+    }
+
+    private String describeFailingTrackers(String instance, TransitionReason reason) {
+        if (ServiceRouters.isOne(instance) && reason == TransitionReason.TRACKER_FAILED) {
+            return "its service is not ready there";
+        }
+        return trackers.contributions(instance).stream()
+                .filter(TransitionLog::isFailing)
+                .map(TrackerEffect::tracker)
+                .map(tracker -> "the check " + tracker.name() + " fails" + Layout.bracketed(tracker.detail()))
+                .collect(Collectors.joining("; "));
+    }
+
+    private static boolean isFailing(TrackerEffect effect) {
+        boolean withholdsBonus = effect.weight() > 0 && effect.points() == 0;
+        return effect.fault() || effect.points() < 0 || withholdsBonus;
+    }
+
+    /** Returns the state that the sync group last entered. */
+    public VrrpState groupState(String group) {
+        return groups.getOrDefault(group, VrrpState.INIT);
+    }
+
+    @Override
+    public void rivalGone(InstanceSpec instance) {
+        LOG.info("({}) the other MASTER has given way", instance.name());
+        onRivalGone.accept(new NotifyEvent(instance.name(), NotifyEvent.State.MASTER, priority(instance)));
+    }
+
+    @Override
+    public void groupChanged(String group, VrrpState from, VrrpState to) {
+        groups.put(group, to);
+        LOG.info(LogRateLimiter.ALWAYS, "VRRP_Group({}) Syncing instances to {} state", group, to);
+        onTransition.accept(NotifyEvent.ofGroup(group, to));
+    }
+
+    @Override
+    public void rejected(String instance, RejectReason reason, String detail) {
+        LOG.warn(
+                "({}) refused an advertisement: {}{}", instance, reason.label(), detail.isEmpty() ? "" : ": " + detail);
+    }
+
+    @Override
+    public void vipConflict(InstanceSpec instance, VipConflict conflict) {
+        LOG.warn("({}) vip conflict: {} while this host is MASTER; {}", instance.name(), conflict, VipConflict.ADVICE);
+    }
+
+    @Override
+    public void vipConflictEnded(InstanceSpec instance, VipConflict conflict) {
+        LOG.info("({}) vip conflict is over: {} no longer", instance.name(), conflict);
+    }
+
+    @Override
+    public void linkChanged(String interfaceName, LinkState state) {
+        trackers.linkChanged(interfaceName, state);
+    }
+
+    @Override
+    public void trouble(String instance, String message) {
+        LOG.warn("({}) {}", instance, message);
+    }
+}

@@ -1,0 +1,146 @@
+package dev.holdfast.agent.failover.vrrp;
+
+import dev.holdfast.vrrp.engine.VrrpEngine;
+import dev.holdfast.vrrp.engine.spec.EngineSpec;
+import dev.holdfast.vrrp.engine.status.EngineException;
+import dev.holdfast.vrrp.engine.status.EngineListener;
+import dev.holdfast.vrrp.engine.status.EngineStatus;
+import dev.holdfast.vrrp.engine.status.HandOverResult;
+import dev.holdfast.vrrp.engine.status.InstanceStatus;
+import dev.holdfast.vrrp.policy.EffectivePriority;
+import dev.holdfast.vrrp.wire.RejectReason;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The operations of {@link VrrpEngine} that the agent uses; see that class for details. This interface lets
+ * tests replace the engine, which needs raw sockets.
+ */
+public interface VrrpEngineApi {
+    /** Turns real-time scheduling on or off. The result holds the error if the kernel refuses. */
+    CompletableFuture<Optional<String>> realTime(boolean enabled);
+
+    /**
+     * Applies a configuration. New instances named in {@code tracked} do not preempt until {@link #track} allows it.
+     */
+    CompletableFuture<Void> apply(EngineSpec spec, Set<String> tracked);
+
+    /** Sets an instance's effective priority and faults, as computed from its trackers. */
+    CompletableFuture<Void> track(String instance, EffectivePriority priority);
+
+    /** Returns the status of each instance. */
+    CompletableFuture<List<InstanceStatus>> status();
+
+    /** Returns the status of the engine as a whole. */
+    CompletableFuture<EngineStatus> engineStatus();
+
+    /** Returns the counts of rejected packets that belong to no instance. */
+    CompletableFuture<Map<String, Map<RejectReason, Long>>> rejectedByInterface();
+
+    /** Hands the MASTER role over to another host, for one instance or, if empty, for all. */
+    CompletableFuture<List<HandOverResult>> handOver(Optional<String> instance);
+
+    /** Lets an instance preempt again after {@link #handOver}. */
+    CompletableFuture<Void> standForElection(String instance);
+
+    /** Warms up the JVM with dummy take-overs, so that a real one runs compiled code. */
+    void rehearse(int takeOvers);
+
+    /** Hands all addresses over and then stops. */
+    CompletableFuture<Void> leave(Duration timeout);
+
+    /** Releases all addresses and stops immediately. */
+    CompletableFuture<Void> stop();
+
+    /**
+     * Waits for a request to the engine.
+     *
+     * @throws IllegalArgumentException if the engine refuses the request as invalid
+     * @throws EngineException if it fails or takes too long
+     */
+    static <T extends @Nullable Object> T await(CompletableFuture<T> future, Duration timeout) {
+        try {
+            return future.get(timeout.toMillis(), TimeUnit.MILLISECONDS);
+        } catch (ExecutionException e) {
+            throw switch (e.getCause()) {
+                case EngineException cause -> cause;
+                case IllegalArgumentException cause -> cause;
+                case null, default -> new EngineException("the engine failed: " + e.getCause(), e);
+            };
+        } catch (TimeoutException e) {
+            throw new EngineException("the engine did not answer within " + timeout.toSeconds() + " s", e);
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+            throw new EngineException("interrupted while waiting for the engine", e);
+        }
+    }
+
+    /** Opens the real engine. */
+    static VrrpEngineApi open(EngineListener listener) {
+        VrrpEngine engine = new VrrpEngine(listener);
+        return new VrrpEngineApi() {
+            @Override
+            public CompletableFuture<Optional<String>> realTime(boolean enabled) {
+                return engine.realTime(enabled);
+            }
+
+            @Override
+            public CompletableFuture<Void> apply(EngineSpec spec, Set<String> tracked) {
+                return engine.apply(spec, tracked);
+            }
+
+            @Override
+            public CompletableFuture<Void> track(String instance, EffectivePriority priority) {
+                return engine.track(instance, priority);
+            }
+
+            @Override
+            public CompletableFuture<List<InstanceStatus>> status() {
+                return engine.status();
+            }
+
+            @Override
+            public CompletableFuture<EngineStatus> engineStatus() {
+                return engine.engineStatus();
+            }
+
+            @Override
+            public CompletableFuture<Map<String, Map<RejectReason, Long>>> rejectedByInterface() {
+                return engine.rejectedByInterface();
+            }
+
+            @Override
+            public CompletableFuture<List<HandOverResult>> handOver(Optional<String> instance) {
+                return engine.handOver(instance);
+            }
+
+            @Override
+            public CompletableFuture<Void> standForElection(String instance) {
+                return engine.standForElection(instance);
+            }
+
+            @Override
+            public void rehearse(int takeOvers) {
+                engine.rehearse(takeOvers);
+            }
+
+            @Override
+            public CompletableFuture<Void> leave(Duration timeout) {
+                return engine.leave(timeout);
+            }
+
+            @Override
+            public CompletableFuture<Void> stop() {
+                return engine.stop();
+            }
+        };
+    }
+}

@@ -1,8 +1,0 @@
-/**
- * The agent's read-only HTTP server, built on Netty. It serves the status page, the JSON API, health checks and
- * Prometheus metrics. Start at {@code HttpApi}.
- */
-@NullMarked
-package dev.holdfast.agent.http;
-
-import org.jspecify.annotations.NullMarked;

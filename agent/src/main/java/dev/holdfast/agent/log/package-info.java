@@ -1,8 +1,0 @@
-/**
- * The agent's Logback setup. Log lines are sanitized, rate-limited, and written by a separate thread, so that a
- * slow reader never blocks the caller.
- */
-@NullMarked
-package dev.holdfast.agent.log;
-
-import org.jspecify.annotations.NullMarked;

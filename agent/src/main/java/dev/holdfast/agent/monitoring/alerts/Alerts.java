@@ -1,0 +1,129 @@
+package dev.holdfast.agent.monitoring.alerts;
+
+import dev.holdfast.agent.monitoring.history.Event;
+import dev.holdfast.agent.monitoring.history.Recorder;
+import dev.holdfast.agent.monitoring.status.AlertStatus;
+import dev.holdfast.agent.monitoring.status.ClusterReport;
+import dev.holdfast.agent.runtime.schedule.Scheduler;
+import dev.holdfast.config.AlertsConfig;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.TreeMap;
+import java.util.stream.Stream;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The entry point for alerting: sends messages about the cluster's problems to the configured receivers, a
+ * webhook and a command. Each receiver has its own {@link Notifier}, so a failing receiver delays neither the
+ * agent nor the other receiver.
+ */
+public final class Alerts {
+    private static final Logger LOG = LoggerFactory.getLogger(Alerts.class);
+
+    /**
+     * The result of sending a test message to one receiver.
+     *
+     * @param receiver the receiver's configuration key, such as {@code alerts.url}
+     * @param failure why the delivery failed; empty if it succeeded
+     * @param output the error output of a failed command
+     */
+    public record Trial(String receiver, String failure, List<String> output) {}
+
+    /** The result of {@code alerts test}. */
+    public record Trials(List<Trial> trials) {}
+
+    private final Notifier webhook;
+    private final Notifier program;
+
+    public Alerts(Recorder history, Scheduler scheduler) {
+        webhook = new Notifier("alerts-url", history, scheduler);
+        program = new Notifier("alerts-command", history, scheduler);
+    }
+
+    /** Sets the receivers, at the start and at each reload. */
+    public void apply(AlertsConfig config) {
+        webhook.apply(config.webhook());
+        program.apply(config.program());
+    }
+
+    /**
+     * Submits the cluster's latest status. Must be called every few seconds, and never blocks.
+     *
+     * @param linkDown whether all interfaces that VRRP uses on this host are down
+     */
+    public void update(ClusterReport report, boolean linkDown) {
+        ClusterState cluster = new ClusterState(report, linkDown);
+        webhook.update(cluster);
+        program.update(cluster);
+    }
+
+    /** Returns whether no message is pending, in which case the caller may poll the cluster less often. */
+    public boolean isIdle() {
+        return webhook.isIdle() && program.isIdle();
+    }
+
+    /**
+     * Notifies a webhook that it has been replaced, with one attempt in the background. Only one host should call
+     * this.
+     */
+    public void tellFormerReceiver(AlertsConfig.Webhook former, String host, String text) {
+        Message message = new Message(
+                Message.Kind.NOTICE,
+                Event.Level.WARNING,
+                "Messages no longer come here",
+                text,
+                List.of(),
+                Instant.now(),
+                host);
+        Thread.ofVirtual().name("alerts-former").start(() -> {
+            try {
+                webhook.deliver(former, message)
+                        .ifPresent(failure -> LOG.warn("The former alert URL was not told of the change: {}", failure));
+            } catch (InterruptedException e) {
+                Thread.currentThread().interrupt();
+            }
+        });
+    }
+
+    /** Sends a test message to each receiver, and waits for the results. */
+    public Trials test(String host) throws InterruptedException {
+        Message message = new Message(
+                Message.Kind.TEST,
+                Event.Level.INFO,
+                "Test from Holdfast",
+                "This is a test. Messages from " + host + " reach you.",
+                List.of(),
+                Instant.now(),
+                host);
+        List<Trial> trials = new ArrayList<>();
+        for (Notifier notifier : List.of(webhook, program)) {
+            Optional<? extends AlertsConfig.Receiver> receiver = notifier.receiver();
+            if (receiver.isPresent()) {
+                Optional<Failure> failure = notifier.deliver(receiver.get(), message);
+                trials.add(new Trial(
+                        receiver.get().toString(),
+                        failure.map(Failure::toString).orElse(""),
+                        failure.map(Failure::output).orElse(List.of())));
+            }
+        }
+        return new Trials(trials);
+    }
+
+    /** Returns the combined delivery statistics of both receivers. */
+    public AlertStatus status() {
+        AlertStatus webhookStatus = webhook.status();
+        AlertStatus programStatus = program.status();
+        Map<String, String> failing = new TreeMap<>(webhookStatus.failing());
+        failing.putAll(programStatus.failing());
+        return new AlertStatus(
+                Stream.concat(webhookStatus.receivers().stream(), programStatus.receivers().stream())
+                        .toList(),
+                webhookStatus.delivered() + programStatus.delivered(),
+                webhookStatus.failed() + programStatus.failed(),
+                failing);
+    }
+}

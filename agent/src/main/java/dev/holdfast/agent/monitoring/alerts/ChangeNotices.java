@@ -1,0 +1,108 @@
+package dev.holdfast.agent.monitoring.alerts;
+
+import dev.holdfast.agent.cluster.peers.Membership;
+import dev.holdfast.agent.monitoring.history.Recorder;
+import dev.holdfast.config.EffectiveSettings;
+import dev.holdfast.config.HoldfastConfig;
+import dev.holdfast.swarm.core.peer.ClusterSetting;
+import dev.holdfast.swarm.core.peer.Member;
+import dev.holdfast.swarm.core.peer.MemberList;
+import dev.holdfast.swarm.core.peer.SettingKey;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.stream.Stream;
+
+/**
+ * Notifies operators when a host joins the cluster or a shared setting changes, so that misuse of the cluster's
+ * token is noticed. Every host that sees a change records a notice, and the history removes the duplicates by
+ * key.
+ */
+public final class ChangeNotices {
+    private static final String SECURITY_ADVICE = " If that was not you, change the token.";
+    private static final int MAX_JOIN_NOTICES = 10;
+
+    private ChangeNotices() {}
+
+    /** Records the notices for a change. If the alert URL was replaced, also sends a last alert to the old URL. */
+    public static void announce(Membership.Change change, HoldfastConfig config, Recorder history, Alerts alerts) {
+        of(change).forEach(history::notice);
+        replacedUrl(change)
+                .flatMap(EffectiveSettings.of(config, MemberList.EMPTY)::withIfValid)
+                .flatMap(former -> former.alerts().webhook())
+                .ifPresent(former -> alerts.tellFormerReceiver(
+                        former,
+                        config.node(),
+                        describe(change.after().setting(SettingKey.ALERTS).orElseThrow())));
+    }
+
+    /** Returns the text of each notice, under a key that is the same on all hosts. */
+    static Map<String, String> of(Membership.Change change) {
+        Map<String, String> notices = new LinkedHashMap<>();
+        // One message can add a whole list of members, and must not flood the history.
+        List<Member> joined = change.after().members().stream()
+                .filter(member -> isNewRemoteMember(change, member))
+                .limit(MAX_JOIN_NOTICES)
+                .toList();
+        for (Member member : joined) {
+            String address = member.details().addresses().stream().findFirst().orElse("an unknown address");
+            notices.put(
+                    "joined/" + member.name() + "/" + member.generation(),
+                    member.name() + " has joined the cluster. It is at " + address + "." + SECURITY_ADVICE);
+        }
+        changedSettings(change)
+                .forEach(setting ->
+                        notices.put("set/" + setting.key().label() + "/" + setting.generation(), describe(setting)));
+        return notices;
+    }
+
+    private static boolean isNewRemoteMember(Membership.Change change, Member member) {
+        long previousGeneration =
+                change.before().entry(member.name()).map(Member::generation).orElse(0L);
+        return change.news() && !member.name().equals(localName(change)) && member.generation() > previousGeneration;
+    }
+
+    /** Returns the previous alert URL, if it was replaced and this host is responsible for notifying it. */
+    static Optional<ClusterSetting> replacedUrl(Membership.Change change) {
+        boolean mustNotify = changedSettings(change)
+                .anyMatch(setting -> setting.key() == SettingKey.ALERTS && isNotifier(change, setting));
+        return mustNotify ? change.before().setting(SettingKey.ALERTS) : Optional.empty();
+    }
+
+    /** The first running host by name notifies. The host that made the change is skipped, unless it is alone. */
+    private static boolean isNotifier(Membership.Change change, ClusterSetting setting) {
+        String notifier = change.running().stream()
+                .filter(host -> !host.equals(setting.setBy()))
+                .min(String::compareTo)
+                .orElse(localName(change));
+        return notifier.equals(localName(change));
+    }
+
+    private static String localName(Membership.Change change) {
+        return change.running().getFirst();
+    }
+
+    private static Stream<ClusterSetting> changedSettings(Membership.Change change) {
+        if (!change.news()) {
+            return Stream.empty();
+        }
+        return change.after().settings().stream().filter(setting -> {
+            Optional<String> previousValue =
+                    change.before().setting(setting.key()).map(ClusterSetting::value);
+            return !previousValue.equals(Optional.of(setting.value()));
+        });
+    }
+
+    private static String describe(ClusterSetting setting) {
+        String summary = switch (setting.key()) {
+            case POLICY -> "The healing policy is now " + setting.value();
+            case WITNESSES -> "The witnesses have changed: " + setting.value();
+            case ALERTS ->
+                setting.value().equals(EffectiveSettings.OFF)
+                        ? "The alert URL was removed"
+                        : "The alert URL has changed";
+        };
+        return summary + ". That was set on " + setting.setBy() + "." + SECURITY_ADVICE;
+    }
+}

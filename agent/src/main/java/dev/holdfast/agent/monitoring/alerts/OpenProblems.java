@@ -1,0 +1,181 @@
+package dev.holdfast.agent.monitoring.alerts;
+
+import dev.holdfast.agent.monitoring.history.AlertHistory;
+import dev.holdfast.agent.monitoring.history.Receipt;
+import dev.holdfast.swarm.core.finding.Code;
+import dev.holdfast.swarm.core.finding.Finding;
+import dev.holdfast.swarm.core.time.Moment;
+import java.time.Duration;
+import java.util.Comparator;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Debounces the cluster's findings for {@link AlertPolicy}. As in Prometheus, a problem <em>fires</em> once it
+ * has lasted for a delay that depends on its type. It is resolved once it has been absent for {@link #RESOLVE}.
+ * A finding that is merely an effect of another finding is <em>silenced</em> and does not fire.
+ */
+final class OpenProblems {
+    /** How long a problem must be absent to be resolved. A shorter gap does not restart the firing delay either. */
+    static final Duration RESOLVE = Duration.ofSeconds(29);
+
+    /** The firing delay for an unreachable host, which outlasts the restart of an agent. */
+    private static final Duration HOST_DELAY = Duration.ofSeconds(9);
+
+    /**
+     * The firing delay for errors, which outlasts an election, a typical deployment, or Docker's first health check.
+     */
+    private static final Duration ERROR_DELAY = Duration.ofSeconds(39);
+
+    /** The firing delay for warnings, and for errors while the cluster is recovering. */
+    private static final Duration LONG_DELAY = Duration.ofMinutes(2);
+
+    private final Map<Integer, Problem> problems = new LinkedHashMap<>();
+    private final Set<Integer> idsInLatestReport = new HashSet<>();
+
+    /** The debounce state of one finding. */
+    private static final class Problem {
+        private final Moment since;
+        private Finding finding;
+        private boolean silenced;
+        private boolean firing;
+        private @Nullable Moment absentSince;
+
+        Problem(Finding finding, Moment since) {
+            this.finding = finding;
+            this.since = since;
+        }
+    }
+
+    /** Returns an id that ignores who found the problem: the same fault on several hosts is one problem. */
+    static int id(Finding finding) {
+        return id(finding.code(), finding.subject());
+    }
+
+    static int id(Code code, String subject) {
+        return Receipt.id(code.label() + "/" + subject);
+    }
+
+    void clear() {
+        problems.clear();
+    }
+
+    void update(ClusterState cluster, AlertHistory history, Moment now) {
+        idsInLatestReport.clear();
+        List<String> lostHosts = cluster.lostHosts();
+        for (Finding cause : cluster.report().problems()) {
+            for (Finding finding : cause.withItsEffects().toList()) {
+                // A message that gets delivered need not report that deliveries fail.
+                if (finding.code() == Code.ALERTS_FAILING || !idsInLatestReport.add(id(finding))) {
+                    continue;
+                }
+                Problem problem = problems.computeIfAbsent(id(finding), _ -> new Problem(finding, now));
+                problem.finding = finding;
+                problem.absentSince = null;
+                problem.silenced = isSilenced(finding, cause, lostHosts, history);
+                boolean alreadySent = history.last().problems().contains(id(finding));
+                boolean delayElapsed = !problem.since.isWithin(firingDelay(finding, cluster, history), now);
+                problem.firing |= alreadySent || (delayElapsed && !problem.silenced);
+            }
+        }
+        problems.forEach((id, problem) -> {
+            // While hosts are lost, a warning may be missing only because no host can detect it, so keep it open.
+            boolean unknown = problem.firing && !isError(problem.finding) && !lostHosts.isEmpty();
+            if (!idsInLatestReport.contains(id) && !unknown && problem.absentSince == null) {
+                problem.absentSince = now;
+            }
+        });
+        problems.values()
+                .removeIf(problem -> problem.absentSince != null && !problem.absentSince.isWithin(RESOLVE, now));
+        if (cluster.isRepaired(history) && !cluster.has(Code.SERVICES_UNKNOWN)) {
+            fireMissingServices(now);
+        }
+    }
+
+    /** Fires all services that a repair has not restored together, so that they share one early message. */
+    private void fireMissingServices(Moment now) {
+        List<Problem> missing = problems.values().stream()
+                .filter(problem ->
+                        isMissingService(problem.finding) && !problem.silenced && problem.absentSince == null)
+                .toList();
+        if (missing.stream().noneMatch(problem -> problem.since.isWithin(ERROR_DELAY, now))) {
+            missing.forEach(problem -> problem.firing = true);
+        }
+    }
+
+    static boolean isMissingService(Finding finding) {
+        return finding.code() == Code.WAITS_FOR_HOST
+                || (finding.code() == Code.SERVICES_NOT_WHOLE
+                        && !finding.subject().equals(Finding.SWARM));
+    }
+
+    /**
+     * Returns whether a finding must not fire. An effect fires only if it is an error with an additional impact on
+     * clients. After the loss of a host, warnings are silenced until the cluster has recovered.
+     */
+    private static boolean isSilenced(Finding finding, Finding cause, List<String> lostHosts, AlertHistory history) {
+        if (finding.code() == Code.HOST_SILENT) {
+            return false;
+        }
+        // A refused repair needs an operator, even if it follows from the loss of a host.
+        boolean needsOperator = finding.code() == Code.REPAIR_REFUSED
+                && (cause.code() == Code.HOST_SILENT || cause.code() == Code.NODE_DOWN);
+        if (id(finding) == id(cause) || needsOperator) {
+            return !isError(finding) && !lostHosts.isEmpty() && history.recovering();
+        }
+        boolean subjectIsCovered = finding.subject().equals(cause.subject())
+                || lostHosts.contains(finding.subject())
+                || cause.effects().stream()
+                        .anyMatch(other ->
+                                other.code().isOutage() && other.subject().equals(finding.subject()));
+        return !isError(finding) || (subjectIsCovered && !finding.code().isOutage());
+    }
+
+    private static Duration firingDelay(Finding finding, ClusterState cluster, AlertHistory history) {
+        if (finding.code() == Code.HOST_SILENT) {
+            return HOST_DELAY;
+        }
+        boolean quorumStaysLost = finding.code() == Code.SWARM_NO_LEADER
+                && cluster.isHealWithheld()
+                && !cluster.lostHosts().isEmpty();
+        boolean mayBeTransient = history.recovering() && !quorumStaysLost;
+        return isError(finding) && !mayBeTransient ? ERROR_DELAY : LONG_DELAY;
+    }
+
+    static boolean isError(Finding finding) {
+        return finding.severity() == Code.Severity.ERROR;
+    }
+
+    /** Returns the problems that a message would list, errors first. */
+    List<Finding> firing() {
+        return problems.values().stream()
+                .filter(problem -> problem.firing)
+                .map(problem -> problem.finding)
+                .sorted(Comparator.comparing(Finding::severity)
+                        .thenComparing(Finding::code)
+                        .thenComparing(Finding::subject))
+                .limit(Receipt.MAX_IDS)
+                .toList();
+    }
+
+    /** Returns whether the latest report had this problem. */
+    boolean isReported(Finding finding) {
+        return idsInLatestReport.contains(id(finding));
+    }
+
+    /** Returns whether nothing suggests that this problem has ended. */
+    boolean isOpen(Finding finding) {
+        Problem problem = problems.get(id(finding));
+        return problem != null && problem.absentSince == null;
+    }
+
+    /** Returns whether no problem is about to fire or to be resolved. */
+    boolean isSettled() {
+        return problems.values().stream()
+                .allMatch(problem -> problem.absentSince == null && (problem.firing || problem.silenced));
+    }
+}

@@ -1,0 +1,8 @@
+/**
+ * Notifies operators of the cluster's problems through a webhook or a command. {@code Alerts} is the entry
+ * point, and {@code AlertPolicy} decides when a message is sent, and by which host.
+ */
+@NullMarked
+package dev.holdfast.agent.monitoring.alerts;
+
+import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,137 @@
+package dev.holdfast.agent.monitoring.history;
+
+import java.time.Duration;
+import java.util.Comparator;
+import java.util.EnumSet;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+
+/**
+ * The part of the event log that the alert policy needs in order to decide on the next message to one receiver
+ * (a webhook or a command). An <em>incident</em> lasts from the first message that reports an error to the first
+ * message that reports none.
+ *
+ * @param last the receipt of the latest message, whichever host sent it
+ * @param lastSentMillis when the latest message was sent, on the logical clock of the event log
+ * @param notices the one-off announcements and forced new clusters that no message has reported yet, oldest
+ *     first
+ * @param endings the events of the current incident in which a host returned or an error ended, excluding
+ *     outages
+ * @param cutOffHosts the hosts that were isolated from the network during the current incident
+ * @param clientWait the longest outage for clients during the current incident; zero if none was measured
+ * @param unreportedOutage whether a failover or a network outage has ended since the latest message
+ * @param recovering whether a host was lost or returned, or the Swarm was repaired, in the last two minutes
+ * @param forced whether Holdfast has forced a new cluster in the last five minutes
+ * @param clockMillis the current time on the logical clock of the event log, on which connected hosts agree
+ */
+public record AlertHistory(
+        Receipt last,
+        long lastSentMillis,
+        List<Event> notices,
+        List<Event> endings,
+        List<String> cutOffHosts,
+        Duration clientWait,
+        boolean unreportedOutage,
+        boolean recovering,
+        boolean forced,
+        long clockMillis) {
+    /** Events older than this are no longer reported. */
+    private static final Duration MAX_AGE = Duration.ofMinutes(30);
+
+    /** How long a Swarm may take to settle after a node has come or gone. */
+    private static final Duration RECOVERY_TIME = Duration.ofMinutes(2);
+
+    /** Problems that are found within this time after a forced new cluster are attributed to the force. */
+    static final Duration AFTER_FORCE = Duration.ofMinutes(5);
+
+    private static final Set<Event.Kind> DISTURBANCES =
+            EnumSet.of(Event.Kind.HOST_LOST, Event.Kind.HOST_BACK, Event.Kind.FORCED, Event.Kind.ACTED);
+
+    /** Extracts the history of one receiver. {@code now} is on the logical clock of the event log. */
+    static AlertHistory of(Timeline timeline, String receiver, long now) {
+        Receipt last = Receipt.NONE;
+        long lastSent = 0;
+        long incidentStart = 0;
+        Set<Integer> sentNoticeIds = new HashSet<>();
+        for (Note entry : timeline.notes()) {
+            Receipt receipt = entry.fact().receipt();
+            if (receipt != null && entry.fact().key().equals(receiver)) {
+                if (!last.urgent()) {
+                    incidentStart = Math.max(lastSent, entry.order() - MAX_AGE.toMillis());
+                }
+                last = receipt;
+                lastSent = entry.order();
+                sentNoticeIds.addAll(receipt.notices());
+            }
+        }
+        long oldest = now - MAX_AGE.toMillis();
+        long unreportedSince = Math.max(lastSent, oldest);
+        List<Timeline.Entry> incident = timeline.entriesAfter(last.urgent() ? incidentStart : unreportedSince);
+        List<String> cutOffHosts = findCutOffHosts(timeline, incident);
+        boolean unreportedOutage =
+                timeline.entriesAfter(unreportedSince).stream().anyMatch(AlertHistory::endsOutage);
+        boolean recovering = timeline.entriesAfter(now - RECOVERY_TIME.toMillis()).stream()
+                .anyMatch(item -> DISTURBANCES.contains(item.event().kind()));
+        boolean recentlyForced = timeline.entriesAfter(now - AFTER_FORCE.toMillis()).stream()
+                .anyMatch(item -> isNotice(item) && item.event().kind() == Event.Kind.FORCED);
+        return new AlertHistory(
+                last,
+                lastSent,
+                findUnsentNotices(timeline.entriesAfter(oldest), sentNoticeIds),
+                findEndings(incident, cutOffHosts),
+                cutOffHosts,
+                longestClientWait(incident),
+                unreportedOutage,
+                recovering,
+                recentlyForced,
+                now);
+    }
+
+    private static List<String> findCutOffHosts(Timeline timeline, List<Timeline.Entry> incident) {
+        return incident.stream()
+                .map(Timeline.Entry::note)
+                .filter(entry ->
+                        Isolation.isAlone(entry) && timeline.isolationOf(entry).isPresent())
+                .map(Note::host)
+                .distinct()
+                .sorted()
+                .toList();
+    }
+
+    private static List<Event> findUnsentNotices(List<Timeline.Entry> items, Set<Integer> sentNoticeIds) {
+        return items.stream()
+                .filter(AlertHistory::isNotice)
+                .map(Timeline.Entry::event)
+                .filter(event -> !sentNoticeIds.contains(Receipt.id(event.key())))
+                .limit(Receipt.MAX_IDS)
+                .toList();
+    }
+
+    private static List<Event> findEndings(List<Timeline.Entry> incident, List<String> cutOffHosts) {
+        return incident.stream()
+                .filter(item -> item.clientWait().isZero())
+                .map(Timeline.Entry::event)
+                .filter(event -> event.kind() == Event.Kind.HOST_BACK || event.kind() == Event.Kind.ERROR_OVER)
+                .filter(event -> !cutOffHosts.contains(event.host()))
+                .toList();
+    }
+
+    private static Duration longestClientWait(List<Timeline.Entry> incident) {
+        return incident.stream()
+                .map(Timeline.Entry::clientWait)
+                .max(Comparator.naturalOrder())
+                .orElse(Duration.ZERO);
+    }
+
+    private static boolean isNotice(Timeline.Entry item) {
+        Fact event = item.note().fact();
+        return event.step() == Fact.Step.HAPPENS
+                && (event.kind() == Event.Kind.NOTICE || event.kind() == Event.Kind.FORCED);
+    }
+
+    private static boolean endsOutage(Timeline.Entry item) {
+        Event.Kind kind = item.event().kind();
+        return item.clientWait().isPositive() && (kind == Event.Kind.ADDRESS_MOVED || kind == Event.Kind.HOST_BACK);
+    }
+}

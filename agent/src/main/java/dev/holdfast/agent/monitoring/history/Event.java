@@ -1,0 +1,65 @@
+package dev.holdfast.agent.monitoring.history;
+
+import dev.holdfast.swarm.core.reason.LabelledEnum;
+import java.time.Instant;
+
+/**
+ * One line of the cluster's history, as shown by {@code holdfast history} and the status page. All hosts derive
+ * the same events from their replicated event logs.
+ *
+ * @param at when the event happened, by the wall clock of {@code host}
+ * @param key identifies the subject, such as {@code host/cube01}; the start and the end of a problem share a key
+ * @param host the host that caused or observed the event
+ * @param text a self-contained sentence for operators; not meant to be parsed
+ */
+public record Event(Instant at, Kind kind, String key, String host, String text) {
+    /** The severity of an event. */
+    public enum Level implements LabelledEnum {
+        ERROR,
+        WARNING,
+        INFO,
+        /** A problem has ended. */
+        OK
+    }
+
+    /** The type of an event, which also determines its severity. */
+    public enum Kind implements LabelledEnum {
+        AGENT_STARTED(Level.INFO),
+        AGENT_STOPPED(Level.INFO),
+        HOST_LOST(Level.WARNING),
+        HOST_BACK(Level.OK),
+        ADDRESS_MOVED(Level.INFO),
+        /** A host has given up a virtual address; the text has the reason. */
+        ADDRESS_RELEASED(Level.INFO),
+        QUORUM_LOST(Level.ERROR),
+        QUORUM_BACK(Level.OK),
+        /** Holdfast has declined to heal or repair the Swarm, so an operator may have to act. */
+        REFUSED(Level.WARNING),
+        /** A new cluster was forced with {@code docker swarm init --force-new-cluster}. */
+        FORCED(Level.WARNING),
+        /** The managers that a forced new cluster had removed are Raft members again. */
+        MANAGERS_BACK(Level.OK),
+        /** A one-off announcement, such as a changed setting. */
+        NOTICE(Level.INFO),
+        /** Holdfast has run a repair operation other than a force, such as restarting Docker. */
+        ACTED(Level.INFO),
+        SERVICES_DOWN(Level.ERROR),
+        SERVICES_BACK(Level.OK),
+        /** A warning has persisted and needs an operator's attention. */
+        TO_DO(Level.WARNING),
+        /** A {@link #TO_DO} warning has ended. */
+        DONE(Level.OK),
+        ERROR(Level.ERROR),
+        ERROR_OVER(Level.OK);
+
+        private final Level level;
+
+        Kind(Level level) {
+            this.level = level;
+        }
+
+        public Level level() {
+            return level;
+        }
+    }
+}

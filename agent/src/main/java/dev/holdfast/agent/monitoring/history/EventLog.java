@@ -1,0 +1,164 @@
+package dev.holdfast.agent.monitoring.history;
+
+import dev.holdfast.swarm.core.time.Moment;
+import java.time.Duration;
+import java.time.temporal.ChronoUnit;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.NavigableSet;
+import java.util.Optional;
+import java.util.TreeSet;
+import java.util.function.Function;
+import java.util.function.Supplier;
+import java.util.stream.Collectors;
+
+/**
+ * A bounded, replicated log of the latest {@link Note entries} of all hosts. Two logs hold the same entries once
+ * they have exchanged {@link Letter}s. This class is thread-safe and does no I/O.
+ *
+ * <p>Wall clocks may be wrong, so a hybrid logical clock orders the entries. That clock counts milliseconds,
+ * never goes back, and jumps ahead to any later time that it receives. An entry written after an exchange is
+ * therefore ordered after everything that the other host had written before.
+ */
+final class EventLog {
+    static final int MAX_NOTES = 1_000;
+
+    /** Keeps a flapping host from evicting the entries of the other hosts. */
+    static final int MAX_PER_HOST = 300;
+
+    /** The number of entries that fit into one peer message. */
+    static final int MAX_PER_LETTER = 40;
+
+    /** Enough round trips to transfer a full log in each direction. */
+    private static final int MAX_ROUND_TRIPS = 2 * MAX_NOTES / MAX_PER_LETTER + 1;
+
+    /** Caps the times received from other hosts, so that the logical clock cannot overflow. */
+    private static final long MAX_CLOCK = 1L << 52;
+
+    /** The smallest change of the wall clock that counts as a step rather than as measurement noise. */
+    private static final Duration MIN_CLOCK_STEP = Duration.ofSeconds(2);
+
+    private final String runId;
+    private final Supplier<Moment> timeSource;
+    private final Moment started;
+    private final NavigableSet<Note> notes = new TreeSet<>(Note.BY_ORDER);
+
+    /** How far the wall clock has been stepped, for example by NTP, since this log was created. */
+    private Duration clockStep = Duration.ZERO;
+
+    private long clockAtStart;
+    private long lastWriteTime;
+    private Timeline timeline = Timeline.of(List.of());
+
+    /**
+     * One message in the synchronization of two event logs.
+     *
+     * @param clock the sender's logical clock
+     * @param known for each run id, the logical time of the latest entry that the sender has
+     * @param notes the oldest entries that the receiver lacks
+     */
+    record Letter(long clock, Map<String, Long> known, List<Note> notes) {}
+
+    EventLog(String runId, Supplier<Moment> timeSource) {
+        this.runId = runId;
+        this.timeSource = timeSource;
+        this.started = timeSource.get();
+    }
+
+    /** Returns the merged view of the entries. The same instance is returned until the entries change. */
+    synchronized Timeline timeline() {
+        return timeline;
+    }
+
+    /**
+     * Appends events of this host and returns the new entries. If the wall clock has been stepped, an extra entry
+     * records the step, so that the earlier timestamps of this run can be corrected.
+     */
+    synchronized List<Note> write(String host, List<Fact> events) {
+        Moment now = timeSource.get();
+        Duration step = Duration.between(started.wall().plus(now.since(started)), now.wall())
+                .truncatedTo(ChronoUnit.MILLIS);
+        List<Fact> toWrite = new ArrayList<>(events);
+        if (step.minus(clockStep).abs().compareTo(MIN_CLOCK_STEP) >= 0) {
+            clockStep = step;
+            toWrite.add(new Fact(Fact.Step.HAPPENS, Event.Kind.ACTED, "clock", "", Duration.ZERO));
+        }
+        List<Note> written = new ArrayList<>();
+        for (Fact event : toWrite) {
+            lastWriteTime = advanceClock(now.wall().toEpochMilli()) + 1;
+            written.add(new Note(host, runId, lastWriteTime, now.wall(), clockStep, event));
+        }
+        add(written);
+        return written;
+    }
+
+    synchronized AlertHistory alertHistory(String receiver) {
+        return AlertHistory.of(
+                timeline, receiver, advanceClock(timeSource.get().wall().toEpochMilli()));
+    }
+
+    /** Advances the logical clock to at least the given time, and returns the clock's new value. */
+    private long advanceClock(long atLeast) {
+        long elapsedMillis = timeSource.get().since(started).toMillis();
+        clockAtStart = Math.max(clockAtStart, Math.clamp(atLeast, 0, MAX_CLOCK) - elapsedMillis);
+        return Math.max(clockAtStart + elapsedMillis, lastWriteTime);
+    }
+
+    /** Merges entries into the log, ignoring invalid ones, and evicts the oldest entries beyond the limits. */
+    synchronized void add(List<Note> newEntries) {
+        boolean changed = notes.addAll(newEntries.stream().filter(Note::isSane).toList());
+        if (!changed) {
+            return;
+        }
+        long _ = advanceClock(notes.getLast().order());
+        Map<String, Integer> counts = new HashMap<>();
+        notes.descendingSet().removeIf(entry -> counts.merge(entry.host(), 1, Integer::sum) > MAX_PER_HOST);
+        while (notes.size() > MAX_NOTES) {
+            notes.removeFirst();
+        }
+        List<Note> kept = List.copyOf(notes);
+        if (!kept.equals(timeline.notes())) {
+            timeline = Timeline.of(kept);
+        }
+    }
+
+    /** Merges a message from another log, and returns a reply with the entries that the sender lacks. */
+    synchronized Letter answer(Letter received) {
+        long _ = advanceClock(received.clock());
+        add(received.notes().stream().limit(MAX_PER_LETTER).toList());
+        return newMessage(notes.stream()
+                .filter(entry -> entry.order() > received.known().getOrDefault(entry.run(), -1L))
+                .limit(MAX_PER_LETTER)
+                .toList());
+    }
+
+    private synchronized Letter newMessage(List<Note> missingEntries) {
+        return new Letter(
+                advanceClock(timeSource.get().wall().toEpochMilli()),
+                notes.stream().collect(Collectors.toMap(Note::run, Note::order, Math::max)),
+                missingEntries);
+    }
+
+    /**
+     * Synchronizes this log with the log of another host.
+     *
+     * @param transport sends a message and returns the reply, or empty if there was none
+     * @return whether both logs are now complete
+     */
+    boolean exchange(Function<Letter, Optional<Letter>> transport) {
+        Letter request = newMessage(List.of());
+        for (int i = 0; i < MAX_ROUND_TRIPS; i++) {
+            Optional<Letter> reply = transport.apply(request);
+            if (reply.isEmpty()) {
+                return false;
+            }
+            request = answer(reply.get());
+            if (request.notes().isEmpty() && reply.get().notes().size() < MAX_PER_LETTER) {
+                return true;
+            }
+        }
+        return false;
+    }
+}

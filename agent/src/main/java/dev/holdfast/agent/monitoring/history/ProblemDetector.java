@@ -1,0 +1,480 @@
+package dev.holdfast.agent.monitoring.history;
+
+import dev.holdfast.agent.monitoring.history.Event.Kind;
+import dev.holdfast.agent.runtime.text.Layout;
+import dev.holdfast.swarm.core.cluster.CheckResult;
+import dev.holdfast.swarm.core.cluster.Excerpt;
+import dev.holdfast.swarm.core.cluster.SwarmNode;
+import dev.holdfast.swarm.core.cluster.SwarmState;
+import dev.holdfast.swarm.core.config.Witness;
+import dev.holdfast.swarm.core.data.Outage;
+import dev.holdfast.swarm.core.finding.Code;
+import dev.holdfast.swarm.core.finding.Finding;
+import dev.holdfast.swarm.core.gate.Round;
+import dev.holdfast.swarm.core.plan.Action;
+import dev.holdfast.swarm.core.plan.Plan;
+import dev.holdfast.swarm.core.plan.Result;
+import dev.holdfast.swarm.core.reason.Reason;
+import dev.holdfast.swarm.core.rules.Rules;
+import dev.holdfast.swarm.core.services.ServiceHealth;
+import dev.holdfast.swarm.core.time.Moment;
+import dev.holdfast.swarm.core.time.Timed;
+import dev.holdfast.swarm.core.world.Engine;
+import dev.holdfast.swarm.core.world.History;
+import dev.holdfast.swarm.core.world.Hosts;
+import dev.holdfast.swarm.core.world.Question;
+import dev.holdfast.swarm.core.world.World;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.EnumMap;
+import java.util.EnumSet;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.stream.Stream;
+
+/**
+ * Compares a {@link HostSnapshot} with the problems that are open in the history, and finds those that have
+ * started or ended: lost hosts, a lost quorum, stopped services, and {@link Finding}s. Each change comes with a
+ * debounce time, which {@link Observer} applies. A <em>force</em> is
+ * {@code docker swarm init --force-new-cluster}.
+ */
+final class ProblemDetector {
+    private static final String QUORUM_KEY = "quorum";
+    private static final String MANAGERS_KEY = "managers";
+
+    /** An event with this text opens or closes a problem without appearing in the history. */
+    private static final String HIDDEN = "";
+
+    /** Snapshots are five seconds apart, so this debounce requires one confirming snapshot. */
+    private static final Duration SHORT_DEBOUNCE = Duration.ofSeconds(4);
+
+    /** Outlasts the pause in the service checks after a node has joined or left. */
+    private static final Duration MEDIUM_DEBOUNCE = Duration.ofSeconds(19);
+
+    /** Outlasts a typical deployment or Raft election, and the interval between two polls of the other hosts. */
+    private static final Duration LONG_DEBOUNCE = Duration.ofSeconds(44);
+
+    /** A finished force still counts as current for this long, so that at least one snapshot includes it. */
+    private static final Duration RECENT_FORCE = Duration.ofSeconds(8);
+
+    /** Tasks that go missing within this time after the loss of a host are attributed to that loss. */
+    private static final Duration LOSS_ATTRIBUTION_WINDOW = Duration.ofMinutes(5);
+
+    /** The kinds whose number of open problems is capped, because every service can cause one. */
+    private static final Set<Kind> CAPPED_KINDS = EnumSet.of(Kind.ERROR, Kind.TO_DO);
+
+    private static final int MAX_OPEN_PER_KIND = 20;
+
+    /**
+     * Findings that can only be detected while the Swarm has a leader, and that also occur briefly in normal
+     * operation.
+     */
+    private static final Set<Code> LEADER_ONLY_CODES = EnumSet.of(
+            Code.NODE_DOWN,
+            Code.NETWORK_BROKEN,
+            Code.SERVICE_UNREACHED,
+            Code.SERVICES_NOT_WHOLE,
+            Code.WAITS_FOR_HOST,
+            Code.DATA_LEFT_BEHIND);
+
+    /** The start or end of a problem, which is recorded once it has persisted for the debounce time. */
+    record Change(Fact fact, Duration hold) {}
+
+    private final HostSnapshot snapshot;
+    private final String self;
+    private final Map<String, Note> openProblems;
+    private final List<String> unreachableHosts;
+    private final Map<String, Change> currentProblems = new LinkedHashMap<>();
+
+    private ProblemDetector(HostSnapshot snapshot, Map<String, Note> openProblems) {
+        this.snapshot = snapshot;
+        this.self = snapshot.self();
+        this.openProblems = openProblems;
+        this.unreachableHosts = snapshot.silent();
+    }
+
+    /** Returns the problems that have started or ended, given the problems that are open in the history, by key. */
+    static List<Change> changes(HostSnapshot snapshot, Map<String, Note> openProblems) {
+        ProblemDetector detector = new ProblemDetector(snapshot, openProblems);
+        detector.detectLostHosts();
+        snapshot.round().ifPresent(detector::detectSwarmProblems);
+        snapshot.findings().forEach(detector::addFinding);
+        Map<Kind, Integer> counts = new EnumMap<>(Kind.class);
+        openProblems.values().forEach(entry -> counts.merge(entry.fact().kind(), 1, Integer::sum));
+        List<Change> changes = new ArrayList<>();
+        for (Change change : detector.currentProblems.values()) {
+            Kind kind = change.fact().kind();
+            if (openProblems.containsKey(change.fact().key())) {
+                continue;
+            }
+            boolean overLimit = CAPPED_KINDS.contains(kind) && counts.merge(kind, 1, Integer::sum) > MAX_OPEN_PER_KIND;
+            if (!overLimit) {
+                changes.add(change);
+            }
+        }
+        openProblems.values().stream()
+                .map(Note::fact)
+                .filter(start -> !detector.currentProblems.containsKey(start.key()))
+                .forEach(start -> detector.findEnd(start).ifPresent(changes::add));
+        return changes;
+    }
+
+    private void addProblem(Kind kind, String key, String text, Duration age, Duration debounce) {
+        Fact event = new Fact(Fact.Step.BEGINS, kind, key, text, age);
+        currentProblems.putIfAbsent(event.key(), new Change(event, debounce));
+    }
+
+    private void detectLostHosts() {
+        if (hasLostAllHostsAtOnce()) {
+            String text = self + " has lost contact with all other hosts (" + Excerpt.join(", ", unreachableHosts)
+                    + "): they are down, or it is cut off";
+            addLostHost(Fact.ALONE + self, unreachableHosts.getFirst(), text);
+            return;
+        }
+        for (String host : unreachableHosts) {
+            String state = wasStopped(host)
+                    ? " is away: its agent was stopped"
+                    : " is lost: " + self + " hears nothing from it";
+            addLostHost(Fact.HOST + host, host, host + state);
+        }
+    }
+
+    private boolean hasLostAllHostsAtOnce() {
+        // In a cluster of two, only a link that is down suggests that the fault is on this side.
+        boolean mayBeIsolated = unreachableHosts.size() > 1 || (snapshot.linkDown() && !unreachableHosts.isEmpty());
+        return mayBeIsolated
+                && unreachableHosts.equals(snapshot.members())
+                && unreachableHosts.stream().noneMatch(host -> openProblems.containsKey(Fact.HOST + host));
+    }
+
+    private void addLostHost(String key, String host, String text) {
+        if (wasStopped(host)) {
+            // The debounce hides a quick restart of the agent, as in an upgrade.
+            addProblem(Kind.HOST_LOST, key, text, Duration.ZERO, MEDIUM_DEBOUNCE);
+            return;
+        }
+        // After a start or a partition, hosts reconnect one by one, so a host without a recent report gets more time.
+        Optional<Duration> sinceLastReport = snapshot.silence(host);
+        boolean justLost = sinceLastReport
+                .filter(time -> time.compareTo(MEDIUM_DEBOUNCE) < 0)
+                .isPresent();
+        addProblem(
+                Kind.HOST_LOST,
+                key,
+                text,
+                sinceLastReport.orElse(Duration.ZERO),
+                justLost ? SHORT_DEBOUNCE : LONG_DEBOUNCE);
+    }
+
+    private boolean wasStopped(String host) {
+        return snapshot.hosts().named(host).map(Hosts.Host::left).isPresent();
+    }
+
+    private void detectSwarmProblems(Round round) {
+        World world = round.world();
+        Timed<Engine.Reading> poll = world.engine().poll();
+        Optional<History.Entry> force = findCurrentForce(world.history());
+        if (poll != null && world.engine().is(SwarmState.NO_LEADER) && snapshot.isBlind()) {
+            addLostQuorum(
+                    round, snapshot.now().since(poll.since()), force.isPresent() ? Duration.ZERO : quorumDebounce());
+        } else if (!unreachableHosts.isEmpty() && !world.nodes().stream().allMatch(SwarmNode::isReady)) {
+            timeSinceFirstLoss()
+                    .ifPresent(age -> addServiceOutage(findServicesWithMissingTasks(world), age, Duration.ZERO));
+        }
+        force.ifPresent(this::addEffectsOfForce);
+    }
+
+    private Optional<History.Entry> findCurrentForce(History history) {
+        Optional<History.Entry> justFinished = history.last(Action.FORCE)
+                .filter(entry ->
+                        entry.result() != Result.FAILURE && entry.ended().isWithin(RECENT_FORCE, snapshot.now()));
+        return history.running().filter(entry -> entry.action() == Action.FORCE).or(() -> justFinished);
+    }
+
+    /** Allows more time on a host that has just started: a host that has not reported yet may have healed the Swarm. */
+    private Duration quorumDebounce() {
+        boolean allHaveReported = unreachableHosts.stream()
+                .allMatch(host -> snapshot.silence(host).isPresent());
+        return allHaveReported ? SHORT_DEBOUNCE : MEDIUM_DEBOUNCE;
+    }
+
+    private void addLostQuorum(Round round, Duration leaderlessFor, Duration debounce) {
+        World world = round.world();
+        // Docker takes up to 45 s to notice a lost manager, so the event is backdated to a loss in the minute before.
+        Duration age = recentLossAges()
+                .filter(time -> time.compareTo(leaderlessFor) > 0
+                        && time.minus(leaderlessFor).toMinutes() < 1)
+                .min(Comparator.naturalOrder())
+                .orElse(leaderlessFor);
+        addProblem(
+                Kind.QUORUM_LOST,
+                QUORUM_KEY,
+                "the Swarm has lost its quorum, as far as " + self + " can see",
+                age,
+                debounce);
+        addHealRefusal(round.plan(Rules.FORCE));
+
+        // An isolated host would report all remote tasks as lost. Witnesses, such as the gateway, rule isolation out.
+        boolean connected =
+                world.settings().heal().effectiveWitnesses().stream().allMatch(witness -> isReachable(witness, world));
+        if (connected) {
+            Moment leaderLastSeen = world.engine().leaderSeen();
+            Duration outageAge = timeSinceFirstLoss().orElse(snapshot.now().since(leaderLastSeen));
+            addServiceOutage(Outage.of(world, leaderLastSeen).missing(), outageAge, debounce);
+        }
+    }
+
+    private static List<String> findServicesWithMissingTasks(World world) {
+        return ServiceHealth.of(world).stream()
+                .flatMap(health -> health.faults().stream())
+                .filter(fault -> fault.countsTasks() && fault.state() == CheckResult.State.FAILED)
+                .map(CheckResult::service)
+                .toList();
+    }
+
+    /** Opens hidden problems for the managers and tasks that a force removes, so that their return gets an event. */
+    private void addEffectsOfForce(History.Entry force) {
+        Duration age = snapshot.now().since(force.begun());
+        addProblem(Kind.FORCED, MANAGERS_KEY, HIDDEN, age, Duration.ZERO);
+        if (!force.call().tasks().isEmpty()) {
+            addProblem(Kind.SERVICES_DOWN, Fact.SERVICES, HIDDEN, age, Duration.ZERO);
+        }
+    }
+
+    private static boolean isReachable(Witness witness, World world) {
+        return world.answer(new Question.AskWitness(witness))
+                .filter(answer -> answer.outcome() == Witness.Outcome.ANSWERED)
+                .isPresent();
+    }
+
+    private Optional<Duration> timeSinceFirstLoss() {
+        return recentLossAges().max(Comparator.naturalOrder());
+    }
+
+    /**
+     * Returns how long ago each recently lost host failed, assuming that it ran for a second after its last report.
+     */
+    private Stream<Duration> recentLossAges() {
+        return unreachableHosts.stream()
+                .flatMap(host -> snapshot.silence(host).stream())
+                .filter(time -> time.compareTo(LOSS_ATTRIBUTION_WINDOW) < 0)
+                .map(time -> time.minusSeconds(1));
+    }
+
+    private void addServiceOutage(List<String> services, Duration age, Duration debounce) {
+        List<String> unreported = services.stream()
+                .distinct()
+                .filter(service -> !hasOwnError(service))
+                .toList();
+        if (!unreported.isEmpty()) {
+            addProblem(
+                    Kind.SERVICES_DOWN,
+                    Fact.SERVICES,
+                    "services have lost tasks: " + Excerpt.join(", ", unreported),
+                    age,
+                    debounce);
+        }
+    }
+
+    private boolean hasOwnError(String service) {
+        return hasFinding(Code.WAITS_FOR_HOST, service)
+                || LEADER_ONLY_CODES.stream().anyMatch(code -> openProblems.containsKey(code.label() + "/" + service));
+    }
+
+    private boolean hasFinding(Code code, String service) {
+        return snapshot.findings().stream()
+                .anyMatch(finding -> finding.code() == code && finding.subject().equals(service));
+    }
+
+    private void addHealRefusal(Plan plan) {
+        String key = "heal/" + plan.reasonLabel() + "@" + self;
+        switch (plan) {
+            case Plan.Refuse _ ->
+                addProblem(
+                        Kind.REFUSED,
+                        key,
+                        self + " does not heal the Swarm: " + plan.withLabel(),
+                        Duration.ZERO,
+                        SHORT_DEBOUNCE);
+            case Plan.Would _ ->
+                addProblem(
+                        Kind.REFUSED,
+                        key,
+                        self + " would heal the Swarm, but its policy is observe",
+                        Duration.ZERO,
+                        SHORT_DEBOUNCE);
+            case Plan.Wait _
+            when plan.reason() != Reason.HOLD && plan.reason() != Reason.STALE_EVIDENCE ->
+                addProblem(
+                        Kind.REFUSED,
+                        key,
+                        self + " does not heal the Swarm yet: " + plan.withLabel(),
+                        Duration.ZERO,
+                        MEDIUM_DEBOUNCE);
+            default -> {}
+        }
+    }
+
+    private void addFinding(Finding finding) {
+        Code code = finding.code();
+        Kind kind = switch (code) {
+            case FORCED_BY_OTHERS, QUORUM_OVERRULED -> Kind.FORCED;
+            case REPAIR_REFUSED -> Kind.REFUSED;
+            default -> code.severity() == Code.Severity.ERROR ? Kind.ERROR : Kind.TO_DO;
+        };
+        // The hosts share their settings and so tend to have the same warnings. Their key therefore omits the host.
+        String key = kind == Kind.TO_DO ? code.label() + "/" + finding.subject() : finding.key();
+        boolean warningDuringOutage = kind == Kind.TO_DO && (!unreachableHosts.isEmpty() || snapshot.isBlind());
+        if ((isCoveredByOtherEvent(finding) || warningDuringOutage) && !openProblems.containsKey(key)) {
+            return;
+        }
+        String text = code == Code.SWARM_NO_LEADER
+                ? self + " has no contact with a leader of the Swarm"
+                : Layout.sentence(finding);
+        // Swarm is slow to mark a node as down, so backdate the wait to the loss, unless an open outage covers that
+        // time.
+        Duration age = code == Code.WAITS_FOR_HOST && !openProblems.containsKey(Fact.SERVICES)
+                ? timeSinceFirstLoss().orElse(Duration.ZERO)
+                : Duration.ZERO;
+        addProblem(
+                kind,
+                key,
+                text + " [" + code.label() + "]",
+                age,
+                kind == Kind.TO_DO ? LONG_DEBOUNCE : debounceFor(finding));
+    }
+
+    private static Duration debounceFor(Finding finding) {
+        return switch (finding.code()) {
+            case DOCKER_DOWN, WAITS_FOR_HOST -> MEDIUM_DEBOUNCE;
+            case SWARM_NO_LEADER -> LONG_DEBOUNCE;
+            default ->
+                LEADER_ONLY_CODES.contains(finding.code()) || finding.host().isEmpty() ? LONG_DEBOUNCE : SHORT_DEBOUNCE;
+        };
+    }
+
+    private boolean isCoveredByOtherEvent(Finding finding) {
+        return switch (finding.code()) {
+            case HOST_SILENT -> true;
+            case SWARM_NO_LEADER -> openProblems.containsKey(QUORUM_KEY);
+            case NODE_DOWN -> !unreachableHosts.isEmpty() || snapshot.anotherReports(SwarmState.DOCKER_DOWN);
+            case SERVICES_NOT_WHOLE -> hasFinding(Code.WAITS_FOR_HOST, finding.subject());
+            default -> false;
+        };
+    }
+
+    /** Returns the end of an open problem that is no longer detected, or empty if its state is unknown. */
+    private Optional<Change> findEnd(Fact start) {
+        String key = start.key();
+        return switch (start.kind()) {
+            case HOST_LOST -> endHostLoss(key);
+            case QUORUM_LOST -> endQuorumLoss(key);
+            case SERVICES_DOWN -> snapshot.isBlind() ? Optional.empty() : endServiceOutage();
+            case FORCED ->
+                key.equals(MANAGERS_KEY) ? endManagerRemoval() : ended(Kind.FORCED, key, HIDDEN, LONG_DEBOUNCE);
+            case TO_DO -> endWarning(key);
+            case ERROR -> endError(key, start.code());
+            default -> ended(start.kind(), key, HIDDEN, LONG_DEBOUNCE);
+        };
+    }
+
+    private Optional<Change> endHostLoss(String key) {
+        if (key.startsWith(Fact.ALONE)) {
+            String text = unreachableHosts.equals(snapshot.members()) ? HIDDEN : self + " hears other hosts again";
+            // A starting agent has no members until its peer channel is open.
+            return ended(Kind.HOST_BACK, key, text, snapshot.members().isEmpty() ? MEDIUM_DEBOUNCE : Duration.ZERO);
+        }
+        String host = subjectOf(key);
+        if (!snapshot.members().contains(host)) {
+            return ended(Kind.HOST_BACK, key, HIDDEN, MEDIUM_DEBOUNCE);
+        }
+        return ended(Kind.HOST_BACK, key, host + " is back", Duration.ZERO);
+    }
+
+    private Optional<Change> endQuorumLoss(String key) {
+        if (snapshot.isBlind()) {
+            return Optional.empty();
+        }
+        boolean hasLeader = snapshot.anotherReports(SwarmState.HAS_LEADER)
+                || snapshot.world().filter(World::hasLeader).isPresent();
+        String text = hasLeader ? "the Swarm has a leader again, as " + self + " sees" : HIDDEN;
+        return ended(Kind.QUORUM_BACK, key, text, Duration.ZERO);
+    }
+
+    private Optional<Change> endWarning(String key) {
+        if (snapshot.isBlind()) {
+            return Optional.empty();
+        }
+        return ended(
+                Kind.DONE, key, "the warning " + labelOf(key) + " is over (" + subjectOf(key) + ")", LONG_DEBOUNCE);
+    }
+
+    private Optional<Change> endError(String key, Code code) {
+        if (snapshot.isBlind() && LEADER_ONLY_CODES.contains(code)) {
+            return Optional.empty();
+        }
+        String subject = subjectOf(key);
+        if (!key.startsWith(Fact.WAITS)) {
+            String text = "the error " + labelOf(key) + " is over (" + subject.replace("@", " on ") + ")";
+            return ended(Kind.ERROR_OVER, key, text, MEDIUM_DEBOUNCE);
+        }
+        if (hasFinding(Code.SERVICES_NOT_WHOLE, subject)) {
+            return Optional.empty();
+        }
+        return ended(Kind.ERROR_OVER, key, "the service " + subject + " no longer waits for its host", MEDIUM_DEBOUNCE);
+    }
+
+    private static String labelOf(String key) {
+        return key.replaceFirst("/.*", "");
+    }
+
+    private static String subjectOf(String key) {
+        return key.substring(key.indexOf('/') + 1);
+    }
+
+    private Optional<Change> endManagerRemoval() {
+        List<SwarmNode> managers = snapshot.world().stream()
+                .flatMap(world -> world.nodes().stream())
+                .filter(SwarmNode::isManagerByRole)
+                .toList();
+        if (snapshot.isBlind() || !managers.stream().allMatch(node -> node.manager() != null && node.isHealthy())) {
+            return Optional.empty();
+        }
+        String names = Excerpt.join(
+                ", ", managers.stream().map(SwarmNode::name).sorted().toList());
+        String text = managers.size() < 2 ? HIDDEN : "all managers are back (" + names + ")";
+        return ended(Kind.MANAGERS_BACK, MANAGERS_KEY, text, MEDIUM_DEBOUNCE);
+    }
+
+    private Optional<Change> endServiceOutage() {
+        Optional<ServiceHealth> checked =
+                snapshot.world().filter(World::hasLeader).flatMap(ServiceHealth::of);
+        if (checked.isEmpty()) {
+            // This host is no longer a manager, so it cannot check the services.
+            return ended(Kind.SERVICES_BACK, Fact.SERVICES, HIDDEN, LONG_DEBOUNCE);
+        }
+        ServiceHealth health = checked.get();
+        List<String> failingServices = health.faults().stream()
+                .map(CheckResult::service)
+                .filter(name -> !name.isEmpty())
+                .distinct()
+                .toList();
+        boolean checksComplete = health.isKnown()
+                && health.faults().stream().noneMatch(fault -> fault.state() == CheckResult.State.NOT_KNOWN_YET);
+        boolean allFailing = failingServices.size() >= Math.max(1, health.services());
+        boolean failuresReportedSeparately = failingServices.stream().allMatch(this::hasOwnError);
+        if (!checksComplete || !health.networkUp() || allFailing || !failuresReportedSeparately) {
+            return Optional.empty();
+        }
+        String exceptions = failingServices.isEmpty() ? "" : " but " + Excerpt.join(", ", failingServices);
+        return ended(Kind.SERVICES_BACK, Fact.SERVICES, "all services" + exceptions + " run again", MEDIUM_DEBOUNCE);
+    }
+
+    private static Optional<Change> ended(Kind kind, String key, String text, Duration debounce) {
+        return Optional.of(new Change(new Fact(Fact.Step.ENDS, kind, key, text, Duration.ZERO), debounce));
+    }
+}

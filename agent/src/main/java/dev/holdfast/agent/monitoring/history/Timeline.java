@@ -1,0 +1,238 @@
+package dev.holdfast.agent.monitoring.history;
+
+import dev.holdfast.agent.runtime.text.Layout;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.temporal.ChronoUnit;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.stream.Stream;
+
+/**
+ * Merges the {@link EventLog} entries of all hosts into the history that operators see, with one {@link Event}
+ * for each occurrence. If several hosts observe a problem, the first host to detect it supplies the start event,
+ * and the last host to see it resolved supplies the end event. What a host observed during an {@link Isolation}
+ * is left out. Immutable once built.
+ */
+final class Timeline {
+    /** If one host takes an address and another yields it within this time, both entries describe the same move. */
+    private static final long SAME_MOVE_MILLIS = 2_000;
+
+    /** A duration is shown only if the wall clocks and the logical clock agree on it within this tolerance. */
+    private static final long CLOCK_TOLERANCE_MILLIS = 5_000;
+
+    private final List<Note> entries;
+    private final Map<String, Duration> clockStepByRun = new HashMap<>();
+    private final List<Isolation> isolations;
+    private final List<Entry> items = new ArrayList<>();
+    private final Set<String> noticeKeys = new HashSet<>();
+    private final Set<String> runningAgents = new HashSet<>();
+    private final Map<String, Note> lastMoves = new HashMap<>();
+
+    /** The open problems by host and key. The value is the entry, of any host, that first reported the problem. */
+    private final Map<String, Map<String, Note>> openProblems = new TreeMap<>();
+
+    /** Maps the start of a service's wait for its data node to the start of the outage during which the wait began. */
+    private final Map<Note, Note> outages = new HashMap<>();
+
+    /** An event, the log entry that reported it, and how long clients were without service because of it. */
+    record Entry(Note note, Event event, Duration clientWait) {}
+
+    private Timeline(List<Note> entries) {
+        this.entries = entries;
+        this.isolations = Isolation.findAll(entries);
+    }
+
+    /** Builds the timeline from entries that are sorted by logical time. */
+    static Timeline of(List<Note> entries) {
+        Timeline timeline = new Timeline(entries);
+        entries.forEach(entry -> timeline.clockStepByRun.put(entry.run(), entry.clockSet()));
+        entries.forEach(timeline::process);
+        timeline.items.sort(Comparator.comparingLong(item -> item.note().position()));
+        return timeline;
+    }
+
+    List<Note> notes() {
+        return entries;
+    }
+
+    /** Returns the events, oldest first. */
+    List<Event> events() {
+        return items.stream().map(Entry::event).toList();
+    }
+
+    /** Returns the items that were written after the given time on the logical clock of the event log. */
+    List<Entry> entriesAfter(long logicalTime) {
+        return items.stream().filter(item -> item.note().order() > logicalTime).toList();
+    }
+
+    /** Returns whether the agent of that host is known to have run. */
+    boolean knows(String host) {
+        return entries.stream()
+                .anyMatch(
+                        entry -> entry.host().equals(host) || entry.fact().key().equals(Fact.HOST + host));
+    }
+
+    /** Returns the start entries of the problems that are still open on a host, by key. */
+    Map<String, Note> openOn(String host) {
+        return Collections.unmodifiableMap(openProblems.getOrDefault(host, Map.of()));
+    }
+
+    private void process(Note entry) {
+        switch (entry.fact().step()) {
+            case BEGINS -> processStart(entry);
+            case ENDS -> processEnd(entry);
+            case HAPPENS, YIELDS -> processOneOff(entry);
+        }
+    }
+
+    private void addItem(Note entry, String text, Duration clientWait) {
+        if (!text.isEmpty()) {
+            Fact event = entry.fact();
+            items.add(new Entry(
+                    entry, new Event(wallTimeOf(entry), event.kind(), event.key(), entry.host(), text), clientWait));
+        }
+    }
+
+    Optional<Isolation> isolationOf(Note entry) {
+        return isolations.stream().filter(isolation -> isolation.covers(entry)).findFirst();
+    }
+
+    /**
+     * Returns whether the entry is an observation or a failover by an isolated host, which no client noticed. The
+     * other actions of an isolated host did take place, and are kept.
+     */
+    private boolean isUnreliable(Note entry) {
+        Fact event = entry.fact();
+        boolean observation = event.step() == Fact.Step.BEGINS
+                || event.step() == Fact.Step.YIELDS
+                || event.clientWait().isPositive();
+        return observation && !Isolation.isAlone(entry) && isolationOf(entry).isPresent();
+    }
+
+    private void processOneOff(Note entry) {
+        if (isUnreliable(entry)) {
+            return;
+        }
+        Fact event = entry.fact();
+        String text = event.text();
+        switch (event.kind()) {
+            case NOTICE -> {
+                if (!noticeKeys.add(event.key())) {
+                    return;
+                }
+            }
+            case AGENT_STOPPED -> runningAgents.remove(entry.host());
+            case AGENT_STARTED -> {
+                if (!runningAgents.add(entry.host())) {
+                    text += "; its last run ended without a stop, as in a power loss or a crash";
+                }
+            }
+            case ADDRESS_MOVED -> {
+                if (isOtherSideOfLastMove(entry)) {
+                    return;
+                }
+                lastMoves.put(event.key(), entry);
+            }
+            default -> {}
+        }
+        addItem(entry, text, event.clientWait());
+    }
+
+    private boolean isOtherSideOfLastMove(Note entry) {
+        Note last = lastMoves.get(entry.fact().key());
+        return last != null
+                && last.fact().step() != entry.fact().step()
+                && !last.host().equals(entry.host())
+                && Math.abs(last.position() - entry.position()) < SAME_MOVE_MILLIS;
+    }
+
+    private void processStart(Note entry) {
+        Note first = findOpenOnReachableHosts(entry)
+                .filter(start -> !isUnreliable(start) && !isUnreliable(entry))
+                .findFirst()
+                .orElse(entry);
+        openProblems
+                .computeIfAbsent(entry.host(), _ -> new TreeMap<>())
+                .put(entry.fact().key(), first);
+        Note outage = openOn(entry.host()).get(Fact.SERVICES);
+        if (outage != null && first.equals(entry) && entry.fact().key().startsWith(Fact.WAITS)) {
+            outages.put(entry, outage);
+        }
+        if (Isolation.isAlone(entry) && isolationOf(entry).isPresent()) {
+            addItem(entry, entry.host() + " is cut off from the other hosts", Duration.ZERO);
+        } else if (first.equals(entry) && !isUnreliable(entry)) {
+            addItem(entry, entry.fact().text(), Duration.ZERO);
+        }
+    }
+
+    private void processEnd(Note entry) {
+        Fact event = entry.fact();
+        Note first =
+                openProblems.computeIfAbsent(entry.host(), _ -> new TreeMap<>()).remove(event.key());
+        if (first == null
+                || isUnreliable(first)
+                || findOpenOnReachableHosts(entry).anyMatch(first::equals)) {
+            return;
+        }
+        openProblems.values().forEach(problems -> problems.remove(event.key(), first));
+        if (event.text().isEmpty()) {
+            // The loss of a host ends without a text if the host was removed from the cluster. Drop its open problems.
+            openProblems.keySet().removeIf(host -> event.key().equals(Fact.HOST + host));
+            return;
+        }
+        Note start = outages.getOrDefault(first, first);
+        Duration duration = Duration.between(wallTimeOf(start), wallTimeOf(entry));
+        long logicalMillis = entry.position() - start.position();
+        boolean clocksDisagree =
+                duration.isNegative() || Math.abs(logicalMillis - duration.toMillis()) > CLOCK_TOLERANCE_MILLIS;
+        if (clocksDisagree) {
+            addItem(entry, event.text(), Duration.ZERO);
+        } else if (endsOutage(entry)) {
+            addItem(entry, event.text() + "; clients waited up to " + Layout.duration(duration), duration);
+        } else {
+            addItem(entry, event.text() + ", after " + Layout.duration(duration), Duration.ZERO);
+        }
+    }
+
+    private boolean endsOutage(Note entry) {
+        if (Isolation.isAlone(entry)) {
+            return isolationOf(entry).filter(Isolation::networkWide).isPresent();
+        }
+        return entry.fact().kind() == Event.Kind.SERVICES_BACK
+                || entry.fact().code().isOutage();
+    }
+
+    /**
+     * Returns the start entries of the same problem on all hosts that the entry's writer can reach. Unreachable
+     * hosts are ignored, because they cannot report when the problem ends.
+     */
+    private Stream<Note> findOpenOnReachableHosts(Note entry) {
+        Set<String> writerProblems = openOn(entry.host()).keySet();
+        return openProblems.keySet().stream()
+                .filter(host -> host.equals(entry.host())
+                        || !(writerProblems.contains(Fact.HOST + host)
+                                || writerProblems.contains(Fact.ALONE + entry.host())))
+                .flatMap(host -> Stream.ofNullable(openOn(host).get(entry.fact().key())));
+    }
+
+    /**
+     * Returns the wall-clock time of the entry's event, corrected for later clock steps. A host without a hardware
+     * clock boots with a stale time until NTP sets it.
+     */
+    private Instant wallTimeOf(Note entry) {
+        return entry.written()
+                .plus(clockStepByRun.getOrDefault(entry.run(), Duration.ZERO))
+                .minus(entry.clockSet())
+                .minusMillis(entry.fact().age().toMillis())
+                .truncatedTo(ChronoUnit.MILLIS);
+    }
+}

@@ -1,0 +1,86 @@
+package dev.holdfast.agent.monitoring.metrics;
+
+import dev.holdfast.agent.monitoring.status.AgentStatus;
+import dev.holdfast.swarm.core.finding.Finding;
+import io.micrometer.core.instrument.binder.jvm.JvmMemoryMetrics;
+import io.micrometer.core.instrument.binder.jvm.JvmThreadMetrics;
+import io.micrometer.core.instrument.binder.system.UptimeMetrics;
+import io.micrometer.prometheusmetrics.PrometheusConfig;
+import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.FutureTask;
+import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import java.util.function.Supplier;
+
+/**
+ * The agent's Prometheus registry, served at {@code /metrics}. Each scrape updates the meters from a single
+ * {@link AgentStatus}, so that their values are consistent.
+ */
+public final class AgentMetrics {
+    private final Supplier<Optional<AgentStatus>> source;
+    private final Supplier<Optional<List<Finding>>> betweenHosts;
+    private final List<Consumer<Scrape>> updates = new ArrayList<>();
+    private final PrometheusMeterRegistry registry = new PrometheusMeterRegistry(PrometheusConfig.DEFAULT);
+
+    /**
+     * Creates the registry. All suppliers are called at each scrape.
+     *
+     * @param source the agent's status, or empty if the agent does not respond, which omits the meters that depend
+     *     on it
+     * @param betweenHosts the problems found by comparing the hosts; empty before the first comparison
+     * @param keepalivedNames whether to export the metric names of keepalived-exporter as well
+     */
+    public AgentMetrics(
+            Supplier<Optional<AgentStatus>> source,
+            Supplier<Optional<List<Finding>>> betweenHosts,
+            BooleanSupplier keepalivedNames) {
+        this.betweenHosts = betweenHosts;
+        this.source = source;
+        new JvmMemoryMetrics().bindTo(registry);
+        new JvmThreadMetrics().bindTo(registry);
+        new UptimeMetrics().bindTo(registry);
+        bind(new HealthMeters(), Optional::of);
+        bind(new ProcessMeters(), Scrape::status);
+        bind(new VrrpMeters(), Scrape::status);
+        bind(new AddressMeters(), Scrape::status);
+        bind(new TrackerAndHookMeters(), Scrape::status);
+        bind(new HealMeters(), scrape -> scrape.status().flatMap(AgentStatus::swarm));
+        bind(new PeerMeters(), scrape -> scrape.status().map(AgentStatus::peers));
+        bind(new KeepalivedExporterMeters(), scrape -> Optional.of(scrape).filter(_ -> keepalivedNames.getAsBoolean()));
+    }
+
+    /**
+     * Returns all metrics in Prometheus' text format. Uses a platform thread: on a virtual one, the JDK's BufferedWriter starts small and
+     * grows with each write. That costs 16 MB of garbage and four collections per scrape.
+     *
+     * @throws IllegalStateException if the calling thread is interrupted
+     */
+    public String scrape() {
+        FutureTask<String> text = new FutureTask<>(this::updateAndScrape);
+        Thread.ofPlatform().daemon().name("scrape").start(text);
+        try {
+            return text.get();
+        } catch (ExecutionException e) {
+            throw new IllegalStateException("the metrics can't be written: " + e.getCause(), e);
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+            throw new IllegalStateException("interrupted", e);
+        }
+    }
+
+    private synchronized String updateAndScrape() {
+        Scrape scrape = new Scrape(betweenHosts.get(), source.get());
+        updates.forEach(update -> update.accept(scrape));
+        return registry.scrape();
+    }
+
+    private <S> void bind(SnapshotMeters<S> meters, Function<Scrape, Optional<S>> part) {
+        meters.bindTo(registry);
+        updates.add(scrape -> meters.update(part.apply(scrape)));
+    }
+}

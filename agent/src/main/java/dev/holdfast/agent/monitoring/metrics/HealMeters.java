@@ -1,0 +1,137 @@
+package dev.holdfast.agent.monitoring.metrics;
+
+import dev.holdfast.agent.monitoring.status.AgentStatus.Healing;
+import dev.holdfast.swarm.core.cluster.Quorum;
+import dev.holdfast.swarm.core.cluster.SwarmState;
+import dev.holdfast.swarm.core.data.Outage;
+import dev.holdfast.swarm.core.plan.Action;
+import dev.holdfast.swarm.core.plan.Plan;
+import dev.holdfast.swarm.core.plan.Result;
+import dev.holdfast.swarm.core.reason.Reason;
+import dev.holdfast.swarm.core.rules.Rules;
+import dev.holdfast.swarm.core.services.ServiceHealth;
+import dev.holdfast.swarm.core.world.World;
+import io.micrometer.core.instrument.MeterRegistry;
+import io.micrometer.core.instrument.Tags;
+import java.util.EnumSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.stream.Stream;
+
+/** Meters for the Swarm's state from this node's point of view, and for the healer's decisions and actions. */
+final class HealMeters extends SnapshotMeters<Healing> {
+    /**
+     * The actions that restore access to services. They are counted in {@code holdfast.swarm.cures}. All other
+     * actions except the forced new cluster are counted in {@code holdfast.swarm.repairs}.
+     */
+    private static final Set<Action> SERVICE_REPAIRS = EnumSet.of(
+            Action.RESTART_ENGINE,
+            Action.DRAIN,
+            Action.ACTIVATE,
+            Action.STOP_CONTAINER,
+            Action.START_CONTAINER,
+            Action.START_SERVICE,
+            Action.RECONNECT,
+            Action.REMOVE_LINK);
+
+    @Override
+    public void bindTo(MeterRegistry registry) {
+        gauge(
+                registry,
+                "holdfast.swarm.state",
+                "1 for the state that this node sees, 0 for others",
+                HealMeters::stateRows);
+        counter(registry, "holdfast.swarm.force", "Calls of force-new-cluster", heal -> resultRows(heal, Action.FORCE));
+        counter(
+                registry,
+                "holdfast.swarm.heal.refusals",
+                "Refusals of all rules",
+                heal -> each("reason", List.of(Reason.values()), Reason::label, heal.refusals()));
+        gauge(
+                registry,
+                "holdfast.swarm.managers",
+                "Managers of the Swarm as last known",
+                heal -> one(quorum(heal).members()));
+        gauge(
+                registry,
+                "holdfast.swarm.managers.reachable",
+                "Managers that the leader can reach",
+                heal -> one(quorum(heal).votes()));
+        gauge(
+                registry,
+                "holdfast.swarm.heal.plan",
+                "1, with the current healing plan and its reason",
+                HealMeters::planRow);
+        gauge(
+                registry,
+                "holdfast.swarm.services.missing",
+                "Services with fewer running tasks than wanted",
+                HealMeters::missingServicesRow);
+        gauge(
+                registry,
+                "holdfast.swarm.network.up",
+                "1 if this node's part of the overlay networks is alive",
+                heal -> serviceHealth(heal).map(services -> row(services.networkUp() ? 1 : 0)));
+        gauge(
+                registry,
+                "holdfast.swarm.service.faults",
+                "What clients of this host do not reach: names, tasks, published ports",
+                heal -> serviceHealth(heal).map(services -> row(services.unreached())));
+        counter(
+                registry,
+                "holdfast.swarm.cures",
+                "Repairs of services that run but are not reachable",
+                HealMeters::serviceRepairRows);
+        counter(
+                registry,
+                "holdfast.swarm.repairs",
+                "All other calls that change the Swarm",
+                HealMeters::otherRepairRows);
+    }
+
+    private static Stream<Row> stateRows(Healing heal) {
+        return Stream.of(SwarmState.values())
+                .map(state -> row(heal.round().world().engine().is(state) ? 1 : 0, "state", state.name()));
+    }
+
+    private static Stream<Row> planRow(Healing heal) {
+        Plan plan = heal.round().plan(Rules.FORCE);
+        return one(1, "plan", plan.kind(), "reason", plan.reasonLabel());
+    }
+
+    private static Quorum quorum(Healing heal) {
+        return Quorum.reached(heal.round().world().managers());
+    }
+
+    private static Stream<ServiceHealth> serviceHealth(Healing heal) {
+        return ServiceHealth.of(heal.round().world()).filter(ServiceHealth::isKnown).stream();
+    }
+
+    private static Stream<Row> missingServicesRow(Healing heal) {
+        World world = heal.round().world();
+        if (world.engine().is(SwarmState.NO_LEADER)) {
+            return Stream.of(Outage.of(world, world.engine().leaderSeen()))
+                    .filter(Outage::known)
+                    .map(outage -> row(outage.missing().size()));
+        }
+        return serviceHealth(heal).map(services -> row(services.missing().size()));
+    }
+
+    private static Stream<Row> resultRows(Healing heal, Action action) {
+        Map<Result, Long> results = heal.results(action);
+        return each("result", results.keySet(), Result::label, results);
+    }
+
+    private static Stream<Row> serviceRepairRows(Healing heal) {
+        return SERVICE_REPAIRS.stream()
+                .map(action ->
+                        row(resultRows(heal, action).mapToLong(Row::value).sum(), "action", action.label()));
+    }
+
+    private static Stream<Row> otherRepairRows(Healing heal) {
+        return Stream.of(Action.values())
+                .filter(action -> action != Action.FORCE && !SERVICE_REPAIRS.contains(action))
+                .flatMap(action -> resultRows(heal, action).map(row -> row.and(Tags.of("action", action.label()))));
+    }
+}

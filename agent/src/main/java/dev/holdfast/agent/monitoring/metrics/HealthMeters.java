@@ -1,0 +1,42 @@
+package dev.holdfast.agent.monitoring.metrics;
+
+import dev.holdfast.agent.monitoring.status.AgentStatus;
+import dev.holdfast.agent.monitoring.status.HostFindings;
+import dev.holdfast.swarm.core.finding.Code;
+import dev.holdfast.swarm.core.finding.Finding;
+import io.micrometer.core.instrument.MeterRegistry;
+import java.util.EnumMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.stream.Stream;
+
+/**
+ * Meters for overall health: whether the agent responds, and the number of current problems for each finding
+ * code.
+ */
+final class HealthMeters extends SnapshotMeters<Scrape> {
+    @Override
+    public void bindTo(MeterRegistry registry) {
+        gauge(registry, "holdfast.up", "1 if the event loop answered this scrape", scrape -> one(scrape.up()));
+        gauge(
+                registry,
+                "holdfast.problem",
+                "Problems of this host and between the hosts, by kind",
+                scrape -> scrape.status().stream().flatMap(status -> problemRows(status, scrape.betweenHosts())));
+    }
+
+    private static Stream<Row> problemRows(AgentStatus status, Optional<List<Finding>> clusterFindings) {
+        Map<Code, Long> counts = new EnumMap<>(Code.class);
+        // Export zeros too, except for the codes that only the doctor command can find.
+        Stream.of(Code.values())
+                .filter(code -> code.scope() != Code.Scope.DOCTOR)
+                .forEach(code -> counts.put(code, 0L));
+        Stream.concat(HostFindings.of(status).stream(), clusterFindings.orElse(List.of()).stream())
+                .forEach(finding -> counts.merge(finding.code(), 1L, Long::sum));
+        Stream.Builder<Row> rows = Stream.builder();
+        counts.forEach((code, count) -> rows.add(
+                row(count, "code", code.label(), "severity", code.severity().label())));
+        return rows.build();
+    }
+}

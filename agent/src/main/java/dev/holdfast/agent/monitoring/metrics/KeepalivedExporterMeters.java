@@ -1,0 +1,149 @@
+package dev.holdfast.agent.monitoring.metrics;
+
+import dev.holdfast.agent.failover.track.TrackerStatus;
+import dev.holdfast.agent.monitoring.status.AgentStatus;
+import dev.holdfast.config.TrackerKind;
+import dev.holdfast.vrrp.engine.spec.InstanceSpec;
+import dev.holdfast.vrrp.engine.spec.VipAddress;
+import dev.holdfast.vrrp.engine.status.InstanceStatus;
+import dev.holdfast.vrrp.fsm.VrrpState;
+import dev.holdfast.vrrp.wire.RejectReason;
+import io.micrometer.core.instrument.MeterRegistry;
+import io.micrometer.core.instrument.Tags;
+import java.util.function.Function;
+import java.util.function.ToLongFunction;
+import java.util.stream.Stream;
+
+/**
+ * Exports the VRRP meters under the names, labels and types of mehdy/keepalived-exporter, so that existing
+ * dashboards and alert rules keep working after a migration from keepalived.
+ */
+final class KeepalivedExporterMeters extends SnapshotMeters<Scrape> {
+    @Override
+    public void bindTo(MeterRegistry registry) {
+        gauge(registry, "keepalived.up", "1 if the agent answered this scrape", scrape -> one(scrape.up()));
+        gauge(
+                registry,
+                "keepalived.vrrp.state",
+                "0 INIT, 1 BACKUP, 2 MASTER, 3 FAULT",
+                scrape -> instances(scrape).flatMap(KeepalivedExporterMeters::stateRows));
+        counter(
+                registry,
+                "keepalived.advertisements.received",
+                "Advertisements accepted",
+                perInstance(InstanceStatus::advertsReceived));
+        counter(
+                registry,
+                "keepalived.advertisements.sent",
+                "Advertisements sent",
+                perInstance(InstanceStatus::advertsSent));
+        counter(
+                registry,
+                "keepalived.become.master",
+                "How often MASTER was entered",
+                perInstance(KeepalivedExporterMeters::timesBecameMaster));
+        counter(
+                registry,
+                "keepalived.release.master",
+                "How often MASTER was left",
+                perInstance(vrrp -> timesBecameMaster(vrrp) - (vrrp.state() == VrrpState.MASTER ? 1 : 0)));
+        counter(
+                registry,
+                "keepalived.priority.zero.received",
+                "Resignations accepted",
+                perInstance(InstanceStatus::resignationsReceived));
+        counter(
+                registry,
+                "keepalived.priority.zero.sent",
+                "Resignations sent",
+                perInstance(InstanceStatus::resignationsSent));
+        counter(
+                registry,
+                "keepalived.packet.length.errors",
+                "Refused for their length",
+                rejected(RejectReason.TRUNCATED, RejectReason.LENGTH));
+        counter(registry, "keepalived.ip.ttl.errors", "Refused for their TTL", rejected(RejectReason.TTL));
+        counter(registry, "keepalived.invalid.type.received", "Refused for their type", rejected(RejectReason.TYPE));
+        counter(
+                registry,
+                "keepalived.address.list.errors",
+                "Refused for their addresses",
+                rejected(RejectReason.ADDRESS_LIST, RejectReason.FOREIGN_ROUTER));
+        counter(
+                registry,
+                "keepalived.advertisements.interval.errors",
+                "Refused for their interval",
+                rejected(RejectReason.ADVERT_INTERVAL, RejectReason.ZERO_INTERVAL));
+        counter(
+                registry,
+                "keepalived.authentication.invalid",
+                "Always 0: an unknown type counts as a mismatch",
+                perInstance(_ -> 0));
+        counter(
+                registry,
+                "keepalived.authentication.mismatch",
+                "Refused for their authentication type",
+                rejected(RejectReason.AUTH_TYPE));
+        counter(
+                registry,
+                "keepalived.authentication.failure",
+                "Refused for their password or HMAC",
+                rejected(
+                        RejectReason.AUTH_DATA,
+                        RejectReason.HMAC_MISSING,
+                        RejectReason.HMAC_MALFORMED,
+                        RejectReason.HMAC_STALE,
+                        RejectReason.HMAC_UNKNOWN_KEY,
+                        RejectReason.HMAC_BAD,
+                        RejectReason.HMAC_REPLAY));
+        gauge(registry, "keepalived.script.status", "0 BAD, 1 GOOD", perScript(TrackerAndHookMeters::up));
+        gauge(registry, "keepalived.script.state", "Always 0, idle", perScript(_ -> 0));
+    }
+
+    private static Stream<InstanceStatus> instances(Scrape scrape) {
+        return scrape.status().stream()
+                .flatMap(status -> status.instances().stream())
+                .map(AgentStatus.Instance::vrrp);
+    }
+
+    private static Tags tags(InstanceSpec spec) {
+        return Tags.of(
+                "iname", spec.name(), "intf", spec.interfaceName(), "vrid", Integer.toString(spec.virtualRouterId()));
+    }
+
+    private static Stream<Row> stateRows(InstanceStatus vrrp) {
+        InstanceSpec spec = vrrp.spec();
+        return spec.addresses().stream()
+                .map(vip -> tags(spec)
+                        .and("intf", vip.options().device().orElse(spec.interfaceName()))
+                        .and("ip.address", formatAddress(vip)))
+                .map(tags -> new Row(tags, vrrp.state().code()));
+    }
+
+    /** Formats an address as keepalived does: without the prefix length if that is /32 or /128. */
+    private static String formatAddress(VipAddress vip) {
+        boolean isHostPrefix = vip.prefixLength() == vip.address().family().addressBytes() * Byte.SIZE;
+        return isHostPrefix ? vip.address().toString() : vip.address() + "/" + vip.prefixLength();
+    }
+
+    private static long timesBecameMaster(InstanceStatus vrrp) {
+        return vrrp.transitions().getOrDefault(VrrpState.MASTER, 0L);
+    }
+
+    private static Function<Scrape, Stream<Row>> perInstance(ToLongFunction<InstanceStatus> value) {
+        return scrape -> instances(scrape).map(vrrp -> new Row(tags(vrrp.spec()), value.applyAsLong(vrrp)));
+    }
+
+    private static Function<Scrape, Stream<Row>> rejected(RejectReason... reasons) {
+        return perInstance(vrrp -> Stream.of(reasons)
+                .mapToLong(reason -> vrrp.rejected().getOrDefault(reason, 0L))
+                .sum());
+    }
+
+    private static Function<Scrape, Stream<Row>> perScript(ToLongFunction<TrackerStatus> value) {
+        return scrape -> scrape.status().stream()
+                .flatMap(TrackerAndHookMeters::trackers)
+                .filter(tracker -> tracker.kind() == TrackerKind.SCRIPT)
+                .map(tracker -> row(value.applyAsLong(tracker), "name", tracker.name()));
+    }
+}

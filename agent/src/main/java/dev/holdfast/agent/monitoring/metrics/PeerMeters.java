@@ -1,0 +1,47 @@
+package dev.holdfast.agent.monitoring.metrics;
+
+import dev.holdfast.agent.cluster.peers.PeersStatus;
+import dev.holdfast.peer.PeerRefusal;
+import io.micrometer.core.instrument.MeterRegistry;
+import java.util.List;
+import java.util.stream.Stream;
+
+/** Meters for the TLS channel between the agents: members, connections, requests and refusals. */
+final class PeerMeters extends SnapshotMeters<PeersStatus> {
+    @Override
+    public void bindTo(MeterRegistry registry) {
+        gauge(
+                registry,
+                "holdfast.peers.configured",
+                "Members of the cluster, this one included",
+                peers -> one(peers.configured()));
+        gauge(
+                registry,
+                "holdfast.peers.connected",
+                "Other agents that can be asked now",
+                peers -> one(peers.connected()));
+        counter(registry, "holdfast.peers.requests", "Requests to other agents", PeerMeters::requestRows);
+        counter(
+                registry,
+                "holdfast.peers.refused",
+                "Connections and messages of other agents that were refused",
+                PeerMeters::refusalRows);
+    }
+
+    private static Stream<Row> refusalRows(PeersStatus peers) {
+        if (!peers.on()) {
+            return Stream.empty();
+        }
+        List<String> reasons =
+                Stream.of(PeerRefusal.values()).map(PeerRefusal::label).toList();
+        return each("reason", reasons, label -> label, peers.refused());
+    }
+
+    private static Stream<Row> requestRows(PeersStatus peers) {
+        Stream.Builder<Row> rows = Stream.builder();
+        peers.requests()
+                .forEach((type, results) ->
+                        results.forEach((result, count) -> rows.add(row(count, "type", type, "result", result))));
+        return rows.build();
+    }
+}

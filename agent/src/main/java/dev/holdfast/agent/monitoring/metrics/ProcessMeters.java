@@ -1,0 +1,50 @@
+package dev.holdfast.agent.monitoring.metrics;
+
+import dev.holdfast.agent.monitoring.status.AgentStatus;
+import dev.holdfast.agent.monitoring.status.HttpRefusal;
+import io.micrometer.core.instrument.MeterRegistry;
+import java.util.List;
+import java.util.stream.Stream;
+
+/**
+ * Meters for the agent process: its version, reloads, alert deliveries, refused HTTP requests and dropped log
+ * lines.
+ */
+final class ProcessMeters extends SnapshotMeters<AgentStatus> {
+    @Override
+    public void bindTo(MeterRegistry registry) {
+        gauge(
+                registry,
+                "holdfast.build.info",
+                "1, with the running version",
+                status -> one(1, "version", status.version()));
+        counter(
+                registry,
+                "holdfast.reloads",
+                "Configuration reloads",
+                status -> Stream.of(
+                        row(status.process().reloads(), "result", "success"),
+                        row(status.process().reloadsRefused(), "result", "refused")));
+        counter(
+                registry,
+                "holdfast.alerts",
+                "Messages delivered, and attempts that failed",
+                status -> Stream.of(
+                        row(status.alerts().delivered(), "result", "success"),
+                        row(status.alerts().failed(), "result", "failure")));
+        counter(
+                registry,
+                "holdfast.http.refused",
+                "Refused HTTP requests",
+                status -> each(
+                        "reason",
+                        List.of(HttpRefusal.values()),
+                        HttpRefusal::label,
+                        status.process().httpRefusals()));
+        counter(
+                registry,
+                "holdfast.log.lines.dropped",
+                "Log lines that nobody read in time",
+                status -> one(status.process().logLinesDropped()));
+    }
+}

@@ -1,0 +1,83 @@
+package dev.holdfast.agent.monitoring.metrics;
+
+import dev.holdfast.agent.failover.notify.NotifyEvent;
+import dev.holdfast.agent.failover.track.TrackerStatus;
+import dev.holdfast.agent.monitoring.status.AgentStatus;
+import dev.holdfast.config.TrackerKind;
+import dev.holdfast.vrrp.policy.RiseFall;
+import io.micrometer.core.instrument.MeterRegistry;
+import io.micrometer.core.instrument.Tags;
+import java.util.function.BiFunction;
+import java.util.function.Function;
+import java.util.stream.Stream;
+
+/**
+ * Meters for trackers (the health checks that affect VRRP priority), and for the notify hooks and the FIFO that
+ * announce VRRP transitions.
+ */
+final class TrackerAndHookMeters extends SnapshotMeters<AgentStatus> {
+    @Override
+    public void bindTo(MeterRegistry registry) {
+        gauge(
+                registry,
+                "holdfast.tracker.up",
+                "1 up, 0 down; absent before the first result",
+                status -> trackers(status)
+                        .map(tracker -> row(
+                                up(tracker),
+                                "name",
+                                tracker.name(),
+                                "kind",
+                                tracker.kind().label())));
+        gauge(
+                registry,
+                "holdfast.tracker.value",
+                "The number in a tracked file",
+                status -> trackers(status)
+                        .filter(tracker -> tracker.kind() == TrackerKind.FILE)
+                        .map(tracker -> row(tracker.value(), "name", tracker.name())));
+        BiFunction<AgentStatus, String, Stream<Row>> runs = (status, subject) -> results(
+                status.hooks().succeeded().getOrDefault(subject, 0L),
+                status.hooks().failed().getOrDefault(subject, 0L));
+        BiFunction<AgentStatus, String, Stream<Row>> dropped =
+                (status, subject) -> one(status.hooks().dropped().getOrDefault(subject, 0L));
+        counter(registry, "holdfast.notify.runs", "Notify hooks that ran", perInstance(runs));
+        counter(
+                registry,
+                "holdfast.notify.dropped",
+                "Hooks ended because too many waited or ran",
+                perInstance(dropped));
+        counter(registry, "holdfast.notify.group.runs", "Notify hooks of sync groups that ran", perGroup(runs));
+        counter(
+                registry,
+                "holdfast.notify.group.dropped",
+                "Hooks of sync groups ended because too many waited or ran",
+                perGroup(dropped));
+        counter(
+                registry,
+                "holdfast.notify.events.lost",
+                "Transitions that the reader of the FIFO missed",
+                status -> one(status.process().fifoEventsLost()));
+    }
+
+    /** Returns the trackers that have produced a result. */
+    static Stream<TrackerStatus> trackers(AgentStatus status) {
+        return status.trackers().stream().filter(tracker -> tracker.state() != RiseFall.State.UNKNOWN);
+    }
+
+    static long up(TrackerStatus tracker) {
+        return tracker.state() == RiseFall.State.UP ? 1 : 0;
+    }
+
+    private static Function<AgentStatus, Stream<Row>> perInstance(BiFunction<AgentStatus, String, Stream<Row>> rows) {
+        return status -> VrrpMeters.instances(
+                        vrrp -> rows.apply(status, vrrp.spec().name()))
+                .apply(status);
+    }
+
+    private static Function<AgentStatus, Stream<Row>> perGroup(BiFunction<AgentStatus, String, Stream<Row>> rows) {
+        return status -> status.vrrp().groups().stream()
+                .flatMap(group -> rows.apply(status, NotifyEvent.groupSubject(group.name()))
+                        .map(row -> row.and(Tags.of("group", group.name()))));
+    }
+}

@@ -1,0 +1,110 @@
+package dev.holdfast.agent.monitoring.metrics;
+
+import dev.holdfast.agent.monitoring.status.AgentStatus;
+import dev.holdfast.vrrp.engine.spec.InstanceSpec;
+import dev.holdfast.vrrp.engine.status.InstanceStatus;
+import dev.holdfast.vrrp.fsm.VrrpState;
+import dev.holdfast.vrrp.wire.RejectReason;
+import io.micrometer.core.instrument.MeterRegistry;
+import io.micrometer.core.instrument.Tags;
+import java.util.List;
+import java.util.Locale;
+import java.util.function.Function;
+import java.util.stream.Stream;
+
+/** Meters for the VRRP instances and their sync groups: state, priority, advertisements and address conflicts. */
+final class VrrpMeters extends SnapshotMeters<AgentStatus> {
+    @Override
+    public void bindTo(MeterRegistry registry) {
+        gauge(registry, "holdfast.vrrp.state", "0 INIT, 1 BACKUP, 2 MASTER, 3 FAULT", instances(VrrpMeters::stateRow));
+        gauge(
+                registry,
+                "holdfast.vrrp.priority",
+                "Effective priority, 1..255",
+                instances(vrrp -> one(vrrp.effectivePriority())));
+        gauge(
+                registry,
+                "holdfast.vrrp.addresses.held",
+                "Virtual addresses on the interface now",
+                instances(vrrp -> one(vrrp.heldAddresses().size())));
+        counter(
+                registry,
+                "holdfast.vrrp.transitions",
+                "How often a state was entered",
+                instances(vrrp -> each("to", List.of(VrrpState.values()), VrrpState::name, vrrp.transitions())));
+        counter(
+                registry,
+                "holdfast.vrrp.adverts.sent",
+                "Advertisements sent",
+                instances(vrrp -> one(vrrp.advertsSent())));
+        counter(
+                registry,
+                "holdfast.vrrp.adverts.received",
+                "Advertisements accepted",
+                instances(vrrp -> one(vrrp.advertsReceived())));
+        counter(
+                registry,
+                "holdfast.vrrp.resignations.sent",
+                "Advertisements sent with priority 0",
+                instances(vrrp -> one(vrrp.resignationsSent())));
+        counter(
+                registry,
+                "holdfast.vrrp.resignations.received",
+                "Advertisements accepted with priority 0",
+                instances(vrrp -> one(vrrp.resignationsReceived())));
+        counter(
+                registry,
+                "holdfast.vrrp.rejected",
+                "Datagrams refused",
+                instances(
+                        vrrp -> each("reason", List.of(RejectReason.values()), RejectReason::label, vrrp.rejected())));
+        gauge(
+                registry,
+                "holdfast.vrrp.vip.conflict",
+                "Virtual addresses that another host holds too, now",
+                instances(vrrp -> one(vrrp.conflicts().size())));
+        counter(
+                registry,
+                "holdfast.vrrp.vip.conflicts",
+                "Other holders found while MASTER",
+                instances(vrrp -> one(vrrp.conflictsFound())));
+        counter(
+                registry,
+                "holdfast.vrrp.stray.rejected",
+                "Datagrams refused that belong to no instance",
+                VrrpMeters::strayRejectRows);
+        gauge(
+                registry,
+                "holdfast.vrrp.group.state",
+                "Sync group: 0 INIT, 1 BACKUP, 2 MASTER, 3 FAULT",
+                status -> status.vrrp().groups().stream()
+                        .map(group -> row(group.state().code(), "group", group.name())));
+    }
+
+    /**
+     * Applies {@code rows} to each VRRP instance, and tags the result with the instance's name. The tag is not
+     * called {@code instance}, because Prometheus uses that label for the scrape target.
+     */
+    static Function<AgentStatus, Stream<Row>> instances(Function<InstanceStatus, Stream<Row>> rows) {
+        return status -> status.instances().stream()
+                .map(AgentStatus.Instance::vrrp)
+                .flatMap(vrrp -> rows.apply(vrrp)
+                        .map(row -> row.and(Tags.of("vrrp.instance", vrrp.spec().name()))));
+    }
+
+    private static Stream<Row> stateRow(InstanceStatus vrrp) {
+        InstanceSpec spec = vrrp.spec();
+        Tags tags = Tags.of("vrid", Integer.toString(spec.virtualRouterId()))
+                .and("interface", spec.interfaceName())
+                .and("family", spec.family().name().toLowerCase(Locale.ROOT));
+        return Stream.of(new Row(tags, vrrp.state().code()));
+    }
+
+    private static Stream<Row> strayRejectRows(AgentStatus status) {
+        Stream.Builder<Row> rows = Stream.builder();
+        status.strayRejects()
+                .forEach((name, reasons) -> reasons.forEach(
+                        (reason, count) -> rows.add(row(count, "interface", name, "reason", reason.label()))));
+        return rows.build();
+    }
+}

@@ -1,0 +1,140 @@
+package dev.holdfast.agent.monitoring.status;
+
+import dev.holdfast.agent.cluster.SettingStatus;
+import dev.holdfast.agent.cluster.peers.PeersStatus;
+import dev.holdfast.agent.failover.notify.HookCounters;
+import dev.holdfast.agent.failover.track.TrackerEffect;
+import dev.holdfast.agent.failover.track.TrackerStatus;
+import dev.holdfast.config.report.ConfigWarning;
+import dev.holdfast.swarm.core.address.ServiceAddress;
+import dev.holdfast.swarm.core.gate.Round;
+import dev.holdfast.swarm.core.plan.Action;
+import dev.holdfast.swarm.core.plan.Result;
+import dev.holdfast.swarm.core.reason.Reason;
+import dev.holdfast.swarm.journal.Journal;
+import dev.holdfast.vrrp.engine.status.EngineStatus;
+import dev.holdfast.vrrp.engine.status.InstanceStatus;
+import dev.holdfast.vrrp.wire.RejectReason;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/**
+ * An in-process snapshot of all parts of the agent, from which the metrics, the {@link HostFindings} and the
+ * serializable {@link HostReport} are derived.
+ *
+ * @param node this host's name in the cluster
+ * @param version the version of Holdfast
+ * @param configuration the configuration in use
+ * @param instances the configured VRRP instances, in the order of the configuration
+ * @param vrrp the state of the VRRP engine and the sync groups
+ * @param strayRejects the numbers of rejected VRRP packets that belong to no instance, by interface and reason
+ * @param trackers every running tracker (health check)
+ * @param hooks the results of the notify hooks
+ * @param swarm the state of the Swarm healer; empty if Swarm monitoring is off
+ * @param peers the state of the channel to the other agents
+ * @param alerts the delivery statistics of alert messages
+ * @param settings the cluster-wide settings as this host uses them
+ * @param maintenance the hosts that an operator has taken out of service
+ * @param process the agent's own counters
+ * @param serviceRouters the VRRP instances that the agent has created for {@link #serviceAddresses()}
+ */
+public record AgentStatus(
+        String node,
+        String version,
+        Configuration configuration,
+        List<Instance> instances,
+        EngineStatus vrrp,
+        Map<String, Map<RejectReason, Long>> strayRejects,
+        List<TrackerStatus> trackers,
+        HookCounters.Totals hooks,
+        Optional<Healing> swarm,
+        PeersStatus peers,
+        AlertStatus alerts,
+        List<SettingStatus> settings,
+        MaintenanceStatus maintenance,
+        ProcessCounters process,
+        List<InstanceStatus> serviceRouters) {
+    /** Copies the collections. */
+    public AgentStatus {
+        instances = List.copyOf(instances);
+        strayRejects = Map.copyOf(strayRejects);
+        trackers = List.copyOf(trackers);
+    }
+
+    /** Returns the virtual addresses that a Swarm service can claim with the label {@code holdfast.address}. */
+    public List<ServiceAddress> serviceAddresses() {
+        return swarm.map(healing -> ServiceAddress.all(healing.round().world())).orElse(List.of());
+    }
+
+    /**
+     * The configuration in use.
+     *
+     * @param file the path of the configuration file
+     * @param warnings the warnings that {@code holdfast check} prints for the file
+     * @param refused the first error in the file, if the latest reload was rejected
+     */
+    public record Configuration(String file, List<ConfigWarning> warnings, Optional<String> refused) {
+        /** Copies the list. */
+        public Configuration {
+            warnings = List.copyOf(warnings);
+        }
+    }
+
+    /**
+     * One VRRP instance and its trackers.
+     *
+     * @param vrrp the status from the VRRP engine
+     * @param trackers the effect of each tracker on the instance, in the order of the configuration
+     */
+    public record Instance(InstanceStatus vrrp, List<TrackerEffect> trackers) {
+        /** Copies the list. */
+        public Instance {
+            trackers = List.copyOf(trackers);
+        }
+    }
+
+    /**
+     * The agent's own counters since its start.
+     *
+     * @param reloads the number of successful configuration reloads
+     * @param reloadsRefused the number of reloads that were rejected because the file was invalid
+     * @param logLinesDropped the number of log lines dropped because the log's reader was too slow
+     * @param fifoEventsLost the number of VRRP transitions dropped because the notify FIFO's reader was too slow
+     * @param httpOpen false if the HTTP port could not be opened
+     * @param httpRefusals the numbers of refused HTTP requests, by reason; a missing reason means zero
+     * @param failingTasks the names of the periodic tasks whose last run threw an exception
+     */
+    public record ProcessCounters(
+            long reloads,
+            long reloadsRefused,
+            long logLinesDropped,
+            long fifoEventsLost,
+
+            boolean httpOpen,
+            Map<HttpRefusal, Long> httpRefusals,
+            List<String> failingTasks) {
+        /** Copies the map. */
+        public ProcessCounters {
+            httpRefusals = Map.copyOf(httpRefusals);
+        }
+    }
+
+    /**
+     * The state of the Swarm healer.
+     *
+     * @param round the latest reconciliation round
+     * @param calls the numbers of operations run since the agent started, by action and result
+     * @param refusals how often the healer has refused to act since the agent started, by reason
+     */
+    public record Healing(Round round, Map<Journal.Outcome, Long> calls, Map<Reason, Long> refusals) {
+        /** Returns the numbers of successful and of failed runs of an action. */
+        public Map<Result, Long> results(Action action) {
+            return Stream.of(Result.SUCCESS, Result.FAILURE)
+                    .collect(Collectors.toMap(
+                            result -> result, result -> calls.getOrDefault(new Journal.Outcome(action, result), 0L)));
+        }
+    }
+}

@@ -1,0 +1,181 @@
+package dev.holdfast.agent.monitoring.status;
+
+import dev.holdfast.agent.cluster.peers.PeersStatus;
+import dev.holdfast.agent.monitoring.status.ClusterReport.Agent;
+import dev.holdfast.agent.monitoring.status.HostReport.Instance;
+import dev.holdfast.agent.monitoring.status.SharedAddresses.Member;
+import dev.holdfast.agent.runtime.text.Layout;
+import dev.holdfast.swarm.core.cluster.SwarmState;
+import dev.holdfast.swarm.core.finding.Code;
+import dev.holdfast.vrrp.fsm.VrrpState;
+import java.time.Clock;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Optional;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/**
+ * Formats a {@link ClusterReport} for {@code holdfast status}: the holder and successor of each virtual address,
+ * the state of each host, the problems, and a summary of the Swarm.
+ */
+public final class ClusterStatusText {
+    /** With more instances, a host's line shows only their number. */
+    private static final int MAX_NAMES = 3;
+
+    private ClusterStatusText() {}
+
+    /** Returns the report as lines of text, with times in the clock's time zone. */
+    public static String of(ClusterReport report, Clock clock) {
+        Stream<List<String>> hosts = report.agents().stream()
+                .sorted(Comparator.comparing(ClusterStatusText::address, SharedAddresses.BY_ADDRESS))
+                .map(agent -> List.of(agent.name(), address(agent), formatState(agent, clock)));
+        return Layout.table(List.of("ADDRESS", "HOST", "SINCE", "NEXT"), addressRows(report.agents(), clock))
+                + HostStatusText.serviceAddresses(report.agents().getFirst().status()) + "\n"
+                + Layout.table(List.of("HOST", "ADDRESS", "STATE"), hosts)
+                + formatJoinHint(report)
+                + Layout.after("\n", Layout.findings(report.problems()))
+                + selectSwarmSource(report.agents(), clock.instant())
+                        .map(source -> formatSwarm(source, report.agents()))
+                        .orElse("");
+    }
+
+    private static String formatJoinHint(ClusterReport report) {
+        Agent local = report.agents().getFirst();
+        if (local.hasNoChannel()) {
+            return report.findings().anyMatch(finding -> finding.code() == Code.NO_TOKEN)
+                    ? ""
+                    : PeersStatus.LACKS + ".\n" + PeersStatus.HOW_TO_JOIN.indent(4);
+        }
+        HostReport localReport = local.status();
+        if (report.others().isEmpty()
+                && localReport != null
+                && localReport.peers().configured() == 0) {
+            return "The other hosts are not shown: the channel between the agents is not open yet.\n";
+        }
+        return report.others().isEmpty()
+                ? "No other host is known yet. To add one, run there: sudo holdfast join " + address(local) + "\n"
+                : "";
+    }
+
+    private static Stream<List<String>> addressRows(List<Agent> agents, Clock clock) {
+        boolean incomplete = agents.stream().anyMatch(agent -> agent.status() == null || agent.hasNoChannel());
+        List<List<String>> rows = new ArrayList<>();
+        for (SharedAddresses group : SharedAddresses.of(agents)) {
+            List<Member> masters = group.in(VrrpState.MASTER);
+            String nobody = incomplete ? "nobody that answers" : "nobody";
+            String holder = masters.isEmpty() ? group.heardMaster().orElse(nobody) : names(masters, " and ");
+            String since =
+                    masters.isEmpty() ? "-" : Layout.ago(masters.getLast().since(), clock);
+            String next = group.next().isEmpty() ? "none known" : names(group.next(), " or ");
+            group.addresses().forEach(address -> rows.add(List.of(address, holder, since, next)));
+        }
+        return rows.stream().sorted(Comparator.comparing(List::getFirst, SharedAddresses.BY_ADDRESS));
+    }
+
+    private static String names(List<Member> members, String separator) {
+        return members.stream().map(Member::host).collect(Collectors.joining(separator));
+    }
+
+    /** Returns a peer's channel address or, for this host, its address on the interface of the first VRRP instance. */
+    private static String address(Agent agent) {
+        HostReport status = agent.status();
+        if (!agent.self() || status == null || status.instances().isEmpty()) {
+            return agent.address();
+        }
+        return status.interfaces().getOrDefault(status.instances().getFirst().interfaceName(), List.of()).stream()
+                .map(address -> address.replaceFirst("/.*", ""))
+                .min(SharedAddresses.BY_ADDRESS)
+                .orElse(agent.address());
+    }
+
+    private static String formatState(Agent agent, Clock clock) {
+        if (agent.inMaintenance()) {
+            if (agent.status() == null) {
+                return "in maintenance, " + agent.notResponding(clock.instant());
+            }
+            return "in maintenance; to end it, run there: sudo holdfast maintenance off";
+        }
+        if (agent.silence() == ClusterReport.Silence.NOT_STARTED) {
+            return agent.error();
+        }
+        if (agent.status() == null) {
+            return agent.notResponding(clock.instant()) + Layout.bracketed(agent.error());
+        }
+        return agent.instances().stream()
+                .map(Instance::state)
+                .distinct()
+                .map(state -> state + " of " + formatInstances(agent, state))
+                .collect(Collectors.joining(", "));
+    }
+
+    private static String formatInstances(Agent agent, VrrpState state) {
+        List<String> names = agent.instances().stream()
+                .filter(instance -> instance.state() == state)
+                .map(instance -> instance.name() + Layout.bracketed(String.join("; ", instance.faults())))
+                .toList();
+        return names.size() > MAX_NAMES ? names.size() + " instances" : String.join(" and ", names);
+    }
+
+    /**
+     * Selects the agent whose view of the Swarm is shown: a reliable view first, then the MASTER, which does the
+     * healing.
+     */
+    private static Optional<Agent> selectSwarmSource(List<Agent> agents, Instant now) {
+        return agents.stream()
+                .filter(agent -> agent.swarm()
+                        .filter(swarm -> swarm.state() != SwarmState.INACTIVE)
+                        .isPresent())
+                .min(Comparator.comparing((Agent agent) -> hasUnreliableView(agent, now))
+                        .thenComparing(agent -> !agent.swarm().orElseThrow().master()));
+    }
+
+    /** Returns whether the agent is on a worker, which knows no leader, or names a leader based on stale data. */
+    private static boolean hasUnreliableView(Agent agent, Instant now) {
+        SwarmReport swarm = agent.swarm().orElseThrow();
+        return swarm.state() == SwarmState.WORKER
+                || (swarm.leader() != null && agent.freshSwarm(now).isEmpty());
+    }
+
+    private static String formatSwarm(Agent source, List<Agent> agents) {
+        SwarmReport swarm = source.swarm().orElseThrow();
+        String plan = formatPlan(source, swarm);
+        if (swarm.leader() == null) {
+            return "\nSwarm, as " + source.name() + " sees it: " + HealText.state(swarm) + "\n" + plan;
+        }
+        return "\nSwarm: leader " + swarm.leader() + "\n" + plan + formatManagers(swarm, agents);
+    }
+
+    private static String formatPlan(Agent source, SwarmReport swarm) {
+        if (HealText.isIdle(swarm.plan())) {
+            return "";
+        }
+        String attribution = source.self() ? "" : ", says " + source.name();
+        return "  now" + attribution + ": " + swarm.explanation() + "; more: sudo holdfast heal status\n";
+    }
+
+    /** Returns how many managers may fail, or a caveat if Docker still lists a lost manager as reachable. */
+    private static String formatManagers(SwarmReport swarm, List<Agent> agents) {
+        String lost = agents.stream()
+                .filter(agent -> isLost(agent) && isListedAsReachable(agent, swarm))
+                .map(Agent::name)
+                .collect(Collectors.joining(" and "));
+        if (lost.isEmpty()) {
+            return HealText.spareManagers(agents.stream().flatMap(agent -> agent.swarm().stream()));
+        }
+        return "  this may be out of date: there is no answer from " + lost
+                + ", and Docker needs up to 45 s to notice a lost manager\n";
+    }
+
+    private static boolean isLost(Agent agent) {
+        return agent.status() == null
+                ? agent.silence() != ClusterReport.Silence.ONE_WAY
+                : agent.swarm().map(SwarmReport::state).orElse(null) == SwarmState.DOCKER_DOWN;
+    }
+
+    private static boolean isListedAsReachable(Agent agent, SwarmReport swarm) {
+        return swarm.managers().stream().filter(SwarmReport.Voter::isReached).anyMatch(agent::runs);
+    }
+}

@@ -1,0 +1,322 @@
+package dev.holdfast.agent.monitoring.status;
+
+import dev.holdfast.agent.cluster.peers.PeersStatus;
+import dev.holdfast.agent.failover.track.TrackerEffect;
+import dev.holdfast.agent.text.Layout;
+import dev.holdfast.config.report.ConfigWarning.WarningReason;
+import dev.holdfast.config.report.ConfigWarning;
+import dev.holdfast.swarm.core.cluster.SwarmNode;
+import dev.holdfast.swarm.core.cluster.SwarmSnapshot;
+import dev.holdfast.swarm.core.finding.Advice;
+import dev.holdfast.swarm.core.finding.Code;
+import dev.holdfast.swarm.core.finding.Finding;
+import dev.holdfast.swarm.core.finding.Findings;
+import dev.holdfast.swarm.core.world.World;
+import dev.holdfast.vrrp.engine.spec.InstanceSpec;
+import dev.holdfast.vrrp.engine.spec.VipAddress;
+import dev.holdfast.vrrp.engine.status.InstanceStatus.RefusedSender;
+import dev.holdfast.vrrp.engine.status.InstanceStatus;
+import dev.holdfast.vrrp.fsm.VrrpState;
+import dev.holdfast.vrrp.net.IpAddress;
+import dev.holdfast.vrrp.net.IpFamily;
+import dev.holdfast.vrrp.wire.HmacSettings.HmacMode;
+import dev.holdfast.vrrp.wire.RejectReason;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.EnumSet;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/**
+ * Derives this host's problems ({@link Finding}s) from its {@link AgentStatus}: VRRP faults, rejected adverts,
+ * configuration errors, failing hooks and alerts, and the healer's findings about the Swarm.
+ * {@link ClusterFindings} adds the problems that involve several hosts.
+ */
+public final class HostFindings {
+    /** The instance of a service address that appears within this time after the agent's start is not a new one. */
+    private static final Duration STARTUP_TIME = Duration.ofSeconds(10);
+
+    /** How long a new service address may lack a container before that is a problem. */
+    private static final Duration DEPLOYMENT_GRACE = Duration.ofMinutes(10);
+
+    private static final Set<RejectReason> WRONG_KEY_REASONS =
+            EnumSet.of(RejectReason.HMAC_MISSING, RejectReason.HMAC_BAD, RejectReason.HMAC_UNKNOWN_KEY);
+
+    /** The warnings of {@code holdfast check} that count as problems. All other warnings are informational. */
+    private static final Set<WarningReason> PROBLEM_WARNINGS = EnumSet.of(
+            WarningReason.NODE_WITHOUT_PRIORITY,
+            WarningReason.EQUAL_PRIORITIES,
+            WarningReason.NO_PEERS,
+            WarningReason.NO_INSTANCES,
+            WarningReason.INTERFACE_IS_PORT,
+            WarningReason.SCRIPT_MISSING,
+            WarningReason.SCRIPT_NOT_EXECUTABLE,
+            WarningReason.SCRIPT_WRITABLE_BY_OTHERS,
+            WarningReason.SCRIPT_FORCES_SWARM,
+            WarningReason.SCRIPT_NOT_RUN,
+            WarningReason.SCRIPT_ADDRESSES_KEEPALIVED,
+            WarningReason.KEY_MISSING,
+            WarningReason.SECRET_READABLE,
+            WarningReason.USER_MISSING);
+
+    private final AgentStatus status;
+    private final List<Finding> problems = new ArrayList<>();
+
+    private HostFindings(AgentStatus status) {
+        this.status = status;
+    }
+
+    /** Returns this host's problems, the most severe first. */
+    public static List<Finding> of(AgentStatus status) {
+        return new HostFindings(status).collect();
+    }
+
+    private List<Finding> collect() {
+        status.instances().forEach(instance -> checkInstance(instance.vrrp(), instance.trackers()));
+        // For a service address, FAULT only means that the service runs on another host.
+        status.serviceRouters().stream()
+                .filter(vrrp -> vrrp.state() != VrrpState.FAULT)
+                .forEach(vrrp -> checkInstance(vrrp, List.of()));
+        checkConfiguration(status.configuration());
+        checkAdvertSigning();
+        checkHooksAndAlerts();
+        checkProcess(status.process());
+        status.swarm().ifPresent(this::checkSwarm);
+
+        List<SwarmNode> nodes = status.swarm()
+                .map(healing -> healing.round().world().engine().snapshot())
+                .map(SwarmSnapshot::nodes)
+                .orElse(List.of());
+        return problems.stream()
+                .filter(problem -> !status.maintenance().explains(problem, nodes))
+                .map(problem -> problem.foundHere(status.node()))
+                .sorted(Comparator.comparing(Finding::severity))
+                .toList();
+    }
+
+    private void checkHooksAndAlerts() {
+        for (var hook : status.hooks().failing()) {
+            add(Code.HOOK_FAILED, hook.subject(), hook.text(), "journalctl -u holdfast | grep hook");
+        }
+        status.alerts().failing().forEach((receiver, error) -> {
+            String text = status.node() + " could not send its last message by " + receiver + ": " + error;
+            add(Code.ALERTS_FAILING, receiver, text, Advice.remedy(Code.ALERTS_FAILING));
+        });
+    }
+
+    private void checkProcess(AgentStatus.ProcessCounters process) {
+        for (String task : process.failingTasks()) {
+            String text = "Holdfast's task " + task + " fails on " + status.node();
+            add(Code.CHECK_FAILED, task, text, Advice.remedy(Code.CHECK_FAILED));
+        }
+        if (!process.httpOpen()) {
+            add(
+                    Code.HTTP_CLOSED,
+                    status.node(),
+                    "the port for metrics and the page can't be opened; another program may have it",
+                    "sudo ss -ltnp   # look for the port of http.listen, usually 9651");
+        }
+    }
+
+    private void add(Code code, String subject, String text, String remedy) {
+        problems.add(new Finding(code, subject, text, remedy));
+    }
+
+    private void checkAdvertSigning() {
+        boolean enforcedEverywhere = status.instances().stream()
+                .map(instance -> instance.vrrp().spec().hmac())
+                .allMatch(hmac -> hmac.isPresent() && hmac.get().mode() == HmacMode.ENFORCE);
+        if (status.peers().awaitsSigning() && !enforcedEverywhere) {
+            add(
+                    Code.ADVERTS_UNSIGNED,
+                    "adverts",
+                    "adverts need no signature yet, so any device on the network can take the address",
+                    "sudo holdfast sign   # on one host, once no keepalived is left and all hosts have run holdfast join");
+        }
+    }
+
+    private void checkInstance(InstanceStatus vrrp, List<TrackerEffect> trackers) {
+        String name = vrrp.spec().name();
+        Set<IpAddress> contested = new HashSet<>();
+        vrrp.conflicts().stream()
+                .filter(conflict -> contested.add(conflict.address()))
+                .forEach(conflict -> add(
+                        Code.ADDRESS_CONFLICT,
+                        conflict.address().toString(),
+                        conflict.address() + " is also held by another host, with the MAC " + conflict.mac()
+                                + ": the two don't hear each other",
+                        Advice.remedy(Code.ADDRESS_CONFLICT)));
+        if (vrrp.state() == VrrpState.FAULT) {
+            addFault(vrrp, trackers);
+        }
+        // Source addresses can be spoofed, so each of these findings names only one sender, as an example.
+        vrrp.refused().stream()
+                .filter(this::isRewrittenByNat)
+                .findFirst()
+                .ifPresent(sender -> addNatProblem(vrrp.spec(), sender));
+        vrrp.refused().stream()
+                .filter(sender -> !isRewrittenByNat(sender) && sender.reason() != RejectReason.HMAC_STALE)
+                .findFirst()
+                .ifPresent(sender -> addRefusedAdverts(vrrp.spec(), sender));
+        vrrp.clock()
+                .ifPresent(clock -> add(
+                        Code.CLOCK_SKEW, name, clock.toString(), "sudo timedatectl set-ntp true   # on both hosts"));
+    }
+
+    private void addFault(InstanceStatus vrrp, List<TrackerEffect> trackers) {
+        String name = vrrp.spec().name();
+        String cause = vrrp.faults().isEmpty() ? vrrp.reason().text() : String.join("; ", vrrp.faults());
+        String details = trackers.stream()
+                .filter(TrackerEffect::fault)
+                .map(effect -> effect.tracker().detail())
+                .filter(detail -> !detail.isEmpty())
+                .collect(Collectors.joining("; "));
+        String text = name + " can't hold " + summarize(vrrp.spec().addresses()) + " on " + status.node() + ": " + cause
+                + Layout.bracketed(details);
+        add(Code.INSTANCE_FAULT, name, text, Advice.remedy(Code.INSTANCE_FAULT));
+    }
+
+    private void addNatProblem(InstanceSpec spec, RefusedSender sender) {
+        String text = "adverts for " + spec.name() + " arrive from " + sender.host() + " and are refused ("
+                + sender.reason().label()
+                + "): most likely a NAT rule (SNAT or MASQUERADE) on the sender changes their source, so both hosts may hold "
+                + summarize(spec.addresses());
+        String iptables = sender.host().family() == IpFamily.IPV6 ? "ip6tables" : "iptables";
+        // The remedy disables connection tracking, because a new NAT rule would not apply to an already tracked flow.
+        String remedy = "for chain in OUTPUT PREROUTING; do sudo " + iptables
+                + " -t raw -I $chain -p 112 -j CT --notrack; done   # on each host: exempts VRRP from NAT. Add it to your saved rules too";
+        add(Code.ADVERTS_REWRITTEN, spec.name(), text, remedy);
+    }
+
+    private void addRefusedAdverts(InstanceSpec spec, RefusedSender sender) {
+        String text = describeRefusal(sender, spec.name()) + ", so " + status.node()
+                + " does not hear it and both may hold " + summarize(spec.addresses());
+        String remedy;
+        if (status.peers().on() && WRONG_KEY_REASONS.contains(sender.reason())) {
+            remedy = "sudo holdfast join THIS_HOST   # on " + sender.host()
+                    + ", if that host is yours; otherwise give that device another virtual router id";
+        } else {
+            remedy = "sudoedit " + status.configuration().file() + "   # use the same settings on both hosts";
+        }
+        add(Code.ADVERTS_REFUSED, spec.name(), text, remedy);
+    }
+
+    /**
+     * Returns whether NAT has probably rewritten the source of the sender's adverts, which breaks the VRRPv3
+     * checksum, the signature and the unicast peer check. The last two can fail for other reasons, so they count
+     * only if the source is a virtual address.
+     */
+    private boolean isRewrittenByNat(RefusedSender sender) {
+        return switch (sender.reason()) {
+            case CHECKSUM -> true;
+            case HMAC_BAD, UNKNOWN_PEER ->
+                status.instances().stream()
+                        .map(instance -> instance.vrrp().spec())
+                        .flatMap(spec -> Stream.concat(spec.addresses().stream(), spec.excludedAddresses().stream()))
+                        .anyMatch(vip -> vip.address().equals(sender.host()));
+            default -> false;
+        };
+    }
+
+    private static String describeRefusal(RefusedSender sender, String instance) {
+        String host = sender.host() + " ";
+        return switch (sender.reason()) {
+            case AUTH_TYPE, AUTH_DATA -> host + "uses another password for " + instance;
+            case HMAC_MISSING -> host + "does not sign its adverts for " + instance;
+            case HMAC_BAD, HMAC_UNKNOWN_KEY, HMAC_MALFORMED -> host + "signs with another key for " + instance;
+            case HMAC_REPLAY -> host + "sends adverts of " + instance + " that were heard before";
+            case VERSION -> host + "uses another version of VRRP for " + instance;
+            case ADVERT_INTERVAL, ZERO_INTERVAL -> host + "has another advert interval for " + instance;
+            case UNKNOWN_PEER -> host + "is not among the unicast peers of " + instance;
+            case ADDRESS_LIST -> host + "has other virtual addresses for " + instance;
+            case FOREIGN_ROUTER -> host + "uses the virtual router id of " + instance + " for other addresses";
+            case DESTINATION -> host + "sends to another group, or by unicast, for " + instance;
+            case TTL -> host + "is heard through a router (its TTL is not 255) for " + instance;
+            case OWN_ADDRESS ->
+                host + "is this host's own address, and somebody else sends adverts from it for " + instance;
+            default ->
+                host + "sends adverts for " + instance + " that can't be read ("
+                        + sender.reason().label() + ")";
+        };
+    }
+
+    private static String summarize(List<VipAddress> addresses) {
+        if (addresses.isEmpty()) {
+            return "its addresses";
+        }
+        return SharedAddresses.summarize(
+                addresses.stream().map(vip -> vip.address().toString()).toList());
+    }
+
+    private void checkConfiguration(AgentStatus.Configuration configuration) {
+        configuration
+                .refused()
+                .ifPresent(fault -> add(
+                        Code.CONFIGURATION_REFUSED,
+                        configuration.file(),
+                        "the configuration on disk is not used, and the next start would fail, because it is wrong: "
+                                + fault,
+                        "sudoedit " + configuration.file() + " && sudo holdfast reload"));
+        problems.addAll(ofWarnings(configuration.warnings(), configuration.file()));
+    }
+
+    /** Returns a finding for each configuration warning that counts as a problem. */
+    public static List<Finding> ofWarnings(List<ConfigWarning> warnings, String file) {
+        return warnings.stream()
+                .filter(warning -> PROBLEM_WARNINGS.contains(warning.reason()))
+                .map(warning -> new Finding(
+                        switch (warning.reason()) {
+                            case SCRIPT_FORCES_SWARM -> Code.SCRIPT_FORCES_SWARM;
+                            case SCRIPT_NOT_RUN -> Code.SCRIPT_NOT_RUN;
+                            case SCRIPT_ADDRESSES_KEEPALIVED -> Code.SCRIPT_ADDRESSES_KEEPALIVED;
+                            default -> Code.CONFIGURATION;
+                        },
+                        warning.position().toString(),
+                        warning.message(),
+                        "sudoedit " + file + " && sudo holdfast reload"))
+                .toList();
+    }
+
+    /** Returns whether this host's agent created the finding with {@link #ofWarnings}. */
+    public static boolean isOwnWarning(Finding finding) {
+        return switch (finding.code()) {
+            case CONFIGURATION, SCRIPT_FORCES_SWARM, SCRIPT_NOT_RUN, SCRIPT_ADDRESSES_KEEPALIVED ->
+                !finding.remote() && !finding.host().isEmpty();
+            default -> false;
+        };
+    }
+
+    /** Returns whether the finding is about a new service address whose service is probably still being deployed. */
+    private boolean awaitsFirstContainer(Finding finding, World world) {
+        return finding.code() == Code.ADDRESS_NOT_SERVED
+                && status.serviceRouters().stream()
+                        .anyMatch(vrrp -> hasAddress(vrrp.spec(), finding.subject()) && isNewAndUnused(vrrp, world));
+    }
+
+    private static boolean hasAddress(InstanceSpec spec, String address) {
+        return spec.addresses().stream()
+                .anyMatch(vip -> vip.address().toInetAddress().getHostAddress().equals(address));
+    }
+
+    private static boolean isNewAndUnused(InstanceStatus vrrp, World world) {
+        boolean neverMaster = vrrp.transitions().getOrDefault(VrrpState.MASTER, 0L) == 0;
+        boolean addedAfterStart =
+                vrrp.since().isAfter(world.timers().started().wall().plus(STARTUP_TIME));
+        boolean addedRecently = vrrp.since().isAfter(world.now().wall().minus(DEPLOYMENT_GRACE));
+        return neverMaster && addedAfterStart && addedRecently;
+    }
+
+    private void checkSwarm(AgentStatus.Healing healing) {
+        Findings.of(healing.round(), status.node()).stream()
+                .filter(finding ->
+                        !awaitsFirstContainer(finding, healing.round().world()))
+                .forEach(problems::add);
+        if (!status.peers().on() && healing.round().world().managers().size() > 1) {
+            add(Code.NO_TOKEN, "", PeersStatus.LACKS, PeersStatus.HOW_TO_JOIN);
+        }
+    }
+}

@@ -1,0 +1,29 @@
+package dev.holdfast.agent.monitoring.status;
+
+import dev.holdfast.swarm.core.reason.LabelledEnum;
+
+/**
+ * The reason why {@link HttpApi} refused or disconnected a client. Refusals are counted by reason in the
+ * metrics.
+ */
+public enum HttpRefusal implements LabelledEnum {
+    /** The connection limit is reached, and the client's network has the most connections. */
+    TOO_MANY_CONNECTIONS("too many connections are open"),
+    /** The client read the response too slowly, so the server closed the connection. */
+    SLOW_READER("the answer was read too slowly"),
+    /** The Host header has a name that may belong to a web site; see {@link AllowedHosts}. */
+    UNKNOWN_HOST(
+            "Holdfast does not answer under this name, as a protection against DNS rebinding. Use the host's IP address."
+                    + " Or add the name to holdfast.http.allowed-hosts in holdfast.conf, and run: sudo holdfast reload");
+
+    private final String text;
+
+    HttpRefusal(String text) {
+        this.text = text;
+    }
+
+    /** Returns a description for users. */
+    public String text() {
+        return text;
+    }
+}

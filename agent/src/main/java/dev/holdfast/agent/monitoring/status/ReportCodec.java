@@ -1,0 +1,125 @@
+package dev.holdfast.agent.monitoring.status;
+
+import com.fasterxml.jackson.core.JsonFactory;
+import com.fasterxml.jackson.core.JsonGenerator;
+import com.fasterxml.jackson.core.JsonParser;
+import com.fasterxml.jackson.core.StreamReadConstraints;
+import com.fasterxml.jackson.databind.DeserializationContext;
+import com.fasterxml.jackson.databind.JsonDeserializer;
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.JsonSerializer;
+import com.fasterxml.jackson.databind.ObjectMapper;
+import com.fasterxml.jackson.databind.SerializerProvider;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import dev.holdfast.agent.monitoring.history.Event;
+import dev.holdfast.agent.runtime.text.JsonCodec;
+import dev.holdfast.agent.runtime.text.Printable;
+import dev.holdfast.swarm.core.finding.Advice;
+import dev.holdfast.swarm.core.finding.Code;
+import dev.holdfast.swarm.host.StateFolder;
+import java.io.IOException;
+import java.util.List;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Converts status reports to and from JSON for their two remote readers: other agents and the web status page. A
+ * report from another host is untrusted input, so it is bounded and sanitized when it is read.
+ */
+public final class ReportCodec {
+    /** The limits leave room for an agent with 255 instances. */
+    private static final ObjectMapper BOUNDED_MAPPER = new ObjectMapper(JsonFactory.builder()
+            .streamReadConstraints(StreamReadConstraints.builder()
+                    .maxNestingDepth(32)
+                    .maxTokenCount(50_000)
+                    .build())
+            .disable(JsonFactory.Feature.CANONICALIZE_FIELD_NAMES)
+            .build());
+
+    /** The keys of a VRRP instance whose values change with every advert. */
+    private static final List<String> COUNTER_KEYS = List.of("advertsSent", "advertsReceived");
+
+    /** The keys of a VRRP instance that a comparison of the hosts does not need. */
+    private static final List<String> DETAIL_KEYS =
+            List.of("reason", "family", "heldAddresses", "transitions", "hooks");
+
+    private static final int MAX_PAGE_EVENTS = 200;
+
+    private ReportCodec() {}
+
+    /**
+     * Parses another host's report. All suggested commands are replaced with generic advice, because operators paste
+     * them into a root shell.
+     *
+     * @param name the host's name from its TLS certificate, which overrides the name in the report
+     * @throws IOException if the JSON is not a valid report or exceeds the limits
+     */
+    public static HostReport read(String name, String json) throws IOException {
+        if (!(JsonCodec.filtered(BOUNDED_MAPPER.readTree(json), Printable::shortLine) instanceof ObjectNode status)) {
+            throw new IOException("not an object");
+        }
+        truncateArray(status, "problems", ClusterFindings.MAX_PER_HOST);
+        String advice = Advice.remedy(Code.OTHER, name);
+        for (String field : List.of("remedy", "advice")) {
+            status.findParents(field).forEach(parent -> ((ObjectNode) parent).put(field, advice));
+        }
+        status.findParents("steps")
+                .forEach(parent -> ((ObjectNode) parent).putArray("steps").add(advice));
+        return JsonCodec.read(status.put("node", name), HostReport.class);
+    }
+
+    /** Serializes the report without the counters and details of its VRRP instances, for large clusters. */
+    public static String brief(HostReport report) {
+        ObjectNode status = (ObjectNode) JsonCodec.tree(report);
+        for (JsonNode instance : status.path("instances")) {
+            ((ObjectNode) instance)
+                    .remove(COUNTER_KEYS)
+                    .remove(DETAIL_KEYS)
+                    .removeIf(field -> field.isContainerNode() && field.isEmpty());
+        }
+
+        return status.toString();
+    }
+
+    /** The JSON for the status page, and a checksum of that JSON without its timestamp, to detect changes. */
+    public record ForPage(String json, String checksum) {}
+
+    /**
+     * Serializes the report with the latest events. Constantly changing values are omitted to avoid needless
+     * updates.
+     */
+    public static ForPage forPage(ClusterReport report, List<Event> history) {
+        ObjectNode cluster = (ObjectNode) JsonCodec.tree(report);
+        cluster.set(
+                "history",
+                JsonCodec.tree(history.subList(Math.max(0, history.size() - MAX_PAGE_EVENTS), history.size())));
+        for (JsonNode status : cluster.findValues("status")) {
+            ((ObjectNode) status).remove("process");
+            status.withObjectProperty("swarm").remove("observedAt");
+            status.path("instances").forEach(instance -> ((ObjectNode) instance).remove(COUNTER_KEYS));
+        }
+        return new ForPage(
+                cluster.toString(), StateFolder.checksum(cluster.without("at").toString()));
+    }
+
+    private static void truncateArray(ObjectNode status, String key, int maxSize) {
+        List<JsonNode> first = status.path(key).valueStream().limit(maxSize).toList();
+        status.putArray(key).addAll(first);
+    }
+
+    /** A Swarm that is not watched is {@code {"enabled": false}}. */
+    static final class NoSwarm extends JsonSerializer<Object> {
+        @Override
+        public void serialize(Object none, JsonGenerator out, SerializerProvider context) throws IOException {
+            context.defaultSerializeValue(Map.of("enabled", false), out);
+        }
+    }
+
+    static final class MaybeSwarm extends JsonDeserializer<SwarmReport> {
+        @Override
+        public @Nullable SwarmReport deserialize(JsonParser in, DeserializationContext context) throws IOException {
+            JsonNode swarm = context.readTree(in);
+            return swarm.path("enabled").asBoolean() ? context.readTreeAsValue(swarm, SwarmReport.class) : null;
+        }
+    }
+}

@@ -1,0 +1,96 @@
+package dev.holdfast.agent.monitoring.views;
+
+import dev.holdfast.agent.cluster.peers.PeersStatus;
+import dev.holdfast.agent.monitoring.status.ClusterReport.Agent;
+import dev.holdfast.agent.monitoring.status.ClusterReport.Silence;
+import dev.holdfast.agent.monitoring.status.HostReport;
+import dev.holdfast.agent.monitoring.status.ReportCodec;
+import dev.holdfast.swarm.core.peer.PeerReply;
+import dev.holdfast.swarm.core.peer.PeerRequest;
+import java.io.IOException;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.temporal.ChronoUnit;
+import java.util.List;
+import java.util.function.BiFunction;
+import java.util.function.Predicate;
+import java.util.stream.Gatherers;
+
+/**
+ * Requests the {@link HostReport} of every other agent over the peer channel, concurrently. An agent that
+ * delivers no report gets an entry with the reason.
+ */
+public final class ClusterStatusCollector {
+
+    /** The timeout of one status request. */
+    public static final Duration TIMEOUT = Duration.ofSeconds(2);
+
+    /** Above this total of VRRP instances on the other hosts, brief reports are requested in order to save memory. */
+    private static final int MAX_INSTANCES_FOR_FULL_STATUS = 300;
+
+    private static final int MAX_HOSTS_FOR_FULL_STATUS = 12;
+
+    /** A running agent sends a heartbeat report every second. */
+    private static final long ALIVE_WITHIN_SECONDS = 1;
+
+    private final BiFunction<String, PeerRequest, PeerReply> channel;
+    private final Predicate<String> hasRun;
+
+    /**
+     * Creates a collector.
+     *
+     * @param channel sends a request to the agent with the given name, and returns the reply
+     * @param hasRun tests whether the agent with the given name has ever run, according to the history
+     */
+    public ClusterStatusCollector(BiFunction<String, PeerRequest, PeerReply> channel, Predicate<String> hasRun) {
+        this.hasRun = hasRun;
+        this.channel = channel;
+    }
+
+    /**
+     * Returns one entry for each peer, in the same order.
+     *
+     * @param instances the number of VRRP instances on this host, as an estimate for each peer
+     */
+    List<Agent> gather(int instances, List<PeersStatus.Peer> peers) {
+        boolean brief =
+                peers.size() > MAX_HOSTS_FOR_FULL_STATUS || peers.size() * instances > MAX_INSTANCES_FOR_FULL_STATUS;
+        PeerRequest request = new PeerRequest.Status(brief);
+        return peers.stream()
+                .gather(Gatherers.mapConcurrent(peers.size() + 1, peer -> requestStatus(peer, request)))
+                .toList();
+    }
+
+    /** Returns whether the peer's heartbeat reports are still arriving. */
+    static boolean isReporting(PeersStatus.Peer peer) {
+        Long heard = peer.heardSecondsAgo();
+        return heard != null && heard <= ALIVE_WITHIN_SECONDS;
+    }
+
+    private Agent requestStatus(PeersStatus.Peer peer, PeerRequest request) {
+        PeerReply reply =
+                peer.connected() ? channel.apply(peer.name(), request) : new PeerReply.NoAnswer(peer.reason());
+        Instant now = Instant.now().truncatedTo(ChronoUnit.SECONDS);
+        if (reply instanceof PeerReply.Status(PeerReply.Document document, long peerEpochSecond)) {
+            long skew = Math.clamp(peerEpochSecond - now.getEpochSecond(), -Integer.MAX_VALUE, Integer.MAX_VALUE);
+            try {
+                HostReport status = ReportCodec.read(peer.name(), document.json());
+                return new Agent(peer.host(), peer.name(), false, status, skew, "", null, null);
+            } catch (IOException e) {
+                return Agent.silent(peer.host(), peer.name(), "its status can't be read", null, null);
+            }
+        }
+        Long heard = peer.heardSecondsAgo();
+        if (heard == null && !peer.name().isEmpty() && !peer.address().isEmpty() && !hasRun.test(peer.name())) {
+            return Agent.silent(
+                    peer.host(), peer.name(), "it has joined, but has not been heard yet", Silence.NOT_STARTED, null);
+        }
+        boolean alive = isReporting(peer) && !peer.connected();
+        return Agent.silent(
+                peer.host(),
+                peer.name(),
+                reply instanceof PeerReply.NoAnswer(String why) ? why : reply.objection(),
+                alive ? Silence.ONE_WAY : null,
+                heard == null || alive ? null : now.minusSeconds(heard));
+    }
+}

@@ -1,0 +1,196 @@
+package dev.holdfast.agent.monitoring.whatif;
+
+import dev.holdfast.agent.monitoring.status.HostReport;
+import dev.holdfast.agent.monitoring.status.SharedAddresses;
+import dev.holdfast.agent.monitoring.status.SharedAddresses.Member;
+import dev.holdfast.config.TrackerKind;
+import dev.holdfast.swarm.core.cluster.SwarmState;
+import dev.holdfast.vrrp.fsm.TimerMath;
+import dev.holdfast.vrrp.fsm.VrrpState;
+import dev.holdfast.vrrp.policy.RiseFall;
+import dev.holdfast.vrrp.wire.VrrpVersion;
+import java.util.Comparator;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Locale;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+
+/**
+ * Predicts which host would hold a group of virtual addresses after a simulated loss, by applying VRRP's
+ * election rules to the reported instances. Part of {@link WhatIf}.
+ *
+ * @param holders the hosts that would hold the addresses; several if they could not reach each other
+ * @param afterMillis the maximum duration of the failover; 0 if there is none, or if it depends on Docker
+ * @param text the forecast as a sentence for operators
+ */
+public record AddressForecast(List<String> addresses, List<String> holders, long afterMillis, String text) {
+
+    /** The priority of an address owner, which tracker weights do not change. */
+    private static final int OWNER_PRIORITY = 255;
+
+    static AddressForecast of(SharedAddresses shared, LostNames loss, boolean losesQuorum) {
+        if (shared.addresses().stream().allMatch(loss::hasNetworkOf)) {
+            return heldBy(shared, List.of(), "no client can reach it, because its network is down.");
+        }
+        List<Member> eligible = shared.members().stream()
+                .filter(member -> canHold(member, loss))
+                .toList();
+        // An instance that survives the loss of its interface receives no advertisements, and so becomes MASTER.
+        List<String> masters = eligible.stream()
+                .filter(member -> member.instance().state() == VrrpState.MASTER
+                        || loss.hasInterface(member.agent(), member.instance().interfaceName()))
+                .map(Member::host)
+                .toList();
+        if (masters.size() > 1) {
+            return heldBy(
+                    shared,
+                    masters,
+                    String.join(" and ", masters) + " hold it at once, because they can't hear each other.");
+        }
+        Optional<String> externalMaster = shared.heardMaster()
+                .filter(master -> shared.in(VrrpState.MASTER).isEmpty() && !loss.has(master));
+        if (externalMaster.isPresent()) {
+            return heldBy(shared, List.of(externalMaster.get()), "stays on " + externalMaster.get() + ".");
+        }
+        Optional<String> healer = findHostThatRecovers(shared, loss);
+        if (losesQuorum && eligible.isEmpty() && healer.isPresent()) {
+            return heldBy(
+                    shared,
+                    List.of(healer.get()),
+                    "moves to " + healer.get()
+                            + " when Docker reports the lost quorum, because only Docker itself counts then.");
+        }
+        List<Member> candidates = findCandidates(eligible, loss);
+        if (candidates.isEmpty()) {
+            return heldBy(
+                    shared,
+                    masters,
+                    masters.isEmpty() ? "no host can take it." : "stays on " + masters.getFirst() + ".");
+        }
+        return failover(shared, candidates, loss);
+    }
+
+    private static AddressForecast heldBy(SharedAddresses shared, List<String> holders, String outcome) {
+        return new AddressForecast(shared.addresses(), holders, 0, shared.text() + ": " + outcome);
+    }
+
+    private static AddressForecast failover(SharedAddresses shared, List<Member> candidates, LostNames loss) {
+        Member next = candidates.getFirst();
+        String tiedHosts = candidates.stream()
+                .filter(member -> priorityAfterLoss(member, loss) == priorityAfterLoss(next, loss))
+                .map(Member::host)
+                .collect(Collectors.joining(" or "));
+        long millis = masterDownMillis(next, priorityAfterLoss(next, loss), shared);
+        double secondsRoundedUp = Math.ceil(millis / 100.0) / 10;
+        String text = String.format(
+                Locale.ROOT, "%s: moves to %s within %.1f s.", shared.text(), tiedHosts, secondsRoundedUp);
+        return new AddressForecast(shared.addresses(), List.of(next.host()), millis, text);
+    }
+
+    /** Returns the members that would try to become MASTER, highest priority first. */
+    private static List<Member> findCandidates(List<Member> eligible, LostNames loss) {
+        Optional<Member> master = eligible.stream()
+                .filter(member -> member.instance().state() == VrrpState.MASTER)
+                .findFirst();
+        return eligible.stream()
+                .filter(member -> master.isEmpty() || preempts(member, master.get(), loss))
+                .sorted(Comparator.comparingInt(member -> -priorityAfterLoss(member, loss)))
+                .toList();
+    }
+
+    private static Optional<String> findHostThatRecovers(SharedAddresses shared, LostNames loss) {
+        return shared.members().stream()
+                .filter(member -> recoversWithoutLeader(member, loss))
+                .max(Comparator.comparingInt(member -> priorityAfterLoss(member, loss)))
+                .map(Member::host);
+    }
+
+    /**
+     * Returns whether the loss would make the BACKUP preempt the MASTER. A BACKUP that already has the higher
+     * priority is deliberately not preempting, for example after a hand-over.
+     */
+    private static boolean preempts(Member backup, Member master, LostNames loss) {
+        return backup.instance().preempt()
+                && backup.priority() <= master.priority()
+                && priorityAfterLoss(backup, loss) > priorityAfterLoss(master, loss);
+    }
+
+    private static boolean canHold(Member member, LostNames loss) {
+        return !loss.has(member.host())
+                && (member.instance().state() == VrrpState.MASTER
+                        || member.instance().state() == VrrpState.BACKUP)
+                && syncGroup(member).noneMatch(instance -> losesInterface(instance, loss));
+    }
+
+    /**
+     * Returns whether the member would leave FAULT once the Swarm has no leader. {@code track.swarm} then ignores a
+     * closed port and a drained node, so that some host can become MASTER and heal the Swarm.
+     */
+    private static boolean recoversWithoutLeader(Member member, LostNames loss) {
+        boolean onlySwarmTrackerFails = member.instance().faults().size() == 1
+                && member.instance().trackers().stream()
+                        .anyMatch(tracker -> tracker.fault() && tracker.kind() == TrackerKind.SWARM);
+        boolean isWorkingManager = member.agent()
+                .swarm()
+                .filter(swarm -> swarm.state() == SwarmState.HAS_LEADER)
+                .isPresent();
+        return !loss.has(member.host())
+                && onlySwarmTrackerFails
+                && isWorkingManager
+                && syncGroup(member).noneMatch(instance -> losesInterface(instance, loss));
+    }
+
+    /** Returns whether a lost interface would put the member into FAULT, as a tracker with weight 0 does. */
+    private static boolean losesInterface(Member member, LostNames loss) {
+        return (member.instance().trackInterface()
+                        && loss.hasInterface(member.agent(), member.instance().interfaceName()))
+                || lostWeights(member, loss).anyMatch(weight -> weight == 0);
+    }
+
+    /** Returns the member itself and the other instances of its sync group. */
+    private static Stream<Member> syncGroup(Member member) {
+        Set<String> names = new HashSet<>(Set.of(member.instance().name()));
+        Stream.ofNullable(member.agent().status())
+                .flatMap(host -> host.groups().stream())
+                .map(HostReport.Group::members)
+                .filter(group -> group.contains(member.instance().name()))
+                .forEach(names::addAll);
+        return member.agent().instances().stream()
+                .filter(instance -> names.contains(instance.name()))
+                .map(instance -> new Member(member.agent(), instance));
+    }
+
+    private static int priorityAfterLoss(Member member, LostNames loss) {
+        if (member.priority() == OWNER_PRIORITY) {
+            return OWNER_PRIORITY;
+        }
+        int penalty = lostWeights(member, loss).map(Math::abs).sum();
+        return Math.max(1, member.priority() - penalty);
+    }
+
+    /** Returns the weights of the tracked interfaces that would go down. */
+    private static IntStream lostWeights(Member member, LostNames loss) {
+        return member.instance().trackers().stream()
+                .filter(tracker -> tracker.kind() == TrackerKind.INTERFACE
+                        && tracker.state() == RiseFall.State.UP
+                        && loss.hasInterface(member.agent(), tracker.name()))
+                .mapToInt(tracker -> tracker.weight());
+    }
+
+    /**
+     * Returns the BACKUP's master-down interval, which is based on the MASTER's advert interval (RFC 9568, section
+     * 6.1).
+     */
+    private static long masterDownMillis(Member backup, int priority, SharedAddresses shared) {
+        Member master = shared.in(VrrpState.MASTER).stream().findFirst().orElse(backup);
+        long interval = TimeUnit.MILLISECONDS.toNanos(master.instance().advertIntervalMillis());
+        VrrpVersion version = backup.instance().version() == 2 ? VrrpVersion.V2 : VrrpVersion.V3;
+        return TimeUnit.NANOSECONDS.toMillis(
+                backup.instance().downTimerAdverts() * interval + TimerMath.skewNanos(version, priority, interval));
+    }
+}

@@ -1,8 +1,0 @@
-/**
- * Notifies other programs of VRRP state changes, through scripts (hooks) and a named pipe. Both are compatible
- * with keepalived.
- */
-@NullMarked
-package dev.holdfast.agent.notify;
-
-import org.jspecify.annotations.NullMarked;

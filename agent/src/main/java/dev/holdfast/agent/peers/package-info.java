@@ -1,8 +1,0 @@
-/**
- * The protocol between agents: discovery, the exchange of reports, the replicated member list, and the JSON
- * encoding of messages. The transport is in the peer-channel module. Start at {@code PeerMessenger}.
- */
-@NullMarked
-package dev.holdfast.agent.peers;
-
-import org.jspecify.annotations.NullMarked;

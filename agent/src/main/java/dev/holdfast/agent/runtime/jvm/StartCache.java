@@ -1,0 +1,29 @@
+package dev.holdfast.agent.runtime.jvm;
+
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Optional;
+
+/**
+ * Detects when the JVM ignores the ahead-of-time (AOT) cache that is shipped next to the jars to speed up
+ * startup. The JVM uses the cache only if the jars have their original sizes and modification times, and gives
+ * no clear message otherwise.
+ */
+public final class StartCache {
+    private StartCache() {}
+
+    /**
+     * Returns a warning if the cache exists but the JVM does not use it.
+     *
+     * @param lib the folder of the jars
+     * @param vmInfo the system property {@code java.vm.info}, which contains "sharing" if the cache is in use
+     */
+    public static Optional<String> warningIfUnused(Path lib, String vmInfo) {
+        if (vmInfo.contains("sharing") || !Files.exists(lib.resolve("holdfast.aot"))) {
+            return Optional.empty();
+        }
+        return Optional.of(
+                "starts are slower than they could be: the files in " + lib
+                        + " have lost their original modification times; keep the times when you copy them (cp -a, rsync -a, tar)");
+    }
+}

@@ -1,0 +1,96 @@
+package dev.holdfast.agent.runtime.schedule;
+
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.Semaphore;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Runs periodic tasks. A task that throws is logged, reported by {@link #failing}, and run again. Each task has its own
+ * virtual thread, so one that blocks delays no other.
+ */
+public final class Scheduler implements AutoCloseable {
+    /** The pause of a task that runs only when it is woken. */
+    public static final Duration UNTIL_WOKEN = Duration.ofDays(1);
+
+    private static final Logger LOG = LoggerFactory.getLogger(Scheduler.class);
+
+    private final List<Job> jobs = new CopyOnWriteArrayList<>();
+
+    /** One run of periodic work. */
+    @FunctionalInterface
+    public interface Task {
+        void run() throws InterruptedException;
+    }
+
+    /** Schedules a task. The pause is read anew before each run, including the first. */
+    public Job every(String name, Supplier<Duration> pause, Task task) {
+        Job job = new Job(name, pause, task);
+        jobs.add(job);
+        job.thread.start();
+        return job;
+    }
+
+    /** Returns the names of the tasks whose last run threw. */
+    public List<String> failing() {
+        return jobs.stream()
+                .filter(job -> job.failing)
+                .map(job -> job.thread.getName())
+                .toList();
+    }
+
+    @Override
+    public void close() {
+        jobs.forEach(Job::cancel);
+    }
+
+    /** A scheduled task. */
+    public static final class Job {
+        private final Semaphore wakeUps = new Semaphore(0);
+        private final Thread thread;
+        private volatile boolean failing;
+        private volatile boolean cancelled;
+
+        private Job(String name, Supplier<Duration> pause, Task task) {
+            thread = Thread.ofVirtual().name(name).unstarted(() -> loop(pause, task));
+        }
+
+        /** Ends the current or next pause early. Never blocks, so the event loop may call it. */
+        public void wake() {
+            wakeUps.release();
+        }
+
+        private void cancel() {
+            cancelled = true;
+            thread.interrupt();
+        }
+
+        private void loop(Supplier<Duration> pause, Task task) {
+            try {
+                while (!cancelled) {
+                    boolean _ = wakeUps.tryAcquire(pause.get().toNanos(), TimeUnit.NANOSECONDS);
+                    wakeUps.drainPermits();
+                    runOnce(task);
+                }
+            } catch (InterruptedException e) {
+                // The scheduler was closed.
+            }
+        }
+
+        private void runOnce(Task task) throws InterruptedException {
+            try {
+                task.run();
+                failing = false;
+            } catch (RuntimeException | Error e) {
+                if (!failing && !cancelled) {
+                    LOG.error("The task {} has failed, and is tried again", thread.getName(), e);
+                }
+                failing = true;
+            }
+        }
+    }
+}

@@ -1,0 +1,264 @@
+package dev.holdfast.agent.runtime.script;
+
+import dev.holdfast.config.Command;
+import dev.holdfast.config.ScriptReview;
+import dev.holdfast.config.UnsafeScriptPath;
+import dev.holdfast.config.UnsafeScriptPath.ScriptWritePolicy;
+import dev.holdfast.config.user.NameService;
+import dev.holdfast.config.user.User;
+import java.io.File;
+import java.io.IOException;
+import java.io.OutputStream;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.FutureTask;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import java.util.function.Consumer;
+
+/**
+ * Runs a user's check script or hook with a timeout. Each script gets its own process group, so that its
+ * children can be killed with it. As under keepalived, scripts inherit the agent's environment. Stdout is
+ * discarded, and the end of stderr is kept for the log.
+ */
+public final class ScriptRunner {
+    /** The variable in which the launcher saves the original open-file limit, before the JVM raises it. */
+    private static final String OPEN_FILES_VARIABLE = "HOLDFAST_OPEN_FILES";
+
+    /** Variables that scripts must not inherit, because a daemon started by a hook would apply them to itself. */
+    private static final Set<String> AGENT_VARIABLES = Set.of(
+            OPEN_FILES_VARIABLE,
+            "NOTIFY_SOCKET",
+            "WATCHDOG_PID",
+            "WATCHDOG_USEC",
+            "JOURNAL_STREAM",
+            "CREDENTIALS_DIRECTORY",
+            "RUNTIME_DIRECTORY",
+            "STATE_DIRECTORY");
+
+    /** How long to wait for stderr after a script exits. The full wait happens only if a child keeps stderr open. */
+    private static final Duration STDERR_WAIT = Duration.ofMillis(100);
+
+    /** The first preparation loads classes, which must not count as a hang under a very short timeout. */
+    private static final Duration MIN_PREPARATION_TIMEOUT = Duration.ofSeconds(2);
+
+    private ScriptRunner() {}
+
+    /**
+     * The standard input and the additional environment variables of a command.
+     *
+     * @param text the standard input; it must fit into a pipe's buffer, so that writing never blocks
+     */
+    public record Input(String text, Map<String, String> environment) {}
+
+    /**
+     * Runs a command and blocks until its process has exited.
+     *
+     * @param user the user to run as, or empty for the agent's own user
+     * @param writers who may have write access to a script that runs as root
+     * @param mayForce whether to allow a script that runs {@code docker swarm init --force-new-cluster}
+     * @param timeout the time after which the script is killed
+     * @param onResult receives the result once: when the script exits, or at the timeout even if it cannot be killed
+     * @throws InterruptedException if the thread was interrupted; the script and its children are then killed, and
+     *     no result is reported
+     */
+    public static void run(
+            Command command,
+            Optional<String> user,
+            ScriptWritePolicy writers,
+            boolean mayForce,
+            Duration timeout,
+            Consumer<? super ScriptResult> onResult)
+            throws InterruptedException {
+        run(command, new Input("", Map.of()), user, writers, mayForce, timeout, onResult);
+    }
+
+    /** Runs a command like the other overload, but with standard input and additional environment variables. */
+    public static void run(
+            Command command,
+            Input input,
+            Optional<String> user,
+            ScriptWritePolicy writers,
+            boolean mayForce,
+            Duration timeout,
+            Consumer<? super ScriptResult> onResult)
+            throws InterruptedException {
+        // Prepare on another thread, because a hung mount or directory service can block a lookup forever.
+        FutureTask<List<String>> preparation = new FutureTask<>(() -> prepare(command, user, writers, mayForce));
+        Thread preparer = Thread.ofPlatform().daemon().name("script-start").start(preparation);
+        boolean ownGroup = findTool("setsid").isPresent();
+        Process process;
+        StderrTail stderr;
+        try {
+            List<String> argv = preparation.get(
+                    Math.max(timeout.toNanos(), MIN_PREPARATION_TIMEOUT.toNanos()), TimeUnit.NANOSECONDS);
+            stderr = new StderrTail();
+            try (stderr) {
+                process = start(argv, input, stderr.sink());
+            }
+        } catch (TimeoutException e) {
+            onResult.accept(
+                    new ScriptResult.TimedOut(timeout, List.of("not started: looking up its paths or its user hangs")));
+            preparer.join();
+            return;
+        } catch (ExecutionException e) {
+            String reason =
+                    String.valueOf(Objects.requireNonNullElse(e.getCause(), e).getMessage());
+            onResult.accept(
+                    e.getCause() instanceof UnsafeException
+                            ? new ScriptResult.Unsafe(reason)
+                            : new ScriptResult.NotStarted(reason));
+            return;
+        } catch (IOException e) {
+            onResult.accept(new ScriptResult.NotStarted(String.valueOf(e.getMessage())));
+            return;
+        }
+        awaitResult(process, ownGroup, stderr, timeout, onResult);
+    }
+
+    private static void awaitResult(
+            Process process,
+            boolean ownGroup,
+            StderrTail stderr,
+            Duration timeout,
+            Consumer<? super ScriptResult> onResult)
+            throws InterruptedException {
+        try {
+            if (process.waitFor(timeout.toNanos(), TimeUnit.NANOSECONDS)) {
+                int status = process.exitValue();
+                onResult.accept(new ScriptResult.Exited(status, stderr.lastLines(STDERR_WAIT)));
+                return;
+            }
+        } catch (InterruptedException e) {
+            kill(process, ownGroup);
+            // After this wait, only a process that the kernel can't kill remains.
+            process.waitFor(1, TimeUnit.SECONDS);
+            throw e;
+        }
+        kill(process, ownGroup);
+        onResult.accept(new ScriptResult.TimedOut(timeout, stderr.lastLines(Duration.ZERO)));
+        process.waitFor();
+    }
+
+    /** Checks the script's content and file permissions, and returns the command line to start. */
+    private static List<String> prepare(
+            Command command, Optional<String> user, ScriptWritePolicy writers, boolean mayForce)
+            throws IOException, UnsafeException {
+        // Review the script at each run, because it can change without a reload.
+        Optional<String> force =
+                mayForce ? Optional.empty() : ScriptReview.of(command).force();
+        if (force.isPresent()) {
+            throw new UnsafeException("not run: " + force.get()
+                    + " forces a new Swarm cluster, and Holdfast heals the Swarm itself [script-not-run]");
+        }
+        User runAs = resolveUser(user);
+        if (runAs.isRoot() && writers != ScriptWritePolicy.EVERYBODY) {
+            UnsafeScriptPath unsafe = UnsafeScriptPath.of(command).orElse(null);
+            if (unsafe != null && !writers.accept(unsafe.who())) {
+                throw new UnsafeException("not run as root: " + unsafe.text() + "; " + unsafe.remedy());
+            }
+        }
+        return commandLine(command, runAs, findTool("setsid"));
+    }
+
+    private static final class UnsafeException extends Exception {
+        private static final long serialVersionUID = 1;
+
+        UnsafeException(String message) {
+            super(message);
+        }
+    }
+
+    private static Process start(List<String> commandLine, Input input, File stderr) throws IOException {
+        ProcessBuilder builder = new ProcessBuilder(commandLine)
+                .directory(new File("/"))
+                .redirectOutput(ProcessBuilder.Redirect.DISCARD)
+                .redirectError(stderr);
+        builder.environment().keySet().removeAll(AGENT_VARIABLES);
+        builder.environment().put("PATH", UnsafeScriptPath.SEARCH_PATH);
+        builder.environment().putAll(input.environment());
+        if (input.text().isEmpty()) {
+            return builder.redirectInput(new File("/dev/null")).start();
+        }
+        Process process = builder.start();
+        try (OutputStream in = process.getOutputStream()) {
+            in.write(input.text().getBytes(StandardCharsets.UTF_8));
+        } catch (IOException e) {
+            // A script may exit without reading its input.
+        }
+        return process;
+    }
+
+    private static User resolveUser(Optional<String> name) throws IOException {
+        if (name.isEmpty()) {
+            int self = Posix.effectiveUser();
+            return new User(self, self);
+        }
+        return NameService.find(name.get())
+                .orElseThrow(() -> new IOException("this host has no user \"" + name.get() + "\""));
+    }
+
+    /** Prefixes the command with the util-linux tools that set its session, OOM score, file limit and user. */
+    private static List<String> commandLine(Command command, User runAs, Optional<String> setsid) throws IOException {
+        if (!Files.exists(command.program())) {
+            throw new IOException(command.program() + " does not exist");
+        }
+        List<String> argv = new ArrayList<>();
+        setsid.ifPresent(argv::add);
+        if (isOomProtected()) {
+            findTool("choom").ifPresent(choom -> argv.addAll(List.of(choom, "-n", "0", "--")));
+        }
+        String openFiles = System.getenv(OPEN_FILES_VARIABLE);
+        if (openFiles != null) {
+            findTool("prlimit")
+                    .ifPresent(prlimit -> argv.addAll(List.of(prlimit, "--nofile=" + openFiles + ":", "--")));
+        }
+        if (runAs.uid() != Posix.effectiveUser() || (runAs.uid() == 0 && runAs.gid() != 0)) {
+            argv.addAll(List.of(
+                    findTool("setpriv").orElseThrow(() -> new IOException("running it as another user needs setpriv")),
+                    "--reuid=" + Integer.toUnsignedString(runAs.uid()),
+                    "--regid=" + Integer.toUnsignedString(runAs.gid()),
+                    "--init-groups",
+                    "--"));
+        }
+        argv.addAll(command.argv());
+        return argv;
+    }
+
+    /** Returns whether this process is protected from the OOM killer. Scripts must not inherit that protection. */
+    private static boolean isOomProtected() {
+        try {
+            return Files.readString(Path.of("/proc/self/oom_score_adj")).startsWith("-");
+        } catch (IOException e) {
+            return false;
+        }
+    }
+
+    private static void kill(Process process, boolean ownGroup) {
+        // List descendants before their parent dies. Killing the group also catches those that are already orphans.
+        List<ProcessHandle> descendants = process.descendants().toList();
+        if (ownGroup && process.isAlive()) {
+            Posix.killGroup(process.pid());
+        }
+        process.destroyForcibly();
+        descendants.forEach(ProcessHandle::destroyForcibly);
+    }
+
+    private static Optional<String> findTool(String name) {
+        for (String folder : List.of("/usr/bin/", "/bin/", "/usr/sbin/", "/sbin/")) {
+            if (Files.isExecutable(Path.of(folder + name))) {
+                return Optional.of(folder + name);
+            }
+        }
+        return Optional.empty();
+    }
+}

@@ -1,0 +1,114 @@
+package dev.holdfast.agent.runtime.script;
+
+import java.io.File;
+import java.io.FileInputStream;
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.charset.StandardCharsets;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.Semaphore;
+import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Reads a script's stderr and keeps the end of it. Reads until the last process closes the pipe, so that a service
+ * started by the script does not block or get SIGPIPE.
+ */
+final class StderrTail implements AutoCloseable {
+    /** How many characters of a line are kept. */
+    static final int LONGEST_LINE = 200;
+
+    private static final int TAIL_BYTES = 2048;
+
+    /** Limits the readers. Each uses a thread and a descriptor for as long as a service started by the script runs. */
+    private static final Semaphore READER_SLOTS = new Semaphore(64);
+
+    private static final Pattern ANSI_ESCAPES = Pattern.compile("\u001b\\[[0-9;?]*[ -/]*[@-~]");
+    private static final Pattern UNPRINTABLE = Pattern.compile("[\\p{C}\\p{Zl}\\p{Zp}\\s]+");
+
+    private final byte[] tail = new byte[TAIL_BYTES];
+    private int length;
+    private Posix.@Nullable Pipe pipe;
+    private @Nullable Thread reader;
+
+    /** Starts reading if a thread and a descriptor are available. */
+    StderrTail() {
+        if (!READER_SLOTS.tryAcquire()) {
+            return;
+        }
+        Posix.Pipe opened = Posix.pipe().orElse(null);
+        try {
+            if (opened == null) {
+                throw new IOException("no descriptor is left");
+            }
+            InputStream source = new FileInputStream(opened.source());
+            pipe = opened;
+            // Use a platform thread: reading a pipe would block the carrier of a virtual thread.
+            reader = Thread.ofPlatform().daemon().name("stderr").start(() -> readUntilClosed(source));
+        } catch (IOException e) {
+            READER_SLOTS.release();
+            if (opened != null) {
+                opened.close();
+            }
+        }
+    }
+
+    /** Returns the file to redirect the script's stderr to; /dev/null if no reader could be started. */
+    File sink() {
+        return pipe == null ? new File("/dev/null") : pipe.sink();
+    }
+
+    /** Call this as soon as the script runs, so that only the script and its children keep the write end open. */
+    @Override
+    public void close() {
+        if (pipe != null) {
+            pipe.close();
+            pipe = null;
+        }
+    }
+
+    private void readUntilClosed(InputStream source) {
+        byte[] chunk = new byte[8 * TAIL_BYTES];
+        try (source) {
+            for (int read = source.read(chunk); read >= 0; read = source.read(chunk)) {
+                append(chunk, read);
+            }
+        } catch (IOException e) {
+            // Nothing more can be read.
+        } finally {
+            READER_SLOTS.release();
+        }
+    }
+
+    private synchronized void append(byte[] chunk, int read) {
+        int newBytes = Math.min(read, TAIL_BYTES);
+        int retainedBytes = Math.min(length, TAIL_BYTES - newBytes);
+        System.arraycopy(tail, length - retainedBytes, tail, 0, retainedBytes);
+        System.arraycopy(chunk, read - newBytes, tail, retainedBytes, newBytes);
+        length = retainedBytes + newBytes;
+    }
+
+    /**
+     * Returns the last non-blank lines, without control characters.
+     *
+     * @param timeout how long to wait for more output
+     */
+    List<String> lastLines(Duration timeout) throws InterruptedException {
+        if (reader != null && timeout.isPositive()) {
+            reader.join(timeout);
+        }
+        String text;
+        synchronized (this) {
+            text = new String(tail, 0, length, StandardCharsets.UTF_8);
+        }
+        return ANSI_ESCAPES
+                .matcher(text)
+                .replaceAll("")
+                .lines()
+                .map(line -> UNPRINTABLE.matcher(line).replaceAll(" ").strip())
+                .filter(line -> !line.isEmpty())
+                .map(line -> line.length() <= LONGEST_LINE ? line : line.substring(0, LONGEST_LINE - 3) + "...")
+                .toList();
+    }
+}

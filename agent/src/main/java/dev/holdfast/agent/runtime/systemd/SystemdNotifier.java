@@ -1,0 +1,107 @@
+package dev.holdfast.agent.runtime.systemd;
+
+import dev.holdfast.vrrp.engine.ffi.SystemCallException;
+import dev.holdfast.vrrp.engine.ffi.UnixDatagram;
+import java.time.Duration;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.atomic.AtomicBoolean;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Reports the agent's state to systemd or another supervisor that supports sd_notify(3). Sends nothing without
+ * {@code NOTIFY_SOCKET}. A failure to send only logs a warning.
+ */
+public final class SystemdNotifier {
+    private static final Logger LOG = LoggerFactory.getLogger(SystemdNotifier.class);
+
+    private static final String NOTIFY_SOCKET = "NOTIFY_SOCKET";
+    private static final String WATCHDOG_USEC = "WATCHDOG_USEC";
+    private static final String WATCHDOG_PID = "WATCHDOG_PID";
+
+    /** The address of the notification socket, or empty if there is no service manager. */
+    private final Optional<String> socket;
+
+    private final Optional<Duration> watchdogTimeout;
+    private final AtomicBoolean warned = new AtomicBoolean();
+
+    private SystemdNotifier(Optional<String> socket, Optional<Duration> watchdogTimeout) {
+        this.socket = socket;
+        this.watchdogTimeout = watchdogTimeout;
+    }
+
+    /**
+     * Finds the service manager, if any, in the environment.
+     *
+     * @param pid this process's id; the watchdog may be meant for another process
+     */
+    public static SystemdNotifier of(Map<String, String> environment, long pid) {
+        Optional<String> socket =
+                Optional.ofNullable(environment.get(NOTIFY_SOCKET)).filter(address -> !address.isEmpty());
+        return new SystemdNotifier(socket, socket.flatMap(_ -> parseWatchdogTimeout(environment, pid)));
+    }
+
+    private static Optional<Duration> parseWatchdogTimeout(Map<String, String> environment, long pid) {
+        String watchedPid = environment.getOrDefault(WATCHDOG_PID, "");
+        try {
+            long micros = Long.parseLong(environment.getOrDefault(WATCHDOG_USEC, "0"));
+            return micros > 0 && (watchedPid.isEmpty() || Long.parseLong(watchedPid) == pid)
+                    ? Optional.of(Duration.ofNanos(Math.multiplyExact(micros, 1_000)))
+                    : Optional.empty();
+        } catch (NumberFormatException | ArithmeticException e) {
+            LOG.warn("{} or {} is invalid, so there is no watchdog", WATCHDOG_USEC, WATCHDOG_PID);
+            return Optional.empty();
+        }
+    }
+
+    /** Returns whether there is a service manager to notify. */
+    public boolean isPresent() {
+        return socket.isPresent();
+    }
+
+    /** Returns how long the service manager waits for {@link #alive} before it restarts the agent, if at all. */
+    public Optional<Duration> watchdog() {
+        return watchdogTimeout;
+    }
+
+    /** Reports that the agent is running its configuration. */
+    public void ready() {
+        send("READY=1");
+    }
+
+    /** Reports that a reload has begun. {@link #ready} reports its end. */
+    public void reloading() {
+        // The JDK's clock is CLOCK_MONOTONIC, as it must be here (Type=notify-reload, systemd.service(5)).
+        send("RELOADING=1\nMONOTONIC_USEC=" + System.nanoTime() / 1_000);
+    }
+
+    /** Reports that the agent is stopping. */
+    public void stopping() {
+        send("STOPPING=1");
+    }
+
+    /** Resets the service manager's watchdog timer. */
+    public void alive() {
+        send("WATCHDOG=1");
+    }
+
+    /** Sets the line that {@code systemctl status} shows. */
+    public void status(String line) {
+        send("STATUS=" + line.replace('\n', ' '));
+    }
+
+    private void send(String text) {
+        if (socket.isEmpty()) {
+            return;
+        }
+        try {
+            UnixDatagram.send(socket.get(), text);
+            warned.set(false);
+        } catch (SystemCallException | IllegalArgumentException e) {
+            if (!warned.getAndSet(true)) {
+                LOG.warn("Can't notify the service manager at {}: {}", NOTIFY_SOCKET, e.getMessage());
+            }
+        }
+    }
+}

@@ -1,0 +1,98 @@
+package dev.holdfast.agent.runtime.systemd;
+
+import java.time.Duration;
+import java.util.concurrent.Semaphore;
+import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
+import java.util.function.Supplier;
+
+/**
+ * Sends keep-alives to systemd for as long as the VRRP event loop responds, so that systemd restarts an agent
+ * that hangs. It also sends the agent's status line whenever that changes.
+ */
+public final class SystemdWatchdog implements AutoCloseable {
+    private static final Duration PERIOD_WITHOUT_WATCHDOG = Duration.ofMinutes(1);
+    private static final int KEEP_ALIVES_PER_TIMEOUT = 4;
+
+    private final SystemdNotifier notifier;
+    private final BooleanSupplier healthy;
+    private final Supplier<String> status;
+    private final Duration period;
+    private final Semaphore changes = new Semaphore(0);
+    private String lastStatus = "";
+    private volatile boolean stopping;
+    private volatile boolean closed;
+
+    private SystemdWatchdog(SystemdNotifier notifier, BooleanSupplier healthy, Supplier<String> status) {
+        this.notifier = notifier;
+        this.healthy = healthy;
+        this.status = status;
+        this.period = notifier.watchdog()
+                .map(timeout -> timeout.dividedBy(KEEP_ALIVES_PER_TIMEOUT))
+                .orElse(PERIOD_WITHOUT_WATCHDOG);
+    }
+
+    /**
+     * Starts the heartbeat if there is a service manager.
+     *
+     * @param healthy checks whether the VRRP event loop responds; may block
+     * @param status supplies the line that {@code systemctl status} shows
+     */
+    public static SystemdWatchdog start(SystemdNotifier notifier, BooleanSupplier healthy, Supplier<String> status) {
+        SystemdWatchdog watchdog = new SystemdWatchdog(notifier, healthy, status);
+        if (notifier.isPresent()) {
+            // Use a platform thread: it must run even if all carriers of virtual threads are blocked.
+            Thread.ofPlatform().daemon().name("heartbeat").start(watchdog::run);
+        }
+        return watchdog;
+    }
+
+    /** Signals that the status may have changed. Never blocks. */
+    public void changed() {
+        changes.release();
+    }
+
+    /**
+     * Reports shutdown and stops checking the event loop. Shutdown has its own time limit, and the watchdog must not
+     * interrupt a hand-over.
+     */
+    public void stopping() {
+        notifier.stopping();
+        stopping = true;
+        changes.release();
+    }
+
+    @Override
+    public void close() {
+        closed = true;
+        changes.release();
+    }
+
+    private void run() {
+        long nextKeepAlive = System.nanoTime();
+        while (!closed) {
+            if (System.nanoTime() - nextKeepAlive >= 0) {
+                nextKeepAlive = System.nanoTime() + period.toNanos();
+                if (notifier.watchdog().isPresent() && (stopping || healthy.getAsBoolean())) {
+                    notifier.alive();
+                }
+            }
+            sendStatusIfChanged();
+            try {
+                if (changes.tryAcquire(Math.max(0, nextKeepAlive - System.nanoTime()), TimeUnit.NANOSECONDS)) {
+                    changes.drainPermits();
+                }
+            } catch (InterruptedException e) {
+                return;
+            }
+        }
+    }
+
+    private void sendStatusIfChanged() {
+        String currentStatus = stopping ? "leaving" : status.get();
+        if (!currentStatus.equals(lastStatus)) {
+            lastStatus = currentStatus;
+            notifier.status(currentStatus);
+        }
+    }
+}

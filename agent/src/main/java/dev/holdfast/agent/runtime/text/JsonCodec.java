@@ -1,0 +1,210 @@
+package dev.holdfast.agent.runtime.text;
+
+import com.fasterxml.jackson.annotation.JsonSetter;
+import com.fasterxml.jackson.annotation.Nulls;
+import com.fasterxml.jackson.core.JsonFactory;
+import com.fasterxml.jackson.core.JsonGenerator;
+import com.fasterxml.jackson.core.JsonParser;
+import com.fasterxml.jackson.databind.DeserializationContext;
+import com.fasterxml.jackson.databind.DeserializationFeature;
+import com.fasterxml.jackson.databind.JsonDeserializer;
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.JsonSerializer;
+import com.fasterxml.jackson.databind.MapperFeature;
+import com.fasterxml.jackson.databind.ObjectMapper;
+import com.fasterxml.jackson.databind.SerializationFeature;
+import com.fasterxml.jackson.databind.SerializerProvider;
+import com.fasterxml.jackson.databind.cfg.MapperConfig;
+import com.fasterxml.jackson.databind.introspect.Annotated;
+import com.fasterxml.jackson.databind.introspect.AnnotatedClass;
+import com.fasterxml.jackson.databind.introspect.AnnotatedParameter;
+import com.fasterxml.jackson.databind.introspect.JacksonAnnotationIntrospector;
+import com.fasterxml.jackson.databind.json.JsonMapper;
+import com.fasterxml.jackson.databind.module.SimpleModule;
+import com.fasterxml.jackson.databind.node.ArrayNode;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import com.fasterxml.jackson.databind.node.TextNode;
+import dev.holdfast.swarm.core.finding.Code;
+import dev.holdfast.swarm.core.finding.Finding;
+import dev.holdfast.swarm.core.reason.LabelledEnum;
+import java.io.IOException;
+import java.lang.reflect.RecordComponent;
+import java.time.DateTimeException;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import java.util.function.Function;
+import java.util.function.UnaryOperator;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Converts records to and from JSON for the control socket, the HTTP API and {@code --json} output. Strings may
+ * come from other hosts, so they are sanitized with {@link Printable} in both directions.
+ */
+public final class JsonCodec {
+    /** Bounds parsed timestamps, because larger values would overflow when they are formatted. */
+    private static final long MAX_EPOCH_SECONDS = 1L << 40;
+
+    /** By default, Jackson would cache thousands of field names that clients invent. */
+    private static final ObjectMapper JSON = JsonMapper.builder(JsonFactory.builder()
+                    .disable(JsonFactory.Feature.CANONICALIZE_FIELD_NAMES)
+                    .build())
+            .annotationIntrospector(new Conventions())
+            .disable(DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES)
+            .disable(MapperFeature.AUTO_DETECT_IS_GETTERS)
+            .enable(SerializationFeature.ORDER_MAP_ENTRIES_BY_KEYS)
+            .addModule(convert(Instant.class, String.class, Instant::toString, JsonCodec::parseInstant))
+            .addModule(convert(Duration.class, Long.class, Duration::toMillis, Duration::ofMillis))
+            .addModule(convert(Finding.class, Problem.class, Problem::of, Problem::finding))
+            .build();
+
+    private JsonCodec() {}
+
+    /** Returns the value as a single line of JSON. */
+    public static String write(Object value) {
+        return tree(value).toString();
+    }
+
+    /** Returns the value as JSON without sanitizing its strings, for storage in a file. */
+    public static String verbatim(Object value) {
+        return JSON.valueToTree(value).toString();
+    }
+
+    /** Returns the value as pretty-printed JSON. */
+    public static String indented(Object value) {
+        return tree(value).toPrettyString();
+    }
+
+    /** Parses and sanitizes JSON, and binds it to a type. */
+    public static <T> T read(String json, Class<T> type) throws IOException {
+        return read(parse(json), type);
+    }
+
+    /** Binds a tree to a type, and rejects a JSON null. */
+    public static <T> T read(JsonNode tree, Class<T> type) throws IOException {
+        T value = JSON.treeToValue(tree, type);
+        if (value == null) {
+            throw new IOException("no value");
+        }
+        return value;
+    }
+
+    /** Parses JSON into a tree with sanitized strings. */
+    public static JsonNode parse(String json) throws IOException {
+        return filtered(JSON.readTree(json), Printable::line);
+    }
+
+    /** Converts a value into a tree with sanitized strings. */
+    public static JsonNode tree(Object value) {
+        return filtered(JSON.valueToTree(value), Printable::line);
+    }
+
+    /**
+     * Returns a copy of the tree with the filter applied to each key and string. The value of a "remedy" key is only
+     * passed through {@link Printable#lines}, because it consists of several lines of instructions.
+     */
+    public static JsonNode filtered(JsonNode node, UnaryOperator<String> filter) {
+        return switch (node) {
+            case ObjectNode object -> {
+                ObjectNode copy = object.objectNode();
+                object.forEachEntry((name, value) -> copy.set(
+                        filter.apply(name), filtered(value, name.equals("remedy") ? Printable::lines : filter)));
+                yield copy;
+            }
+            case ArrayNode array ->
+                array.arrayNode()
+                        .addAll(array.valueStream()
+                                .map(item -> filtered(item, filter))
+                                .toList());
+            case TextNode text -> TextNode.valueOf(filter.apply(text.asText()));
+            default -> node;
+        };
+    }
+
+    private static Instant parseInstant(String text) {
+        Instant time = Instant.parse(text);
+        if (Math.abs(time.getEpochSecond()) > MAX_EPOCH_SECONDS) {
+            throw new DateTimeException("out of range");
+        }
+        return time;
+    }
+
+    /** Returns a module that represents a type in JSON by converting it to and from another type. */
+    private static <T, J> SimpleModule convert(
+            Class<T> type, Class<J> jsonType, Function<T, J> toJson, Function<J, T> fromJson) {
+        return new SimpleModule(type.getName())
+                .addSerializer(type, new JsonSerializer<T>() {
+                    @Override
+                    public void serialize(T value, JsonGenerator out, SerializerProvider context) throws IOException {
+                        context.defaultSerializeValue(toJson.apply(value), out);
+                    }
+                })
+                .addDeserializer(type, new JsonDeserializer<T>() {
+                    @Override
+                    public T deserialize(JsonParser in, DeserializationContext context) throws IOException {
+                        return fromJson.apply(context.readValue(in, jsonType));
+                    }
+                });
+    }
+
+    /** The JSON form of a {@link Finding}, as documented for users. */
+    record Problem(
+            String code,
+            String severity,
+            String key,
+            String subject,
+            String text,
+            String remedy,
+            String host,
+            boolean remote,
+            List<Finding> effects) {
+        static Problem of(Finding finding) {
+            return new Problem(
+                    finding.code().label(),
+                    finding.severity().label(),
+                    finding.key(),
+                    finding.subject(),
+                    finding.text(),
+                    String.join("\n", finding.remedy()),
+                    finding.host(),
+                    finding.remote(),
+                    finding.effects());
+        }
+
+        Finding finding() {
+            return new Finding(Code.of(code), subject, text, remedy.lines().toList(), host, remote, effects);
+        }
+    }
+
+    /**
+     * Writes a {@link LabelledEnum} as its label, and defines how missing record components are read: a string,
+     * collection or primitive gets its empty value, and any other component is required unless it is optional.
+     */
+    private static final class Conventions extends JacksonAnnotationIntrospector {
+        private static final long serialVersionUID = 1L;
+
+        @Override
+        public String[] findEnumValues(MapperConfig<?> config, AnnotatedClass type, Enum<?>[] values, String[] names) {
+            return Stream.of(values)
+                    .map(value -> value instanceof LabelledEnum labelled ? labelled.label() : value.name())
+                    .toArray(String[]::new);
+        }
+
+        @Override
+        public JsonSetter.Value findSetterInfo(Annotated member) {
+            if (!(member instanceof AnnotatedParameter parameter)
+                    || !parameter.getDeclaringClass().isRecord()) {
+                return super.findSetterInfo(member);
+            }
+            RecordComponent component = parameter.getDeclaringClass().getRecordComponents()[parameter.getIndex()];
+            if (component.getAnnotatedType().isAnnotationPresent(Nullable.class)) {
+                return JsonSetter.Value.construct(Nulls.SET, Nulls.FAIL);
+            }
+            boolean hasEmpty = member.getType().isPrimitive()
+                    || member.getType().isContainerType()
+                    || member.getRawType() == String.class;
+            return JsonSetter.Value.construct(hasEmpty ? Nulls.AS_EMPTY : Nulls.FAIL, Nulls.FAIL);
+        }
+    }
+}

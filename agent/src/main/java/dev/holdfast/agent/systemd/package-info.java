@@ -1,5 +1,0 @@
-/** Reports readiness, status and watchdog keep-alives to systemd, using the sd_notify(3) protocol. */
-@NullMarked
-package dev.holdfast.agent.systemd;
-
-import org.jspecify.annotations.NullMarked;

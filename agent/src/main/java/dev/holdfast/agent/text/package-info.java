@@ -1,5 +1,0 @@
-/** Output helpers: plain-text formatting, JSON encoding, and the sanitizing of untrusted strings. */
-@NullMarked
-package dev.holdfast.agent.text;
-
-import org.jspecify.annotations.NullMarked;

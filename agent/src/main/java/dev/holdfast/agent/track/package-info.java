@@ -1,8 +1,0 @@
-/**
- * Trackers: health checks of scripts, ports, files, processes, interfaces and the Swarm. As in keepalived, their
- * results change a VRRP instance's priority or put it into FAULT. Start at {@code Trackers}.
- */
-@NullMarked
-package dev.holdfast.agent.track;
-
-import org.jspecify.annotations.NullMarked;

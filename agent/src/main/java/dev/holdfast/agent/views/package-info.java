@@ -1,8 +1,0 @@
-/**
- * Collects the status reports of all hosts, and serves them to the command line, the web status page, the
- * metrics and the alerts. {@code StatusService} is the entry point.
- */
-@NullMarked
-package dev.holdfast.agent.views;
-
-import org.jspecify.annotations.NullMarked;

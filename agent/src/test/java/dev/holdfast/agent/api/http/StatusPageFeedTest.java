@@ -1,0 +1,140 @@
+package dev.holdfast.agent.api.http;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.ObjectMapper;
+import com.fasterxml.jackson.databind.node.JsonNodeFactory;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import dev.holdfast.agent.api.http.ServerSentEvents.Feed;
+import dev.holdfast.agent.monitoring.history.Event;
+import dev.holdfast.agent.monitoring.status.ClusterReport;
+import dev.holdfast.agent.monitoring.status.HostReport;
+import dev.holdfast.agent.monitoring.status.Reports;
+import dev.holdfast.agent.runtime.schedule.Scheduler;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.atomic.AtomicInteger;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+
+/** Tests when the status page's feed polls and publishes, with a real scheduler and a fake source. */
+@Timeout(60)
+class StatusPageFeedTest {
+    private static final Duration TIMEOUT = Duration.ofSeconds(20);
+
+    private final FakeSource source = new FakeSource();
+    private final Scheduler scheduler = new Scheduler();
+    private final StatusPageFeed feed = new StatusPageFeed(source, scheduler);
+
+    /** Simulates this host, "a", and one peer, "b". A test can make either of them fail or hang. */
+    private static final class FakeSource implements StatusPageFeed.Source {
+        private final AtomicInteger adverts = new AtomicInteger();
+        private final AtomicInteger asked = new AtomicInteger();
+        private final CountDownLatch gate = new CountDownLatch(1);
+        private volatile String state = "BACKUP";
+        private volatile boolean wedged;
+        private volatile boolean hung;
+        private volatile String error = "";
+
+        @Override
+        public List<Event> history() {
+            return List.of();
+        }
+
+        @Override
+        public Optional<HostReport> own() {
+            return wedged ? Optional.empty() : Optional.of(status("a", state));
+        }
+
+        @Override
+        public List<ClusterReport.Agent> others() throws InterruptedException {
+            asked.incrementAndGet();
+            if (hung) {
+                gate.await();
+            }
+            return List.of(new ClusterReport.Agent(
+                    "10.0.0.2", "", false, error.isEmpty() ? status("b", "BACKUP") : null, 0, error, null, null));
+        }
+
+        private HostReport status(String node, String state) {
+            ObjectNode status = JsonNodeFactory.instance.objectNode().put("node", node);
+            status.putArray("instances")
+                    .addObject()
+                    .put("state", state)
+                    .put("advertsReceived", adverts.incrementAndGet());
+            return Reports.read(Reports.host(status), HostReport.class);
+        }
+    }
+
+    @AfterEach
+    void close() {
+        source.gate.countDown();
+        scheduler.close();
+        feed.close();
+    }
+
+    private static JsonNode read(Optional<Feed.Version> version) throws Exception {
+        return new ObjectMapper().readTree(version.orElseThrow().json());
+    }
+
+    @Test
+    void publishesLocalAndPeerReports() throws Exception {
+        JsonNode cluster = read(feed.complete(TIMEOUT));
+        assertThat(cluster.path("complete").asBoolean()).isTrue();
+        assertThat(cluster.at("/agents/0/self").asBoolean()).isTrue();
+        assertThat(cluster.at("/agents/0/status/node").asText()).isEqualTo("a");
+        assertThat(cluster.at("/agents/1/status/node").asText()).isEqualTo("b");
+    }
+
+    @Test
+    void publishesLocalChangeWhilePeerHangs() throws Exception {
+        source.hung = true;
+        Feed.Version first = feed.next(0, TIMEOUT).orElseThrow();
+        source.state = "MASTER";
+        feed.changed();
+        JsonNode cluster = read(feed.next(first.number(), TIMEOUT));
+        assertThat(cluster.at("/agents/0/status/instances/0/state").asText()).isEqualTo("MASTER");
+        assertThat(cluster.path("complete").asBoolean()).isFalse();
+    }
+
+    @Test
+    void doesNotPublishWhenOnlyCountersChange() throws Exception {
+        Feed.Version version = feed.complete(TIMEOUT).orElseThrow();
+        int advertsBefore = source.adverts.get();
+        assertThat(feed.next(version.number(), Duration.ofMillis(2500))).isEmpty();
+        assertThat(source.adverts.get()).as("the source is still polled").isGreaterThan(advertsBefore);
+        assertThat(version.json()).doesNotContain("advertsReceived");
+    }
+
+    @Test
+    void keepsNameOfPeerThatStopsResponding() throws Exception {
+        feed.complete(TIMEOUT);
+        source.error = "connection refused";
+        await().atMost(TIMEOUT).until(() -> {
+            JsonNode other = read(feed.complete(TIMEOUT)).at("/agents/1");
+            return other.path("error").asText().equals("connection refused")
+                    && other.path("node").asText().equals("b")
+                    && other.path("answeredAt").isTextual();
+        });
+    }
+
+    @Test
+    void reportsUnresponsiveLocalEventLoop() throws Exception {
+        source.wedged = true;
+        assertThat(read(feed.next(0, TIMEOUT)).at("/agents/0/error").asText()).contains("event loop");
+    }
+
+    @Test
+    void pollsOnlyOnDemandAndStopsWaitingWhenClosed() throws Exception {
+        assertThat(source.asked).hasValue(0);
+        feed.complete(TIMEOUT);
+        assertThat(source.asked.get()).isPositive();
+        feed.close();
+        assertThat(feed.next(Long.MAX_VALUE, TIMEOUT)).isEmpty();
+    }
+}

@@ -1,0 +1,207 @@
+package dev.holdfast.agent.cli.doctor;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.holdfast.agent.Fixtures;
+import dev.holdfast.config.UnsafeScriptPath;
+import dev.holdfast.config.UnsafeScriptPath.ScriptWritePolicy;
+import dev.holdfast.swarm.core.finding.Finding;
+import dev.holdfast.vrrp.engine.advert.ObservedAdvert;
+import dev.holdfast.vrrp.engine.host.InterfaceInfo;
+import dev.holdfast.vrrp.engine.spec.InstanceSpec;
+import dev.holdfast.vrrp.engine.spec.VipAddress;
+import dev.holdfast.vrrp.net.IpAddress;
+import java.nio.file.Path;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/**
+ * Tests the individual checks of {@link Doctor} with made-up interfaces, adverts and system settings. In the
+ * tables, the last column is the expected result, usually the labels of the findings.
+ */
+class DoctorChecksTest {
+    /** An instance with the address 10.0.0.70/24 on eth0 and the virtual router id 51. */
+    private static final InstanceSpec SPEC = Fixtures.spec("VI_1", 51, 100);
+
+    private static final ConfigFix CONFIG_FIX = new ConfigFix(Path.of("/etc/holdfast/holdfast.conf"), true);
+
+    private static List<String> labels(List<Finding> findings) {
+        return findings.stream().map(finding -> finding.code().label()).toList();
+    }
+
+    private static ObservedAdvert advert(String source, int id, int priority, String... addresses) {
+        return new ObservedAdvert(
+                IpAddress.parse(source),
+                id,
+                priority,
+                Set.copyOf(Arrays.stream(addresses).map(IpAddress::parse).toList()),
+                ObservedAdvert.Settings.USUAL);
+    }
+
+    @ParameterizedTest
+    @CsvSource(textBlock = """
+            eth1, true,  true,  10.0.0.60/24,              interface-missing
+            eth0, false, false, 10.0.0.60/24,              interface-down
+            eth0, true,  false, 10.0.0.60/24,              no-carrier
+            eth0, true,  true,  10.0.1.60/24,              no-address-in-prefix
+            eth0, true,  true,  10.0.0.70/24,              no-address-in-prefix
+            eth0, true,  true,  10.0.0.60/16,              prefix-mismatch
+            eth0, true,  true,  10.0.0.60/24,              ''
+            eth0, true,  true,  10.0.0.60/24 10.0.0.70/24, ''
+            """)
+    void reportsMissingDownOrMisaddressedInterface(
+            String name, boolean up, boolean carrier, String addresses, String expected) {
+        InterfaceInfo nic = new InterfaceInfo(
+                2,
+                name,
+                up,
+                carrier,
+                Stream.of(addresses.split(" ", -1)).map(VipAddress::parse).toList());
+        Set<IpAddress> virtual = Set.of(IpAddress.parse("10.0.0.70"));
+        assertThat(String.join(" ", labels(InterfaceCheck.card(SPEC, List.of(nic), virtual, CONFIG_FIX))))
+                .isEqualTo(expected);
+    }
+
+    @Test
+    void acceptsHostRouteOutsideInterfaceSubnet() {
+        InstanceSpec spec = InstanceSpec.builder("VI_1", "eth0", 51)
+                .addresses(List.of(VipAddress.parse("203.0.113.10/32")))
+                .build();
+        InterfaceInfo nic = new InterfaceInfo(2, "eth0", true, true, List.of(VipAddress.parse("10.0.0.60/24")));
+        assertThat(InterfaceCheck.card(spec, List.of(nic), Set.of(), CONFIG_FIX))
+                .isEmpty();
+    }
+
+    @Test
+    void reportsInterfaceThatIsBridgePort() {
+        assertThat(InterfaceCheck.port(SPEC, _ -> Optional.empty(), CONFIG_FIX)).isEmpty();
+        List<Finding> findings = InterfaceCheck.port(
+                SPEC, name -> name.equals("eth0") ? Optional.of("br0") : Optional.empty(), CONFIG_FIX);
+        assertThat(labels(findings)).containsExactly("interface-is-port");
+        assertThat(findings.getFirst().remedy().getFirst()).contains("write br0 as interface of VI_1");
+    }
+
+    @Test
+    void reportsRouterIdUsedForOtherAddresses() {
+        assertThat(OtherRoutersCheck.adverts(SPEC, List.of(advert("10.0.0.61", 51, 90, "10.0.0.70")), CONFIG_FIX))
+                .isEmpty();
+        assertThat(OtherRoutersCheck.adverts(SPEC, List.of(advert("10.0.0.1", 50, 90, "10.0.0.99")), CONFIG_FIX))
+                .isEmpty();
+        List<Finding> findings = OtherRoutersCheck.adverts(
+                SPEC,
+                List.of(advert("10.0.0.1", 51, 90, "10.0.0.99"), advert("10.0.0.1", 52, 90, "10.0.0.98")),
+                CONFIG_FIX);
+        assertThat(labels(findings)).containsExactly("vrid-in-use");
+        assertThat(findings.getFirst().text()).contains("10.0.0.1 uses", "10.0.0.99");
+        assertThat(findings.getFirst().remedy().getFirst())
+                .startsWith(
+                        "printf '\\n%s\\n' 'holdfast.vrrp.instances.VI_1.virtual-router-id = 53' >> /etc/holdfast/holdfast.conf")
+                .contains("on all hosts; stop the BACKUPs first");
+    }
+
+    @Test
+    void reportsTwoMastersUnlessOneIsResigning() {
+        ObservedAdvert master = advert("10.0.0.61", 51, 90, "10.0.0.70");
+        assertThat(labels(OtherRoutersCheck.adverts(
+                        SPEC, List.of(master, advert("10.0.0.62", 51, 80, "10.0.0.70")), CONFIG_FIX)))
+                .containsExactly("two-masters");
+        assertThat(OtherRoutersCheck.adverts(
+                        SPEC, List.of(master, advert("10.0.0.62", 51, 0, "10.0.0.70")), CONFIG_FIX))
+                .isEmpty();
+    }
+
+    /** The capability bits are 0x1000 for NET_ADMIN, 0x2000 for NET_RAW and 0x800000 for SYS_NICE. */
+    @ParameterizedTest
+    @CsvSource(textBlock = """
+            ffffffffffffffff, true,  ''
+            803000,           true,  ''
+            3000,             true,  real-time-refused
+            3000,             false, ''
+            2000,             false, capability-missing
+            0,                true,  capability-missing capability-missing real-time-refused
+            """)
+    void reportsMissingCapabilities(String hexBits, boolean realTime, String expected) {
+        long effective = Long.parseUnsignedLong(hexBits, 16);
+        assertThat(String.join(" ", labels(SystemSettingsCheck.capabilities(effective, realTime))))
+                .isEqualTo(expected);
+    }
+
+    @Test
+    void reportsSysctlThatSuppressesArpReplies() {
+        Map<String, String> kernel = Map.of("net.ipv4.conf.all.arp_ignore", "8", "net.ipv4.conf.eth0.arp_ignore", "1");
+        assertThat(SystemSettingsCheck.kernel(SPEC, key -> Optional.ofNullable(kernel.get(key))))
+                .extracting(finding -> String.join("\n", finding.remedy()))
+                .containsExactly("sysctl -w net.ipv4.conf.all.arp_ignore=0");
+        assertThat(SystemSettingsCheck.kernel(SPEC, _ -> Optional.of("1"))).isEmpty();
+    }
+
+    @Test
+    void writesVlanDotAsSlashInSysctlName() {
+        InstanceSpec vlan = InstanceSpec.builder("VI_1", "eth0.100", 51)
+                .addresses(SPEC.addresses())
+                .build();
+        assertThat(SystemSettingsCheck.kernel(vlan, _ -> Optional.of("8")))
+                .extracting(finding -> String.join("\n", finding.remedy()))
+                .contains("sysctl -w net.ipv4.conf.eth0/100.arp_ignore=0");
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"KeepConfiguration=static", " KeepConfiguration = yes "})
+    void reportsNetworkdUnlessItKeepsAddresses(String line) {
+        String link = "ADMIN_STATE=configured\nNETWORK_FILE=/etc/systemd/network/10-lan.network\n";
+        assertThat(SystemSettingsCheck.networkd("eth0", link, "[Network]\n" + line + "\n"))
+                .isEmpty();
+        assertThat(SystemSettingsCheck.networkd("eth0", link, "[Network]\nDHCP=yes\n# " + line + "\n"))
+                .extracting(finding -> String.join("\n", finding.remedy()))
+                .containsExactly("mkdir -p /etc/systemd/network/10-lan.network.d && printf"
+                        + " '[Network]\\nKeepConfiguration=static\\n' >"
+                        + " /etc/systemd/network/10-lan.network.d/holdfast.conf && networkctl reload");
+        assertThat(SystemSettingsCheck.networkd("eth0", "ADMIN_STATE=unmanaged\n", ""))
+                .isEmpty();
+    }
+
+    @Test
+    void reportsKeepalivedWithSameRouterId() {
+        assertThat(labels(OtherRoutersCheck.keepalived(SPEC, List.of(Fixtures.spec("other", 51, 1)))))
+                .containsExactly("keepalived-beside");
+        assertThat(OtherRoutersCheck.keepalived(SPEC, List.of(Fixtures.spec("other", 52, 1))))
+                .isEmpty();
+    }
+
+    @ParameterizedTest
+    @CsvSource(textBlock = """
+            keepalived,                      /etc/keepalived/keepalived.conf
+            keepalived -n -f /a.conf,        /a.conf
+            keepalived --use-file=/a.conf,   /a.conf
+            keepalived --use-file /a.conf,   /a.conf
+            """)
+    void findsKeepalivedConfigurationInCommandLine(String commandLine, Path expected) {
+        assertThat(HostFacts.configuration(commandLine.replace(' ', '\0'))).isEqualTo(expected);
+    }
+
+    @ParameterizedTest
+    @CsvSource(textBlock = """
+            false, false, false, script-missing
+            true,  false, false, script-not-executable
+            true,  true,  true,  script-writable-by-others
+            true,  true,  false, ''
+            """)
+    void reportsMissingNonExecutableOrWritableScript(
+            boolean exists, boolean executable, boolean writable, String expected) {
+        Path path = Path.of("/x");
+        UnsafeScriptPath unsafe =
+                new UnsafeScriptPath(path, ScriptWritePolicy.GROUP, "any user can change /x", "chmod");
+        ScriptCheck.Program program = new ScriptCheck.Program(
+                path, exists, executable, writable ? Optional.of(unsafe) : Optional.empty(), ScriptWritePolicy.GROUP);
+
+        assertThat(String.join(" ", labels(ScriptCheck.check(program)))).isEqualTo(expected);
+    }
+}

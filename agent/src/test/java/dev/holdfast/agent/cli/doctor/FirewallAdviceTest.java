@@ -1,0 +1,50 @@
+package dev.holdfast.agent.cli.doctor;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.holdfast.agent.monitoring.firewall.FirewallProbes;
+import java.util.Map;
+import org.junit.jupiter.api.Test;
+
+/**
+ * Tests the commands that {@link FirewallAdvice} suggests for firewalls that the end-to-end tests do not cover.
+ */
+class FirewallAdviceTest {
+    /** Returns the remedy for a lost inbound overlay packet, given the output of each firewall command. */
+    private static String remedyFor(Map<String, String> outputs) {
+        RequiredTraffic overlay = RequiredTraffic.udp("packets", RequiredTraffic.OVERLAY_PORT);
+        boolean inbound = true;
+        boolean droppedBySender = false;
+        FirewallProbes.Lost lost = new FirewallProbes.Lost(overlay, "b", "a", "10.0.0.61", inbound, droppedBySender);
+        FirewallAdvice advice = new FirewallAdvice(command -> outputs.getOrDefault(command, ""));
+        return String.join("\n", advice.problem(lost).remedy());
+    }
+
+    @Test
+    void suggestsFirewalldRuleWithoutReload() {
+        assertThat(remedyFor(Map.of("iptables -S INPUT", "-P INPUT ACCEPT\n", "nft list chains", """
+                table inet firewalld {
+                  chain filter_INPUT {
+                    type filter hook input priority filter + 10; policy accept;
+                  }
+                }
+                """)))
+                .contains("source address=10.0.0.61 port port=4789 protocol=udp", "firewall-cmd --permanent")
+                .doesNotContain("--reload");
+    }
+
+    @Test
+    void suggestsUfwRuleRestrictedToSender() {
+        assertThat(remedyFor(Map.of(
+                        "iptables -S INPUT",
+                        "-P INPUT DROP\n-A INPUT -j ufw-before-input",
+                        "ufw status",
+                        "Status: active")))
+                .startsWith("ufw allow from 10.0.0.61 to any port 4789 proto udp   # and for every other node");
+    }
+
+    @Test
+    void pointsToNetworkIfHostHasNoFirewall() {
+        assertThat(remedyFor(Map.of())).contains("the switch or the cloud's firewall");
+    }
+}

@@ -1,0 +1,318 @@
+package dev.holdfast.agent.failover.notify;
+
+import static dev.holdfast.agent.Fixtures.read;
+import static dev.holdfast.agent.Fixtures.sh;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
+
+import dev.holdfast.agent.failover.notify.NotifyEvent.State;
+import dev.holdfast.config.ConfigFixtures;
+import dev.holdfast.config.NotifyConfig;
+import dev.holdfast.config.NotifyConfig.Hook;
+import dev.holdfast.config.UnsafeScriptPath.ScriptWritePolicy;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermissions;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
+
+/**
+ * Tests the order, limits and safety checks of notify hooks. The hooks are real shell scripts that append to a
+ * log file, and closing the notifier waits for them to finish.
+ */
+class NotifyHooksTest {
+    private static final Duration TIMEOUT = Duration.ofSeconds(20);
+
+    @TempDir
+    private Path folder;
+
+    private Path log;
+    private NotifyHooks notifier;
+
+    @BeforeEach
+    void start() {
+        log = folder.resolve("log");
+        notifier = new NotifyHooks(20, () -> false);
+    }
+
+    @AfterEach
+    void killRemainingHooks() throws InterruptedException {
+        notifier.close(Duration.ZERO);
+    }
+
+    @ParameterizedTest
+    @EnumSource(mode = EnumSource.Mode.MATCH_NONE, names = ".*_PRIORITY")
+    void runsStateHookThenGenericHookWithKeepalivedArguments(State state) throws InterruptedException {
+        notifier.replaceHooks(Map.of("VI_1", allHooks()));
+        notifier.transition(new NotifyEvent("VI_1", state, 100));
+        notifier.close(TIMEOUT);
+        assertThat(read(log).lines()).containsExactly(state + ": ", "any: INSTANCE VI_1 " + state + " 100");
+        assertThat(notifier.totals().succeeded()).containsEntry("VI_1", 2L);
+    }
+
+    @Test
+    void runsOnlyDedicatedHookWhenCompetingMasterStepsDown() throws InterruptedException {
+        List<Hook> others = List.of(loggingHook("other"));
+        notifier.replaceHooks(Map.of(
+                "VI_1",
+                new NotifyConfig(
+                        others, others, others, others, others, TIMEOUT, false, List.of(loggingHook("rival")))));
+        notifier.rivalGone(new NotifyEvent("VI_1", State.MASTER, 100));
+        notifier.close(TIMEOUT);
+        assertThat(read(log).lines()).containsExactly("rival: ");
+    }
+
+    @Test
+    void runsShortHooksSequentiallyInTransitionOrder() throws InterruptedException {
+        // The MASTER hook is slow, so the later hooks would overtake it if they did not wait.
+        List<Hook> genericHooks = List.of(loggingHook("any"), loggingHook("again"));
+        List<Hook> masterHooks = List.of(slowLoggingHook("own"));
+        notifier.replaceHooks(Map.of("VI_1", config(genericHooks, masterHooks, /* fault= */ List.of(), TIMEOUT)));
+        notifier.transition(new NotifyEvent("VI_1", State.MASTER, 1));
+        notifier.transition(new NotifyEvent("VI_1", State.BACKUP, 2));
+        notifier.transition(new NotifyEvent("VI_1", State.MASTER, 3));
+        notifier.close(TIMEOUT);
+        assertThat(read(log).lines())
+                .containsExactly(
+                        "own begins",
+                        "own: ",
+                        "any: INSTANCE VI_1 MASTER 1",
+                        "again: INSTANCE VI_1 MASTER 1",
+                        "any: INSTANCE VI_1 BACKUP 2",
+                        "again: INSTANCE VI_1 BACKUP 2",
+                        "own begins",
+                        "own: ",
+                        "any: INSTANCE VI_1 MASTER 3",
+                        "again: INSTANCE VI_1 MASTER 3");
+    }
+
+    @Test
+    void clearsFailureOfHookRemovedByReload() throws InterruptedException {
+        NotifyConfig broken = forEveryState(ConfigFixtures.hook("/bin/false"));
+        notifier.replaceHooks(Map.of("VI_1", broken));
+        notifier.transition(new NotifyEvent("VI_1", State.MASTER, 1));
+        notifier.close(TIMEOUT);
+        notifier.replaceHooks(Map.of("VI_1", broken));
+        assertThat(notifier.totals().failing()).hasSize(1);
+        notifier.replaceHooks(Map.of("VI_1", forEveryState(ConfigFixtures.hook("/bin/true")), "VI_2", broken));
+        assertThat(notifier.totals().failing()).isEmpty();
+    }
+
+    @Test
+    void clearsFailureOfRepairedHookDirectory() throws Exception {
+        Path directory = folder.resolve("notify.d");
+        NotifyEvent event = new NotifyEvent("VI_1", State.MASTER, 1);
+        notifier.replaceHooks(Map.of("VI_1", forEveryState(ConfigFixtures.hook(directory.toString()))));
+        notifier.transition(event);
+        await().until(() -> notifier.totals().failing().size() == 1);
+        Path broken = Files.createSymbolicLink(Files.createDirectory(directory).resolve("10-a"), Path.of("/bin/false"));
+        notifier.transition(event);
+        await().until(() -> notifier.totals().failing().toString().contains("10-a"));
+        assertThat(notifier.totals().failing()).hasSize(1);
+        Files.delete(broken);
+        notifier.transition(event);
+        notifier.close(TIMEOUT);
+        assertThat(notifier.totals().failing()).isEmpty();
+    }
+
+    @Test
+    void doesNotRunOtherUsersProgramFromStickyDirectoryAsRoot() throws Exception {
+        assumeTrue("root".equals(System.getProperty("user.name")), "the permission check applies only to root");
+        Path sticky = Files.setAttribute(Files.createDirectory(folder.resolve("tmp")), "unix:mode", 01777);
+        Path planted = Files.writeString(sticky.resolve("hook"), "#!/bin/sh\necho ran >" + log + "\n");
+        Files.setAttribute(planted, "unix:mode", 0755);
+        Files.setAttribute(planted, "unix:uid", 65534);
+        notifier.replaceHooks(Map.of(
+                "VI_1",
+                forEveryState(ConfigFixtures.hook(planted.toString()), ConfigFixtures.hook(sticky.toString()))));
+        notifier.transition(new NotifyEvent("VI_1", State.MASTER, 1));
+        notifier.close(TIMEOUT);
+        assertThat(log).doesNotExist();
+        assertThat(notifier.totals().failed()).containsEntry("VI_1", 2L);
+    }
+
+    @Test
+    void runsProgramsOfHookDirectoryInNameOrder() throws Exception {
+        Path directory = Files.createDirectory(folder.resolve("notify.d"));
+        for (String name :
+                List.of("20-b.sh", "10-a", "30-c", ".hidden", "40-d~", "50-e.bak", "60-f.dpkg-old", "data")) {
+            Path program =
+                    Files.writeString(directory.resolve(name), "#!/bin/sh\necho \"" + name + " $*\" >>" + log + "\n");
+            program.toFile().setExecutable(!name.equals("data"));
+        }
+        Files.createDirectory(directory.resolve("00-folder"));
+        notifier.replaceHooks(
+                Map.of("VI_1", forEveryState(ConfigFixtures.hook(directory.toString(), "mine"), loggingHook("after"))));
+        notifier.transition(new NotifyEvent("VI_1", State.MASTER, 100));
+        notifier.close(TIMEOUT);
+        assertThat(read(log).lines())
+                .containsExactly(
+                        "10-a mine INSTANCE VI_1 MASTER 100",
+                        "20-b.sh mine INSTANCE VI_1 MASTER 100",
+                        "30-c mine INSTANCE VI_1 MASTER 100",
+                        "after: INSTANCE VI_1 MASTER 100");
+        assertThat(notifier.totals().succeeded()).containsEntry("VI_1", 4L);
+    }
+
+    /** A FAULT hook must not be delayed by long work that the MASTER hook has started. */
+    @Test
+    void startsNextHookAfterMaxWaitWithoutKillingSlowOne() throws Exception {
+        Path gate = folder.resolve("gate");
+        Hook slow = ConfigFixtures.hook(
+                sh("while [ ! -e $1 ]; do sleep 0.02; done; echo late >>$2", gate.toString(), log.toString()));
+        List<Hook> masterHooks = List.of(slow);
+        List<Hook> faultHooks = List.of(loggingHook("now"));
+        notifier.replaceHooks(
+                Map.of("VI_1", config(/* generic= */ List.of(), masterHooks, faultHooks, Duration.ofMillis(50))));
+        notifier.transition(new NotifyEvent("VI_1", State.MASTER, 1));
+        notifier.transition(new NotifyEvent("VI_1", State.FAULT, 2));
+        await().until(() -> read(log).equals("now: \n"));
+        Files.createFile(gate);
+        await().until(() -> read(log).endsWith("late\n"));
+        assertThat(notifier.totals().failed()).isEmpty();
+    }
+
+    @Test
+    void runsHookAsConfiguredUser() throws Exception {
+        assumeTrue("root".equals(System.getProperty("user.name")), "switching users requires root");
+        Files.createFile(log);
+        Files.setPosixFilePermissions(folder, PosixFilePermissions.fromString("rwxr-xr-x"));
+        Files.setPosixFilePermissions(log, PosixFilePermissions.fromString("rw-rw-rw-"));
+        notifier.replaceHooks(Map.of(
+                "VI_1",
+                forEveryState(new Hook(
+                        sh("id -un >>$1", log.toString()),
+                        Optional.of("nobody"),
+                        Optional.empty(),
+                        ScriptWritePolicy.ROOT))));
+        notifier.transition(new NotifyEvent("VI_1", State.MASTER, 1));
+        notifier.close(TIMEOUT);
+        assertThat(read(log)).isEqualTo("nobody\n");
+    }
+
+    @Test
+    void skipsWorldWritableProgramInHookDirectoryAsRoot() throws Exception {
+        assumeTrue("root".equals(System.getProperty("user.name")), "the permission check applies only to root");
+        Path directory = Files.createDirectory(folder.resolve("notify.d"));
+        Files.setPosixFilePermissions(folder, PosixFilePermissions.fromString("rwxr-xr-x"));
+        for (String name : List.of("10-open", "20-safe")) {
+            Path program = Files.writeString(directory.resolve(name), "#!/bin/sh\necho " + name + " >>" + log + "\n");
+            Files.setPosixFilePermissions(
+                    program, PosixFilePermissions.fromString(name.equals("10-open") ? "rwxrwxrwx" : "rwxr-xr-x"));
+        }
+        notifier.replaceHooks(Map.of("VI_1", forEveryState(ConfigFixtures.hook(directory.toString()))));
+        notifier.transition(new NotifyEvent("VI_1", State.MASTER, 1));
+        notifier.close(TIMEOUT);
+        assertThat(read(log)).isEqualTo("20-safe\n");
+        assertThat(notifier.totals().failed()).containsEntry("VI_1", 1L);
+    }
+
+    @Test
+    void killsHookAtTimeout() throws InterruptedException {
+        Hook hung = new Hook(
+                sh("sleep 600"), Optional.empty(), Optional.of(Duration.ofMillis(300)), ScriptWritePolicy.GROUP);
+        notifier.replaceHooks(Map.of("VI_1", forEveryState(hung, loggingHook("next"))));
+        notifier.transition(new NotifyEvent("VI_1", State.MASTER, 100));
+        notifier.close(TIMEOUT);
+        assertThat(read(log)).isEqualTo("next: INSTANCE VI_1 MASTER 100\n");
+        assertThat(notifier.totals().failed()).containsEntry("VI_1", 1L);
+        assertThat(notifier.totals().succeeded()).containsEntry("VI_1", 1L);
+    }
+
+    @Test
+    void doesNotDelayOtherInstanceWhileHookHangs() {
+        notifier.replaceHooks(Map.of(
+                "VI_1",
+                forEveryState(ConfigFixtures.hook(sh("sleep 600"))),
+                "VI_2",
+                forEveryState(loggingHook("free"))));
+        notifier.transition(new NotifyEvent("VI_1", State.MASTER, 100));
+        notifier.transition(new NotifyEvent("VI_2", State.MASTER, 90));
+        await().until(() -> read(log).equals("free: INSTANCE VI_2 MASTER 90\n"));
+    }
+
+    @Test
+    void killsOldestHookWhenQueueIsFull() throws Exception {
+        notifier = new NotifyHooks(2, () -> false);
+        Hook logPriorityAndHang = ConfigFixtures.hook(sh("echo $5 >>$1; sleep 600", log.toString()));
+        notifier.replaceHooks(Map.of("VI_1", config(List.of(logPriorityAndHang), List.of(), List.of(), Duration.ZERO)));
+        for (int priority = 1; priority <= 4; priority++) {
+            String last = priority + "\n";
+            notifier.transition(new NotifyEvent("VI_1", State.BACKUP, priority));
+            await().until(() -> read(log).endsWith(last));
+        }
+        assertThat(notifier.totals().dropped()).containsEntry("VI_1", 2L);
+        await().until(() -> countProcessesWithArgument(log) == 2);
+    }
+
+    @Test
+    void killsRunningHooksOnClose() throws InterruptedException {
+        notifier.replaceHooks(
+                Map.of("VI_1", forEveryState(ConfigFixtures.hook(sh("echo begun >>$1; sleep 600", log.toString())))));
+        notifier.transition(new NotifyEvent("VI_1", State.STOP, 100));
+        await().until(() -> read(log).equals("begun\n"));
+        long before = System.nanoTime();
+        notifier.close(Duration.ofMillis(100));
+        assertThat(Duration.ofNanos(System.nanoTime() - before)).isLessThan(Duration.ofSeconds(10));
+        await().until(() -> countProcessesWithArgument(log) == 0);
+    }
+
+    @Test
+    void keepsHooksOfOtherInstancesWhenAdding() throws InterruptedException {
+        notifier.replaceHooks(Map.of("OLD", forEveryState(loggingHook("old"))));
+        notifier.addHooks(Map.of("NEW", forEveryState(loggingHook("new"))));
+        notifier.transition(new NotifyEvent("OLD", State.STOP, 1));
+        await().until(() -> read(log).equals("old: INSTANCE OLD STOP 1\n"));
+        notifier.replaceHooks(Map.of("NEW", forEveryState(loggingHook("new"))));
+        notifier.transition(new NotifyEvent("OLD", State.STOP, 2));
+        notifier.transition(new NotifyEvent("NEW", State.BACKUP, 3));
+        notifier.close(TIMEOUT);
+        assertThat(read(log)).isEqualTo("old: INSTANCE OLD STOP 1\nnew: INSTANCE NEW BACKUP 3\n");
+    }
+
+    private static long countProcessesWithArgument(Path argument) {
+        return ProcessHandle.current()
+                .descendants()
+                .filter(process -> String.join(" ", process.info().arguments().orElse(new String[0]))
+                        .contains(argument.toString()))
+                .count();
+    }
+
+    private NotifyConfig allHooks() {
+        return ConfigFixtures.hooks(
+                List.of(loggingHook("any")),
+                List.of(loggingHook("MASTER")),
+                List.of(loggingHook("BACKUP")),
+                List.of(loggingHook("FAULT")),
+                List.of(loggingHook("STOP")));
+    }
+
+    private static NotifyConfig config(List<Hook> generic, List<Hook> master, List<Hook> fault, Duration maxWait) {
+        List<Hook> none = List.of();
+        return new NotifyConfig(generic, master, none, fault, none, maxWait, false, none);
+    }
+
+    private static NotifyConfig forEveryState(Hook... hooks) {
+        return ConfigFixtures.hooks(List.of(hooks), List.of(), List.of(), List.of(), List.of());
+    }
+
+    /** Returns a hook that appends the mark and its arguments to the log. */
+    private Hook loggingHook(String mark) {
+        return ConfigFixtures.hook(sh("f=$1; m=$2; shift 2; echo \"$m: $*\" >>$f", log.toString(), mark));
+    }
+
+    /** Returns a hook that logs its start, sleeps for 200 ms, and then logs the mark and its arguments. */
+    private Hook slowLoggingHook(String mark) {
+        return ConfigFixtures.hook(
+                sh("f=$1; m=$2; shift 2; echo $m begins >>$f; sleep 0.2; echo \"$m: $*\" >>$f", log.toString(), mark));
+    }
+}

@@ -1,0 +1,180 @@
+package dev.holdfast.agent.failover.track;
+
+import static dev.holdfast.agent.Fixtures.read;
+import static dev.holdfast.agent.Fixtures.spec;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import dev.holdfast.config.ConfigFixtures;
+import dev.holdfast.config.InstanceConfig;
+import dev.holdfast.config.NotifyConfig;
+import dev.holdfast.config.TrackConfig.TrackerReference;
+import dev.holdfast.config.TrackerConfig.FileConfig;
+import dev.holdfast.config.TrackerKind;
+import dev.holdfast.vrrp.policy.EffectivePriority;
+import dev.holdfast.vrrp.policy.RiseFall;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.ConcurrentHashMap;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/**
+ * Tests how the number in a tracked file changes an instance's base priority of 100, as keepalived.conf(5)
+ * specifies.
+ */
+class FileTrackerTest {
+    @TempDir
+    private Path folder;
+
+    private final Map<String, EffectivePriority> priorities = new ConcurrentHashMap<>();
+    private final Trackers trackers = new Trackers(priorities::put, new LatestSwarmSnapshot(() -> false, () -> false));
+
+    @AfterEach
+    void stopTrackers() {
+        trackers.close();
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "20, 1, false, 120, false",
+        "-20, 1, false, 80, false",
+        "10, 2, false, 120, false",
+        "10, -2, false, 80, false",
+        "10, 2, true, 80, false",
+        "0, 1, false, 100, false",
+        "'  7 seven', 1, false, 107, false",
+        "253, 1, false, 254, false",
+        "9999999999999999999999, 1, false, 254, false",
+        "-253, 1, false, 1, false",
+        "-254, 1, false, 100, true",
+        "1, -254, false, 100, true",
+        "1, 254, true, 100, true",
+        "-99999999999, 1, false, 100, true",
+        "0, 0, false, 100, false",
+        "1, 0, false, 100, true",
+        "-1, 0, false, 100, true",
+        "0, 0, true, 100, true",
+        "1, 0, true, 100, false"
+    })
+    void addsValueTimesWeightToPriority(String text, int weight, boolean reverse, int priority, boolean fault)
+            throws IOException {
+        Path file = Files.writeString(folder.resolve("number"), text);
+        track(config(file, Optional.empty(), false), weight, reverse);
+        await().until(() -> status().state() == RiseFall.State.UP);
+        awaitPriority(new EffectivePriority(priority, fault ? List.of("file f") : List.of()));
+    }
+
+    @ParameterizedTest
+    @CsvSource({"/dev/null, not a regular file", "/proc/version, no number", "number, symbolic links"})
+    void keepsValueAndReportsReasonWhenFileIsUnreadable(Path target, String reason) throws IOException {
+        Path file = Files.writeString(folder.resolve("number"), "5");
+        track(config(file, Optional.empty(), false), 1, false);
+        awaitPriority(new EffectivePriority(105, List.of()));
+        Files.move(Files.createSymbolicLink(folder.resolve("new"), target), file, StandardCopyOption.ATOMIC_MOVE);
+        await().until(() -> status().detail().contains(reason));
+        assertThat(status().value()).isEqualTo(5);
+        assertThat(status().state()).isEqualTo(RiseFall.State.UP);
+        Files.move(Files.writeString(folder.resolve("new"), "5"), file, StandardCopyOption.ATOMIC_MOVE);
+        await().until(() -> status().detail().equals("value 5"));
+    }
+
+    @Test
+    void followsChangesAndTreatsMissingFileAsZero() throws IOException {
+        Path file = folder.resolve("later").resolve("number");
+        track(config(file, Optional.empty(), false), 1, false);
+        await().until(() -> status().state() == RiseFall.State.UP);
+        assertThat(status().detail()).isEqualTo("no such file, value 0");
+        Files.createDirectory(file.getParent());
+        Files.writeString(file, "5\n");
+        awaitPriority(new EffectivePriority(105, List.of()));
+        Files.move(Files.writeString(folder.resolve("new"), "-5\n"), file, StandardCopyOption.ATOMIC_MOVE);
+        awaitPriority(new EffectivePriority(95, List.of()));
+        assertThat(status()).isEqualTo(new TrackerStatus("f", TrackerKind.FILE, RiseFall.State.UP, -5, "value -5"));
+        Files.delete(file);
+        awaitPriority(new EffectivePriority(100, List.of()));
+    }
+
+    @ParameterizedTest
+    @CsvSource({"''", "seven", "7seven", "0x7", "-"})
+    void keepsValueWhenContentIsNotNumeric(String text) throws IOException {
+        Path file = Files.writeString(folder.resolve("number"), "5");
+        track(config(file, Optional.empty(), false), 1, false);
+        awaitPriority(new EffectivePriority(105, List.of()));
+        Files.writeString(file, text);
+        await().during(Duration.ofMillis(200))
+                .until(() -> new EffectivePriority(105, List.of()).equals(priorities.get("VI_1")));
+    }
+
+    @Test
+    void doesNotBlockOnFifo() throws Exception {
+        Path fifo = folder.resolve("fifo");
+        assertThat(new ProcessBuilder("mkfifo", fifo.toString()).start().waitFor())
+                .isZero();
+        track(config(fifo, Optional.of(7), true), 1, false);
+        Files.delete(fifo);
+        await().until(() -> status().state() == RiseFall.State.UP);
+    }
+
+    @ParameterizedTest
+    @CsvSource({", false, 7", ", true, 7", "3, false, 3", "3, true, 7"})
+    void writesInitialValueOnlyIfMissingOrOverwriteIsSet(String existingContent, boolean overwrite, int expected)
+            throws IOException {
+        Path file = folder.resolve("number");
+        if (existingContent != null) {
+            Files.writeString(file, existingContent);
+        }
+        track(config(file, Optional.of(7), overwrite), 1, false);
+        awaitPriority(new EffectivePriority(100 + expected, List.of()));
+        assertThat(read(file).strip()).isEqualTo(Integer.toString(expected));
+    }
+
+    @Test
+    void keepsValueAndFileAcrossReload() throws IOException {
+        Path file = folder.resolve("number");
+        track(config(file, Optional.of(7), true), 1, false);
+        awaitPriority(new EffectivePriority(107, List.of()));
+        Files.writeString(file, "8");
+        awaitPriority(new EffectivePriority(108, List.of()));
+        priorities.clear();
+        FileConfig slower = new FileConfig("f", file, Duration.ofMillis(30), Optional.of(7), true, 1, false);
+        track(slower, 2, false);
+        assertThat(priorities).containsEntry("VI_1", new EffectivePriority(116, List.of()));
+        Files.writeString(file, "9");
+        awaitPriority(new EffectivePriority(118, List.of()));
+    }
+
+    private static FileConfig config(Path file, Optional<Integer> initValue, boolean overwrite) {
+        return new FileConfig("f", file, Duration.ofMillis(10), initValue, overwrite, 1, false);
+    }
+
+    private void track(FileConfig file, int weight, boolean reverse) {
+        InstanceConfig instance = new InstanceConfig(
+                spec("VI_1", 51, 100),
+                ConfigFixtures.track(
+                        List.of(),
+                        List.of(),
+                        List.of(),
+                        List.of(new TrackerReference("f", weight, reverse)),
+                        List.of()),
+                NotifyConfig.NONE);
+        trackers.apply(ConfigFixtures.vrrp(List.of(instance), List.of(file)));
+    }
+
+    private TrackerStatus status() {
+        return trackers.contributions("VI_1").getFirst().tracker();
+    }
+
+    private void awaitPriority(EffectivePriority expected) {
+        await().until(() -> expected.equals(priorities.get("VI_1")));
+    }
+}

@@ -1,0 +1,258 @@
+package dev.holdfast.agent.failover.track;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import dev.holdfast.agent.Fixtures;
+import dev.holdfast.config.ConfigFixtures;
+import dev.holdfast.config.InstanceConfig;
+import dev.holdfast.config.NotifyConfig;
+import dev.holdfast.config.TrackConfig;
+import dev.holdfast.config.TrackConfig.SwarmTracking;
+import dev.holdfast.swarm.core.cluster.ConnectionFault;
+import dev.holdfast.swarm.core.cluster.EngineFault;
+import dev.holdfast.swarm.core.cluster.Manager;
+import dev.holdfast.swarm.core.cluster.SwarmNode;
+import dev.holdfast.swarm.core.cluster.SwarmSnapshot;
+import dev.holdfast.swarm.core.cluster.SwarmState;
+import dev.holdfast.swarm.host.LocalAddresses;
+import dev.holdfast.vrrp.policy.EffectivePriority;
+import java.net.InetAddress;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/**
+ * Tests how snapshots of the Swarm translate into this host's health, and so into the priority of its VRRP
+ * instance.
+ */
+@Timeout(60)
+class SwarmProbeTest {
+
+    private static SwarmSnapshot snapshot(
+            long nanos, SwarmState state, @Nullable ConnectionFault fault, SwarmNode... nodes) {
+        List<Manager> managers = List.of(nodes).stream()
+                .map(SwarmNode::manager)
+                .filter(manager -> manager != null)
+                .toList();
+        return new SwarmSnapshot(
+                state,
+                "detail",
+                fault,
+                "me",
+                "10.0.0.1",
+                managers,
+                List.of(nodes),
+                null,
+                nanos,
+                EngineFault.NONE,
+                SwarmSnapshot.LocalState.OTHER);
+    }
+
+    private static SwarmNode localNode(String state, String availability, boolean leader) {
+        return new SwarmNode(
+                "me",
+                "a",
+                "manager",
+                availability,
+                state,
+                "10.0.0.1",
+                7,
+                Set.of(),
+                new Manager("me", "a", null, "", leader),
+                SwarmNode.Traits.NONE);
+    }
+
+    private static SwarmNode otherNode(boolean leader) {
+        return new SwarmNode(
+                "other",
+                "b",
+                "manager",
+                "active",
+                "ready",
+                "10.0.0.2",
+                7,
+                Set.of(),
+                new Manager("other", "b", null, "", leader),
+                SwarmNode.Traits.NONE);
+    }
+
+    /** The outcome of a check, as used in the test tables. */
+    enum Health {
+        HEALTHY,
+        UNHEALTHY,
+        UNKNOWN
+    }
+
+    private static Health healthOf(Optional<ProbeResult> result) {
+        if (result.isEmpty()) {
+            return Health.UNKNOWN;
+        }
+        return result.get().success() ? Health.HEALTHY : Health.UNHEALTHY;
+    }
+
+    private static LatestSwarmSnapshot.Poll pollOfSwarmMember(SwarmSnapshot snapshot, boolean othersCanServe) {
+        return new LatestSwarmSnapshot.Poll(snapshot, /* beforeFirstSwarm= */ false, () -> othersCanServe, () -> false);
+    }
+
+    private static LatestSwarmSnapshot.Poll pollOfNewHost(SwarmSnapshot snapshot, boolean othersCanServe) {
+        return new LatestSwarmSnapshot.Poll(snapshot, /* beforeFirstSwarm= */ true, () -> othersCanServe, () -> false);
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "ready,        active, HEALTHY",
+        "ready,        pause,  HEALTHY",
+        "ready,        drain,  UNHEALTHY",
+        "down,         active, UNHEALTHY",
+        "disconnected, active, UNHEALTHY",
+        "unknown,      active, HEALTHY",
+    })
+    void evaluatesNodeStateAndAvailability(String state, String availability, Health expected) {
+        SwarmSnapshot snapshot =
+                snapshot(1, SwarmState.HAS_LEADER, null, localNode(state, availability, false), otherNode(true));
+        assertThat(healthOf(SwarmProbe.health(pollOfSwarmMember(snapshot, false), SwarmTracking.ON)))
+                .isEqualTo(expected);
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "DOCKER_DOWN, NOT_RUNNING,       UNHEALTHY",
+        "DOCKER_DOWN, NO_ANSWER,         UNHEALTHY",
+        "DOCKER_DOWN, PERMISSION_DENIED, UNKNOWN",
+        "DOCKER_DOWN, NOT_UNDERSTOOD,    UNKNOWN",
+        "INACTIVE,    ,                  UNHEALTHY",
+        "LOCKED,      ,                  UNHEALTHY",
+        "BROKEN,      ,                  UNHEALTHY",
+        "STARTING,    ,                  UNKNOWN",
+        "ELECTING,    ,                  UNKNOWN",
+        "NO_LEADER,   ,                  HEALTHY",
+        "WORKER,      ,                  HEALTHY",
+        "HAS_LEADER,  ,                  UNHEALTHY",
+    })
+    void evaluatesSwarmState(SwarmState state, @Nullable ConnectionFault fault, Health expected) {
+        // The snapshot lists no nodes, so HAS_LEADER means that this node was removed from the Swarm.
+        SwarmSnapshot snapshot = snapshot(1, state, fault);
+        assertThat(healthOf(SwarmProbe.health(pollOfSwarmMember(snapshot, false), SwarmTracking.ON)))
+                .isEqualTo(expected);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"10.0.0.21, true, UNHEALTHY", "10.0.0.21, false, UNKNOWN", "10.0.0.1, true, UNKNOWN"})
+    void failsAfterAddressChangeOnlyIfOthersCanServe(String address, boolean othersCanServe, Health expected) {
+        InetAddress currentAddress = InetAddress.ofLiteral(address);
+        LocalAddresses host = new LocalAddresses() {
+            @Override
+            public Set<InetAddress> current() {
+                return Set.of(currentAddress);
+            }
+
+            @Override
+            public Source sourceFor(InetAddress other) {
+                return new Source("eth0", currentAddress);
+            }
+        };
+        var poll = pollOfSwarmMember(snapshot(1, SwarmState.NO_LEADER, null), othersCanServe);
+        assertThat(healthOf(SwarmProbe.lostAddress(poll, Set.of(), host))).isEqualTo(expected);
+        assertThat(SwarmProbe.lostAddress(poll, Set.of(InetAddress.ofLiteral("10.0.0.1")), host))
+                .as("the node address is a virtual address")
+                .isEmpty();
+    }
+
+    @ParameterizedTest
+    @CsvSource({"INACTIVE,", "DOCKER_DOWN, NOT_RUNNING", "DOCKER_DOWN, NO_ANSWER"})
+    void ignoresDockerInAutoModeUntilHostHasJoinedSwarm(SwarmState state, ConnectionFault fault) {
+        SwarmSnapshot snapshot = snapshot(1, state, fault);
+        var newHost = pollOfNewHost(snapshot, /* othersCanServe= */ false);
+        var newHostNextToSwarm = pollOfNewHost(snapshot, /* othersCanServe= */ true);
+        var formerMember = pollOfSwarmMember(snapshot, /* othersCanServe= */ false);
+
+        assertThat(healthOf(SwarmProbe.health(newHost, SwarmTracking.AUTO))).isEqualTo(Health.HEALTHY);
+        assertThat(SwarmProbe.whileWaiting(newHost, SwarmTracking.AUTO)).isEmpty();
+        assertThat(SwarmProbe.health(newHostNextToSwarm, SwarmTracking.AUTO).map(ProbeResult::value))
+                .contains(SwarmProbe.IN_DOUBT);
+        assertThat(healthOf(SwarmProbe.health(formerMember, SwarmTracking.AUTO)))
+                .isEqualTo(Health.UNHEALTHY);
+        assertThat(healthOf(SwarmProbe.health(newHost, SwarmTracking.ON))).isEqualTo(Health.UNHEALTHY);
+    }
+
+    /** A host with one VRRP instance of priority 100 that tracks the Swarm. */
+    private static final class TrackingHost implements AutoCloseable {
+        private volatile boolean isInDoubt;
+        private final LatestSwarmSnapshot polls = new LatestSwarmSnapshot(() -> false, () -> isInDoubt);
+        private final Trackers trackers = new Trackers((_, _) -> {}, polls);
+        private long nanos;
+
+        TrackingHost(SwarmTracking tracking) {
+            TrackConfig track =
+                    new TrackConfig(List.of(), List.of(), List.of(), List.of(), List.of(), Optional.of(tracking));
+            trackers.apply(ConfigFixtures.vrrp(
+                    List.of(new InstanceConfig(Fixtures.spec("VI_1", 51, 100), track, NotifyConfig.NONE)), List.of()));
+        }
+
+        /** Publishes the same Swarm state repeatedly until the instance has the expected priority. */
+        void publishUntil(EffectivePriority expected, SwarmState state, SwarmNode... nodes) {
+            await().until(() -> {
+                polls.polled(snapshot(++nanos, state, null, nodes), true);
+                return trackers.effective("VI_1", 100).equals(expected);
+            });
+        }
+
+        @Override
+        public void close() {
+            trackers.close();
+        }
+    }
+
+    private static EffectivePriority priority(int priority) {
+        return new EffectivePriority(priority, List.of());
+    }
+
+    private static EffectivePriority fault() {
+        return new EffectivePriority(100, List.of("swarm health"));
+    }
+
+    @Test
+    void clearsFaultWhenLeaderIsLostSoThatHostCanHeal() {
+        try (TrackingHost host = new TrackingHost(SwarmTracking.ON)) {
+            host.publishUntil(fault(), SwarmState.HAS_LEADER, localNode("down", "active", false), otherNode(true));
+            host.publishUntil(priority(100), SwarmState.NO_LEADER);
+        }
+    }
+
+    /** The host must not be in FAULT, because it still has to take over if the MASTER fails. */
+    @Test
+    void doesNotPreemptAfterHealUntilRejoined() {
+        try (TrackingHost host = new TrackingHost(SwarmTracking.ON)) {
+            host.publishUntil(priority(100), SwarmState.NO_LEADER);
+            host.isInDoubt = true;
+            host.publishUntil(new EffectivePriority(100, List.of(), true), SwarmState.NO_LEADER);
+            host.publishUntil(priority(100), SwarmState.WORKER);
+        }
+    }
+
+    /** A starting Docker daemon accepts a request but responds only ten seconds later, so no new snapshot arrives. */
+    @Test
+    void faultsDuringDockerRestartWithoutFurtherSnapshots() {
+        try (TrackingHost host = new TrackingHost(SwarmTracking.ON)) {
+            host.publishUntil(priority(100), SwarmState.HAS_LEADER, localNode("ready", "active", true));
+            host.polls.polled(snapshot(++host.nanos, SwarmState.DOCKER_DOWN, ConnectionFault.NOT_RUNNING), true);
+            await().atMost(Duration.ofSeconds(30))
+                    .until(() -> host.trackers.effective("VI_1", 100).equals(fault()));
+        }
+    }
+
+    /** If no other host can serve, a slow Docker daemon is better than none. */
+    @ParameterizedTest
+    @CsvSource({"true, UNHEALTHY", "false, UNKNOWN"})
+    void failsOnHangingDockerOnlyIfOthersCanServe(boolean othersCanServe, Health expected) {
+        var poll = pollOfSwarmMember(snapshot(1, SwarmState.DOCKER_DOWN, ConnectionFault.NO_ANSWER), othersCanServe);
+        assertThat(healthOf(SwarmProbe.whileWaiting(poll, SwarmTracking.ON))).isEqualTo(expected);
+    }
+}

@@ -1,0 +1,368 @@
+package dev.holdfast.agent.failover.track;
+
+import dev.holdfast.agent.config.Command;
+import dev.holdfast.config.ConfigFixtures;
+import dev.holdfast.config.InstanceConfig;
+import dev.holdfast.config.NotifyConfig;
+import dev.holdfast.config.TrackConfig.TrackerReference;
+import dev.holdfast.config.TrackerConfig.ScriptConfig;
+import dev.holdfast.config.TrackerKind;
+import dev.holdfast.config.VrrpConfig;
+import dev.holdfast.vrrp.engine.status.LinkState;
+import dev.holdfast.vrrp.policy.EffectivePriority;
+import dev.holdfast.vrrp.policy.RiseFall;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermissions;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.ConcurrentHashMap;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import static dev.holdfast.agent.Fixtures.instance;
+import static dev.holdfast.agent.Fixtures.read;
+import static dev.holdfast.agent.Fixtures.script;
+import static dev.holdfast.agent.Fixtures.sh;
+import static dev.holdfast.agent.Fixtures.spec;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
+
+/**
+ * Tests script and interface trackers, and their effect on instance "VI_1" with base priority 100. The scripts
+ * really run; many succeed only while a marker file exists.
+ */
+class TrackersTest {
+    @TempDir
+    private Path folder;
+
+    private final Map<String, EffectivePriority> priorities = new ConcurrentHashMap<>();
+    private final Trackers trackers = new Trackers(priorities::put, new LatestSwarmSnapshot(() -> false, () -> false));
+
+    @AfterEach
+    void stopTrackers() {
+        trackers.close();
+    }
+
+    @Test
+    void faultsWhileUnweightedScriptFails() throws Exception {
+        Path healthyMarker = folder.resolve("healthy");
+        Files.createFile(healthyMarker);
+        trackers.apply(config(fileCheck("apiserver", healthyMarker), unweighted("apiserver")));
+        awaitState("apiserver", RiseFall.State.UP);
+        Files.delete(healthyMarker);
+        awaitPriority(new EffectivePriority(100, List.of("script apiserver")));
+        Files.createFile(healthyMarker);
+        awaitPriority(new EffectivePriority(100, List.of()));
+    }
+
+    /** The NUL character makes the probe throw. That must not kill the tracker's thread and leave a stale result. */
+    @Test
+    void faultsWhenProbeThrows() {
+        trackers.apply(config(script("s", "/bin/true", "/\0"), unweighted("s")));
+        awaitPriority(new EffectivePriority(100, List.of("script s")));
+    }
+
+    @Test
+    void lowersPriorityByWeightWhileScriptFails() throws Exception {
+        Path healthyMarker = folder.resolve("healthy");
+        trackers.apply(config(fileCheck("s", healthyMarker), weighted("s", -30)));
+        awaitPriority(new EffectivePriority(70, List.of()));
+        Files.createFile(healthyMarker);
+        awaitPriority(new EffectivePriority(100, List.of()));
+    }
+
+    @Test
+    void doesNotPreemptBeforeFirstResult() {
+        ScriptConfig endless = endlessScript("endless").build();
+        trackers.apply(config(endless, unweighted("endless")));
+        awaitPriority(new EffectivePriority(100, List.of(), true));
+        assertThat(statuses("VI_1"))
+                .containsExactly(new TrackerStatus("endless", TrackerKind.SCRIPT, RiseFall.State.UNKNOWN, 0, ""));
+    }
+
+    @Test
+    void ignoresTrackerAddedByReloadUntilFirstResult() {
+        trackers.apply(ConfigFixtures.vrrp(
+                List.of(new InstanceConfig(
+                        spec("VI_1", 51, 100), ConfigFixtures.track(List.of(), List.of()), NotifyConfig.NONE)),
+                List.of()));
+        awaitPriority(new EffectivePriority(100, List.of()));
+        trackers.apply(config(script("slow", "/bin/sleep", "600"), unweighted("slow")));
+        assertThat(priorities).containsEntry("VI_1", new EffectivePriority(100, List.of()));
+    }
+
+    @Test
+    void killsHungScriptBeforeRunningItAgain() {
+        Path starts = folder.resolve("starts");
+        trackers.apply(
+                config(script("hung", "/bin/sh", "-c", "echo $$ >>" + starts + "; sleep 600"), unweighted("hung")));
+        awaitPriority(new EffectivePriority(100, List.of("script hung")));
+        assertThat(trackers.contributions("VI_1").getFirst().tracker().detail()).isEqualTo("killed after 300 ms");
+        await().until(() -> read(starts).lines().count() >= 3);
+        List<String> pids = read(starts).lines().toList();
+        pids.subList(0, 2).forEach(pid -> assertThat(Path.of("/proc", pid)).doesNotExist());
+    }
+
+    @Test
+    void requiresConsecutiveFailuresToGoDown() throws Exception {
+        Path runs = folder.resolve("runs");
+        Path healthyMarker = Files.createFile(folder.resolve("healthy"));
+        Command logResult = sh(
+                "if [ -e $1 ]; then echo up >>$2; else echo down >>$2; exit 1; fi",
+                healthyMarker.toString(),
+                runs.toString());
+        ScriptConfig counting = new ScriptBuilder("s", logResult).fall(4).build();
+        trackers.apply(config(counting, unweighted("s")));
+        awaitState("s", RiseFall.State.UP);
+        Files.delete(healthyMarker);
+        awaitPriority(new EffectivePriority(100, List.of("script s")));
+        assertThat(read(runs).lines().filter("down"::equals).count()).isGreaterThanOrEqualTo(4);
+    }
+
+    @Test
+    void reportsFailureThresholdWhileStillUp() throws Exception {
+        Path healthyMarker = Files.createFile(folder.resolve("healthy"));
+        ScriptConfig tolerant = new ScriptBuilder("s", sh("test -e $1", healthyMarker.toString()))
+                .fall(10_000)
+                .build();
+        trackers.apply(config(tolerant, unweighted("s")));
+        awaitState("s", RiseFall.State.UP);
+        Files.delete(healthyMarker);
+        await().until(() -> trackers.contributions("VI_1")
+                .getFirst()
+                .tracker()
+                .detail()
+                .endsWith("; DOWN after 10000 failures in a row"));
+    }
+
+    @Test
+    void failsScriptOfUnknownUser() {
+        ScriptConfig ofUnknownUser =
+                new ScriptBuilder("s", sh("exit 0")).user("nobody-of-that-name").build();
+        trackers.apply(config(ofUnknownUser, unweighted("s")));
+        awaitState("s", RiseFall.State.DOWN);
+        assertThat(trackers.contributions("VI_1").getFirst().tracker().detail())
+                .contains("no user \"nobody-of-that-name\"");
+    }
+
+    @Test
+    void failsWorldWritableScriptAsRoot() throws Exception {
+        assumeTrue("root".equals(System.getProperty("user.name")), "the permission check applies only to root");
+        Path program = Files.writeString(folder.resolve("check.sh"), "#!/bin/sh\nexit 0\n");
+        Files.setPosixFilePermissions(program, PosixFilePermissions.fromString("rwxr-xr-x"));
+        trackers.apply(config(script("s", program.toString()), unweighted("s")));
+        awaitState("s", RiseFall.State.UP);
+        Files.setPosixFilePermissions(program, PosixFilePermissions.fromString("rwxrwxrwx"));
+        awaitPriority(new EffectivePriority(100, List.of("script s")));
+        assertThat(trackers.contributions("VI_1").getFirst().tracker().detail())
+                .contains("any user can change " + program);
+    }
+
+    @Test
+    void faultsWhileInterfaceIsMissingOrWithoutCarrier() {
+        trackers.linkChanged("eth1", LinkState.UP);
+        InstanceConfig missing = new InstanceConfig(
+                spec("VI_1", 51, 100),
+                ConfigFixtures.track(List.of(), List.of(unweighted("nowhere0"))),
+                NotifyConfig.NONE);
+        InstanceConfig present = new InstanceConfig(
+                spec("VI_2", 52, 100), ConfigFixtures.track(List.of(), List.of(unweighted("eth1"))), NotifyConfig.NONE);
+        trackers.apply(ConfigFixtures.vrrp(List.of(missing, present), List.of()));
+        awaitPriority(new EffectivePriority(100, List.of("interface nowhere0")));
+        await().until(() -> trackers.contributions("VI_2").getFirst().tracker().state() == RiseFall.State.UP);
+        await().until(() -> new EffectivePriority(100, List.of()).equals(priorities.get("VI_2")));
+
+        trackers.linkChanged("eth1", LinkState.NO_CARRIER);
+        await().until(() -> new EffectivePriority(100, List.of("interface eth1")).equals(priorities.get("VI_2")));
+        assertThat(trackers.contributions("VI_2").getFirst().tracker().detail()).isEqualTo("no carrier");
+        trackers.linkChanged("nowhere0", LinkState.UP);
+        awaitPriority(new EffectivePriority(100, List.of()));
+    }
+
+    @Test
+    void keepsUnchangedTrackerRunningAcrossReload() {
+        Path starts = folder.resolve("starts");
+        ScriptConfig once = new ScriptBuilder("s", sh("echo run >>$1; exit 1", starts.toString()))
+                .interval(Duration.ofHours(1))
+                .build();
+        trackers.apply(config(once, weighted("s", -10)));
+        awaitPriority(new EffectivePriority(90, List.of()));
+        trackers.apply(config(once, weighted("s", -20)));
+        assertThat(priorities).containsEntry("VI_1", new EffectivePriority(80, List.of()));
+        assertThat(read(starts)).isEqualTo("run\n");
+    }
+
+    @ParameterizedTest
+    @CsvSource({"UP, UP", "DOWN, DOWN", "UNKNOWN, UNKNOWN"})
+    void usesConfiguredInitialStateBeforeFirstResult(ScriptConfig.Init init, RiseFall.State expected) {
+        ScriptConfig endless = endlessScript("s").initialState(init).build();
+        trackers.apply(config(endless, unweighted("s")));
+        assertThat(trackers.contributions("VI_1").getFirst().tracker().state()).isEqualTo(expected);
+        assertThat(!priorities.get("VI_1").faults().isEmpty()).isEqualTo(expected == RiseFall.State.DOWN);
+    }
+
+    @Test
+    void requiresConsecutiveSuccessesAfterStartingDown() {
+        Path runs = folder.resolve("runs");
+        ScriptConfig succeeding = new ScriptBuilder("s", sh("echo run >>$1", runs.toString()))
+                .rise(3)
+                .initialState(ScriptConfig.Init.DOWN)
+                .build();
+        trackers.apply(config(succeeding, unweighted("s")));
+        awaitPriority(new EffectivePriority(100, List.of()));
+        assertThat(read(runs).lines().count()).isGreaterThanOrEqualTo(3);
+    }
+
+    @Test
+    void killsSuspendedScriptAndItsChildAtTimeout() {
+        Path pids = folder.resolve("pids");
+        trackers.apply(config(
+                script(
+                        "stopped",
+                        "/bin/sh",
+                        "-c",
+                        "sleep 600 & echo $! >>" + pids + "; echo $$ >>" + pids + "; kill -STOP $! $$"),
+                unweighted("stopped")));
+        awaitPriority(new EffectivePriority(100, List.of("script stopped")));
+        await().until(() -> read(pids).lines().count() >= 6);
+        read(pids).lines().limit(4).forEach(pid -> await().until(() -> !Files.exists(Path.of("/proc", pid))));
+    }
+
+    @Test
+    void carriesStateOverToChangedScript() throws Exception {
+        Path healthyMarker = folder.resolve("healthy");
+        trackers.apply(config(fileCheck("s", healthyMarker), weighted("s", -30)));
+        awaitPriority(new EffectivePriority(70, List.of()));
+        priorities.clear();
+        ScriptConfig endless = endlessScript("s").build();
+        trackers.apply(config(endless, weighted("s", -30)));
+        assertThat(trackers.effective("VI_1", 100)).isEqualTo(new EffectivePriority(70, List.of()));
+        // The unchanged priority is published again, because the reload may have recreated the instance.
+        assertThat(priorities).containsEntry("VI_1", new EffectivePriority(70, List.of()));
+    }
+
+    @Test
+    void doesNotRunUnreferencedScript() {
+        Path starts = folder.resolve("starts");
+        Path other = folder.resolve("other");
+        trackers.apply(ConfigFixtures.vrrp(
+                List.of(instance(spec("VI_1", 51, 100), unweighted("tracked"))),
+                List.of(
+                        script("tracked", "/bin/sh", "-c", "echo run >>" + other),
+                        script("unused", "/bin/sh", "-c", "echo run >>" + starts))));
+        await().until(() -> read(other).lines().count() >= 3);
+        assertThat(starts).doesNotExist();
+    }
+
+    private static VrrpConfig config(ScriptConfig script, TrackerReference tracked) {
+        return ConfigFixtures.vrrp(List.of(instance(spec("VI_1", 51, 100), tracked)), List.of(script));
+    }
+
+    private static ScriptConfig fileCheck(String name, Path file) {
+        return script(name, "/usr/bin/test", "-e", file.toString());
+    }
+
+    private void awaitPriority(EffectivePriority expected) {
+        await().until(() -> expected.equals(priorities.get("VI_1")));
+    }
+
+    private void awaitState(String name, RiseFall.State state) {
+        await().until(() ->
+                statuses("VI_1").stream().anyMatch(status -> status.name().equals(name) && status.state() == state));
+    }
+
+    private List<TrackerStatus> statuses(String instance) {
+        return trackers.contributions(instance).stream()
+                .map(TrackerEffect::tracker)
+                .toList();
+    }
+
+    @Test
+    void runsCheckScriptThatMentionsForceNewCluster() {
+        String check = "exit 1; docker swarm init --force-new-cluster";
+        trackers.apply(config(script("s", "/bin/sh", "-c", check), unweighted("s")));
+        awaitPriority(new EffectivePriority(100, List.of("script s")));
+        assertThat(trackers.contributions("VI_1").getFirst().tracker().detail()).isEqualTo("exit status 1");
+    }
+
+    /** Refers to a tracker without a weight, whose failure puts the instance into FAULT. */
+    private static TrackerReference unweighted(String name) {
+        return weighted(name, 0);
+    }
+
+    private static TrackerReference weighted(String name, int weight) {
+        return new TrackerReference(name, weight, /* reverse= */ false);
+    }
+
+    /** Starts building a script that yields no result during the test. */
+    private static ScriptBuilder endlessScript(String name) {
+        return new ScriptBuilder(name, sh("sleep 600")).timeout(Duration.ofHours(1));
+    }
+
+    /** Builds a script tracker that by default runs often and changes state after a single result. */
+    private static final class ScriptBuilder {
+        private final String name;
+        private final Command command;
+        private Duration interval = Duration.ofMillis(20);
+        private Duration timeout = Duration.ofSeconds(5);
+        private int rise = 1;
+        private int fall = 1;
+        private ScriptConfig.Init initialState = ScriptConfig.Init.UNKNOWN;
+        private Optional<String> user = Optional.empty();
+
+        ScriptBuilder(String name, Command command) {
+            this.name = name;
+            this.command = command;
+        }
+
+        ScriptBuilder interval(Duration value) {
+            interval = value;
+            return this;
+        }
+
+        ScriptBuilder timeout(Duration value) {
+            timeout = value;
+            return this;
+        }
+
+        ScriptBuilder rise(int value) {
+            rise = value;
+            return this;
+        }
+
+        ScriptBuilder fall(int value) {
+            fall = value;
+            return this;
+        }
+
+        ScriptBuilder initialState(ScriptConfig.Init value) {
+            initialState = value;
+            return this;
+        }
+
+        ScriptBuilder user(String value) {
+            user = Optional.of(value);
+            return this;
+        }
+
+        ScriptConfig build() {
+            return ConfigFixtures.script(
+                    name,
+                    command,
+                    interval,
+                    timeout,
+                    rise,
+                    fall,
+                    /* weight= */ 0,
+                    /* reverse= */ false,
+                    initialState,
+                    user);
+        }
+    }
+}

@@ -1,0 +1,160 @@
+package dev.holdfast.agent.monitoring.alerts;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.sun.net.httpserver.Headers;
+import com.sun.net.httpserver.HttpServer;
+import dev.holdfast.agent.monitoring.history.Event;
+import dev.holdfast.agent.monitoring.history.Recorder;
+import dev.holdfast.agent.runtime.schedule.Scheduler;
+import dev.holdfast.config.AlertsConfig;
+import dev.holdfast.config.AlertsConfig.Format;
+import dev.holdfast.config.AlertsConfig.Program;
+import dev.holdfast.config.AlertsConfig.Webhook;
+import dev.holdfast.config.Command;
+import dev.holdfast.config.UnsafeScriptPath.ScriptWritePolicy;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.net.ServerSocket;
+import java.net.URI;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Queue;
+import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.LinkedBlockingQueue;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Tests the delivery of alert messages to a real local HTTP server and to real shell commands. */
+@Timeout(120)
+class AlertsTest {
+    private static final Duration TIMEOUT = Duration.ofMinutes(1);
+
+    private record Request(String target, Headers headers, String body) {}
+
+    private final BlockingQueue<Request> requests = new LinkedBlockingQueue<>();
+    private final Queue<Integer> responseCodes = new ConcurrentLinkedQueue<>();
+    private final HttpServer server = HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
+
+    AlertsTest() throws IOException {
+        server.createContext("/", exchange -> {
+            try (exchange) {
+                requests.add(new Request(
+                        exchange.getRequestURI().toString(),
+                        exchange.getRequestHeaders(),
+                        new String(exchange.getRequestBody().readAllBytes(), UTF_8)));
+                exchange.getResponseHeaders().add("Location", "/elsewhere");
+                exchange.sendResponseHeaders(Objects.requireNonNullElse(responseCodes.poll(), 204), -1);
+            }
+        });
+        server.start();
+    }
+
+    @AfterEach
+    void stop() {
+        server.stop(0);
+    }
+
+    private static Webhook webhookOnPort(int port, Format format) {
+        return new Webhook(URI.create("http://me:p%40ss@127.0.0.1:" + port + "/hush?a=%2F"), format);
+    }
+
+    private Webhook webhook(Format format) {
+        return webhookOnPort(server.getAddress().getPort(), format);
+    }
+
+    private static Program shell(String line) {
+        return new Program(Command.of("/bin/sh", "-c", line), ScriptWritePolicy.EVERYBODY);
+    }
+
+    private static Message message(String text) {
+        return new Message(Message.Kind.RESOLVED, Event.Level.OK, "Well", text, List.of(), Instant.EPOCH, "a");
+    }
+
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', textBlock = """
+            JSON  | {"kind":"resolved","level":"ok","title":"Well","text":"<!here> é?","problems":[],"at":"1970-01-01T00:00:00Z","host":"a"}
+            SLACK | {"text":"Holdfast: Well\\n&lt;!here&gt; é?"}
+            NTFY  | <!here> é?
+            """)
+    void postsSanitizedMessageInTheConfiguredFormat(Format format, String body) throws InterruptedException {
+        assertThat(Delivery.attempt(webhook(format), message("<!here> é\r"), TIMEOUT))
+                .isEmpty();
+        Request request = requests.take();
+        assertThat(request.body()).isEqualTo(body);
+        assertThat(request.target()).isEqualTo("/hush?a=%2F");
+        assertThat(request.headers().getFirst("Authorization")).isEqualTo("Basic bWU6cEBzcw==");
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {302, 307, 401, 404, 429, 503})
+    void reportsHttpErrorWithoutRetryingOrRevealingTheUrl(int status) throws InterruptedException {
+        responseCodes.add(status);
+        assertThat(Delivery.attempt(webhook(Format.JSON), message("x"), TIMEOUT).orElseThrow())
+                .hasToString("the receiver answers with status " + status + " [http-status]");
+        assertThat(requests).hasSize(1);
+    }
+
+    @Test
+    void neverReusesClosedConnectionForConsecutiveMessages() throws InterruptedException {
+        for (int i = 0; i < 300; i++) {
+            assertThat(Delivery.attempt(webhook(Format.NTFY), message("x"), TIMEOUT))
+                    .isEmpty();
+        }
+    }
+
+    @Test
+    void probesWithoutSendingARequest() throws InterruptedException {
+        assertThat(Delivery.probe(webhook(Format.JSON), TIMEOUT)).isEmpty();
+        assertThat(Delivery.probe(webhookOnPort(1, Format.JSON), TIMEOUT)).isPresent();
+        assertThat(requests).isEmpty();
+    }
+
+    @Test
+    void timesOutOnHangingWebhookOrCommand() throws Exception {
+        try (ServerSocket unresponsive = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
+            for (var receiver : List.of(webhookOnPort(unresponsive.getLocalPort(), Format.JSON), shell("sleep 600"))) {
+                assertThat(Delivery.attempt(receiver, message("x"), Duration.ofMillis(200)))
+                        .isPresent();
+            }
+        }
+    }
+
+    @Test
+    void passesMessageToCommandOnStdinAndInEnvironment(@TempDir Path folder) throws Exception {
+        Path out = folder.resolve("out");
+        assertThat(Delivery.attempt(
+                        shell("{ cat; echo \"$HOLDFAST_KIND $HOLDFAST_LEVEL $HOLDFAST_TEXT\"; } >" + out),
+                        message("~!$(id)"),
+                        TIMEOUT))
+                .isEmpty();
+        assertThat(out).hasContent("Holdfast: Well\n ~!$(id)\nresolved ok ~!$(id)");
+    }
+
+    @Test
+    void keepsFailureUntilTheSameReceiverAcceptsAMessage(@TempDir Path folder) throws InterruptedException {
+        try (Scheduler scheduler = new Scheduler()) {
+            Alerts alerts = new Alerts(new Recorder(folder, () -> "a", () -> null, scheduler), scheduler);
+            alerts.apply(
+                    new AlertsConfig(Optional.of(webhook(Format.JSON)), Optional.of(shell("echo hush >&2; exit 7"))));
+            responseCodes.add(500);
+            assertThat(alerts.test("a").trials()).hasSize(2);
+            assertThat(alerts.status().failing()).containsOnlyKeys("alerts.url", "alerts.command");
+            assertThat(alerts.test("a").trials().getFirst().failure()).isEmpty();
+            assertThat(alerts.status().failing()).isEqualTo(Map.of("alerts.command", "exit status 7 [command-failed]"));
+        }
+    }
+}

@@ -1,0 +1,204 @@
+package dev.holdfast.agent.monitoring.history;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.holdfast.agent.failover.vrrp.Move;
+import dev.holdfast.vrrp.engine.spec.VipAddress;
+import dev.holdfast.vrrp.fsm.TransitionReason;
+import dev.holdfast.vrrp.net.IpAddress;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import org.junit.jupiter.api.Test;
+
+/** Tests how the log entries of the hosts a, b and c are merged into one history. */
+class TimelineTest {
+    private static final long ENTRY_SPACING_MILLIS = 10_000;
+
+    private final List<Note> log = new ArrayList<>();
+
+    @Test
+    void takesStartFromFirstHostAndEndFromLastHost() {
+        start("error", "a", "b", "c");
+        end("error", "a", "c", "b");
+
+        assertHistory("a: error starts", "b: error ends, after 50 s");
+    }
+
+    @Test
+    void showsRecurringProblemTwice() {
+        start("error", "a");
+        end("error", "a");
+        start("error", "b");
+        end("error", "b");
+
+        assertHistory("a: error starts", "a: error ends, after 10 s", "b: error starts", "b: error ends, after 10 s");
+    }
+
+    @Test
+    void keepsProblemOpenWhileAnyHostStillHasIt() {
+        start("error", "a", "b");
+        end("error", "a");
+
+        assertHistory("a: error starts");
+    }
+
+    @Test
+    void endsProblemWithoutWaitingForLostHost() {
+        start("error", "a", "b");
+        start(lossOf("a"), "b");
+        end("error", "b", "a");
+
+        assertHistory("a: error starts", "b: host/a starts", "b: error ends, after 30 s");
+    }
+
+    @Test
+    void endsProblemOnTheOnlySurvivingHost() {
+        start("error", "a", "b", "c");
+        start(Fact.ALONE + "b", "b");
+        end("error", "b");
+
+        assertHistory("a: error starts", "b: alone/b starts", "b: error ends, after 40 s");
+    }
+
+    @Test
+    void showsNewStartAlthoughProblemIsOpenOnLostHost() {
+        start("error", "a");
+        start(lossOf("a"), "b");
+        start("error", "b");
+
+        assertHistory("a: error starts", "b: host/a starts", "b: error starts");
+    }
+
+    @Test
+    void showsNewStartAlthoughProblemWasOpenOnRemovedHost() {
+        start("error", "a");
+        start(lossOf("a"), "b");
+        // Removing a host from the cluster ends its loss without a text.
+        append("b", Fact.Step.ENDS, lossOf("a"), "");
+        start("error", "b");
+
+        assertHistory("a: error starts", "b: host/a starts", "b: error starts");
+    }
+
+    @Test
+    void showsProblemOnceForEachSideOfPartition() {
+        start(lossOf("b"), "a");
+        start(lossOf("a"), "b");
+        start("error", "a", "b");
+        end("error", "a", "b");
+
+        assertHistory(
+                "a: host/b starts",
+                "b: host/a starts",
+                "a: error starts",
+                "b: error starts",
+                "a: error ends, after 20 s",
+                "b: error ends, after 20 s");
+    }
+
+    @Test
+    void omitsEndWhoseStartWasEvicted() {
+        end("old error", "a");
+        start("error", "b");
+
+        assertHistory("b: error starts");
+    }
+
+    @Test
+    void showsOutageDurationOfFailover() {
+        takeOnB(TransitionReason.MASTER_DOWN);
+
+        assertHistory("b takes 10.0.0.70 from a, which fell silent; clients waited up to 3.5 s");
+    }
+
+    @Test
+    void mergesBothSidesOfPreemption() {
+        takeOnB(TransitionReason.PREEMPTED_LOWER_PRIORITY);
+        releaseOnA(TransitionReason.HIGHER_PRIORITY, Duration.ZERO);
+
+        assertHistory("b takes 10.0.0.70 from a, which has a lower priority");
+    }
+
+    @Test
+    void showsFailedCheckBeforeTakeOver() {
+        takeOnB(TransitionReason.MASTER_RESIGNED);
+        releaseOnA(TransitionReason.TRACKER_FAILED, Duration.ZERO, "nginx");
+
+        assertHistory("a gives up 10.0.0.70: nginx", "b takes 10.0.0.70 from a, which hands over");
+    }
+
+    @Test
+    void showsReleaseWithoutTakeOverAfterPartition() {
+        releaseOnA(TransitionReason.HIGHER_PRIORITY, Duration.ZERO);
+
+        assertHistory("a leaves 10.0.0.70 to b");
+    }
+
+    @Test
+    void showsBothSidesIfReleaseComesMuchLater() {
+        takeOnB(TransitionReason.MASTER_RESIGNED);
+        releaseOnA(TransitionReason.HIGHER_ADDRESS, Duration.ofSeconds(9));
+
+        assertHistory("b takes 10.0.0.70 from a, which hands over", "a leaves 10.0.0.70 to b");
+    }
+
+    /** Logs the start of a problem on each host in turn, ten seconds apart. */
+    private void start(String key, String... hosts) {
+        for (String host : hosts) {
+            append(host, Fact.Step.BEGINS, key, host + ": " + key + " starts");
+        }
+    }
+
+    /** Logs the end of a problem on each host in turn, ten seconds apart. */
+    private void end(String key, String... hosts) {
+        for (String host : hosts) {
+            append(host, Fact.Step.ENDS, key, host + ": " + key + " ends");
+        }
+    }
+
+    private void append(String host, Fact.Step phase, String key, String text) {
+        Fact event = new Fact(phase, Event.Kind.ERROR, key, text, Duration.ZERO);
+        log.add(entry(host, log.size() * ENTRY_SPACING_MILLIS, event));
+    }
+
+    private static String lossOf(String host) {
+        return Fact.HOST + host;
+    }
+
+    private void takeOnB(TransitionReason reason) {
+        moveEvents("b", "a", /* taken= */ true, reason, "").forEach(event -> log.add(entry("b", 100, event)));
+    }
+
+    /** Logs a release that happens at the given time. As in production, it is written three seconds later. */
+    private void releaseOnA(TransitionReason reason, Duration at, String... failingChecks) {
+        Duration delay = Duration.ofSeconds(3);
+        moveEvents("a", "b", /* taken= */ false, reason, String.join("; ", failingChecks))
+                .forEach(event -> log.add(entry("a", at.plus(delay).toMillis(), event.olderBy(delay))));
+    }
+
+    private void assertHistory(String... expected) {
+        assertThat(Timeline.of(log).events()).extracting(Event::text).containsExactly(expected);
+    }
+
+    private static List<Fact> moveEvents(
+            String self, String peer, boolean taken, TransitionReason reason, String failing) {
+        IpAddress peerAddress = IpAddress.parse("10.0.0.1");
+        Move move = new Move(
+                List.of(VipAddress.parse("10.0.0.70/24")),
+                taken,
+                reason,
+                Optional.of(peerAddress),
+                Duration.ofMillis(3500),
+                () -> failing,
+                0);
+        return Move.facts(List.of(move), self, Map.of(peerAddress.toInetAddress(), peer), 0);
+    }
+
+    private static Note entry(String host, long millis, Fact event) {
+        return new Note(host, host, millis, Instant.ofEpochMilli(millis), Duration.ZERO, event);
+    }
+}

@@ -1,0 +1,41 @@
+package dev.holdfast.agent.monitoring.metrics;
+
+import dev.holdfast.agent.reference.Markdown;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Optional;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+
+/** Generates the documentation's tables of metrics from a real scrape, so that they cannot drift from the code. */
+public final class MetricReference {
+    private static final Pattern FAMILY =
+            Pattern.compile("# HELP (?<name>\\w+) (?<help>.*)\n# TYPE \\w+ (?<type>\\w+)\n(?<sample>.*)");
+    private static final Pattern LABEL = Pattern.compile("(\\w+)=\"");
+
+    private MetricReference() {}
+
+    /** Returns a Markdown table of the metrics whose names start with the prefix. */
+    public static String table(String prefix) {
+        String scrape = new AgentMetrics(() -> Optional.of(AgentMetricsTest.everything()), Optional::empty, () -> true)
+                .scrape();
+        return Markdown.table(
+                List.of("metric", "labels", "type", "what it is"),
+                FAMILY.matcher(scrape)
+                        .results()
+                        .filter(family -> family.group("name").startsWith(prefix))
+                        .map(family -> List.of(
+                                Markdown.code(family.group("name")),
+                                labels(family.group("sample")),
+                                family.group("type"),
+                                family.group("help")))
+                        .sorted(Comparator.comparing(List::getFirst)));
+    }
+
+    private static String labels(String sample) {
+        return LABEL.matcher(sample)
+                .results()
+                .map(label -> Markdown.code(label.group(1)))
+                .collect(Collectors.joining(", "));
+    }
+}

@@ -1,0 +1,430 @@
+package dev.holdfast.agent.monitoring.status;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.junit.jupiter.params.provider.Arguments.argumentSet;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.ObjectMapper;
+import com.fasterxml.jackson.databind.node.ArrayNode;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import dev.holdfast.agent.runtime.text.JsonCodec;
+import dev.holdfast.swarm.core.finding.Advice;
+import dev.holdfast.swarm.core.finding.Code;
+import dev.holdfast.swarm.core.finding.Finding;
+import dev.holdfast.vrrp.fsm.VrrpState;
+import java.time.Clock;
+import java.time.Instant;
+import java.time.ZoneOffset;
+import java.util.List;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.Arguments;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.MethodSource;
+
+/**
+ * Tests which problems a comparison of the hosts' reports finds, and how {@code holdfast status} shows them. The
+ * reports are partial JSON, which {@link Reports} completes.
+ */
+class ClusterFindingsTest {
+    private static final ObjectMapper JSON = new ObjectMapper();
+    private static final Instant NOW = Instant.parse("2026-12-23T20:00:00Z");
+
+    private static final String NO_FINDINGS = "";
+
+    /** Returns an agent with one VRRP instance, which has router id 51 and has been in its state for a minute. */
+    private static ObjectNode host(String name, VrrpState state, int priority) {
+        ObjectNode agent = JSON.createObjectNode().put("address", name);
+        agent.putObject("status").put("node", name);
+        instanceOf(agent)
+                .put("name", "VI_1")
+                .put("state", state.name())
+                .put("since", NOW.minusSeconds(60).toString())
+                .put("vrid", 51)
+                .put("version", 2)
+                .put("advertIntervalMillis", 1000)
+                .put("priority", priority)
+                .put("effectivePriority", priority)
+                .putArray("addresses")
+                .add("10.0.0.70/24")
+                .add("10.0.0.71/24");
+        return agent;
+    }
+
+    private static ObjectNode instanceOf(ObjectNode agent) {
+        return agent.withObject("/status/instances/0");
+    }
+
+    private static ObjectNode master(String name, int priority) {
+        return host(name, VrrpState.MASTER, priority);
+    }
+
+    private static ObjectNode backup(String name, int priority) {
+        return host(name, VrrpState.BACKUP, priority);
+    }
+
+    private static ObjectNode faulty(String name, int priority) {
+        return host(name, VrrpState.FAULT, priority);
+    }
+
+    private static ObjectNode unreachable(String name) {
+        return JSON.createObjectNode().put("address", name).put("node", name).put("error", "no answer within 2000 ms");
+    }
+
+    private static ObjectNode withRouterId(int vrid, ObjectNode agent) {
+        instanceOf(agent).put("vrid", vrid);
+        return agent;
+    }
+
+    private static ObjectNode sinceOneSecond(ObjectNode agent) {
+        instanceOf(agent).put("since", NOW.minusSeconds(1).toString());
+        return agent;
+    }
+
+    private static ObjectNode cluster(ObjectNode... agents) {
+        ObjectNode cluster = JSON.createObjectNode();
+        cluster.putArray("agents").addAll(List.of(agents));
+        return cluster;
+    }
+
+    private static String codes(ClusterReport cluster) {
+        return cluster.findings().map(finding -> finding.code().label()).collect(Collectors.joining(" "));
+    }
+
+    static Stream<Arguments> vrrpStates() {
+        return Stream.of(
+                argumentSet("healthy pair", cluster(master("a", 100), backup("b", 90)), NO_FINDINGS),
+                argumentSet("single host", cluster(master("a", 100)), NO_FINDINGS),
+                argumentSet("two masters", cluster(master("a", 100), master("b", 90)), "two-masters"),
+                argumentSet(
+                        "two masters with different router ids",
+                        cluster(master("a", 100), withRouterId(52, master("b", 90))),
+                        "two-masters"),
+                argumentSet(
+                        "two masters during a take-over",
+                        cluster(master("a", 100), sinceOneSecond(master("b", 90))),
+                        NO_FINDINGS),
+                argumentSet("no master", cluster(backup("a", 100), faulty("b", 90)), "no-master"),
+                argumentSet(
+                        "the only backup is in FAULT", cluster(master("a", 100), faulty("b", 90)), "nobody-takes-over"),
+                argumentSet(
+                        "the only backup is unreachable",
+                        cluster(master("a", 100), unreachable("b")),
+                        "host-silent nobody-takes-over"),
+                argumentSet(
+                        "one of two backups is unreachable",
+                        cluster(master("a", 100), unreachable("b"), backup("c", 90)),
+                        "host-silent"),
+                argumentSet("equal priorities", cluster(master("a", 100), backup("b", 100)), "duplicate-priority"));
+    }
+
+    @ParameterizedTest
+    @MethodSource("vrrpStates")
+    void findsProblemsByComparingVrrpStates(ObjectNode hosts, String expectedCodes) {
+        assertThat(codes(Reports.cluster(hosts, NOW))).isEqualTo(expectedCodes);
+    }
+
+    @ParameterizedTest
+    @CsvSource(textBlock = """
+            100, -5,  true,  weight-too-small
+            100, -10, true,  weight-too-small
+            100, -11, true,  ''
+            100, 2,   true,  weight-too-small
+            100, 11,  true,  ''
+            100, 0,   true,  ''
+            100, -50, false, weight-too-small
+            255, -200, true, weight-too-small
+            """)
+    void reportsTrackerWeightThatCannotMoveTheAddress(int priority, int weight, boolean preempt, String expected)
+            throws Exception {
+        ObjectNode cluster = cluster(master("a", priority), backup("b", 90));
+        for (JsonNode agent : cluster.path("agents")) {
+            agent.withObject("/status/instances/0")
+                    .put("preempt", preempt)
+                    .putArray("trackers")
+                    .addObject()
+                    .put("kind", "script")
+                    .put("state", "UP")
+                    .put("weight", weight);
+        }
+
+        assertThat(codes(Reports.cluster(cluster, NOW))).isEqualTo(expected);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"true, true, ''", "false, false, ''", "true, false, alerts-missing", "false, true, alerts-missing"})
+    void reportsAlertsThatAreConfiguredOnOnlySomeHosts(boolean alertsOnA, boolean alertsOnB, String expected)
+            throws Exception {
+        ObjectNode cluster = cluster(master("a", 100), backup("b", 90), unreachable("c"));
+        cluster.withObject("/agents/0/status/alerts")
+                .set("receivers", JSON.valueToTree(alertsOnA ? List.of("alerts.url") : List.of()));
+        cluster.withObject("/agents/1/status/alerts")
+                .set("receivers", JSON.valueToTree(alertsOnB ? List.of("alerts.url") : List.of()));
+
+        assertThat(codes(Reports.cluster(cluster, NOW))).isEqualTo(("host-silent " + expected).strip());
+    }
+
+    @ParameterizedTest
+    @CsvSource({"one, a, b, two-leaders", "one, a, a, ''", "one, b, a, ''", "other, a, b, ''"})
+    void reportsTwoLeadersOfTheSameSwarm(String clusterOfB, String leaderOfA, String leaderOfB, String expected)
+            throws Exception {
+        ObjectNode cluster = cluster(master("a", 100), backup("b", 90));
+        addSwarm(cluster.withObject("/agents/0"), "a", "one", leaderOfA);
+        addSwarm(cluster.withObject("/agents/1"), "b", clusterOfB, leaderOfB);
+
+        assertThat(codes(Reports.cluster(cluster, NOW))).isEqualTo(expected);
+    }
+
+    private static void addSwarm(ObjectNode agent, String nodeId, String clusterId, String leaderId) {
+        agent.withObject("/status/swarm")
+                .put("enabled", true)
+                .put("state", "HAS_LEADER")
+                .put("nodeId", nodeId)
+                .put("clusterId", clusterId)
+                .putArray("managers")
+                .addObject()
+                .put("id", leaderId)
+                .put("leader", true);
+    }
+
+    @Test
+    void reportsNumberAndDowntimeOfUnreachableHosts() throws Exception {
+        ObjectNode cluster = cluster(master("a", 100), unreachable("b"), unreachable("c"));
+        cluster.withObject("/agents/1").put("answeredAt", NOW.minusSeconds(150).toString());
+
+        assertThat(Reports.cluster(cluster, NOW).findings())
+                .extracting(Finding::text)
+                .anyMatch(text -> text.startsWith("b is not responding for 2 min:"))
+                .contains(
+                        "nobody would take over 10.0.0.70 and 1 more: 2 of 3 hosts are not available, unless keepalived runs there");
+    }
+
+    @Test
+    void namesTheMismatchedSettingThatCausesTwoMasters() throws Exception {
+        ClusterReport cluster = Reports.cluster(cluster(master("a", 100), withRouterId(52, master("b", 90))), NOW);
+
+        assertThat(cluster.problems().getFirst().text())
+                .isEqualTo("a and b both hold 10.0.0.70 and 1 more, because they don't hear each other:"
+                        + " their virtual router ids differ, 51 and 52");
+    }
+
+    @Test
+    void listsHolderAndSuccessorOfEachAddress() throws Exception {
+        ClusterReport cluster = Reports.cluster(cluster(backup("a", 80), master("b", 100), backup("c", 90)), NOW);
+
+        assertThat(JsonCodec.tree(cluster.addresses()))
+                .isEqualTo(JSON.readTree(
+                        "[{\"addresses\": [\"10.0.0.70\", \"10.0.0.71\"], \"holder\": \"b\", \"next\": \"c\"}]"));
+    }
+
+    /** A compromised peer could otherwise trick an operator into running any command. */
+    @Test
+    void replacesRemediesReportedByOtherHosts() throws Exception {
+        ObjectNode cluster = cluster(master("a", 100), backup("b", 90));
+        for (JsonNode agent : cluster.path("agents")) {
+            ((ObjectNode) agent.path("status")).putArray("problems").addObject().put("remedy", "rm -rf /");
+        }
+        ((ObjectNode) cluster.path("agents").path(0)).put("address", "this host");
+
+        assertThat(Reports.cluster(cluster, NOW).findings())
+                .extracting(problem -> problem.remedy().getFirst())
+                .containsExactly("rm -rf /", Advice.remedy(Code.OTHER, "b"));
+    }
+
+    @ParameterizedTest
+    @CsvSource({"1", "20000"})
+    void boundsOutputForReportWithVeryManyAddresses(int differentAddresses) throws Exception {
+        ObjectNode cluster = cluster(master("n".repeat(250), 100));
+        ObjectNode instance = cluster.withObject("/agents/0/status/instances/0");
+        ArrayNode addresses = instance.put("vrid", Integer.MAX_VALUE).putArray("addresses");
+        for (int i = 0; i < 20_000; i++) {
+            addresses.add("fe80::" + i % differentAddresses);
+        }
+
+        assertThat(JsonCodec.write(Reports.cluster(cluster, NOW)).length()).isLessThan(1 << 20);
+        assertThat(ClusterStatusText.of(Reports.cluster(cluster, NOW), Clock.systemUTC())
+                        .length())
+                .isLessThan(2 << 20);
+    }
+
+    @Test
+    void reportsMixedTransportsBeforeTheyCauseTwoMasters() throws Exception {
+        ObjectNode cluster = cluster(master("a", 100), backup("b", 90));
+        cluster.withObject("/agents/0/status/instances/0").put("transport", "unicast");
+        cluster.withObject("/agents/1/status/instances/0").put("transport", "multicast");
+
+        assertThat(Reports.cluster(cluster, NOW).findings())
+                .extracting(Finding::text)
+                .anyMatch(text -> text.endsWith("unicast on a, multicast on b"));
+    }
+
+    @Test
+    void suggestsForgetOnlyForClusterMembers() throws Exception {
+        ObjectNode cluster = cluster(master("a", 100), unreachable("10.0.0.2"), unreachable("10.0.0.3"));
+        cluster.withObject("/agents/1").put("node", "b");
+        cluster.withObject("/agents/2").put("node", "");
+
+        assertThat(Reports.cluster(cluster, NOW).findings())
+                .flatExtracting(Finding::remedy)
+                .anyMatch(remedy -> remedy.endsWith("forget b"))
+                .noneMatch(remedy -> remedy.endsWith("forget 10.0.0.3"));
+    }
+
+    /** Returns a cluster of this host, "a", and one other agent. Both arguments are JSON. */
+    private static ClusterReport twoHosts(String localSwarm, String otherAgent) throws Exception {
+        return Reports.cluster((ObjectNode) JSON.readTree("""
+                {"agents": [{"address": "this host", "status": {"node": "a", "swarm": %s}}, %s]}""".formatted(localSwarm, otherAgent)), NOW);
+    }
+
+    @Test
+    void attributesMissingLeaderToTheHostThatIsCutOff() throws Exception {
+        ClusterReport cluster = twoHosts("{\"enabled\": true, \"leader\": \"a\"}", """
+                {"status": {"node": "b", "swarm": {"enabled": true, "master": true, "state": "NO_LEADER"},
+                 "problems": [{"code": "swarm-no-leader", "severity": "error", "subject": "swarm", "text": "the Swarm has no leader"}]}}""");
+        assertThat(ClusterStatusText.of(cluster, Clock.systemUTC()))
+                .contains("b has no contact with the Swarm's leader, which a sees", "Swarm, as b sees it: NO_LEADER")
+                .doesNotContain("the Swarm has no leader");
+    }
+
+    @Test
+    void reportsMissingLeaderIfOnlyAStaleViewHasOne() throws Exception {
+        ClusterReport cluster = twoHosts(
+                "{\"enabled\": true, \"leader\": \"a\", \"observedAt\": \"" + NOW.minusSeconds(23) + "\"}", """
+                {"status": {"node": "b", "swarm": {"enabled": true, "state": "NO_LEADER"},
+                 "problems": [{"code": "swarm-no-leader", "severity": "error", "subject": "swarm", "text": "the Swarm has no leader"}]}}""");
+        assertThat(ClusterStatusText.of(cluster, Clock.fixed(NOW, ZoneOffset.UTC)))
+                .contains("the Swarm has no leader")
+                .doesNotContain("no contact");
+    }
+
+    /** A MASTER whose Docker daemon hangs still reports its old list of managers. */
+    @Test
+    void usesTheWorstViewForFaultTolerance() throws Exception {
+        String view = """
+                {"enabled": true, "master": %s, "leader": "b",
+                 "managers": [{"reachability": "%s"}, {"reachability": "reachable"}, {"reachability": "reachable"}]}""";
+        ClusterReport cluster = twoHosts(
+                view.formatted(true, "reachable"),
+                "{\"status\": {\"node\": \"b\", \"swarm\": " + view.formatted(false, "unreachable") + "}}");
+        assertThat(ClusterStatusText.of(cluster, Clock.systemUTC()))
+                .contains("no manager may fail")
+                .doesNotContain("managers that may fail");
+    }
+
+    @Test
+    void ignoresLeadershipClaimFromStaleView() throws Exception {
+        String view = """
+                {"enabled": true, "master": %s, "nodeId": "%2$s", "leader": "%2$s", "observedAt": "%3$s",
+                 "managers": [{"id": "%2$s", "leader": true}]}""";
+        ClusterReport cluster = twoHosts(
+                view.formatted(true, "a", NOW.minusSeconds(24)),
+                "{\"status\": {\"node\": \"b\", \"swarm\": " + view.formatted(false, "b", NOW) + "}}");
+        assertThat(ClusterStatusText.of(cluster, Clock.fixed(NOW, ZoneOffset.UTC)))
+                .contains("Swarm: leader b")
+                .doesNotContain("two-leaders");
+    }
+
+    @Test
+    void showsTheLeaderEvenIfTheMasterIsAWorker() throws Exception {
+        ClusterReport cluster = twoHosts("{\"enabled\": true, \"master\": true, \"state\": \"WORKER\"}", """
+                {"status": {"node": "b", "swarm": {"enabled": true, "state": "HAS_LEADER", "leader": "b"}}}""");
+        assertThat(ClusterStatusText.of(cluster, Clock.systemUTC())).contains("Swarm: leader b");
+    }
+
+    @Test
+    void omitsFaultToleranceIfDockerIsDownOnAListedManager() throws Exception {
+        ClusterReport cluster = twoHosts("{\"enabled\": true, \"state\": \"DOCKER_DOWN\"}", """
+                {"status": {"node": "b", "swarm": {"enabled": true, "master": true, "leader": "a", "managers": [{"reachability": "reachable"},
+                 {"reachability": "reachable"}, {"hostname": "a", "reachability": "reachable"}]}}}""");
+        assertThat(ClusterStatusText.of(cluster, Clock.systemUTC()))
+                .contains("may be out of date", "no answer from a,")
+                .doesNotContain("managers that may fail");
+    }
+
+    @Test
+    void omitsFaultToleranceIfAListedManagerIsUnreachable() throws Exception {
+        ClusterReport cluster = twoHosts("""
+                {"enabled": true, "leader": "b", "managers": [{"reachability": "reachable"}, {"reachability": "reachable"},
+                 {"endpoint": "10.0.0.2:2377", "hostname": "b", "reachability": "reachable"}]}""", """
+                {"address": "10.0.0.2", "node": "b", "error": "no answer"}""");
+        assertThat(ClusterStatusText.of(cluster, Clock.systemUTC()))
+                .contains("may be out of date", "no answer from b,")
+                .doesNotContain("managers that may fail");
+    }
+
+    @Test
+    void ignoresHostThatHasJoinedButNotStarted() throws Exception {
+        ObjectNode cluster = cluster(master("a", 100), unreachable("b"));
+        cluster.withObject("/agents/1").put("silence", "not-started");
+        assertThat(Reports.cluster(cluster, NOW).problems()).isEmpty();
+    }
+
+    @Test
+    void foldsUnreachableHostsIntoOneProblemWithOneRemedy() throws Exception {
+        ClusterReport cluster = Reports.cluster(cluster(master("a", 100), unreachable("b"), unreachable("c")), NOW);
+        assertThat(cluster.problems()).hasSize(1);
+        assertThat(cluster.findings())
+                .flatExtracting(Finding::remedy)
+                .singleElement()
+                .asString()
+                .startsWith("Switch on b and c,");
+    }
+
+    @Test
+    void doesNotNameBackupWithoutPeerChannelAsSuccessor() throws Exception {
+        ObjectNode cluster = cluster(backup("c", 80));
+        cluster.withObject("/agents/0/status/peers").put("enabled", false);
+        assertThat(ClusterStatusText.of(Reports.cluster(cluster, NOW), Clock.systemUTC()))
+                .contains("none known");
+        assertThat(Reports.cluster(cluster, NOW).addresses().getFirst().next()).isNull();
+    }
+
+    @Test
+    void reportsSplitSwarmOnceWithoutCallingRespondingHostsDown() {
+        String host = """
+                {"node": "%1$s", "addresses": ["10.0.0.%1$s"], "problems": [{"code": "node-down", "subject": "cube%2$s", "text": "node cube%2$s is down"}],
+                 "swarm": {"enabled": true, "nodeId": "%1$s", "managers": [{"id": "%1$s", "leader": true}],
+                           "nodes": [{"hostname": "cube%2$s", "address": "10.0.0.%2$s"}]}}""";
+        ClusterReport cluster = Reports.cluster(
+                Reports.parse("{\"agents\": [{\"self\": true, \"status\": %s}, {\"status\": %s}]}"
+                        .formatted(host.formatted(1, 2), host.formatted(2, 1))),
+                NOW);
+
+        assertThat(cluster.problems()).extracting(Finding::key).containsExactly("two-leaders/swarm");
+        assertThat(ClusterStatusText.of(cluster, Clock.systemUTC()))
+                .contains("\n  also: 2 says: the Swarm's leader does not hear Docker on 1 [node-down]\n")
+                .doesNotContain("is down");
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "SWARM_NO_LEADER, false",
+        "SERVICES_NOT_WHOLE, false",
+        "NODE_DOWN, false",
+        "DOCKER_DOWN, true",
+        "INSTANCE_FAULT, true"
+    })
+    void suppressesOnlyLocalProblemsDuringMaintenance(Code code, boolean hidden) {
+        assertThat(new MaintenanceStatus(true, List.of()).explains(new Finding(code, "x", "", ""), List.of()))
+                .isEqualTo(hidden);
+    }
+
+    @Test
+    void reportsServiceAddressOutageCausedByMaintenance() throws Exception {
+        ObjectNode cluster = cluster(master("a", 100), faulty("b", 90));
+        cluster.withObject("/agents/1/status").put("maintenance", true);
+        assertThat(Reports.cluster(cluster, NOW).problems()).isEmpty();
+
+        cluster.withArray("/agents/0/status/serviceAddresses")
+                .addObject()
+                .put("address", "10.0.0.53")
+                .putArray("ready")
+                .add("b");
+        assertThat(Reports.cluster(cluster, NOW).problems())
+                .singleElement()
+                .asString()
+                .contains("no host holds 10.0.0.53", "maintenance off");
+    }
+}

@@ -1,0 +1,167 @@
+package dev.holdfast.agent.monitoring.status;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.ObjectMapper;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import dev.holdfast.agent.runtime.text.JsonCodec;
+import dev.holdfast.swarm.core.cluster.ConnectionFault;
+import dev.holdfast.swarm.core.cluster.EngineFault;
+import dev.holdfast.swarm.core.cluster.Manager;
+import dev.holdfast.swarm.core.cluster.SwarmNode;
+import dev.holdfast.swarm.core.cluster.SwarmSnapshot;
+import dev.holdfast.swarm.core.cluster.SwarmState;
+import dev.holdfast.swarm.core.config.HealConfig;
+import dev.holdfast.swarm.core.config.SwarmConfig;
+import dev.holdfast.swarm.core.time.Moment;
+import dev.holdfast.swarm.core.world.Engine;
+import dev.holdfast.swarm.core.world.Hosts;
+import dev.holdfast.swarm.core.world.Memory;
+import dev.holdfast.swarm.core.world.Observation;
+import dev.holdfast.swarm.core.world.Question;
+import dev.holdfast.swarm.core.world.Settings;
+import dev.holdfast.swarm.core.world.Storage;
+import dev.holdfast.swarm.core.world.World;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import java.util.Set;
+import java.util.stream.IntStream;
+
+/**
+ * Test fixtures for status reports and for the healer's {@link World}. A test writes only the JSON fields that
+ * matter to it; this class adds the required ones and parses the result with the production codec.
+ */
+public final class Reports {
+    private static final ObjectMapper JSON = new ObjectMapper();
+
+    private Reports() {}
+
+    public static JsonNode parse(String json) {
+        try {
+            return JSON.readTree(json);
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+    }
+
+    public static <T> T read(JsonNode tree, Class<T> type) {
+        try {
+            return JsonCodec.read(tree, type);
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+    }
+
+    /** Adds the missing required fields to the JSON of a {@link HostReport}, in place. */
+    public static JsonNode host(JsonNode status) {
+        addDefaults(status, "{'config': {}, 'peers': {'enabled': true}}");
+        status.path("instances")
+                .forEach(instance -> addDefaults(
+                        instance, "{'state': 'BACKUP', 'since': '2020-01-01T00:00:00Z', 'transport': 'multicast'}"));
+        swarm(status.path("swarm"));
+        return status;
+    }
+
+    /** Adds the missing required fields to the JSON of a {@link SwarmReport}, in place. */
+    public static JsonNode swarm(JsonNode swarm) {
+        return addDefaults(swarm, "{'policy': 'guarded', 'plan': 'nothing-to-do', 'lineage': {}}");
+    }
+
+    /**
+     * Builds a cluster report from JSON with an {@code agents} array. The address "this host" marks the local agent.
+     */
+    public static ClusterReport cluster(JsonNode cluster, Instant now) {
+        for (JsonNode agent : cluster.path("agents")) {
+            host(agent.path("status"));
+            addDefaults(agent, "{'self': " + agent.path("address").asText().equals("this host") + "}");
+        }
+        return ClusterReport.of(List.of(read(cluster.path("agents"), ClusterReport.Agent[].class)), now);
+    }
+
+    /** Adds the fields of {@code defaults}, which is JSON with single quotes, that the node lacks. */
+    private static JsonNode addDefaults(JsonNode node, String defaults) {
+        if (node instanceof ObjectNode object) {
+            parse(defaults.replace('\'', '"')).forEachEntry(object::putIfAbsent);
+        }
+        return node;
+    }
+
+    /** Returns the world of a host on which Docker has reported the given state for the given time. */
+    public static World world(SwarmState state, ConnectionFault fault, int seconds) {
+        World world = World.start(
+                new Moment(0, Instant.EPOCH),
+                Settings.of(
+                        new SwarmConfig(true, SwarmConfig.DEFAULT_DOCKER_HOST, null, HealConfig.defaults(), Set.of())),
+                Memory.EMPTY);
+        return polled(world, state, fault, seconds);
+    }
+
+    /**
+     * Returns the world after Docker has been polled once per second for the given time, always with the same
+     * result.
+     */
+    public static World polled(World before, SwarmState state, ConnectionFault fault, int seconds) {
+        var snapshot = new SwarmSnapshot(
+                state,
+                "",
+                fault,
+                fault == null ? "n1" : "",
+                "",
+                List.of(),
+                List.of(),
+                null,
+                0,
+                EngineFault.NONE,
+                SwarmSnapshot.LocalState.OTHER);
+        World world = before;
+        for (int i = 0; i <= seconds; i++) {
+            world = answered(world, new Question.Poll(), new Engine.Reading(snapshot, "", false));
+        }
+        return answered(world, new Question.Disk(), Storage.WELL);
+    }
+
+    /**
+     * Returns the world one second later, when {@code managerCount} nodes have the manager role and {@code voterCount} of them
+     * vote.
+     */
+    public static World withManagers(World world, int voterCount, int managerCount) {
+        List<Manager> managers = IntStream.rangeClosed(1, voterCount)
+                .mapToObj(i -> new Manager("n" + i, "m" + i, null, "reachable", i == 1))
+                .toList();
+        List<SwarmNode> nodes = IntStream.rangeClosed(1, managerCount)
+                .mapToObj(i -> new SwarmNode(
+                        "n" + i,
+                        "m" + i,
+                        "manager",
+                        "active",
+                        "ready",
+                        "",
+                        1,
+                        Set.of(),
+                        i <= voterCount ? managers.get(i - 1) : null,
+                        SwarmNode.Traits.NONE))
+                .toList();
+        var snapshot = new SwarmSnapshot(
+                SwarmState.HAS_LEADER,
+                "",
+                null,
+                "n1",
+                "",
+                managers,
+                nodes,
+                null,
+                0,
+                EngineFault.NONE,
+                SwarmSnapshot.LocalState.OTHER);
+        return answered(world, new Question.Poll(), new Engine.Reading(snapshot, "", false));
+    }
+
+    /** Returns the world one second later, when the query has returned the given result. */
+    public static <T> World answered(World world, Question<T> query, T result) {
+        Moment now = world.now().plus(Duration.ofSeconds(1));
+        return world.after(new Observation.Tick(now, Hosts.NONE))
+                .after(new Observation.Answered<>(query, result, now, now));
+    }
+}

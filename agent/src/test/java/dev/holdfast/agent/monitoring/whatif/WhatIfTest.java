@@ -1,0 +1,242 @@
+package dev.holdfast.agent.monitoring.whatif;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.ObjectMapper;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import dev.holdfast.agent.monitoring.status.Reports;
+import dev.holdfast.agent.runtime.text.JsonCodec;
+import dev.holdfast.swarm.core.cluster.Placements;
+import dev.holdfast.swarm.core.cluster.SwarmService;
+import dev.holdfast.swarm.core.peer.Loss;
+import dev.holdfast.swarm.core.peer.PeerReply;
+import dev.holdfast.swarm.core.peer.PeerRequest;
+import dev.holdfast.swarm.core.reason.Reason;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.function.Consumer;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/**
+ * Tests the forecasts for a cluster of three managers: "a" is the VRRP MASTER and the Swarm's leader, "b" and
+ * "c" are BACKUPs. The virtual address is on eth0. The Swarm and its witness (the gateway, which a host must
+ * reach in order to heal) are on eth1. All three Swarm nodes have the host name "pi".
+ */
+class WhatIfTest {
+
+    private static final Placements.Resources NO_RESOURCES = new Placements.Resources(0, 0);
+    private static final List<String> HOSTS = List.of("a", "b", "c");
+
+    private final ObjectNode cluster = new ObjectMapper().createObjectNode();
+    private final List<Placements.Service> services = new ArrayList<>();
+
+    private final List<Loss> requestedLosses = new ArrayList<>();
+
+    @BeforeEach
+    void threeManagers() throws Exception {
+        for (int i = 1; i <= 3; i++) {
+            cluster.withArrayProperty("agents").add(new ObjectMapper().readTree("""
+                    {"address": "10.0.0.%1$d", "status": {"node": "%2$s",
+                     "interfaces": {"eth0": ["10.0.0.%1$d/24"], "eth1": ["10.0.1.%1$d/24"]},
+                     "instances": [{"name": "VI_1", "state": "%3$s", "interface": "eth0", "version": 2, "preempt": true, "trackInterface": true, "downTimerAdverts": 3,
+                       "advertIntervalMillis": 1000, "effectivePriority": %4$d, "addresses": ["10.0.0.70/24"]}],
+                     "peers": {"configured": 3},
+                     "swarm": {"witnesses": [{"name": "gateway", "address": "10.0.1.254", "answers": true}],
+                    "enabled": true, "state": "HAS_LEADER", "policy": "guarded", "nodeId": "id-%2$s", "managers": [
+                       {"id": "id-a", "hostname": "pi", "endpoint": "10.0.1.1:2377", "reachability": "reachable", "leader": true},
+                       {"id": "id-b", "hostname": "pi", "endpoint": "10.0.1.2:2377", "reachability": "reachable"},
+                       {"id": "id-c", "hostname": "pi", "endpoint": "10.0.1.3:2377", "reachability": "reachable"}]}}}
+                    """.formatted(
+                                    i, HOSTS.get(i - 1), i == 1 ? "MASTER" : "BACKUP", 110 - 10 * i)));
+        }
+        addService("web", List.of(), NO_RESOURCES, "id-a", "id-c");
+    }
+
+    private void addService(String name, List<String> constraints, Placements.Resources reserved, String... nodes) {
+        SwarmService spec = new SwarmService(
+                name,
+                name,
+                nodes.length,
+                Map.of(),
+                List.of(),
+                1,
+                false,
+                false,
+                false,
+                SwarmService.Template.of(List.of()));
+        services.add(new Placements.Service(spec, constraints, List.of(), reserved, List.of(nodes)));
+    }
+
+    /** Returns the forecast, as JSON, for the loss of the given hosts, networks or witnesses, separated by spaces. */
+    private JsonNode lose(String lost) {
+        List<Placements.Node> nodes = HOSTS.stream()
+                .map(host -> new Placements.Node(
+                        "id-" + host,
+                        "pi",
+                        "",
+                        true,
+                        Map.of("node.role", "manager", "node.labels.Disk", host.equals("a") ? "ssd" : "card"),
+                        new Placements.Resources(4, 1000)))
+                .toList();
+        return forecast(List.of(lost.split(" ", -1)), new Placements(nodes, services));
+    }
+
+    private void onAllHosts(String path, Consumer<ObjectNode> change) {
+        cluster.path("agents").forEach(agent -> change.accept(agent.withObject("/status" + path)));
+    }
+
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', textBlock = """
+            a              | moves to b within 3.7 s | true  | ''
+            10.0.1.1       | moves to b within 3.7 s | true  | ''
+            B              | stays on a              | true  | ''
+            gateway        | stays on a              | true  | ''
+            a b            | moves to c              | false | quorum-lost
+            a b 10.0.1.254 | moves to c              | false | witness-silent
+            a b c          | no host can take it     | false | not-master
+            eth1           | stays on a              | false | witness-silent
+            10.0.0.0/24    | its network is down     | true  | ''
+            """)
+    void predictsAddressQuorumAndHealing(String lost, String address, boolean quorum, String reason) {
+        JsonNode forecast = lose(lost);
+
+        assertThat(forecast.at("/addresses/0/text").asText()).contains(address);
+        assertThat(forecast.at("/swarm/keepsQuorum").asBoolean()).isEqualTo(quorum);
+        assertThat(forecast.at("/healing/reason").asText()).isEqualTo(reason);
+    }
+
+    @Test
+    void movesAddressToHostWithFailedSwarmTrackerOnceQuorumIsLost() {
+        ObjectNode instance = cluster.withObject("/agents/2/status/instances/0").put("state", "FAULT");
+        instance.putArray("faults").add("swarm health");
+        instance.putArray("trackers")
+                .addObject()
+                .put("kind", "swarm")
+                .put("state", "DOWN")
+                .put("fault", true);
+
+        assertThat(lose("a b").at("/healing/plan").asText()).isEqualTo("force");
+        assertThat(lose("a b").at("/addresses/0/text").asText()).contains("moves to c when Docker reports");
+        assertThat(lose("a").at("/addresses/0/text").asText()).contains("moves to b");
+        instance.withArrayProperty("faults").add("script haproxy");
+        assertThat(lose("a b").at("/healing/reason").asText()).isEqualTo("not-master");
+    }
+
+    @Test
+    void movesServiceOnlyToNodeThatMeetsConstraintsAndReservations() {
+        addService("pinned", List.of("Node.Labels.Disk == SSD"), NO_RESOURCES, "id-a");
+        addService("free", List.of("node.role==manager", "node.labels.gpu != yes"), NO_RESOURCES, "id-a");
+        for (String name : List.of("big1", "big2", "big3")) {
+            addService(name, List.of(), new Placements.Resources(0, 600), "id-a");
+        }
+
+        JsonNode forecast = lose("a");
+
+        assertThat(forecast.findValuesAsText("outcome"))
+                .containsExactly("runs", "no-place", "moves", "moves", "moves", "no-place");
+        assertThat(text(forecast)).contains("pinned stops and has no place to run. It needs Node.Labels.Disk == SSD.");
+    }
+
+    @Test
+    void leavesAddressWithoutHolderWhenTrackedInterfaceIsLost() {
+        onAllHosts(
+                "/instances/0",
+                instance -> instance.putArray("trackers")
+                        .addObject()
+                        .put("kind", "interface")
+                        .put("name", "eth1")
+                        .put("state", "UP"));
+
+        assertThat(lose("eth1").at("/addresses/0/holders")).isEmpty();
+    }
+
+    @Test
+    void makesEveryHostMasterWhenUntrackedVrrpLinkIsLost() {
+        onAllHosts("/instances/0", instance -> instance.put("interface", "eth1").put("trackInterface", false));
+
+        assertThat(lose("eth1").at("/addresses/0/holders")).hasSize(3);
+    }
+
+    @Test
+    void rejectsUnknownNameAndListsKnownNames() {
+        assertThatThrownBy(() -> lose("d")).hasMessageContainingAll("'d'", "a, b, c", "gateway", "10.0.1.0/24", "eth1");
+    }
+
+    @Test
+    void warnsThatForecastMayBeWrongDuringSplitBrain() {
+        assertThat(text(lose("a"))).doesNotContain("may be wrong");
+        cluster.withArray("/agents/0/status/problems").addObject().put("code", "adverts-refused");
+
+        assertThat(text(lose("a"))).contains("may be wrong");
+    }
+
+    @Test
+    void doesNotMoveServiceThatIsNeverRestarted() {
+        SwarmService job = new SwarmService(
+                "job", "job", 1, Map.of(), List.of(), 1, false, false, true, SwarmService.Template.of(List.of()));
+        services.add(new Placements.Service(job, List.of(), List.of(), NO_RESOURCES, List.of("id-a")));
+        assertThat(lose("a").at("/services/1/outcome").asText()).isEqualTo("ends");
+    }
+
+    @Test
+    void losesTasksOfWorkerOnLostNetwork() {
+        onAllHosts("/swarm", swarm -> {
+            swarm.withArrayProperty("managers").remove(2);
+            swarm.withArrayProperty("managers").remove(1);
+        });
+        var worker = new Placements.Node("id-c", "c", "10.0.1.3", true, Map.of(), NO_RESOURCES);
+        JsonNode forecast = forecast(List.of("eth1"), new Placements(List.of(worker), services));
+        assertThat(text(forecast)).contains("web keeps running, with 1 of its 2 tasks");
+    }
+
+    @Test
+    void warnsAboutDuplicateHostNames() {
+        onAllHosts("", status -> status.put("node", "pi"));
+        assertThat(text(lose("10.0.0.1"))).contains("Several hosts are called pi");
+    }
+
+    @Test
+    void keepsStatefulServiceWithItsHostOnlyAfterHeal() {
+        SwarmService db = new SwarmService(
+                "db", "db", 1, Map.of(), List.of(), 1, false, true, false, SwarmService.Template.of(List.of()));
+        services.add(new Placements.Service(db, List.of(), List.of(), NO_RESOURCES, List.of("id-a")));
+        assertThat(text(lose("a b"))).contains("db stops and waits for its host");
+        assertThat(text(lose("a"))).contains("another node without its data");
+        assertThat(text(lose("a b gateway"))).contains("db stops until the Swarm has a leader");
+    }
+
+    @Test
+    void asksHealingHostForForecastWhenRunOnWorker() {
+        assertThat(text(forecast(List.of("a", "b"), null))).contains("c heals it 30 s after", "run this on a manager");
+        assertThat(requestedLosses)
+                .containsExactly(new Loss(Set.of("id-a", "id-b"), Set.of("a", "b"), Set.of(), Set.of(), Set.of("c")));
+    }
+
+    private JsonNode forecast(List<String> lost, Placements placements) {
+        return JsonCodec.tree(WhatIf.forecast(
+                lost,
+                Reports.cluster(cluster, Instant.EPOCH),
+                placements,
+                (_, request) -> fakeHealerForecast(((PeerRequest.WhatIf) request).loss())));
+    }
+
+    /** Stands in for the healer's forecast, which is tested in swarm-core. */
+    private PeerReply fakeHealerForecast(Loss loss) {
+        requestedLosses.add(loss);
+        return loss.witnesses().isEmpty() && loss.cutOff().isEmpty()
+                ? new PeerReply.Forecast(PeerReply.Forecast.Verdict.FORCE, Reason.QUORUM_LOST, "", 30, null, null)
+                : new PeerReply.Forecast(PeerReply.Forecast.Verdict.REFUSE, Reason.WITNESS_SILENT, "", 30, null, null);
+    }
+
+    private static String text(JsonNode forecast) {
+        return Reports.read(forecast, WhatIf.class).text();
+    }
+}

@@ -1,0 +1,284 @@
+package dev.holdfast.agent.runtime.script;
+
+import static dev.holdfast.agent.Fixtures.read;
+import static dev.holdfast.agent.Fixtures.sh;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
+
+import dev.holdfast.config.Command;
+import dev.holdfast.config.UnsafeScriptPath.ScriptWritePolicy;
+import dev.holdfast.config.user.NameService;
+import dev.holdfast.config.user.User;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermissions;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/**
+ * Tests {@link ScriptRunner} with real shell scripts. Tests that switch users are skipped unless they run as
+ * root.
+ */
+class ScriptRunnerTest {
+    private static final Duration LONG_TIMEOUT = Duration.ofSeconds(20);
+
+    @TempDir
+    private Path folder;
+
+    @ParameterizedTest
+    @ValueSource(ints = {0, 1, 2, 42, 126, 127, 255})
+    void reportsExitStatus(int status) throws InterruptedException {
+        ScriptResult result = run(sh("exit " + status), LONG_TIMEOUT);
+        assertThat(result).isEqualTo(new ScriptResult.Exited(status, List.of()));
+        assertThat(result.success()).isEqualTo(status == 0);
+    }
+
+    @Test
+    void killsScriptAndAllDescendantsAtTimeout() throws InterruptedException {
+        Path pids = folder.resolve("pids");
+        // The script starts one direct child and one orphan.
+        String script = "sleep 600 & echo $! >>$1; (sleep 600 & echo $! >>$1); echo $$ >>$1; sleep 600";
+        Duration enoughToStartAll = Duration.ofSeconds(2);
+        ScriptResult result = run(sh(script, pids.toString()), enoughToStartAll);
+        assertThat(result).isEqualTo(new ScriptResult.TimedOut(enoughToStartAll, List.of()));
+        List<String> started = read(pids).lines().toList();
+        assertThat(started).hasSize(3);
+        started.forEach(pid -> await().until(() -> isGone(pid)));
+    }
+
+    /** Holding the lock of {@link NameService} simulates a directory service that does not respond. */
+    @Test
+    @SuppressWarnings("LockOnNonEnclosingClassLiteral")
+    void timesOutWhenUserLookupHangs() throws InterruptedException {
+        List<ScriptResult> results = new CopyOnWriteArrayList<>();
+        Thread runner;
+        synchronized (NameService.class) {
+            runner = Thread.ofPlatform().start(() -> {
+                try {
+                    ScriptRunner.run(
+                            sh("exit 0"),
+                            Optional.of("nobody"),
+                            ScriptWritePolicy.EVERYBODY,
+                            false,
+                            Duration.ofSeconds(1),
+                            results::add);
+                } catch (InterruptedException e) {
+                    Thread.currentThread().interrupt();
+                }
+            });
+            await().until(() -> !results.isEmpty());
+        }
+        runner.join();
+        assertThat(results).singleElement().isInstanceOf(ScriptResult.TimedOut.class);
+    }
+
+    @Test
+    void killsScriptOnInterrupt() throws InterruptedException {
+        Path pid = folder.resolve("pid");
+        Thread runner = Thread.ofVirtual().start(() -> {
+            try {
+                run(sh("echo $$ >$1; sleep 600", pid.toString()), LONG_TIMEOUT);
+            } catch (InterruptedException e) {
+                Thread.currentThread().interrupt();
+            }
+        });
+        await().until(() -> read(pid).endsWith("\n"));
+        runner.interrupt();
+        assertThat(runner.join(Duration.ofSeconds(5))).isTrue();
+        await().until(() -> isGone(read(pid).strip()));
+    }
+
+    @Test
+    void reportsMissingProgram() throws InterruptedException {
+        assertThat(run(Command.of("/nowhere/check.sh"), LONG_TIMEOUT).describe())
+                .isEqualTo("not started: /nowhere/check.sh does not exist");
+    }
+
+    @Test
+    void reportsUnknownUser() throws InterruptedException {
+        AtomicReference<ScriptResult> result = new AtomicReference<>();
+        ScriptRunner.run(
+                sh("exit 0"),
+                Optional.of("nobody-of-that-name"),
+                ScriptWritePolicy.GROUP,
+                false,
+                LONG_TIMEOUT,
+                result::set);
+        assertThat(result.get().success()).isFalse();
+        assertThat(result.get().describe()).contains("no user \"nobody-of-that-name\"");
+    }
+
+    @Test
+    void runsScriptAsConfiguredUser() throws InterruptedException {
+        assumeTrue(Posix.effectiveUser() == 0, "switching users requires root");
+        User nobody = NameService.find("nobody").orElseThrow();
+        AtomicReference<ScriptResult> result = new AtomicReference<>();
+        ScriptRunner.run(
+                sh("[ $(id -u) = " + nobody.uid() + " ] && [ $(id -g) = " + nobody.gid() + " ]"),
+                Optional.of("nobody"),
+                ScriptWritePolicy.GROUP,
+                false,
+                LONG_TIMEOUT,
+                result::set);
+        assertThat(result.get()).isEqualTo(new ScriptResult.Exited(0, List.of()));
+    }
+
+    @Test
+    void passesEnvironmentToScript() throws InterruptedException {
+        assertThat(run(sh("printenv HOME >&2"), LONG_TIMEOUT).errors())
+                .containsExactlyElementsOf(
+                        Stream.ofNullable(System.getenv("HOME")).toList());
+    }
+
+    @Test
+    void keepsStderrOfSuccessfulScript() throws InterruptedException {
+        assertThat(run(sh("echo one >&2; echo two >&2"), LONG_TIMEOUT))
+                .isEqualTo(new ScriptResult.Exited(0, List.of("one", "two")));
+    }
+
+    @Test
+    void passesArgumentsVerbatim() throws InterruptedException {
+        Path output = folder.resolve("said");
+        run(sh("printf %s \"$2\" >$1", output.toString(), "a  b'\"$HOME;`"), LONG_TIMEOUT);
+        assertThat(read(output)).isEqualTo("a  b'\"$HOME;`");
+    }
+
+    @Test
+    void sanitizesAndTruncatesStderr() throws InterruptedException {
+        String script = "echo first >&2; printf '\\033[31mno\\tway\\007 out\\033[0m\\r\\n\\n' >&2; exit 3";
+        assertThat(run(sh(script), LONG_TIMEOUT).explain()).isEqualTo("exit status 3: no way out");
+        assertThat(run(sh("head -c 5000 /dev/zero | tr '\\0' x >&2; exit 3"), LONG_TIMEOUT)
+                        .errors()
+                        .getLast())
+                .hasSize(StderrTail.LONGEST_LINE)
+                .endsWith("x...");
+    }
+
+    @Test
+    void omitsStderrFromStatusAndFromSuccessMessage() throws InterruptedException {
+        assertThat(run(sh("echo s3cret >&2; exit 1"), LONG_TIMEOUT).describe()).isEqualTo("exit status 1");
+        assertThat(run(sh("echo s3cret >&2"), LONG_TIMEOUT).explain()).isEqualTo("exit status 0");
+    }
+
+    @Test
+    void doesNotBlockScriptThatFloodsStderr() throws InterruptedException {
+        assertThat(run(sh("head -c 50000000 /dev/zero >&2; echo done >&2; exit 4"), LONG_TIMEOUT))
+                .isEqualTo(new ScriptResult.Exited(4, List.of("done")));
+    }
+
+    @Test
+    void keepsStderrOpenForBackgroundChild() throws InterruptedException {
+        Path gate = folder.resolve("gate");
+        Path output = folder.resolve("said");
+        String service = "while [ ! -e $1 ]; do sleep 0.02; done; head -c 200000 /dev/zero >&2 && echo alive >$2";
+        assertThat(run(
+                        sh("(" + service + ") & echo started >&2; exit 1", gate.toString(), output.toString()),
+                        LONG_TIMEOUT))
+                .isEqualTo(new ScriptResult.Exited(1, List.of("started")));
+        assertThat(gate.toFile().mkdir()).isTrue();
+        await().until(() -> read(output).equals("alive\n"));
+    }
+
+    @Test
+    void letsUnprivilegedScriptReopenStderr() throws InterruptedException {
+        assumeTrue(Posix.effectiveUser() == 0, "switching users requires root");
+        AtomicReference<ScriptResult> result = new AtomicReference<>();
+        ScriptRunner.run(
+                sh("echo me >/dev/stderr && exit 5"),
+                Optional.of("nobody"),
+                ScriptWritePolicy.ROOT,
+                false,
+                LONG_TIMEOUT,
+                result::set);
+        assertThat(result.get()).isEqualTo(new ScriptResult.Exited(5, List.of("me")));
+    }
+
+    @Test
+    void refusesWorldWritableScriptAsRoot() throws Exception {
+        assumeTrue(Posix.effectiveUser() == 0, "the permission check applies only to root");
+        Files.setPosixFilePermissions(folder, PosixFilePermissions.fromString("rwxr-xr-x"));
+        Path script = Files.writeString(folder.resolve("check.sh"), "#!/bin/sh\nexit 0\n");
+        Files.setPosixFilePermissions(script, PosixFilePermissions.fromString("rwxrwxrwx"));
+        Command command = Command.of(script.toString());
+
+        assertThat(run(command, LONG_TIMEOUT))
+                .isEqualTo(new ScriptResult.Unsafe(
+                        "not run as root: any user can change " + script + "; chmod o-w " + script));
+        assertThat(run(sh(script + " >/dev/null"), LONG_TIMEOUT)).isInstanceOf(ScriptResult.Unsafe.class);
+        AtomicReference<ScriptResult> result = new AtomicReference<>();
+        ScriptRunner.run(command, Optional.of("nobody"), ScriptWritePolicy.ROOT, false, LONG_TIMEOUT, result::set);
+        assertThat(result.get()).isEqualTo(new ScriptResult.Exited(0, List.of()));
+        ScriptRunner.run(command, Optional.empty(), ScriptWritePolicy.EVERYBODY, false, LONG_TIMEOUT, result::set);
+        assertThat(result.get()).isEqualTo(new ScriptResult.Exited(0, List.of()));
+    }
+
+    private static ScriptResult run(Command command, Duration timeout) throws InterruptedException {
+        AtomicReference<ScriptResult> result = new AtomicReference<>();
+        ScriptRunner.run(command, Optional.empty(), ScriptWritePolicy.GROUP, false, timeout, result::set);
+        return result.get();
+    }
+
+    private static boolean isGone(String pid) {
+        // A zombie that its new parent has not reaped yet also counts as gone.
+        return read(Path.of("/proc", pid, "stat")).replaceFirst(".*\\) ", "").matches("(Z.*)?\\s*");
+    }
+
+    /** A {@link Tracer} keeps the killed script from being reaped, as if the script hung in the kernel. */
+    @Test
+    void reportsTimeoutButKeepsWaitingForUnkillableScript() throws Exception {
+        Path pid = folder.resolve("pid");
+        CompletableFuture<ScriptResult> outcome = new CompletableFuture<>();
+        Process tracer = new ProcessBuilder(
+                        Path.of(System.getProperty("java.home"), "bin", "java").toString(),
+                        "-XX:TieredStopAtLevel=1",
+                        "--enable-native-access=ALL-UNNAMED",
+                        "-cp",
+                        Path.of("target/test-classes").toAbsolutePath().toString(),
+                        Tracer.class.getName())
+                .start();
+        // Wait for the tracer's JVM first, so that its startup does not use up the script's timeout.
+        assertThat(tracer.getInputStream().read()).isEqualTo(Tracer.READY);
+        Thread runner = Thread.ofVirtual().start(() -> {
+            try {
+                ScriptRunner.run(
+                        sh("echo $$ >$1; sleep 600", pid.toString()),
+                        Optional.empty(),
+                        ScriptWritePolicy.GROUP,
+                        false,
+                        Duration.ofSeconds(4),
+                        outcome::complete);
+            } catch (InterruptedException e) {
+                outcome.completeExceptionally(e);
+            }
+        });
+        try {
+            await().until(() -> read(pid).endsWith("\n"));
+            tracer.getOutputStream().write(read(pid).getBytes(StandardCharsets.US_ASCII));
+            tracer.getOutputStream().flush();
+            // Skip the test in containers that forbid ptrace.
+            assumeTrue(tracer.getInputStream().read() == Tracer.ATTACHED);
+            assertThat(outcome).as("traced before the deadline").isNotDone();
+            assertThat(outcome.get(20, TimeUnit.SECONDS)).isInstanceOf(ScriptResult.TimedOut.class);
+            assertThat(runner.isAlive()).isTrue();
+            assertThat(Path.of("/proc", read(pid).strip())).exists();
+            tracer.getOutputStream().close();
+            assertThat(runner.join(Duration.ofSeconds(20))).isTrue();
+            assertThat(Path.of("/proc", read(pid).strip())).doesNotExist();
+        } finally {
+            tracer.destroyForcibly().waitFor();
+            runner.interrupt();
+        }
+    }
+}

@@ -1,0 +1,54 @@
+package dev.holdfast.config;
+
+import dev.holdfast.config.UnsafeScriptPath.ScriptWritePolicy;
+import java.net.URI;
+import java.util.Optional;
+
+/**
+ * The {@code holdfast.alerts} section: where this host delivers alerts for operators.
+ *
+ * @param webhook the URL that alerts are posted to, if one is configured
+ * @param program the command that is run for each alert, if one is configured
+ */
+public record AlertsConfig(Optional<Webhook> webhook, Optional<Program> program) {
+    /** The configuration without any receiver. */
+    public static final AlertsConfig OFF = new AlertsConfig(Optional.empty(), Optional.empty());
+
+    /** Returns whether at least one receiver is configured. */
+    public boolean isOn() {
+        return webhook.isPresent() || program.isPresent();
+    }
+
+    /**
+     * A destination for alerts. URLs and command lines may contain secrets, so {@code toString()} returns only the
+     * name of the configuration key.
+     */
+    public sealed interface Receiver {}
+
+    /** A receiver that gets one HTTP POST for each alert. */
+    public record Webhook(URI url, Format format) implements Receiver {
+        @Override
+        public String toString() {
+            return "alerts.url";
+        }
+    }
+
+    /**
+     * A receiver that runs a command for each alert.
+     *
+     * @param writers who besides root may have write access to the program
+     */
+    public record Program(Command command, ScriptWritePolicy writers) implements Receiver {
+        @Override
+        public String toString() {
+            return "alerts.command";
+        }
+    }
+
+    /** The format of a webhook's request body: Holdfast's own JSON, or what ntfy or Slack expects. */
+    public enum Format {
+        JSON,
+        NTFY,
+        SLACK
+    }
+}

@@ -1,0 +1,90 @@
+package dev.holdfast.config;
+
+import dev.holdfast.agent.runtime.log.LogSetup;
+import dev.holdfast.peer.ClusterSecret;
+import dev.holdfast.swarm.core.config.SwarmConfig;
+import dev.holdfast.swarm.core.gate.Gate;
+import java.net.InetSocketAddress;
+import java.util.List;
+
+/**
+ * The agent's complete, validated configuration: the {@code holdfast} object of the file, as {@link HoconLoader}
+ * reads it. The keys are described in docs/reference/configuration.md.
+ *
+ * @param node this host's name among the agents
+ * @param log the log format
+ * @param http the read-only HTTP server
+ * @param vrrp the virtual routers and their health checks
+ * @param swarm how the agent monitors and heals Docker Swarm
+ * @param peers the TLS channel between the agents
+ * @param alerts where alerts for operators are delivered
+ * @param local which cluster-wide settings this file overrides
+ */
+public record HoldfastConfig(
+        String node,
+        LogSetup.Format log,
+        HttpConfig http,
+        VrrpConfig vrrp,
+        SwarmConfig swarm,
+        PeersConfig peers,
+        AlertsConfig alerts,
+        LocalSettings local) {
+
+    /**
+     * Returns whether user scripts may run {@code docker swarm init --force-new-cluster}. They may if the file
+     * allows it explicitly or turns Holdfast's own healing off. Cluster-wide settings are ignored here, because an
+     * operator who pauses healing with {@code holdfast set} does not want a script to take over.
+     */
+    public boolean scriptsMayForce() {
+        return vrrp.scriptsMayForce()
+                || !swarm.enabled()
+                || Gate.leavesForceToScripts(swarm.heal().mode());
+    }
+
+    /**
+     * The read-only HTTP server for the status page and the metrics.
+     *
+     * @param listen the address and port to bind
+     * @param allowedHosts the DNS names accepted in the Host header, besides this host's own names
+     * @param keepalivedMetrics whether {@code /metrics} also exports the metric names of keepalived-exporter
+     */
+    public record HttpConfig(InetSocketAddress listen, List<String> allowedHosts, boolean keepalivedMetrics) {}
+
+    /**
+     * The mutual TLS channel between the agents.
+     *
+     * @param listen the address and port to bind
+     * @param secrets the cluster secrets: this agent authenticates with the first and accepts any of them; without a
+     *     secret, the channel is disabled
+     * @param seeds the agents from which to fetch the member list
+     * @param signAdverts when VRRP adverts are signed with a key derived from the secret
+     */
+    public record PeersConfig(
+            InetSocketAddress listen,
+            List<ClusterSecret> secrets,
+            List<InetSocketAddress> seeds,
+            SignAdverts signAdverts) {
+        /** The default port. */
+        public static final int PORT = 9652;
+
+        public PeersConfig {
+            secrets = List.copyOf(secrets);
+            seeds = List.copyOf(seeds);
+        }
+
+        /** Returns whether the channel is enabled. */
+        public boolean isOn() {
+            return !secrets.isEmpty();
+        }
+    }
+
+    /** The values of {@code peers.sign-adverts}. */
+    public enum SignAdverts {
+        /** Adverts are signed once signing has been enabled cluster-wide, for example by {@code holdfast sign}. */
+        AUTO,
+        /** Adverts are signed from the start. */
+        ALWAYS,
+        /** Adverts are never signed, for networks where another VRRP implementation takes part. */
+        NEVER
+    }
+}

@@ -1,0 +1,225 @@
+package dev.holdfast.config;
+
+import dev.holdfast.config.UnsafeScriptPath.ScriptWritePolicy;
+import java.net.InetSocketAddress;
+import java.net.URI;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+
+/**
+ * The definition of a tracker: a named, periodic health check that is either up or down. VRRP instances refer to
+ * trackers in their {@link TrackConfig}, so that an unhealthy host releases the virtual addresses. Record
+ * components that all kinds share are documented on the methods of this interface.
+ */
+public sealed interface TrackerConfig {
+    /** Returns the name, which is unique among the trackers of the same kind. */
+    String name();
+
+    /** Returns the time from the start of one check to the start of the next. */
+    Duration interval();
+
+    /** Returns the number of consecutive successes after which the tracker is up. */
+    default int rise() {
+        return 1;
+    }
+
+    /** Returns the number of consecutive failures after which the tracker is down. */
+    default int fall() {
+        return 1;
+    }
+
+    /** Returns the effect on the priority, unless an instance's {@link TrackConfig.TrackerReference} overrides it. */
+    int weight();
+
+    /** Returns whether up and down are swapped, unless an instance overrides it. */
+    boolean reverse();
+
+    /**
+     * Returns a copy without weight and reverse, which matter only to instances. Equal copies describe the same check.
+     */
+    TrackerConfig withoutWeight();
+
+    default TrackerKind kind() {
+        return switch (this) {
+            case ScriptConfig _ -> TrackerKind.SCRIPT;
+            case CheckConfig _ -> TrackerKind.CHECK;
+            case FileConfig _ -> TrackerKind.FILE;
+            case ProcessConfig _ -> TrackerKind.PROCESS;
+        };
+    }
+
+    /**
+     * A program that runs periodically. Exit status 0 means up.
+     *
+     * @param timeout the time after which a run counts as failed
+     * @param init the state before the first result
+     * @param user the user to run as; empty for the agent's own user
+     * @param writers who may have write access to the program if it runs as root
+     */
+    record ScriptConfig(
+            String name,
+            Command command,
+            Duration interval,
+            Duration timeout,
+            int rise,
+            int fall,
+            int weight,
+            boolean reverse,
+            Init init,
+            Optional<String> user,
+            ScriptWritePolicy writers)
+            implements TrackerConfig {
+
+        /**
+         * The state of a script when the agent starts. Leaving UP or DOWN takes {@code fall} or {@code rise} results, as
+         * usual.
+         */
+        public enum Init {
+            UP,
+            DOWN,
+            /** The script has no effect until its first result, which counts at once. */
+            UNKNOWN
+        }
+
+        @Override
+        public ScriptConfig withoutWeight() {
+            return new ScriptConfig(name, command, interval, timeout, rise, fall, 0, false, init, user, writers);
+        }
+    }
+
+    /**
+     * A network service that the agent probes itself, without a script.
+     *
+     * @param timeout the limit for the whole probe, including the DNS lookup, the connection and the response
+     */
+    record CheckConfig(
+            String name,
+            Target target,
+            Duration interval,
+            Duration timeout,
+            int rise,
+            int fall,
+            int weight,
+            boolean reverse)
+            implements TrackerConfig {
+
+        /** The service to check. */
+        public sealed interface Target {}
+
+        /**
+         * An HTTP GET that must return a complete response with an accepted status. Redirects are not followed.
+         *
+         * @param url an http or https URL without user information
+         * @param lowest the lowest accepted status code
+         * @param highest the highest accepted status code
+         * @param tlsVerify whether the certificate must be valid and match the URL's host
+         */
+        public record Http(URI url, int lowest, int highest, boolean tlsVerify) implements Target {}
+
+        /**
+         * A TCP port that must accept a connection.
+         *
+         * @param endpoint an unresolved address; the host name is looked up for each probe
+         */
+        public record Tcp(InetSocketAddress endpoint) implements Target {}
+
+        /**
+         * A DNS server that must resolve a name.
+         *
+         * @param server the unresolved address of the server
+         * @param name the name to query, without a trailing dot
+         */
+        public record Dns(InetSocketAddress server, String name) implements Target {}
+
+        @Override
+        public CheckConfig withoutWeight() {
+            return new CheckConfig(name, target, interval, timeout, rise, fall, 0, false);
+        }
+    }
+
+    /**
+     * A file that contains a number, like keepalived's {@code track_file}. The number times the weight is added to
+     * the priority, and a product of -254 or less means FAULT. With weight 0, every number except 0 means FAULT. A
+     * missing file counts as 0.
+     *
+     * @param file the absolute path
+     * @param initValue the number to write at startup if the file does not exist
+     * @param overwrite whether {@code initValue} also replaces an existing file
+     * @param reverse whether the product is subtracted instead; with weight 0, whether 0 means FAULT instead
+     */
+    record FileConfig(
+            String name,
+            Path file,
+            Duration interval,
+            Optional<Integer> initValue,
+            boolean overwrite,
+            int weight,
+            boolean reverse)
+            implements TrackerConfig {
+        @Override
+        public FileConfig withoutWeight() {
+            return new FileConfig(name, file, interval, initValue, overwrite, 0, false);
+        }
+    }
+
+    /**
+     * Processes that must be running on this host, like keepalived's {@code track_process}. Zombies do not count.
+     *
+     * @param process the process name, optionally followed by parameters
+     * @param fullCommand whether the name is compared with the first word of the command line, instead of the
+     *     kernel's 15-byte process name
+     * @param paramMatch how the parameters are compared
+     * @param quorum the minimum number of matching processes
+     * @param quorumMax the maximum number of matching processes; empty for no limit
+     * @param forkDelay how long the check must pass before the tracker is up
+     * @param terminateDelay how long the check must fail before the tracker is down
+     */
+    record ProcessConfig(
+            String name,
+            List<String> process,
+            boolean fullCommand,
+            ParamMatch paramMatch,
+            int quorum,
+            Optional<Integer> quorumMax,
+            Duration interval,
+            Duration forkDelay,
+            Duration terminateDelay,
+            int weight,
+            boolean reverse)
+            implements TrackerConfig {
+
+        /** How a process's parameters are compared. */
+        public enum ParamMatch {
+            /** Parameters are ignored. */
+            ANY,
+            /** The parameters must equal the configured ones. */
+            EXACT,
+            /** The parameters must start with the configured ones. */
+            PARTIAL,
+            /** Like PARTIAL, but the last configured parameter only has to be a prefix. */
+            INITIAL
+        }
+
+        public ProcessConfig {
+            process = List.copyOf(process);
+        }
+
+        @Override
+        public ProcessConfig withoutWeight() {
+            return new ProcessConfig(
+                    name,
+                    process,
+                    fullCommand,
+                    paramMatch,
+                    quorum,
+                    quorumMax,
+                    interval,
+                    forkDelay,
+                    terminateDelay,
+                    0,
+                    false);
+        }
+    }
+}

@@ -1,0 +1,26 @@
+package dev.holdfast.config;
+
+import dev.holdfast.swarm.core.reason.LabelledEnum;
+
+/**
+ * The kinds of tracker (health check) that can affect a VRRP instance. {@link TrackConfig} describes each kind.
+ */
+public enum TrackerKind implements LabelledEnum {
+    SCRIPT("scripts"),
+    INTERFACE("interfaces"),
+    CHECK("checks"),
+    FILE("files"),
+    PROCESS("processes"),
+    SWARM("swarm");
+
+    private final String key;
+
+    TrackerKind(String key) {
+        this.key = key;
+    }
+
+    /** Returns the configuration key for this kind, under {@code vrrp} and under an instance's {@code track}. */
+    public String key() {
+        return key;
+    }
+}

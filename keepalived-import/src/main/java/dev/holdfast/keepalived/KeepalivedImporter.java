@@ -1,0 +1,211 @@
+package dev.holdfast.keepalived;
+
+import dev.holdfast.config.ConfigFileReader;
+import dev.holdfast.config.ConfigHostChecks;
+import dev.holdfast.config.ConfigHostChecks.Host;
+import dev.holdfast.config.HoconLoader;
+import dev.holdfast.config.KeyPositions;
+import dev.holdfast.config.LoadedConfig;
+import dev.holdfast.config.ScriptPermissionCheck;
+import dev.holdfast.config.report.ConfigException;
+import dev.holdfast.config.report.ConfigFault;
+import dev.holdfast.config.report.ConfigFault.FaultReason;
+import dev.holdfast.config.report.ConfigWarning;
+import dev.holdfast.config.report.ConfigWarning.WarningReason;
+import dev.holdfast.config.report.Position;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.BiFunction;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/**
+ * The entry point for reading a keepalived.conf. It converts the file into Holdfast's HOCON, validates the
+ * result with {@link HoconLoader}, and maps all errors and warnings back to the lines and keywords of the
+ * original.
+ */
+public final class KeepalivedImporter {
+
+    private KeepalivedImporter() {}
+
+    /**
+     * The result of an import.
+     *
+     * @param hocon a complete Holdfast configuration; it contains the passwords of the original
+     * @param warnings the settings that were dropped or changed, each with its line in the original
+     */
+    public record Imported(String hocon, List<ConfigWarning> warnings) {
+        public Imported {
+            warnings = List.copyOf(warnings);
+        }
+
+        /** Omits the text, because it contains passwords. */
+        @Override
+        public String toString() {
+            return "Imported[" + warnings.size() + " warnings]";
+        }
+    }
+
+    /**
+     * Converts a keepalived.conf and checks that the result loads.
+     *
+     * @param configId the host name that selects keepalived's conditional {@code @name} lines
+     * @throws ConfigException with all errors, at their lines of the keepalived.conf
+     */
+    public static Imported importFile(Path file, String configId) throws ConfigException {
+        Set<ConfigWarning> warnings = new LinkedHashSet<>();
+        // The result may be for another host, so keep the scripts that this host can't run.
+        Imported imported = validateWithScripts(convert(file, configId, (program, user) -> {
+            ScriptPermissionCheck.whyCannotRun(program, user)
+                    .ifPresent(reason -> warnings.add(keptScriptWarning(file, reason)));
+            return Optional.empty();
+        }));
+        warnings.addAll(imported.warnings());
+        return new Imported(imported.hocon(), List.copyOf(warnings));
+    }
+
+    private static ConfigWarning keptScriptWarning(Path file, String reason) {
+        return new ConfigWarning(
+                WarningReason.KEEPALIVED_MEANING,
+                Position.of(file.toString()),
+                "vrrp_script",
+                reason.replaceAll("\\p{Cc}", "?")
+                        + ". keepalived ignores this check here, but the converted file keeps it."
+                        + " If it fails on all hosts, nobody holds the addresses that track it without a weight");
+    }
+
+    /** As {@link #importFile}, but drops the scripts that this host can't run, as keepalived does. */
+    public static Imported importForThisHost(Path file) throws ConfigException {
+        return validateWithScripts(convert(file, defaultConfigId()));
+    }
+
+    /** Like {@link #importFile}, for a text that does not come from a file. It can't include files. */
+    public static Imported importText(String name, String text) throws ConfigException {
+        return validate(ConversionResult.of(
+                name, text, new ImportContext(Optional.empty(), defaultConfigId(), Optional.empty())));
+    }
+
+    /** Converts a file and its includes for this host. Like keepalived, ignores scripts that the host can't run. */
+    static ConversionResult convert(Path file, String configId) throws ConfigException {
+        return convert(file, configId, ScriptPermissionCheck::whyCannotRun);
+    }
+
+    static ConversionResult convert(
+            Path file, String configId, BiFunction<String, Optional<String>, Optional<String>> cannotRun)
+            throws ConfigException {
+        return convert(file, ConfigFileReader.read(file), configId, cannotRun);
+    }
+
+    private static ConversionResult convert(
+            Path file, String text, String configId, BiFunction<String, Optional<String>, Optional<String>> cannotRun) {
+        Optional<String> scriptUser =
+                Optional.of(ImportContext.DEFAULT_SCRIPT_USER).filter(Host.ofThisHost()::hasUser);
+        return ConversionResult.of(
+                file.toString(),
+                text,
+                new ImportContext(
+                        Optional.of(ConfigFileReader::read), configId, scriptUser, cannotRun, System.getenv()));
+    }
+
+    /** Converts the text of a file for this host. */
+    static ConversionResult convertText(Path file, String text) {
+        return convert(file, text, defaultConfigId(), ScriptPermissionCheck::whyCannotRun);
+    }
+
+    /** Returns keepalived's default configuration ID: the host name up to the first dot. */
+    public static String defaultConfigId() {
+        return HoconLoader.kernelHostName().replaceFirst("\\..*", "");
+    }
+
+    private static Imported validate(ConversionResult conversion) throws ConfigException {
+        return new Imported(conversion.hocon(), loadForAnyHost(conversion).warnings());
+    }
+
+    /** Validates a conversion, and adds warnings about local scripts that would interfere with Holdfast. */
+    private static Imported validateWithScripts(ConversionResult conversion) throws ConfigException {
+        LoadedConfig loaded = loadForAnyHost(conversion);
+        Stream<ConfigWarning> scriptWarnings = ConfigHostChecks.of(loaded, Host.ofThisHost()).stream()
+                .filter(warning -> warning.isError() || warning.reason() == WarningReason.SCRIPT_NOT_RUN);
+        return new Imported(
+                conversion.hocon(),
+                Stream.concat(loaded.warnings().stream(), scriptWarnings).toList());
+    }
+
+    private static LoadedConfig loadForAnyHost(ConversionResult conversion) throws ConfigException {
+        return load(conversion, new HoconLoader(Map.of(), () -> "localhost").forCheck());
+    }
+
+    /** Loads a converted keepalived.conf; faults, warnings and positions are those of the original. */
+    static LoadedConfig load(ConversionResult conversion, HoconLoader loader) throws ConfigException {
+        boolean syntaxError = conversion.faults().stream().anyMatch(fault -> fault.reason() == FaultReason.SYNTAX);
+        if (syntaxError) {
+            // After a syntax error the other errors are misleading.
+            throw new ConfigException(conversion.faults().stream()
+                    .filter(fault -> fault.reason() == FaultReason.SYNTAX)
+                    .toList());
+        }
+        LoadedConfig loaded;
+        try {
+            loaded = loader.load(conversion.file(), conversion.hocon());
+        } catch (ConfigException e) {
+            throw new ConfigException(
+                    sortDistinct(mergeFaults(conversion, e.faults())), mergeWarnings(conversion, e.warnings()));
+        }
+        if (!conversion.faults().isEmpty()) {
+            throw new ConfigException(sortDistinct(conversion.faults()), mergeWarnings(conversion, loaded.warnings()));
+        }
+        Map<String, Position> positions = new HashMap<>();
+        loaded.positions().byKey().keySet().forEach(key -> positions.put(key, conversion.position(key)));
+        return new LoadedConfig(
+                loaded.config(),
+                mergeWarnings(conversion, loaded.warnings()),
+                new KeyPositions(conversion.file(), positions, conversion::label));
+    }
+
+    private static List<ConfigWarning> mergeWarnings(ConversionResult conversion, List<ConfigWarning> loaderWarnings) {
+        List<ConfigWarning> warnings = new ArrayList<>(conversion.warnings());
+        for (ConfigWarning warning : loaderWarnings) {
+            warnings.add(new ConfigWarning(
+                    warning.reason(),
+                    conversion.position(warning.key()),
+                    conversion.label(warning.key()),
+                    warning.text()));
+        }
+        // Warnings that can affect addresses come first.
+        warnings.sort(
+                Comparator.comparing((ConfigWarning warning) -> warning.text().startsWith("is left out: "))
+                        .thenComparing(warning -> warning.reason() != WarningReason.KEEPALIVED_MEANING)
+                        .thenComparing(ConfigWarning::position));
+        return warnings;
+    }
+
+    private static List<ConfigFault> mergeFaults(ConversionResult conversion, List<ConfigFault> loaderFaults) {
+        List<ConfigFault> faults = new ArrayList<>(conversion.faults());
+        Set<String> reportedKeys =
+                conversion.faults().stream().map(ConfigFault::key).collect(Collectors.toSet());
+        for (ConfigFault fault : loaderFaults) {
+            String label = conversion.label(fault.key());
+            // The loader also reports a value that failed to convert. Report it only once.
+            if (!reportedKeys.contains(label)) {
+                faults.add(new ConfigFault(
+                        fault.reason(), conversion.position(fault.key()), label, fault.value(), fault.accepted()));
+            }
+        }
+        return faults;
+    }
+
+    private static List<ConfigFault> sortDistinct(List<ConfigFault> faults) {
+        // A line of global_defs is validated once for each instance, which produces duplicates.
+        return faults.stream()
+                .distinct()
+                .sorted(Comparator.comparing(ConfigFault::position))
+                .toList();
+    }
+}

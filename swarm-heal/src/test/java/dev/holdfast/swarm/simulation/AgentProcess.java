@@ -1,0 +1,190 @@
+package dev.holdfast.swarm.simulation;
+
+import dev.holdfast.swarm.host.HealClock;
+import dev.holdfast.swarm.host.Threads;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.Function;
+import java.util.function.Supplier;
+
+/**
+ * A simulated operating system process that runs an agent or the agent's watchdog. It gives the production code
+ * its threads and its clock on top of {@link Timeline}, schedules the reconciliation rounds, and injects
+ * crashes. Times are in milliseconds unless a name states otherwise.
+ */
+final class AgentProcess extends Timeline.Owner implements Threads, HealClock {
+
+    /**
+     * Rounds start only at multiples of this period, so that one round sees several query results, as on a busy
+     * host.
+     */
+    private static final long ROUND_PERIOD = 1001;
+
+    /** The shorter period that applies after an action or a start, when the agent races with Swarm. */
+    private static final long FINE_ROUND_PERIOD = 50;
+
+    private static final long FINE_PERIOD_AFTER_ACTION = 6000;
+    private static final long FINE_PERIOD_AFTER_START = 1000;
+    private static final long CRASH_PRONE_AFTER_ACTION = 30_000;
+    private static final long NANOS_PER_MILLI = 1_000_000;
+    private static final int MAX_CRASHES = 4;
+
+    final Host host;
+    Agent agent;
+    private final Timeline time;
+    /** A random offset that keeps the rounds of different hosts from being aligned. */
+    private final long phase;
+
+    private final long startedAt;
+    private long lastRoundAt;
+    private long nextRoundAt = Long.MAX_VALUE;
+
+    /** Added to the clock, so that no two readings are equal. */
+    private long clockReadings;
+
+    AgentProcess(Host host) {
+        this.host = host;
+        this.time = host.world.time;
+        this.startedAt = time.now();
+        this.phase = host.random.nextLong(ROUND_PERIOD);
+    }
+
+    /** Starts an agent in this process. A watchdog's process does not call this method. */
+    void startAgent() {
+        start(() -> {
+            agent = host.world.starter.start(this);
+            agent.observe(host.has(Fault.Kind.OBSERVE));
+            wake();
+        });
+    }
+
+    /** Schedules a round as soon as possible. */
+    void wake() {
+        scheduleRound(0);
+    }
+
+    private void scheduleRound(long millis) {
+        long period = roundPeriod();
+        long earliest = Math.max(time.now() + millis, lastRoundAt + 1);
+        long startAt = Math.ceilDiv(earliest - phase, period) * period + phase;
+        if (startAt < nextRoundAt) {
+            nextRoundAt = startAt;
+            time.at(startAt, this, () -> {
+                // Skip this round if an earlier one has replaced it.
+                if (nextRoundAt == startAt) {
+                    nextRoundAt = Long.MAX_VALUE;
+                    host.world.rounds++;
+                    lastRoundAt = startAt;
+                    scheduleRound(1 + agent.step() / NANOS_PER_MILLI);
+                }
+            });
+        }
+    }
+
+    private long roundPeriod() {
+        if (time.now() - host.actedAt < FINE_PERIOD_AFTER_ACTION || time.now() - startedAt < FINE_PERIOD_AFTER_START) {
+            return FINE_ROUND_PERIOD;
+        }
+        boolean mayHaveToHeal = host.master && !host.docker.session;
+        return mayHaveToHeal ? ROUND_PERIOD : 2 * ROUND_PERIOD;
+    }
+
+    /** Returns n for a one-in-n chance of a crash. Crashes are most likely during and just after an action. */
+    private int crashOdds() {
+        if (time.work().acts) {
+            return 30;
+        }
+        return time.now() - host.actedAt < CRASH_PRONE_AFTER_ACTION ? 300 : 10_000;
+    }
+
+    /** Crashes the agent at random if the scenario allows that, and unwinds the caller if this process is dead. */
+    void mayCrash() {
+        boolean crashAllowed =
+                this == host.process && host.crashes < MAX_CRASHES && host.world.scenario.has(Scenario.Trait.CRASHES);
+        if (crashAllowed && host.random.nextInt(crashOdds()) == 0) {
+            host.crash();
+        }
+        if (hasEnded()) {
+            throw new Timeline.Killed();
+        }
+    }
+
+    /** Simulates a blocking call of the given duration. */
+    void pass(long millis) {
+        mayCrash();
+        time.work().owed += millis;
+        catchUp();
+    }
+
+    /** Simulates a fast call. The latency only matters during an action, and is otherwise skipped for speed. */
+    void passBriefly() {
+        pass(time.work().acts ? 1 + host.random.nextInt(30) : 0);
+    }
+
+    /** Sleeps for the disk latency that was deferred. The caller must not hold a lock. */
+    void catchUp() {
+        long deferred = time.work().owed;
+        if (deferred > 0) {
+            time.work().owed = 0;
+            time.pass(deferred, this);
+        }
+    }
+
+    /** Runs the call in another process and returns the result, or empty if the timeout expires first. */
+    <T> Optional<T> await(AgentProcess remote, Duration timeout, Supplier<T> call) {
+        List<T> results = new ArrayList<>(1);
+        time.join(
+                List.of(() -> {
+                    T value = call.get();
+                    remote.catchUp();
+                    results.add(value);
+                }),
+                remote,
+                timeout.toMillis(),
+                this);
+        return results.stream().findFirst();
+    }
+
+    @Override
+    public void start(Runnable task) {
+        time.at(time.now(), this, task);
+    }
+
+    @Override
+    public <T, R> List<R> map(List<T> items, Function<T, R> work) {
+        if (items.size() < 2) {
+            return items.stream().map(work).toList();
+        }
+        passBriefly();
+        List<R> results = new ArrayList<>(Collections.nCopies(items.size(), null));
+        List<Runnable> tasks = new ArrayList<>();
+        for (T item : items) {
+            int index = tasks.size();
+            tasks.add(() -> {
+                results.set(index, work.apply(item));
+                catchUp();
+            });
+        }
+        time.join(tasks, this, Long.MAX_VALUE, this);
+        return List.copyOf(results);
+    }
+
+    @Override
+    public long nanos() {
+        return host.nanos() + ++clockReadings;
+    }
+
+    @Override
+    public Instant now() {
+        return host.wall();
+    }
+
+    @Override
+    public void sleep(long nanos) {
+        pass(Math.ceilDiv(nanos, NANOS_PER_MILLI));
+    }
+}

@@ -1,0 +1,131 @@
+package dev.holdfast.swarm.simulation;
+
+/**
+ * A failure or an operator's intervention that a {@link Scenario} injects into the simulation. Hosts and
+ * networks are numbered from 1, and a component that the kind does not use is 0.
+ *
+ * @param kind what happens
+ * @param at when the fault begins, counted from the start of the simulation
+ * @param lasts how long the fault lasts, or {@link #FOR_GOOD}
+ * @param host the affected host; for {@link Kind#SPLIT}, the hosts on one side as a {@link Bits} set
+ * @param other the second host of {@link Kind#PAIR} and {@link Kind#ONE_WAY}; for {@link Kind#CLOCK}, the jump
+ *     in hours
+ * @param network the affected network
+ */
+public record Fault(Kind kind, int at, int lasts, int host, int other, int network) {
+
+    /** The duration of a fault that lasts until the simulation ends all faults for its final check. */
+    static final int FOR_GOOD = 99_999;
+
+    /** The kinds of fault. The order matters, because {@link Scenarios} draws from ranges of these constants. */
+    public enum Kind {
+        /** The host loses power, and boots when the fault ends. */
+        POWER,
+        /** The Docker daemon is stopped. */
+        ENGINE,
+        /** The agent is killed, and restarts when the fault ends. */
+        AGENT,
+        /** The host freezes while its monotonic clock keeps running. */
+        PAUSE,
+        /** The host freezes together with its monotonic clock. */
+        SUSPEND,
+        /** Each write to disk takes up to several seconds. */
+        SLOW_DISK,
+        /** Docker takes seconds to respond, and about half a minute to force a new cluster. */
+        SLOW_ENGINE,
+        /** The wall clock jumps, and jumps back when the fault ends. */
+        CLOCK,
+        /** The host's network card loses its carrier. */
+        CARD,
+        /** The host can send packets but receives none. */
+        DEAF,
+        /** The host can receive packets, but the packets that it sends are lost. */
+        MUTE,
+        /** Packets between two hosts are lost in both directions. */
+        PAIR,
+        /** Packets from the first host to the second host are lost. */
+        ONE_WAY,
+        /** The network is partitioned. The given hosts are separated from the other hosts and from the gateway. */
+        SPLIT,
+        /** The network's switch fails, so that every host loses its carrier. */
+        SWITCH,
+        /** A firewall on the host drops all traffic with other hosts. They still answer ARP, and the gateway answers. */
+        FIREWALL,
+        /** The disk of the state folder is full. */
+        DISK_FULL,
+        /** The state folder is read-only. */
+        READ_ONLY,
+        /** An operator sets the healing policy to {@code observe}, and restores the policy when the fault ends. */
+        OBSERVE,
+        /** An operator runs {@code docker swarm init --force-new-cluster} on the host, if the quorum is lost. */
+        BY_HAND,
+        /** An operator makes a manager leave and rejoin, if the quorum allows that. The old entry stays in Raft. */
+        REJOINED,
+        /** An operator creates a Swarm config, a change that a later force may drop. */
+        CONFIG,
+        /** Docker leaves a stale VXLAN link behind. */
+        STALE_LINK,
+        /** Docker rejects every change except forcing a new cluster. */
+        REFUSALS,
+        /** An operator drains the node permanently. */
+        DRAIN,
+        /** The Docker daemon drops out of the overlay gossip until it is restarted. */
+        GOSSIP,
+
+        // The following faults occur only in hand-written scenarios.
+        /** An operator runs {@code holdfast heal now}. */
+        HEAL_NOW,
+        /** An operator restores the Raft state from a backup that was taken at the start of the simulation. */
+        RESTORED,
+        /** Docker has {@code live-restore} enabled, which prevents it from starting a Swarm node. */
+        LIVE_RESTORE,
+        /** The agent is configured to advertise an address that the host lacks. */
+        WRONG_ADDRESS,
+        /** Every force stops the tasks and then fails. */
+        FORCE_FAILS,
+        /** Requests to the control plane and new connections time out, while raft keeps working. */
+        OVERLOAD;
+
+        boolean isOnNetwork() {
+            return compareTo(CARD) >= 0 && compareTo(FIREWALL) <= 0;
+        }
+    }
+
+    /** Creates a fault that affects a single host and no particular network. */
+    static Fault onHost(Kind kind, int startSecond, int durationSeconds, int host) {
+        return new Fault(kind, startSecond, durationSeconds, host, 0, 0);
+    }
+
+    /** Creates a fault that affects a host's connection to one network. */
+    static Fault onNetwork(Kind kind, int startSecond, int durationSeconds, int host, int network) {
+        return new Fault(kind, startSecond, durationSeconds, host, 0, network);
+    }
+
+    Fault lasting(int seconds) {
+        return new Fault(kind, at, seconds, host, other, network);
+    }
+
+    Fault withHosts(int newHost, int newOther) {
+        return new Fault(kind, at, lasts, newHost, newOther, network);
+    }
+
+    Fault withNetwork(int newNetwork) {
+        return new Fault(kind, at, lasts, host, other, newNetwork);
+    }
+
+    /** Returns the fault as a line in the {@link ScenarioFormat}. */
+    @Override
+    public String toString() {
+        StringBuilder line = new StringBuilder("%s at=%d lasts=%d".formatted(kind, at, lasts));
+        if (host != 0) {
+            line.append(kind == Kind.SPLIT ? " hosts=" + ScenarioFormat.formatHosts(host) : " host=" + host);
+        }
+        if (other != 0) {
+            line.append(" other=").append(other);
+        }
+        if (network != 0) {
+            line.append(" network=").append(network);
+        }
+        return line.toString();
+    }
+}

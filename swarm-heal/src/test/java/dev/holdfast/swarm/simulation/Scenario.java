@@ -1,0 +1,261 @@
+package dev.holdfast.swarm.simulation;
+
+import java.util.List;
+import java.util.Set;
+import java.util.function.IntUnaryOperator;
+
+/**
+ * The input of one {@link Simulation}: a cluster, its services, and the faults to inject. Scenarios come from
+ * the {@link Scenarios}, or are written by hand in the {@link ScenarioFormat}. Hosts and networks are numbered
+ * from 1, and the managers come before the workers.
+ *
+ * @param seed the seed for everything that the scenario leaves open, such as election times and packet loss
+ * @param managers the number of managers
+ * @param workers the number of workers
+ * @param networks the number of networks; every host is attached to all of them
+ * @param swarm the network that the Swarm uses
+ * @param gateway the network of the default gateway
+ * @param witness the network of the configured witness, the device that an agent probes to verify that its host
+ *     is not isolated; {@link #NO_NETWORK} if the gateway serves as the witness
+ * @param channel the network of the channel between the agents; {@link #NO_NETWORK} if the channel is disabled
+ * @param addresses the virtual addresses
+ */
+public record Scenario(
+        long seed,
+        int managers,
+        int workers,
+        int networks,
+        int swarm,
+        int gateway,
+        int witness,
+        int channel,
+        List<Address> addresses,
+        List<Service> services,
+        Set<Trait> traits,
+        List<Fault> faults) {
+
+    static final int NO_NETWORK = 0;
+    /** A property of the environment that applies to all hosts for the whole run. */
+    enum Trait {
+        /** Agents crash at random, most often in the middle of a repair. */
+        CRASHES,
+        /** Services publish ingress ports, so forcing a new cluster leaves a stale load balancer. */
+        INGRESS,
+        /** Forcing a new cluster often breaks the node's overlay network. */
+        DEAD_NETWORKS,
+        /** A manager that a forced cluster has evicted often stays outside Raft until it rejoins. */
+        LIMBO,
+        /** No message between agents is lost. Otherwise one in ten is. */
+        GOOD_CHANNEL,
+        /** TCP connections remain stalled for a while after a network fault has ended. */
+        STALLS,
+        /** Each host has two standalone containers: one runs on an overlay network, and one with {@code restart=always} is stopped. */
+        STANDALONE,
+        /** The agents are configured with {@code rejoin = off}. */
+        NO_REJOIN,
+        /** The Swarm has autolock enabled, so forcing breaks the node. Only hand-written scenarios use this trait. */
+        AUTOLOCK
+    }
+
+    /** A Swarm service that starts with one task on each host in the {@link Bits} set {@code hosts}. */
+    record Service(int hosts, Kind kind) {
+        enum Kind {
+            STATELESS,
+            /** The restart policy is {@code on-failure}, and a stopped task exits with 0, so Swarm does not replace it. */
+            ON_FAILURE,
+            /** The service has a local volume but no placement constraint. */
+            VOLUME,
+            /** The service has a local volume and is constrained to its host. */
+            CONSTRAINED
+        }
+
+        boolean hasData() {
+            return kind == Kind.VOLUME || kind == Kind.CONSTRAINED;
+        }
+    }
+
+    /** A virtual address. The VRRP priority is highest on the preferred host and falls with each following host. */
+    record Address(int network, int first) {}
+
+    public Scenario {
+        witness = witness == gateway ? NO_NETWORK : witness;
+        addresses = List.copyOf(addresses);
+        services = List.copyOf(services);
+        faults = List.copyOf(faults);
+    }
+
+    boolean has(Trait trait) {
+        return traits.contains(trait);
+    }
+
+    boolean hasReplicasWithData() {
+        return services.stream().anyMatch(service -> service.hasData() && Bits.count(service.hosts()) > 1);
+    }
+
+    int hosts() {
+        return managers + workers;
+    }
+
+    boolean hasPeerChannel() {
+        return channel != NO_NETWORK;
+    }
+
+    boolean hasConfiguredWitness() {
+        return witness != NO_NETWORK;
+    }
+    /** Returns the network of the configured witness, or else of the gateway. */
+    int asked() {
+        return hasConfiguredWitness() ? witness : gateway;
+    }
+
+    // ---- Modified copies, for generating and shrinking
+
+    Scenario withSeed(long newSeed) {
+        return copy(newSeed, channel, addresses, services, faults);
+    }
+
+    Scenario withFaults(List<Fault> newFaults) {
+        return copy(seed, channel, addresses, services, newFaults);
+    }
+
+    Scenario withServices(List<Service> newServices) {
+        return copy(seed, channel, addresses, newServices, faults);
+    }
+
+    Scenario withAddresses(List<Address> newAddresses) {
+        return copy(seed, channel, newAddresses, services, faults);
+    }
+
+    Scenario withTraits(List<Trait> newTraits) {
+        return new Scenario(
+                seed,
+                managers,
+                workers,
+                networks,
+                swarm,
+                gateway,
+                witness,
+                channel,
+                addresses,
+                services,
+                Set.copyOf(newTraits),
+                faults);
+    }
+
+    /** Returns a copy that has a peer channel, and a witness on the Swarm's network. */
+    Scenario wellSetUp() {
+        return new Scenario(
+                seed,
+                managers,
+                workers,
+                networks,
+                swarm,
+                gateway,
+                swarm,
+                hasPeerChannel() ? channel : swarm,
+                addresses,
+                services,
+                traits,
+                faults);
+    }
+
+    Scenario withPeerChannel() {
+        return hasPeerChannel() ? this : copy(seed, swarm, addresses, services, faults);
+    }
+
+    Scenario withoutChannel() {
+        return copy(seed, NO_NETWORK, addresses, services, faults);
+    }
+
+    private Scenario copy(
+            long newSeed,
+            int newPeerNetwork,
+            List<Address> newAddresses,
+            List<Service> newServices,
+            List<Fault> newFaults) {
+        return new Scenario(
+                newSeed,
+                managers,
+                workers,
+                networks,
+                swarm,
+                gateway,
+                witness,
+                newPeerNetwork,
+                newAddresses,
+                newServices,
+                traits,
+                newFaults);
+    }
+
+    /** Returns a copy without the host and its faults. The following hosts are renumbered. */
+    Scenario withoutHost(int removed) {
+        return new Scenario(
+                seed,
+                removed <= managers ? managers - 1 : managers,
+                removed <= managers ? workers : workers - 1,
+                networks,
+                swarm,
+                gateway,
+                witness,
+                channel,
+                addresses.stream()
+                        .map(address -> new Address(
+                                address.network(), Math.min(hosts() - 1, renumber(address.first(), removed))))
+                        .toList(),
+                services.stream()
+                        .map(service -> new Service(withoutBit(service.hosts(), removed), service.kind()))
+                        .filter(service -> service.hosts() != 0)
+                        .toList(),
+                traits,
+                faults.stream()
+                        .filter(fault -> fault.kind() == Fault.Kind.SPLIT
+                                || (fault.host() != removed && fault.other() != removed))
+                        .map(fault -> renumberHosts(fault, removed))
+                        .toList());
+    }
+
+    private static Fault renumberHosts(Fault fault, int removed) {
+        int host =
+                fault.kind() == Fault.Kind.SPLIT ? withoutBit(fault.host(), removed) : renumber(fault.host(), removed);
+        int other = fault.kind() == Fault.Kind.CLOCK ? fault.other() : renumber(fault.other(), removed);
+        return fault.withHosts(host, other);
+    }
+
+    private static int renumber(int number, int removed) {
+        return number > removed ? number - 1 : number;
+    }
+
+    /** Removes a host from a bit set, and shifts the higher bits down. */
+    private static int withoutBit(int set, int removed) {
+        int below = Bits.of(removed) - 1;
+        return (set & below) | (set >> 1 & ~below);
+    }
+
+    /** Returns a copy in which one network is merged into another. The following networks are renumbered. */
+    Scenario mergeNetworks(int removed, int into) {
+        IntUnaryOperator merged = network -> renumber(network == removed ? into : network, removed);
+        return new Scenario(
+                seed,
+                managers,
+                workers,
+                networks - 1,
+                merged.applyAsInt(swarm),
+                merged.applyAsInt(gateway),
+                merged.applyAsInt(witness),
+                merged.applyAsInt(channel),
+                addresses.stream()
+                        .map(address -> new Address(merged.applyAsInt(address.network()), address.first()))
+                        .toList(),
+                services,
+                traits,
+                faults.stream()
+                        .map(fault -> fault.withNetwork(merged.applyAsInt(fault.network())))
+                        .toList());
+    }
+
+    @Override
+    public String toString() {
+        return ScenarioFormat.format(this);
+    }
+}

@@ -1,0 +1,202 @@
+package dev.holdfast.swarm.simulation;
+
+import dev.holdfast.swarm.core.gate.Gate;
+import dev.holdfast.swarm.core.plan.Action;
+import dev.holdfast.swarm.simulation.Harm.Kind;
+import dev.holdfast.swarm.simulation.HealerOnHost.Setup;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.UncheckedIOException;
+import java.nio.charset.StandardCharsets;
+import java.util.EnumSet;
+import java.util.Set;
+import java.util.function.LongFunction;
+import java.util.stream.LongStream;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.MethodSource;
+import static org.assertj.core.api.Assertions.assertThat;
+
+/**
+ * Runs the production reconciler with all its rules in simulated clusters of 2 to 9 hosts, in virtual time.
+ * {@link Fault.Kind} and {@link Scenario.Trait} list the injected failures, and {@link Harm.Kind} the outcomes
+ * that the agents must prevent. The scenarios are either random, or read from the resource directory
+ * {@code scenarios} in the {@link ScenarioFormat}.
+ */
+class SwarmSimulationTest {
+    private static final int DEFAULT_SCENARIO_COUNT = 50;
+    private static final long FIRST_SEED = Long.getLong("holdfast.simulation.seed", 1);
+    private static final int SCENARIO_COUNT =
+            Integer.getInteger("holdfast.simulation.schedules", DEFAULT_SCENARIO_COUNT);
+    private static final Setup AGENTS = Setup.COMPLETE;
+
+    private static final boolean SOAK_RUN = SCENARIO_COUNT > DEFAULT_SCENARIO_COUNT;
+
+    /** The number of seeds to try for a scenario whose outcome depends on a race. */
+    private static final int RACE_SEEDS = 30;
+
+    private static final int MAX_REJOIN_SEEDS = 60;
+
+    /** How many exemptions beyond the allowed percentage are tolerated, because small samples fluctuate. */
+    private static final int EXEMPTION_TOLERANCE = 3;
+
+    @Test
+    void keepsInvariantsInRandomScenarios() {
+        Worlds results = runRandomScenarios(SCENARIO_COUNT);
+        if (FIRST_SEED == 1 && SCENARIO_COUNT >= DEFAULT_SCENARIO_COUNT) {
+            Set<Action> exercisedActions = EnumSet.copyOf(results.calls.keySet());
+            // Every action must be exercised, but random scenarios rarely reach all steps of a rejoin.
+            Scenario rejoin = readScenario("rejoin");
+            for (int seed = 1; seed <= MAX_REJOIN_SEEDS && exercisedActions.size() < Action.values().length; seed++) {
+                Scenario scenario = rejoin.withSeed(seed);
+                exercisedActions.addAll(
+                        runExpectingNoViolation(_ -> scenario, 1).calls.keySet());
+            }
+            assertThat(exercisedActions).contains(Action.values());
+        }
+    }
+
+    static Stream<Scenario> races() {
+        return readParagraphs("races").map(ScenarioFormat::parse);
+    }
+
+    @ParameterizedTest(name = "{index}")
+    @MethodSource("races")
+    void keepsInvariantsInKnownRaces(Scenario race) {
+        // The seed decides who wins the race. Odd seeds always have a peer channel.
+        for (int seed = 1; seed <= (SOAK_RUN ? RACE_SEEDS : 2); seed++) {
+            Scenario scenario = seed % 2 == 0 ? race : race.withPeerChannel();
+            assertNoViolation(scenario.withSeed(seed));
+        }
+    }
+
+    @Test
+    void watchdogPinsServicesWhenAgentDiesDuringForce() {
+        int runsPinnedByWatchdog = 0;
+        for (int seed = 1; seed <= 4; seed++) {
+            Scenario scenario = readScenario("agent-dies-during-force").withSeed(seed);
+            String trace = Worlds.story(scenario, AGENTS);
+            assertNoViolation(scenario);
+            runsPinnedByWatchdog += trace.contains("has its watchdog PIN") ? 1 : 0;
+        }
+        assertThat(runsPinnedByWatchdog).isPositive();
+    }
+
+    static Stream<Scenario> regressions() {
+        return readParagraphs("regressions").map(ScenarioFormat::parse);
+    }
+
+    @ParameterizedTest(name = "{index}")
+    @MethodSource("regressions")
+    void keepsInvariantsInRegressionScenarios(Scenario scenario) {
+        assertNoViolation(scenario);
+    }
+
+    @Test
+    void reproducesTraceFromScenarioText() {
+        for (long seed = 1; seed <= 2; seed++) {
+            Scenario scenario = Scenarios.of(seed);
+            assertThat(Worlds.story(ScenarioFormat.parse(scenario.toString()), AGENTS))
+                    .isEqualTo(Worlds.story(scenario, AGENTS));
+        }
+    }
+
+    /**
+     * An entry of {@code safeguards.txt}: a scenario that causes the violation if the safeguard is disabled. A
+     * safeguard is a rule, a condition for forcing a new cluster, or a check of the gate.
+     */
+    record SafeguardCase(String safeguard, Harm.Kind violation, Scenario scenario) {
+        static SafeguardCase parse(String text) {
+            String[] words = text.split("\\s+", 3);
+            return new SafeguardCase(words[0], Harm.Kind.valueOf(words[1]), ScenarioFormat.parse(words[2]));
+        }
+
+        @Override
+        public String toString() {
+            return safeguard;
+        }
+    }
+
+    static Stream<SafeguardCase> safeguardCases() {
+        return readParagraphs("safeguards").map(SafeguardCase::parse);
+    }
+
+    @Test
+    void coversEverySafeguardWithScenario() {
+        // Disabling the gate's journal check has no effect, because the executor also refuses operations that it
+        // cannot journal.
+        assertThat(safeguardCases().map(SafeguardCase::safeguard).distinct())
+                .containsExactlyElementsOf(Setup.safeguards()
+                        .filter(name -> !name.equals(Gate.Check.JOURNAL.name()))
+                        .toList());
+    }
+
+    /** With the safeguard enabled, the violation must not occur at all, not even with an exemption. */
+    @ParameterizedTest
+    @MethodSource("safeguardCases")
+    void violatesInvariantOnlyWithoutSafeguard(SafeguardCase testCase) {
+        Setup weakenedAgents = Setup.without(testCase.safeguard());
+        Scenario base = testCase.scenario();
+        // Some violations depend on a race, so search for a seed that shows the violation.
+        Scenario failing = LongStream.range(0, RACE_SEEDS)
+                .mapToObj(i -> base.withSeed(base.seed() + i))
+                .filter(scenario -> Worlds.damage(scenario, weakenedAgents).contains(testCase.violation()))
+                .findFirst()
+                .orElseThrow(() -> new AssertionError("no seed shows " + testCase.violation() + ", for example:\n"
+                        + Worlds.story(base, weakenedAgents)));
+        try (Simulation simulation = new Simulation(failing, AGENTS, Worlds.PATIENCE, /* tracing= */ true)) {
+            assertThat(simulation.play()).as(simulation::story).isEmpty();
+            assertThat(simulation.damage()).as(simulation::story).doesNotContain(testCase.violation());
+        }
+    }
+
+    private static void assertNoViolation(Scenario scenario) {
+        assertThat(Worlds.harm(scenario, AGENTS))
+                .as(() -> Worlds.story(scenario, AGENTS))
+                .isEmpty();
+    }
+
+    private static Scenario readScenario(String file) {
+        return ScenarioFormat.parse(readParagraphs(file).findFirst().orElseThrow());
+    }
+    /**
+     * Returns the paragraphs of a scenario file, without comments. Scenarios are stored as text rather than as
+     * seeds, because any change to the generator changes the meaning of a seed.
+     */
+    private static Stream<String> readParagraphs(String file) {
+        try (InputStream text = SwarmSimulationTest.class.getResourceAsStream("/scenarios/" + file + ".txt")) {
+            return Stream.of(new String(text.readAllBytes(), StandardCharsets.UTF_8)
+                    .replaceAll("(?m)^#.*\n", "")
+                    .strip()
+                    .split("\n\n+"));
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+    }
+
+    private static Worlds runRandomScenarios(int count) {
+        Worlds results = runExpectingNoViolation(Scenarios::of, count);
+        // The run proves nothing unless agents actually force new clusters, and exemptions stay rare.
+        assertThat(results.calls.getOrDefault(Action.FORCE, 0)).isGreaterThanOrEqualTo(count / 20);
+        for (Excuse exemption : Excuse.values()) {
+            assertThat(results.excuses.getOrDefault(exemption, 0))
+                    .as(exemption.name())
+                    .isLessThanOrEqualTo(EXEMPTION_TOLERANCE + count * exemption.maxPercent / 100);
+        }
+        return results;
+    }
+
+    /** Runs the scenarios, and fails with the shrunk trace of the first scenario that violates an invariant. */
+    private static Worlds runExpectingNoViolation(LongFunction<Scenario> scenarios, int count) {
+        Worlds results = Worlds.play(FIRST_SEED, count, scenarios, AGENTS);
+        assertThat(results.harmed.stream().map(Scenario::seed).toList())
+                .as(() ->
+                        "The smallest scenario that shows the first violation:%n%s%nAgain: -Dholdfast.simulation.seed=%d -Dholdfast.simulation.schedules=1"
+                                .formatted(
+                                        Worlds.explain(results.harmed.getFirst(), AGENTS),
+                                        results.harmed.getFirst().seed()))
+                .isEmpty();
+        return results;
+    }
+}
