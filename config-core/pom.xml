@@ -9,5 +9,28 @@
     <version>1.0.0</version>
   </parent>
   <artifactId>config-core</artifactId>
-  <name>Holdfast: what both configuration formats share</name>
+  <name>Holdfast: the configuration and its HOCON loader</name>
+
+  <dependencies>
+    <dependency>
+      <groupId>dev.holdfast</groupId>
+      <artifactId>vrrp-core</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>dev.holdfast</groupId>
+      <artifactId>vrrp-engine</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>dev.holdfast</groupId>
+      <artifactId>swarm-core</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>dev.holdfast</groupId>
+      <artifactId>peer-channel</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>com.typesafe</groupId>
+      <artifactId>config</artifactId>
+    </dependency>
+  </dependencies>
 </project>

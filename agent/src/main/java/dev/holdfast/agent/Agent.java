@@ -1,7 +1,5 @@
 package dev.holdfast.agent;
 
-import static dev.holdfast.agent.failover.vrrp.VrrpEngineApi.await;
-
 import dev.holdfast.agent.api.commands.ControlCommands;
 import dev.holdfast.agent.api.control.ControlServer;
 import dev.holdfast.agent.api.control.FolderLock;
@@ -11,7 +9,6 @@ import dev.holdfast.agent.api.http.HttpApi;
 import dev.holdfast.agent.api.http.HttpPages;
 import dev.holdfast.agent.api.http.ServerSentEvents;
 import dev.holdfast.agent.api.http.StatusPageFeed;
-import dev.holdfast.agent.cli.Cli.RunFailure;
 import dev.holdfast.agent.cluster.AddressFollower;
 import dev.holdfast.agent.cluster.ClusterHost;
 import dev.holdfast.agent.cluster.ClusterSettings;
@@ -28,12 +25,12 @@ import dev.holdfast.agent.failover.track.Trackers;
 import dev.holdfast.agent.failover.vrrp.MasterStateTracker;
 import dev.holdfast.agent.failover.vrrp.PriorityLog;
 import dev.holdfast.agent.failover.vrrp.ServiceRouters;
-import dev.holdfast.agent.failover.vrrp.TransitionLog;
 import dev.holdfast.agent.failover.vrrp.VrrpEngineApi;
 import dev.holdfast.agent.monitoring.alerts.Alerts;
 import dev.holdfast.agent.monitoring.alerts.ChangeNotices;
 import dev.holdfast.agent.monitoring.firewall.FirewallProbes;
 import dev.holdfast.agent.monitoring.history.Recorder;
+import dev.holdfast.agent.monitoring.history.TransitionLog;
 import dev.holdfast.agent.monitoring.status.AgentStatus;
 import dev.holdfast.agent.monitoring.status.HoldfastVersion;
 import dev.holdfast.agent.monitoring.status.MaintenanceStatus;
@@ -42,12 +39,13 @@ import dev.holdfast.agent.monitoring.views.StatusViews;
 import dev.holdfast.agent.runtime.ConfigSupplier;
 import dev.holdfast.agent.runtime.ConfigWatch;
 import dev.holdfast.agent.runtime.ReloadResult;
+import dev.holdfast.agent.runtime.StartupException;
 import dev.holdfast.agent.runtime.log.LogRateLimiter;
 import dev.holdfast.agent.runtime.log.LogSetup;
 import dev.holdfast.agent.runtime.schedule.Scheduler;
 import dev.holdfast.config.AlertsConfig;
-import dev.holdfast.config.ConfigHostChecks;
 import dev.holdfast.config.ConfigHostChecks.Host;
+import dev.holdfast.config.ConfigHostChecks;
 import dev.holdfast.config.HoldfastConfig;
 import dev.holdfast.config.InstanceConfig;
 import dev.holdfast.config.LoadedConfig;
@@ -93,6 +91,7 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import static dev.holdfast.agent.failover.vrrp.VrrpEngineApi.await;
 
 /**
  * The running daemon and its composition root: creates the VRRP engine, health trackers, notify hooks, Swarm
@@ -211,16 +210,17 @@ public final class Agent {
      * @param runDir the directory for the control sockets and the VRRP state file; created if missing
      * @param stateDir the directory for state that must survive a reboot
      * @throws ConfigException if the configuration is invalid
-     * @throws RunFailure if the run directory is unusable, another agent has locked either directory, or the VRRP
+     * @throws StartupException if the run directory is unusable, another agent has locked either directory, or the VRRP
      *     engine cannot run on this host
      */
-    public static Agent start(ConfigSupplier source, Path runDir, Path stateDir) throws ConfigException, RunFailure {
+    public static Agent start(ConfigSupplier source, Path runDir, Path stateDir)
+            throws ConfigException, StartupException {
         return start(source, runDir, stateDir, VrrpEngineApi::open);
     }
 
     static Agent start(
             ConfigSupplier source, Path runDir, Path stateDir, Function<EngineListener, VrrpEngineApi> engineFactory)
-            throws ConfigException, RunFailure {
+            throws ConfigException, StartupException {
         LoadedConfig loaded = source.load();
         LogSetup.apply(loaded.config().log(), Path.of(loaded.positions().file()));
         logWarnings(loaded.warnings());
@@ -228,7 +228,7 @@ public final class Agent {
         try {
             lockedRunDir = RunDir.take(runDir);
         } catch (IOException e) {
-            throw new RunFailure(String.valueOf(e.getMessage()));
+            throw new StartupException(String.valueOf(e.getMessage()));
         }
         @Nullable Agent agent = null;
         try {
@@ -241,7 +241,7 @@ public final class Agent {
             } else {
                 agent.stop();
             }
-            throw new RunFailure(String.valueOf(e.getMessage()));
+            throw new StartupException(String.valueOf(e.getMessage()));
         }
     }
 

@@ -1,7 +1,7 @@
 package dev.holdfast.agent;
 
-import dev.holdfast.agent.cli.Cli.RunFailure;
 import dev.holdfast.agent.runtime.ConfigSupplier;
+import dev.holdfast.agent.runtime.StartupException;
 import dev.holdfast.agent.runtime.jvm.HeapTrimmer;
 import dev.holdfast.agent.runtime.jvm.StartCache;
 import dev.holdfast.agent.runtime.systemd.SystemdNotifier;
@@ -43,7 +43,7 @@ final class AgentSignalLoop {
     private AgentSignalLoop() {}
 
     /** Blocks until the agent has stopped; throws only if it could not start. */
-    static void run(ConfigSupplier source, Path runDir, Path stateDir) throws ConfigException, RunFailure {
+    static void run(ConfigSupplier source, Path runDir, Path stateDir) throws ConfigException, StartupException {
         // The handlers are installed first, so that a signal during startup is queued and handled afterwards.
         BlockingQueue<SignalRequest> requests = new LinkedBlockingQueue<>();
         onSignal("TERM", () -> requests.add(SignalRequest.LEAVE));

@@ -3,6 +3,7 @@ package dev.holdfast.agent;
 import dev.holdfast.agent.cli.Cli;
 import dev.holdfast.agent.cli.ExitCode;
 import dev.holdfast.agent.runtime.ConfigSupplier;
+import dev.holdfast.agent.runtime.StartupException;
 import dev.holdfast.agent.runtime.log.LogSetup;
 import dev.holdfast.config.report.ConfigException;
 import java.io.OutputStreamWriter;
@@ -29,7 +30,7 @@ public final class Main {
     }
 
     private static void runAgent(ConfigSupplier source, Path runDir, Path stateDir)
-            throws ConfigException, Cli.RunFailure {
+            throws ConfigException, StartupException {
         try {
             AgentSignalLoop.run(source, runDir, stateDir);
         } finally {

@@ -1,19 +1,14 @@
 package dev.holdfast.agent;
 
-import static dev.holdfast.agent.Fixtures.read;
-import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
-import static org.awaitility.Awaitility.await;
-
 import com.fasterxml.jackson.databind.JsonNode;
 import dev.holdfast.agent.api.control.ControlClient;
 import dev.holdfast.agent.cli.Cli;
-import dev.holdfast.agent.cli.Cli.RunFailure;
 import dev.holdfast.agent.cli.ExitCode;
 import dev.holdfast.agent.monitoring.status.HostReport;
 import dev.holdfast.agent.monitoring.status.HostStatusText;
 import dev.holdfast.agent.monitoring.status.Reports;
 import dev.holdfast.agent.runtime.ControlException;
+import dev.holdfast.agent.runtime.StartupException;
 import dev.holdfast.config.report.ConfigException;
 import dev.holdfast.keepalived.ConfigLoader;
 import dev.holdfast.vrrp.engine.spec.InstanceSpec;
@@ -48,6 +43,10 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import static dev.holdfast.agent.Fixtures.read;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
 
 /**
  * Tests how {@link Agent} connects its components, with a real configuration file, control socket and HTTP
@@ -216,7 +215,8 @@ class AgentTest {
                 .lines()
                 .toList()
                 .containsAll(
-                        List.of("INSTANCE VI_1 BACKUP 100", "INSTANCE VI_1 STOP 100", "INSTANCE VI_2 BACKUP 180")));
+                        List.of(
+                        "INSTANCE VI_1 BACKUP 100", "INSTANCE VI_1 STOP 100", "INSTANCE VI_2 BACKUP 180")));
     }
 
     @Test
@@ -249,8 +249,7 @@ class AgentTest {
 
         writeConfig(300, "VI_2");
         assertThat(cli.run(reload)).isEqualTo(ExitCode.CONFIGURATION);
-        assertThat(printed.toString())
-                .contains("error: " + configFile, "priority = 300 is not accepted", "Not reloaded");
+        assertThat(printed.toString()).contains("error: " + configFile, "priority = 300 is not accepted", "Not reloaded");
         assertThat(problemCodes()).contains("configuration-refused");
 
         writeConfig(120, "VI_2");
@@ -365,7 +364,7 @@ class AgentTest {
     @Test
     void rejectsSecondAgentWithSameRunDir() {
         assertThatThrownBy(() -> launch(folder.resolve("run")))
-                .isInstanceOf(RunFailure.class)
+                .isInstanceOf(StartupException.class)
                 .hasMessage("another agent runs with the run-dir " + folder.resolve("run"));
     }
 
@@ -397,7 +396,7 @@ class AgentTest {
         agent.reload();
         Path state = folder.resolve("state");
         assertThatThrownBy(() -> launch(folder.resolve("other")))
-                .isInstanceOf(RunFailure.class)
+                .isInstanceOf(StartupException.class)
                 .hasMessage("another agent runs with the state-dir " + state + "; give each its own with --state-dir");
         agent.stop();
         agent = launch(folder.resolve("other"));
@@ -409,13 +408,13 @@ class AgentTest {
                         () -> ConfigLoader.load(configFile), folder.resolve("other"), folder.resolve("state"), _ -> {
                             throw new EngineException("CAP_NET_RAW is missing");
                         }))
-                .isInstanceOf(RunFailure.class)
+                .isInstanceOf(StartupException.class)
                 .hasMessage("CAP_NET_RAW is missing");
         agent.stop();
         agent = launch(folder.resolve("other"));
     }
 
-    private Agent launch(Path runDir) throws ConfigException, RunFailure {
+    private Agent launch(Path runDir) throws ConfigException, StartupException {
         return Agent.start(() -> ConfigLoader.load(configFile), runDir, folder.resolve("state"), listener -> {
             FakeVrrpHost fake = new FakeVrrpHost(listener);
             engine.set(fake);

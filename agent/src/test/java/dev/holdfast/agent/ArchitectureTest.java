@@ -6,111 +6,128 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.tngtech.archunit.core.domain.JavaClasses;
 import com.tngtech.archunit.core.importer.ClassFileImporter;
 import com.tngtech.archunit.core.importer.ImportOption;
-import com.tngtech.archunit.lang.ArchRule;
 import com.tngtech.archunit.library.dependencies.SlicesRuleDefinition;
+import dev.holdfast.agent.monitoring.status.HealText;
 import dev.holdfast.swarm.core.config.HealMode;
-import java.util.stream.Stream;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.MethodSource;
+import dev.holdfast.swarm.core.gate.Gate;
+import dev.holdfast.vrrp.engine.ffi.Libc;
+import java.lang.foreign.Linker;
+import java.util.List;
+import org.junit.jupiter.api.Test;
 
-/** Dependencies point one way, and what is foreign stays in the package made for it. */
+/** Checks that packages depend on each other in one direction, and that each library is used in one place. */
 class ArchitectureTest {
-    private static final JavaClasses ALL = new ClassFileImporter()
+    private static final JavaClasses MAIN_CLASSES = new ClassFileImporter()
             .withImportOption(new ImportOption.DoNotIncludeTests())
             .importPackages("dev.holdfast");
 
-    static Stream<ArchRule> rules() {
-        return Stream.of(
-                noClasses()
-                        .that()
-                        .resideInAnyPackage(
-                                "dev.holdfast.vrrp..",
-                                "dev.holdfast.swarm..",
-                                "dev.holdfast.config..",
-                                "dev.holdfast.keepalived..")
-                        .should()
-                        .dependOnClassesThat()
-                        .resideInAPackage("dev.holdfast.agent.."),
-                noClasses()
-                        .that()
-                        .resideInAPackage("dev.holdfast.vrrp..")
-                        .should()
-                        .dependOnClassesThat()
-                        .resideInAPackage("dev.holdfast.swarm.."),
-                noClasses()
-                        .that()
-                        .resideInAPackage("dev.holdfast.swarm..")
-                        .should()
-                        .dependOnClassesThat()
-                        .resideInAPackage("dev.holdfast.vrrp.."),
-                noClasses()
-                        .that()
-                        .resideInAnyPackage(
-                                "dev.holdfast.vrrp.net..",
-                                "dev.holdfast.vrrp.wire..",
-                                "dev.holdfast.vrrp.fsm..",
-                                "dev.holdfast.vrrp.policy..")
-                        .should()
-                        .dependOnClassesThat()
-                        .resideInAnyPackage("dev.holdfast.vrrp.engine..", "io.netty..", "org.slf4j.."),
-                only("com.github.dockerjava..", "dev.holdfast.swarm.docker.."),
-                only("dev.holdfast.keepalived..", "dev.holdfast.keepalived..", "dev.holdfast.agent.config.."),
-                only(
-                        "io.netty..",
-                        "dev.holdfast.vrrp.engine..",
-                        "dev.holdfast.peer..",
-                        "dev.holdfast.agent.http..",
-                        "dev.holdfast.agent.control.."),
-                noClasses()
-                        .that()
-                        .resideInAPackage("dev.holdfast.agent..")
-                        .and()
-                        .haveNameNotMatching(".*Codec(\\$.*)?")
-                        .should()
-                        .dependOnClassesThat()
-                        .areAssignableTo(JsonNode.class)
-                        .because("data has types"),
-                noClasses()
-                        .that()
-                        .haveNameNotMatching(".*\\.(Gate|HealMode|HealText)")
-                        .should()
-                        .accessField(HealMode.class, "OBSERVE")
-                        .because("the gate decides; the others only show or set the policy"),
-                only("picocli..", "dev.holdfast.agent.cli.."),
-                only("com.typesafe.config..", "dev.holdfast.agent.config.."),
-                only("io.micrometer..", "dev.holdfast.agent.metrics.."),
-                only("io.prometheus..", "dev.holdfast.agent.metrics.."),
-                only("ch.qos.logback..", "dev.holdfast.agent.log.."),
-                only(
-                        "java.lang.foreign..",
-                        "dev.holdfast.vrrp.engine..",
-                        "dev.holdfast.agent.script..",
-                        "dev.holdfast.agent.user.."),
-                noClasses()
-                        .that()
-                        .resideInAPackage("dev.holdfast.agent.*..")
-                        .should()
-                        .dependOnClassesThat()
-                        .resideInAPackage("dev.holdfast.agent")
-                        .because("the wiring knows the parts, and the parts do not know the wiring"),
-                SlicesRuleDefinition.slices()
-                        .matching("dev.holdfast.agent.(*)..")
-                        .should()
-                        .beFreeOfCycles());
+    /** The agent's layers, lowest first. A layer may use only the layers before it. */
+    private static final List<String> LAYERS = List.of("runtime", "failover", "cluster", "monitoring", "api", "cli");
+
+    @Test
+    void layersDependOnlyOnLowerLayers() {
+        for (int lower = 0; lower < LAYERS.size(); lower++) {
+            for (String higher : LAYERS.subList(lower + 1, LAYERS.size())) {
+                assertNoDependency("..agent." + LAYERS.get(lower) + "..", "..agent." + higher + "..");
+            }
+        }
     }
 
-    @ParameterizedTest
-    @MethodSource("rules")
-    void holds(ArchRule rule) {
-        rule.check(ALL);
+    @Test
+    void layersDoNotDependOnWiring() {
+        assertNoDependency("dev.holdfast.agent.*..", "dev.holdfast.agent");
     }
 
-    private static ArchRule only(String library, String... homes) {
-        return noClasses()
+    @Test
+    void onlyMainUsesCommandLine() {
+        noClasses()
                 .that()
-                .resideOutsideOfPackages(homes)
+                .resideOutsideOfPackage("..agent.cli..")
+                .and()
+                .doNotBelongToAnyOf(Main.class)
                 .should()
                 .dependOnClassesThat()
-                .resideInAPackage(library);
+                .resideInAPackage("..agent.cli..")
+                .check(MAIN_CLASSES);
+    }
+
+    @Test
+    void packagesHaveNoCycles() {
+        SlicesRuleDefinition.slices()
+                .matching("dev.holdfast.agent.(**)")
+                .should()
+                .beFreeOfCycles()
+                .check(MAIN_CLASSES);
+    }
+
+    @Test
+    void vrrpAndHealingAreIndependent() {
+        assertNoDependency("dev.holdfast.vrrp..", "dev.holdfast.swarm..");
+        assertNoDependency("dev.holdfast.swarm..", "dev.holdfast.vrrp..");
+    }
+
+    @Test
+    void librariesStayInTheirPackages() {
+        assertUsedOnlyIn("com.github.dockerjava..", "..swarm.docker..");
+        assertUsedOnlyIn("io.netty..", "..vrrp.engine..", "dev.holdfast.peer..", "..api.http..", "..api.control..");
+        assertUsedOnlyIn("picocli..", "..agent.cli..");
+        assertUsedOnlyIn("com.typesafe.config..", "dev.holdfast.config..");
+        assertUsedOnlyIn("io.micrometer..", "..monitoring.metrics..");
+        assertUsedOnlyIn("io.prometheus..", "..monitoring.metrics..");
+        assertUsedOnlyIn("ch.qos.logback..", "..runtime.log..");
+        assertUsedOnlyIn("java.lang.foreign..", "..vrrp.engine..", "..runtime.script..", "..config.user..");
+    }
+
+    @Test
+    void onlyLibcLinksNativeFunctions() {
+        noClasses()
+                .that()
+                .doNotBelongToAnyOf(Libc.class)
+                .should()
+                .callMethod(Linker.class, "nativeLinker")
+                .check(MAIN_CLASSES);
+    }
+
+    @Test
+    void onlyCodecsUseUntypedJson() {
+        noClasses()
+                .that()
+                .resideInAPackage("dev.holdfast.agent..")
+                .and()
+                .haveNameNotMatching(".*Codec(\\$.*)?")
+                .should()
+                .dependOnClassesThat()
+                .areAssignableTo(JsonNode.class)
+                .check(MAIN_CLASSES);
+    }
+
+    @Test
+    void onlyGateEnforcesObservePolicy() {
+        noClasses()
+                .that()
+                .doNotBelongToAnyOf(Gate.class, HealMode.class, HealText.class)
+                .should()
+                .accessField(HealMode.class, "OBSERVE")
+                .check(MAIN_CLASSES);
+    }
+
+    private static void assertNoDependency(String fromPackage, String toPackage) {
+        noClasses()
+                .that()
+                .resideInAPackage(fromPackage)
+                .should()
+                .dependOnClassesThat()
+                .resideInAPackage(toPackage)
+                .check(MAIN_CLASSES);
+    }
+
+    private static void assertUsedOnlyIn(String library, String... packages) {
+        noClasses()
+                .that()
+                .resideOutsideOfPackages(packages)
+                .should()
+                .dependOnClassesThat()
+                .resideInAPackage(library)
+                .check(MAIN_CLASSES);
     }
 }

@@ -1,20 +1,15 @@
 package dev.holdfast.config;
 
-import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatCode;
-import static org.assertj.core.api.Assertions.catchThrowableOfType;
-
-import dev.holdfast.agent.runtime.log.LogSetup;
 import dev.holdfast.config.HoldfastConfig.HttpConfig;
 import dev.holdfast.config.HoldfastConfig.PeersConfig;
 import dev.holdfast.config.NotifyConfig.Hook;
 import dev.holdfast.config.TrackConfig.TrackerReference;
 import dev.holdfast.config.TrackerConfig.ScriptConfig;
 import dev.holdfast.config.report.ConfigException;
-import dev.holdfast.config.report.ConfigFault;
 import dev.holdfast.config.report.ConfigFault.FaultReason;
-import dev.holdfast.config.report.ConfigWarning;
+import dev.holdfast.config.report.ConfigFault;
 import dev.holdfast.config.report.ConfigWarning.WarningReason;
+import dev.holdfast.config.report.ConfigWarning;
 import dev.holdfast.config.report.Position;
 import dev.holdfast.swarm.core.cluster.Endpoint;
 import dev.holdfast.swarm.core.config.HealConfig;
@@ -47,6 +42,9 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatCode;
+import static org.assertj.core.api.Assertions.catchThrowableOfType;
 
 /** Tests loading whole HOCON configurations: values, defaults, includes, and errors with their file and line. */
 class HoconLoaderTest {
@@ -224,7 +222,7 @@ class HoconLoaderTest {
         HoldfastConfig config = loadFullConfig();
 
         assertThat(config.node()).isEqualTo("cube01");
-        assertThat(config.log()).isEqualTo(LogSetup.Format.TEXT);
+        assertThat(config.log()).isEqualTo(LogFormat.TEXT);
         assertThat(config.http())
                 .returns(new InetSocketAddress(InetAddress.ofLiteral("127.0.0.1"), 9652), HttpConfig::listen)
                 .returns(List.of(), HttpConfig::allowedHosts)

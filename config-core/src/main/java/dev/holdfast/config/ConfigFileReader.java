@@ -1,8 +1,8 @@
 package dev.holdfast.config;
 
 import dev.holdfast.config.report.ConfigException;
-import dev.holdfast.config.report.ConfigFault;
 import dev.holdfast.config.report.ConfigFault.FaultReason;
+import dev.holdfast.config.report.ConfigFault;
 import dev.holdfast.config.report.Position;
 import java.io.IOException;
 import java.io.InputStream;

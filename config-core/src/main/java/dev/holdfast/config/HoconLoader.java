@@ -3,7 +3,6 @@ package dev.holdfast.config;
 import com.typesafe.config.ConfigException.Parse;
 import com.typesafe.config.ConfigObject;
 import com.typesafe.config.ConfigSyntax;
-import dev.holdfast.agent.runtime.log.LogSetup;
 import dev.holdfast.config.HoldfastConfig.HttpConfig;
 import dev.holdfast.config.HoldfastConfig.PeersConfig;
 import dev.holdfast.config.UnsafeScriptPath.ScriptWritePolicy;
@@ -196,7 +195,7 @@ public final class HoconLoader {
                 .orElseGet(hostName);
 
         HoconSection log = holdfast.section("log");
-        LogSetup.Format logFormat = log.choice("format", List.of(LogSetup.Format.values()), LogSetup.Format.TEXT);
+        LogFormat logFormat = log.choice("format", List.of(LogFormat.values()), LogFormat.TEXT);
         log.finish();
 
         HttpConfig httpConfig = readHttp(holdfast.section("http"));

@@ -1,6 +1,5 @@
 package dev.holdfast.config;
 
-import dev.holdfast.agent.runtime.log.LogSetup;
 import dev.holdfast.peer.ClusterSecret;
 import dev.holdfast.swarm.core.config.SwarmConfig;
 import dev.holdfast.swarm.core.gate.Gate;
@@ -22,7 +21,7 @@ import java.util.List;
  */
 public record HoldfastConfig(
         String node,
-        LogSetup.Format log,
+        LogFormat log,
         HttpConfig http,
         VrrpConfig vrrp,
         SwarmConfig swarm,

@@ -6,7 +6,6 @@ import com.typesafe.config.ConfigRenderOptions;
 import com.typesafe.config.ConfigUtil;
 import com.typesafe.config.ConfigValueFactory;
 import dev.holdfast.config.report.ConfigException;
-import dev.holdfast.keepalived.ConfigLoader;
 import dev.holdfast.vrrp.engine.spec.Transport;
 import java.net.InetSocketAddress;
 import java.nio.file.Path;
@@ -50,8 +49,7 @@ public final class SharedSettings {
     }
 
     /** Reads a member's file with its includes, and removes the host-specific keys. */
-    public static SharedSettings read(Path file) throws ConfigException {
-        HoldfastConfig config = ConfigLoader.loadForCheck(file).config();
+    public static SharedSettings read(Path file, HoldfastConfig config) throws ConfigException {
         Config shared = parse(ConfigFileReader.read(file), Optional.of(file.resolveSibling("")));
         if (config.peers().signAdverts() != HoldfastConfig.SignAdverts.NEVER) {
             shared = shared.withoutPath("peers.sign-adverts");
@@ -146,7 +144,7 @@ public final class SharedSettings {
             List<Object> peers =
                     unicast.peers().stream().map(SharedSettings::toConfigValue).toList();
             return updated.with(instancePath(instance, "unicast.peers"), peers);
-        }
+    }
         return updated;
     }
 
@@ -156,7 +154,12 @@ public final class SharedSettings {
         if (peer.equals(new Transport.Peer(peer.address()))) {
             return address;
         }
-        return Map.of("address", address, "min-ttl", peer.minHopLimit(), "max-ttl", peer.maxHopLimit());
+        return Map.of(
+                        "address", address,
+                        "min-ttl",
+                        peer.minHopLimit(),
+                        "max-ttl",
+                        peer.maxHopLimit());
     }
 
     private SharedSettings with(String key, Object value) {
@@ -170,8 +173,8 @@ public final class SharedSettings {
     /** Renders the settings as HOCON. Comments are dropped, because they were written for the sending host. */
     public String text() {
         List<String> emptySections = Stream.of("peers", "alerts")
-                .filter(key -> settings.hasPath(key) && Map.of().equals(settings.getAnyRef(key)))
-                .toList();
+                        .filter(key -> settings.hasPath(key) && Map.of().equals(settings.getAnyRef(key)))
+                        .toList();
         return without(emptySections)
                 .settings
                 .atKey("holdfast")

@@ -3,6 +3,7 @@ package dev.holdfast.agent.cli;
 import dev.holdfast.agent.monitoring.status.HoldfastVersion;
 import dev.holdfast.agent.runtime.ConfigSupplier;
 import dev.holdfast.agent.runtime.ControlException;
+import dev.holdfast.agent.runtime.StartupException;
 import dev.holdfast.agent.runtime.log.LogSetup;
 import dev.holdfast.agent.runtime.text.Printable;
 import dev.holdfast.config.report.ConfigException;
@@ -34,23 +35,9 @@ public final class Cli {
          * Blocks until the agent has stopped.
          *
          * @throws ConfigException if the configuration can't be used
-         * @throws RunFailure if the agent can't run here
+         * @throws StartupException if the agent can't run here
          */
-        void run(ConfigSupplier source, Path runDir, Path stateDir) throws ConfigException, RunFailure;
-    }
-
-    /** The agent can't run here; the message is for the operator. */
-    public static final class RunFailure extends Exception {
-        private static final long serialVersionUID = 1L;
-
-        /**
-         * Creates the exception.
-         *
-         * @param message one line
-         */
-        public RunFailure(String message) {
-            super(message);
-        }
+        void run(ConfigSupplier source, Path runDir, Path stateDir) throws ConfigException, StartupException;
     }
 
     private static final String VERSION = "--version";

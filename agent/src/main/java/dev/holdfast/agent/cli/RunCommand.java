@@ -1,5 +1,6 @@
 package dev.holdfast.agent.cli;
 
+import dev.holdfast.agent.runtime.StartupException;
 import dev.holdfast.config.report.ConfigException;
 import java.nio.file.Path;
 import picocli.CommandLine.Model.CommandSpec;
@@ -27,7 +28,7 @@ record RunCommand(Cli.Runner runner, Output output) implements Subcommand {
                     CommonOptions.runDir(parsed),
                     parsed.matchedOptionValue("--state-dir", DEFAULT_STATE_DIR));
             return ExitCode.DONE;
-        } catch (Cli.RunFailure e) {
+        } catch (StartupException e) {
             return output.failed(String.valueOf(e.getMessage()));
         }
     }

@@ -8,6 +8,7 @@ import dev.holdfast.agent.failover.vrrp.VrrpEngineApi;
 import dev.holdfast.config.HoldfastConfig;
 import dev.holdfast.config.SharedSettings;
 import dev.holdfast.config.report.ConfigException;
+import dev.holdfast.keepalived.ConfigLoader;
 import dev.holdfast.swarm.core.cluster.Endpoint;
 import dev.holdfast.swarm.core.peer.Member;
 import dev.holdfast.swarm.core.peer.MemberList;
@@ -247,7 +248,7 @@ public final class ClusterHost implements PeerMessenger.ThisHost {
 
     @Override
     public SharedSettings settings() throws ConfigException {
-        return SharedSettings.read(configFile.get());
+        Path path = configFile.get(); return SharedSettings.read(path, ConfigLoader.loadForCheck(path).config());
     }
 
     /** Converts an address, and adds the interface as its scope if it is an IPv6 link-local address. */

@@ -3,6 +3,7 @@ package dev.holdfast.agent.cli;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.holdfast.agent.runtime.ConfigSupplier;
+import dev.holdfast.agent.runtime.StartupException;
 import dev.holdfast.config.LoadedConfig;
 import dev.holdfast.config.report.ConfigException;
 import java.io.IOException;
@@ -247,7 +248,7 @@ class CliTest {
     void reportsStartupFailureInOneLine() throws IOException {
         Cli cli = new Cli(
                 (_, _, _) -> {
-                    throw new Cli.RunFailure("CAP_NET_RAW is missing\nsecond line");
+                    throw new StartupException("CAP_NET_RAW is missing\nsecond line");
                 },
                 new PrintWriter(out),
                 new PrintWriter(err));

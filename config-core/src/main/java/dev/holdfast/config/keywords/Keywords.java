@@ -538,7 +538,7 @@ public final class Keywords {
     }
 
     /** The block that a keyword opens, if its inner keywords are in the table. */
-    static Optional<Block> blockOf(String keyword) {
+    public static Optional<Block> blockOf(String keyword) {
         return keyword.equals("vrrp_track_file")
                 ? Optional.of(TRACK_FILE)
                 : Stream.of(Block.values())
@@ -547,7 +547,7 @@ public final class Keywords {
     }
 
     /** Whether a keyword in a block takes a block itself. */
-    static boolean opensBlock(String outer, String keyword) {
+    public static boolean opensBlock(String outer, String keyword) {
         return outer.isEmpty()
                 ? blockOf(keyword).isPresent()
                 : NESTED_BLOCKS.contains(keyword)
@@ -555,16 +555,16 @@ public final class Keywords {
     }
 
     /** Whether its value is a command line, with quotes and escapes as in a shell. */
-    static boolean takesCommand(String keyword) {
+    public static boolean takesCommand(String keyword) {
         return keyword.equals("script") || keyword.startsWith("notify");
     }
 
-    static boolean isKnown(String name) {
+    public static boolean isKnown(String name) {
         return BY_NAME.containsKey(name);
     }
 
     /** Why a keyword in a block was not carried over. */
-    static String explain(Block block, String name) {
+    public static String explain(Block block, String name) {
         Optional<Keyword> known = find(block, name);
         if (known.isPresent() && known.get().outcome() == Outcome.LEFT_OUT) {
             return "is left out: " + known.get().note();

@@ -1,14 +1,12 @@
 package dev.holdfast.config.user;
 
-import static java.lang.foreign.ValueLayout.ADDRESS;
 import static java.lang.foreign.ValueLayout.JAVA_INT;
 
+import dev.holdfast.vrrp.engine.ffi.Libc;
 import java.lang.foreign.Arena;
-import java.lang.foreign.FunctionDescriptor;
-import java.lang.foreign.Linker;
 import java.lang.foreign.MemorySegment;
-import java.lang.invoke.MethodHandle;
 import java.util.Optional;
+import java.util.function.UnaryOperator;
 
 /** Finds users and groups where the system does: in /etc/passwd, LDAP, or whatever nsswitch.conf names. */
 public final class NameService {
@@ -17,9 +15,6 @@ public final class NameService {
 
     private static final long PRIMARY_GROUP_OFFSET = 20;
     private static final long HEAD_BYTES = 24;
-
-    private static final MethodHandle GETPWNAM = handle("getpwnam");
-    private static final MethodHandle GETGRNAM = handle("getgrnam");
 
     private NameService() {}
 
@@ -31,25 +26,18 @@ public final class NameService {
     public static synchronized Optional<User> find(String name) {
         // Both calls return a static buffer, so this method locks and copies.
         String[] parts = name.split(":", 2);
-        Optional<User> user = entry(GETPWNAM, parts[0])
+        Optional<User> user = entry(Libc::getpwnam, parts[0])
                 .map(found -> new User(found.get(JAVA_INT, ID_OFFSET), found.get(JAVA_INT, PRIMARY_GROUP_OFFSET)));
         if (user.isEmpty() || parts.length == 1) {
             return user;
         }
-        return entry(GETGRNAM, parts[1]).map(group -> new User(user.get().uid(), group.get(JAVA_INT, ID_OFFSET)));
+        return entry(Libc::getgrnam, parts[1]).map(group -> new User(user.get().uid(), group.get(JAVA_INT, ID_OFFSET)));
     }
 
-    private static Optional<MemorySegment> entry(MethodHandle lookUp, String name) {
+    private static Optional<MemorySegment> entry(UnaryOperator<MemorySegment> lookUp, String name) {
         try (Arena arena = Arena.ofConfined()) {
-            MemorySegment entry = (MemorySegment) lookUp.invokeExact(arena.allocateFrom(name));
+            MemorySegment entry = lookUp.apply(arena.allocateFrom(name));
             return entry.equals(MemorySegment.NULL) ? Optional.empty() : Optional.of(entry.reinterpret(HEAD_BYTES));
-        } catch (Throwable e) {
-            throw new AssertionError("the name service can't be called", e);
         }
-    }
-
-    private static MethodHandle handle(String name) {
-        Linker linker = Linker.nativeLinker();
-        return linker.downcallHandle(linker.defaultLookup().findOrThrow(name), FunctionDescriptor.of(ADDRESS, ADDRESS));
     }
 }

@@ -2,7 +2,6 @@ package dev.holdfast.swarm.host;
 
 import static java.nio.file.StandardOpenOption.APPEND;
 import static java.nio.file.StandardOpenOption.SYNC;
-import static java.nio.file.StandardOpenOption.TRUNCATE_EXISTING;
 import static java.nio.file.StandardOpenOption.WRITE;
 
 import com.fasterxml.jackson.annotation.JsonAutoDetect;
@@ -16,6 +15,7 @@ import com.fasterxml.jackson.databind.SerializationFeature;
 import com.fasterxml.jackson.databind.json.JsonMapper;
 import com.fasterxml.jackson.databind.module.SimpleModule;
 import com.fasterxml.jackson.databind.ser.std.ToStringSerializer;
+import com.fasterxml.jackson.datatype.jdk8.Jdk8Module;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.RandomAccessFile;
@@ -53,6 +53,7 @@ public interface StateFolder {
 
     /** The mapper for state files. It ignores unknown fields, but rejects a file with a missing field. */
     JsonMapper JSON = JsonMapper.builder()
+            .addModule(new Jdk8Module())
             .enable(DeserializationFeature.FAIL_ON_MISSING_CREATOR_PROPERTIES)
             .disable(SerializationFeature.FAIL_ON_EMPTY_BEANS)
             .visibility(PropertyAccessor.IS_GETTER, JsonAutoDetect.Visibility.NONE)
@@ -290,9 +291,7 @@ public interface StateFolder {
         @Override
         public void replace(String name, byte[] content) throws IOException {
             Files.createDirectories(directory);
-            String temporary = name + ".tmp";
-            Files.write(privateFile(temporary), content, WRITE, TRUNCATE_EXISTING, SYNC);
-            rename(temporary, name);
+            AtomicFile.write(directory.resolve(name), content, AtomicFile.Mode.PRIVATE_DURABLE);
         }
 
         @Override
@@ -306,7 +305,7 @@ public interface StateFolder {
                 Files.write(file, ((torn ? "\n" : "") + line + "\n").getBytes(StandardCharsets.UTF_8), APPEND, SYNC);
             }
             if (size == 0) {
-                sync();
+                AtomicFile.syncDirectory(directory);
             }
         }
 
@@ -323,18 +322,12 @@ public interface StateFolder {
                     directory.resolve(to),
                     StandardCopyOption.REPLACE_EXISTING,
                     StandardCopyOption.ATOMIC_MOVE);
-            sync();
+            AtomicFile.syncDirectory(directory);
         }
 
         @Override
         public void delete(String name) throws IOException {
             Files.deleteIfExists(directory.resolve(name));
-        }
-
-        private void sync() throws IOException {
-            try (FileChannel channel = FileChannel.open(directory)) {
-                channel.force(true);
-            }
         }
     }
 }

@@ -1,7 +1,7 @@
 package dev.holdfast.agent.api.commands;
 
 import dev.holdfast.agent.api.control.ControlServer;
-import dev.holdfast.agent.monitoring.status.AgentStatus;
+import dev.holdfast.agent.cluster.heal.HealerStatus;
 import dev.holdfast.agent.monitoring.status.HealReport;
 import dev.holdfast.agent.monitoring.status.SwarmReport;
 import dev.holdfast.agent.runtime.ControlException;
@@ -28,12 +28,12 @@ public final class HealCommandHandler {
     private static final Duration JOURNAL_TIMEOUT = Duration.ofSeconds(2);
 
     private final Supplier<Optional<Reconciler>> healer;
-    private final Supplier<Optional<AgentStatus.Healing>> healingStatus;
+    private final Supplier<Optional<HealerStatus>> healingStatus;
     private @Nullable FutureTask<List<HealReport.Line>> journalRead;
 
     /** Creates the handler. Both suppliers return empty while the Swarm is not monitored. */
     public HealCommandHandler(
-            Supplier<Optional<Reconciler>> healer, Supplier<Optional<AgentStatus.Healing>> healingStatus) {
+            Supplier<Optional<Reconciler>> healer, Supplier<Optional<HealerStatus>> healingStatus) {
         this.healer = healer;
         this.healingStatus = healingStatus;
     }
@@ -47,7 +47,7 @@ public final class HealCommandHandler {
     }
 
     private HealReport status() throws InterruptedException {
-        AgentStatus.Healing status = healingStatus.get().orElse(null);
+        HealerStatus status = healingStatus.get().orElse(null);
         return status == null
                 ? new HealReport(null, null, List.of())
                 : new HealReport(SwarmReport.of(status), SwarmReport.Maintenance.of(status), readJournalWithTimeout());

@@ -2,12 +2,12 @@ package dev.holdfast.agent.api.control;
 
 import dev.holdfast.config.InstanceConfig;
 import dev.holdfast.config.VrrpConfig;
+import dev.holdfast.swarm.host.AtomicFile;
 import dev.holdfast.vrrp.engine.spec.InstanceSpec;
 import dev.holdfast.vrrp.fsm.VrrpState;
 import java.io.IOException;
-import java.nio.file.Files;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
-import java.nio.file.StandardCopyOption;
 import java.time.Duration;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
@@ -101,10 +101,8 @@ public final class StateFile implements AutoCloseable {
     }
 
     private boolean write(boolean lastWriteOk) {
-        Path next = file.resolveSibling("state.new");
         try {
-            Files.writeString(next, content.get());
-            Files.move(next, file, StandardCopyOption.ATOMIC_MOVE);
+            AtomicFile.write(file, content.get().getBytes(StandardCharsets.UTF_8), AtomicFile.Mode.PUBLIC_VOLATILE);
             if (!lastWriteOk) {
                 LOG.info("{} can be written again", file);
             }

@@ -1,11 +1,11 @@
 package dev.holdfast.agent.api.http;
 
 import dev.holdfast.agent.api.http.ServerSentEvents.Feed;
-import dev.holdfast.agent.monitoring.history.Event;
 import dev.holdfast.agent.monitoring.status.ClusterReport.Agent;
 import dev.holdfast.agent.monitoring.status.ClusterReport;
 import dev.holdfast.agent.monitoring.status.HostReport;
 import dev.holdfast.agent.monitoring.status.ReportCodec;
+import dev.holdfast.agent.monitoring.views.StatusSource;
 import dev.holdfast.agent.runtime.schedule.Scheduler;
 import dev.holdfast.swarm.core.finding.Finding;
 import java.time.Duration;
@@ -30,7 +30,7 @@ public final class StatusPageFeed implements Feed, AutoCloseable {
     /** Updates continue for this long after the last request. */
     private static final Duration IDLE_TIMEOUT = Duration.ofSeconds(15);
 
-    private final Source source;
+    private final StatusSource source;
     private List<Agent> peerReports = List.of();
     private final Map<String, LastAnswer> lastAnswers = new HashMap<>();
     private boolean peersPolled;
@@ -47,22 +47,11 @@ public final class StatusPageFeed implements Feed, AutoCloseable {
     private boolean running;
     private boolean closed;
 
-    /** Where the agents' status comes from. */
-    public interface Source {
-        /** Returns this agent's report, or empty if its event loop does not respond. */
-        Optional<HostReport> own();
-
-        /** Polls the other agents, which may take up to {@link ClusterStatusCollector#TIMEOUT}. */
-        List<Agent> others() throws InterruptedException;
-
-        /** Returns the events of all hosts, oldest first. */
-        List<Event> history();
-    }
 
     /** The name and time of an agent's last answer. */
     private record LastAnswer(String node, Instant at) {}
 
-    public StatusPageFeed(Source source, Scheduler scheduler) {
+    public StatusPageFeed(StatusSource source, Scheduler scheduler) {
         this.source = source;
         localJob = scheduler.every("page-own", this::nextDelay, this::pollLocal);
         peersJob = scheduler.every("page-others", this::nextDelay, this::pollPeers);

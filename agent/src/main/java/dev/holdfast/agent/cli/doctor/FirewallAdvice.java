@@ -1,6 +1,7 @@
 package dev.holdfast.agent.cli.doctor;
 
 import dev.holdfast.agent.monitoring.firewall.FirewallProbes;
+import dev.holdfast.agent.monitoring.firewall.RequiredTraffic;
 import dev.holdfast.config.HoldfastConfig;
 import dev.holdfast.swarm.core.finding.Code;
 import dev.holdfast.swarm.core.finding.Finding;

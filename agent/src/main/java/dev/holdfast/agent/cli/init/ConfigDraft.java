@@ -6,12 +6,11 @@ import dev.holdfast.config.LoadedConfig;
 import dev.holdfast.config.report.ConfigException;
 import dev.holdfast.config.report.ConfigWarning;
 import dev.holdfast.peer.ClusterSecret;
+import dev.holdfast.swarm.host.AtomicFile;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.StandardCopyOption;
-import java.nio.file.StandardOpenOption;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.regex.Pattern;
@@ -25,7 +24,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class ConfigDraft implements AutoCloseable {
     private final Path file;
-    private final List<Path> temporary = new ArrayList<>();
+    private final List<AtomicFile> staged = new ArrayList<>();
     private String text;
     private @Nullable ClusterSecret secret;
 
@@ -76,7 +75,7 @@ public final class ConfigDraft implements AutoCloseable {
 
     /** Verifies that the target directory is writable, and loads the text as if it were already in the file. */
     public LoadedConfig check() throws IOException, ConfigException {
-        var _ = writeBeside(file, text);
+        stage(file, text);
         return HoconLoader.ofThisHost().forCheck().load(file, text);
     }
 
@@ -93,24 +92,25 @@ public final class ConfigDraft implements AutoCloseable {
      */
     public void commit() throws IOException {
         Path target = Files.exists(file) ? file.toRealPath() : file;
-        Path draft = writeBeside(target, text);
+        AtomicFile config = stage(target, text);
         if (secret != null) {
-            Files.move(writeBeside(file, secret.token() + "\n"), secretFile(file), StandardCopyOption.ATOMIC_MOVE);
+            stage(secretFile(file), secret.token() + "\n").commit();
         }
-        Files.move(draft, target, StandardCopyOption.ATOMIC_MOVE);
+        config.commit();
     }
 
-    /** Only its owner can read a temporary file. */
-    private Path writeBeside(Path target, String content) throws IOException {
-        Path draft = Files.createTempFile(Files.createDirectories(target.resolveSibling("")), ".holdfast", ".tmp");
-        temporary.add(draft);
-        return Files.writeString(draft, content, StandardOpenOption.WRITE, StandardOpenOption.SYNC);
+    private AtomicFile stage(Path target, String content) throws IOException {
+        Files.createDirectories(target.resolveSibling(""));
+        AtomicFile pending = new AtomicFile(target, AtomicFile.Mode.PRIVATE_DURABLE);
+        staged.add(pending);
+        pending.stage(content.getBytes(StandardCharsets.UTF_8));
+        return pending;
     }
 
     @Override
     public void close() throws IOException {
-        for (Path draft : temporary) {
-            Files.deleteIfExists(draft);
+        for (AtomicFile pending : staged) {
+            pending.close();
         }
     }
 }

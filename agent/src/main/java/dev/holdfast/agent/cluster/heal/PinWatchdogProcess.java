@@ -1,6 +1,5 @@
 package dev.holdfast.agent.cluster.heal;
 
-import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.ObjectReader;
 import dev.holdfast.agent.runtime.log.LogSetup;
 import dev.holdfast.swarm.api.HostGateway;
@@ -10,6 +9,7 @@ import dev.holdfast.swarm.docker.DockerSwarmGateway;
 import dev.holdfast.swarm.docker.EngineClient;
 import dev.holdfast.swarm.host.Detached;
 import dev.holdfast.swarm.host.HealClock;
+import dev.holdfast.swarm.host.StateFolder;
 import dev.holdfast.swarm.host.Threads;
 import dev.holdfast.swarm.loop.PinWatchdog;
 import java.io.IOException;
@@ -55,7 +55,7 @@ final class PinWatchdogProcess implements HostGateway.Watchdog {
                 new DockerServiceGateway(docker),
                 HealClock.system(),
                 Threads.of(Executors.newVirtualThreadPerTaskExecutor()));
-        ObjectReader reader = new ObjectMapper().readerForListOf(Call.Tie.class);
+        ObjectReader reader = StateFolder.JSON.readerForListOf(Call.Tie.class);
         watchdog.warmUp();
         System.out.write(READY_BYTE);
         System.out.flush();
@@ -99,7 +99,7 @@ final class PinWatchdogProcess implements HostGateway.Watchdog {
     @Override
     public void arm(List<Call.Tie> pins) {
         try (OutputStream input = process.getOutputStream()) {
-            input.write(new ObjectMapper().writeValueAsBytes(pins));
+            input.write(StateFolder.JSON.writeValueAsBytes(pins));
         } catch (IOException e) {
             throw new UncheckedIOException("the watchdog has ended", e);
         }

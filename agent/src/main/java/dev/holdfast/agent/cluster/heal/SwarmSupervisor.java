@@ -2,7 +2,6 @@ package dev.holdfast.agent.cluster.heal;
 
 import dev.holdfast.agent.failover.vrrp.ArpProbes;
 import dev.holdfast.agent.failover.vrrp.MasterStateTracker;
-import dev.holdfast.agent.monitoring.status.AgentStatus;
 import dev.holdfast.swarm.SwarmHealer;
 import dev.holdfast.swarm.api.Peers;
 import dev.holdfast.swarm.core.config.SwarmConfig;
@@ -26,8 +25,8 @@ import dev.holdfast.swarm.host.Threads;
 import dev.holdfast.swarm.loop.HealListener;
 import dev.holdfast.swarm.loop.Reconciler;
 import dev.holdfast.swarm.probe.ManagerProbe.TcpManagerProbe;
-import dev.holdfast.swarm.probe.WitnessProbe;
 import dev.holdfast.swarm.probe.WitnessProbe.NetworkWitnessProbe;
+import dev.holdfast.swarm.probe.WitnessProbe;
 import dev.holdfast.swarm.sense.Ports;
 import dev.holdfast.vrrp.engine.ffi.SystemCallException;
 import dev.holdfast.vrrp.engine.netlink.TcpConnections;
@@ -100,8 +99,7 @@ public final class SwarmSupervisor implements AutoCloseable {
         EngineClient docker = new EngineClient(settings.swarm().dockerHost());
         StaleLeaderDetector staleLeaderDetector =
                 new StaleLeaderDetector(SwarmSupervisor::connectionIdleTimes, System::nanoTime);
-        SwarmHealer healer =
-                new SwarmHealer(settings, threads -> createPorts(docker, staleLeaderDetector, threads), listener);
+        SwarmHealer healer = new SwarmHealer(settings, threads -> createPorts(docker, staleLeaderDetector, threads), listener);
         Reconciler reconciler = healer.loop();
         running = new Running(settings.swarm().dockerHost(), healer);
         mastership.setListener(master -> reconciler.tell(new Observation.Mastership(master)));
@@ -140,10 +138,10 @@ public final class SwarmSupervisor implements AutoCloseable {
     }
 
     /** Returns the latest reconciliation round and the healer's counters, or empty if Swarm support is disabled. */
-    public Optional<AgentStatus.Healing> status() {
+    public Optional<HealerStatus> status() {
         return Optional.ofNullable(running).map(current -> {
             Reconciler reconciler = current.healer().loop();
-            return new AgentStatus.Healing(
+            return new HealerStatus(
                     reconciler.round(), reconciler.journal().counts(), reconciler.refusals());
         });
     }

@@ -22,6 +22,7 @@ import com.fasterxml.jackson.databind.deser.std.StringDeserializer;
 import com.fasterxml.jackson.databind.json.JsonMapper;
 import com.fasterxml.jackson.databind.module.SimpleModule;
 import com.fasterxml.jackson.databind.type.LogicalType;
+import com.fasterxml.jackson.datatype.jdk8.Jdk8Module;
 import dev.holdfast.agent.runtime.text.Printable;
 import dev.holdfast.peer.PeerRefusal;
 import dev.holdfast.swarm.core.peer.PeerReply;
@@ -75,6 +76,7 @@ public final class PeerCodec {
                     // Otherwise Jackson caches thousands of field names that a peer invents.
                     .disable(JsonFactory.Feature.CANONICALIZE_FIELD_NAMES)
                     .build())
+            .addModule(new Jdk8Module())
             .enable(
                     DeserializationFeature.FAIL_ON_TRAILING_TOKENS,
                     DeserializationFeature.FAIL_ON_NULL_FOR_PRIMITIVES,

@@ -1,6 +1,5 @@
 package dev.holdfast.agent.monitoring.firewall;
 
-import dev.holdfast.agent.cli.doctor.RequiredTraffic;
 import dev.holdfast.config.HoldfastConfig;
 import dev.holdfast.swarm.core.cluster.ClusterFacts;
 import dev.holdfast.swarm.core.cluster.Endpoint;

@@ -1,6 +1,5 @@
 package dev.holdfast.agent.monitoring.firewall;
 
-import dev.holdfast.agent.cli.doctor.RequiredTraffic;
 import dev.holdfast.agent.monitoring.status.ClusterReport;
 import dev.holdfast.config.HoldfastConfig;
 import dev.holdfast.swarm.api.Peers;
@@ -152,7 +151,8 @@ public final class FirewallProbes {
      * @param inbound whether this host was the receiver
      * @param atSender whether the sender's own firewall dropped it
      */
-    record Lost(RequiredTraffic traffic, String from, String to, String address, boolean inbound, boolean atSender) {}
+    public record Lost(
+            RequiredTraffic traffic, String from, String to, String address, boolean inbound, boolean atSender) {}
 
     /**
      * One host's sockets during a measurement. Both hosts derive the same marker for each test packet from a shared

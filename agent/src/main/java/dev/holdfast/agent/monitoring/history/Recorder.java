@@ -1,6 +1,5 @@
 package dev.holdfast.agent.monitoring.history;
 
-import dev.holdfast.agent.failover.vrrp.Move;
 import dev.holdfast.agent.runtime.schedule.Scheduler;
 import dev.holdfast.agent.runtime.text.JsonCodec;
 import dev.holdfast.peer.PeerRefusal;

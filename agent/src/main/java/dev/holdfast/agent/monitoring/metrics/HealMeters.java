@@ -1,6 +1,6 @@
 package dev.holdfast.agent.monitoring.metrics;
 
-import dev.holdfast.agent.monitoring.status.AgentStatus.Healing;
+import dev.holdfast.agent.cluster.heal.HealerStatus;
 import dev.holdfast.swarm.core.cluster.Quorum;
 import dev.holdfast.swarm.core.cluster.SwarmState;
 import dev.holdfast.swarm.core.data.Outage;
@@ -20,7 +20,7 @@ import java.util.Set;
 import java.util.stream.Stream;
 
 /** Meters for the Swarm's state from this node's point of view, and for the healer's decisions and actions. */
-final class HealMeters extends SnapshotMeters<Healing> {
+final class HealMeters extends SnapshotMeters<HealerStatus> {
     /**
      * The actions that restore access to services. They are counted in {@code holdfast.swarm.cures}. All other
      * actions except the forced new cluster are counted in {@code holdfast.swarm.repairs}.
@@ -37,11 +37,7 @@ final class HealMeters extends SnapshotMeters<Healing> {
 
     @Override
     public void bindTo(MeterRegistry registry) {
-        gauge(
-                registry,
-                "holdfast.swarm.state",
-                "1 for the state that this node sees, 0 for others",
-                HealMeters::stateRows);
+        gauge(registry, "holdfast.swarm.state", "1 for the state that this node sees, 0 for others", HealMeters::stateRows);
         counter(registry, "holdfast.swarm.force", "Calls of force-new-cluster", heal -> resultRows(heal, Action.FORCE));
         counter(
                 registry,
@@ -83,32 +79,28 @@ final class HealMeters extends SnapshotMeters<Healing> {
                 "holdfast.swarm.cures",
                 "Repairs of services that run but are not reachable",
                 HealMeters::serviceRepairRows);
-        counter(
-                registry,
-                "holdfast.swarm.repairs",
-                "All other calls that change the Swarm",
-                HealMeters::otherRepairRows);
+        counter(registry, "holdfast.swarm.repairs", "All other calls that change the Swarm", HealMeters::otherRepairRows);
     }
 
-    private static Stream<Row> stateRows(Healing heal) {
+    private static Stream<Row> stateRows(HealerStatus heal) {
         return Stream.of(SwarmState.values())
                 .map(state -> row(heal.round().world().engine().is(state) ? 1 : 0, "state", state.name()));
     }
 
-    private static Stream<Row> planRow(Healing heal) {
+    private static Stream<Row> planRow(HealerStatus heal) {
         Plan plan = heal.round().plan(Rules.FORCE);
         return one(1, "plan", plan.kind(), "reason", plan.reasonLabel());
     }
 
-    private static Quorum quorum(Healing heal) {
+    private static Quorum quorum(HealerStatus heal) {
         return Quorum.reached(heal.round().world().managers());
     }
 
-    private static Stream<ServiceHealth> serviceHealth(Healing heal) {
+    private static Stream<ServiceHealth> serviceHealth(HealerStatus heal) {
         return ServiceHealth.of(heal.round().world()).filter(ServiceHealth::isKnown).stream();
     }
 
-    private static Stream<Row> missingServicesRow(Healing heal) {
+    private static Stream<Row> missingServicesRow(HealerStatus heal) {
         World world = heal.round().world();
         if (world.engine().is(SwarmState.NO_LEADER)) {
             return Stream.of(Outage.of(world, world.engine().leaderSeen()))
@@ -118,18 +110,17 @@ final class HealMeters extends SnapshotMeters<Healing> {
         return serviceHealth(heal).map(services -> row(services.missing().size()));
     }
 
-    private static Stream<Row> resultRows(Healing heal, Action action) {
+    private static Stream<Row> resultRows(HealerStatus heal, Action action) {
         Map<Result, Long> results = heal.results(action);
         return each("result", results.keySet(), Result::label, results);
     }
 
-    private static Stream<Row> serviceRepairRows(Healing heal) {
+    private static Stream<Row> serviceRepairRows(HealerStatus heal) {
         return SERVICE_REPAIRS.stream()
-                .map(action ->
-                        row(resultRows(heal, action).mapToLong(Row::value).sum(), "action", action.label()));
+                .map(action -> row(resultRows(heal, action).mapToLong(Row::value).sum(), "action", action.label()));
     }
 
-    private static Stream<Row> otherRepairRows(Healing heal) {
+    private static Stream<Row> otherRepairRows(HealerStatus heal) {
         return Stream.of(Action.values())
                 .filter(action -> action != Action.FORCE && !SERVICE_REPAIRS.contains(action))
                 .flatMap(action -> resultRows(heal, action).map(row -> row.and(Tags.of("action", action.label()))));

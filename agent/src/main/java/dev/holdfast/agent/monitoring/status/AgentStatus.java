@@ -1,25 +1,19 @@
 package dev.holdfast.agent.monitoring.status;
 
 import dev.holdfast.agent.cluster.SettingStatus;
+import dev.holdfast.agent.cluster.heal.HealerStatus;
 import dev.holdfast.agent.cluster.peers.PeersStatus;
 import dev.holdfast.agent.failover.notify.HookCounters;
 import dev.holdfast.agent.failover.track.TrackerEffect;
 import dev.holdfast.agent.failover.track.TrackerStatus;
 import dev.holdfast.config.report.ConfigWarning;
 import dev.holdfast.swarm.core.address.ServiceAddress;
-import dev.holdfast.swarm.core.gate.Round;
-import dev.holdfast.swarm.core.plan.Action;
-import dev.holdfast.swarm.core.plan.Result;
-import dev.holdfast.swarm.core.reason.Reason;
-import dev.holdfast.swarm.journal.Journal;
 import dev.holdfast.vrrp.engine.status.EngineStatus;
 import dev.holdfast.vrrp.engine.status.InstanceStatus;
 import dev.holdfast.vrrp.wire.RejectReason;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.stream.Collectors;
-import java.util.stream.Stream;
 
 /**
  * An in-process snapshot of all parts of the agent, from which the metrics, the {@link HostFindings} and the
@@ -50,7 +44,7 @@ public record AgentStatus(
         Map<String, Map<RejectReason, Long>> strayRejects,
         List<TrackerStatus> trackers,
         HookCounters.Totals hooks,
-        Optional<Healing> swarm,
+        Optional<HealerStatus> swarm,
         PeersStatus peers,
         AlertStatus alerts,
         List<SettingStatus> settings,
@@ -122,19 +116,4 @@ public record AgentStatus(
         }
     }
 
-    /**
-     * The state of the Swarm healer.
-     *
-     * @param round the latest reconciliation round
-     * @param calls the numbers of operations run since the agent started, by action and result
-     * @param refusals how often the healer has refused to act since the agent started, by reason
-     */
-    public record Healing(Round round, Map<Journal.Outcome, Long> calls, Map<Reason, Long> refusals) {
-        /** Returns the numbers of successful and of failed runs of an action. */
-        public Map<Result, Long> results(Action action) {
-            return Stream.of(Result.SUCCESS, Result.FAILURE)
-                    .collect(Collectors.toMap(
-                            result -> result, result -> calls.getOrDefault(new Journal.Outcome(action, result), 0L)));
-        }
-    }
 }

@@ -1,5 +1,6 @@
 package dev.holdfast.agent.monitoring.status;
 
+import dev.holdfast.agent.cluster.heal.HealerStatus;
 import dev.holdfast.agent.cluster.peers.PeersStatus;
 import dev.holdfast.agent.failover.track.TrackerEffect;
 import dev.holdfast.agent.text.Layout;
@@ -310,7 +311,7 @@ public final class HostFindings {
         return neverMaster && addedAfterStart && addedRecently;
     }
 
-    private void checkSwarm(AgentStatus.Healing healing) {
+    private void checkSwarm(HealerStatus healing) {
         Findings.of(healing.round(), status.node()).stream()
                 .filter(finding ->
                         !awaitsFirstContainer(finding, healing.round().world()))

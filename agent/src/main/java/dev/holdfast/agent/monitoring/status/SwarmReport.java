@@ -3,6 +3,7 @@ package dev.holdfast.agent.monitoring.status;
 import static com.fasterxml.jackson.annotation.JsonInclude.Include.NON_NULL;
 
 import com.fasterxml.jackson.annotation.JsonInclude;
+import dev.holdfast.agent.cluster.heal.HealerStatus;
 import dev.holdfast.swarm.core.cluster.CheckResult;
 import dev.holdfast.swarm.core.cluster.ConnectionFault;
 import dev.holdfast.swarm.core.cluster.Endpoint;
@@ -198,7 +199,7 @@ public record SwarmReport(
 
     /** All rules and actions besides the force. */
     public record Maintenance(List<Task> tasks, Map<String, Map<Result, Long>> repairs) {
-        public static Maintenance of(AgentStatus.Healing healing) {
+        public static Maintenance of(HealerStatus healing) {
             Round round = healing.round();
             Stream<Task> rules = Stream.of(Rules.values())
                     .filter(rule -> rule != Rules.FORCE)
@@ -211,7 +212,7 @@ public record SwarmReport(
         }
     }
 
-    public static SwarmReport of(AgentStatus.Healing healing) {
+    public static SwarmReport of(HealerStatus healing) {
         World world = healing.round().world();
         Plan plan = healing.round().plan(Rules.FORCE);
         Timed<Engine.Reading> poll = world.engine().poll();

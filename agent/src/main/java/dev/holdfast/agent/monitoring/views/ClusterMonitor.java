@@ -1,5 +1,6 @@
 package dev.holdfast.agent.monitoring.views;
 
+import dev.holdfast.agent.cluster.heal.HealerStatus;
 import dev.holdfast.agent.cluster.peers.PeersStatus;
 import dev.holdfast.agent.monitoring.alerts.Alerts;
 import dev.holdfast.agent.monitoring.history.Recorder;
@@ -64,7 +65,7 @@ public final class ClusterMonitor {
                 && findings.stream().noneMatch(finding -> finding.severity() == Code.Severity.ERROR);
         history.look(
                 members.stream().map(PeersStatus.Peer::name).toList(),
-                status.swarm().map(AgentStatus.Healing::round),
+                status.swarm().map(HealerStatus::round),
                 findings,
                 linkDown);
     }

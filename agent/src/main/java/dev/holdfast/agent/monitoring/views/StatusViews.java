@@ -1,6 +1,5 @@
 package dev.holdfast.agent.monitoring.views;
 
-import dev.holdfast.agent.api.http.StatusPageFeed;
 import dev.holdfast.agent.cluster.peers.PeersStatus;
 import dev.holdfast.agent.monitoring.history.Event;
 import dev.holdfast.agent.monitoring.history.Recorder;
@@ -43,7 +42,7 @@ import org.jspecify.annotations.Nullable;
  * Provides the status to commands, HTTP endpoints and other agents: the {@link HostReport} of this host, or a
  * {@link ClusterReport} that includes the reports of all other hosts.
  */
-public final class StatusViews implements StatusPageFeed.Source {
+public final class StatusViews implements StatusSource {
     /** A status of this age still counts as current. */
     static final Duration FRESH = Duration.ofSeconds(1);
 
@@ -103,16 +102,19 @@ public final class StatusViews implements StatusPageFeed.Source {
     }
 
     /** Returns the problems between the hosts as last seen, without waiting; empty before the first comparison. */
-    Optional<List<Finding>> betweenHosts() {
+    public Optional<List<Finding>> betweenHosts() {
         return cache.latest().map(ClusterReport::betweenHosts);
     }
 
     private Optional<ClusterReport> collect() {
-        return snapshot().map(status -> {
+        return snapshot()
+                .map(status -> {
             ClusterReport.Agent local = ClusterReport.Agent.here(toReport(status));
             List<ClusterReport.Agent> agents =
-                    Stream.concat(Stream.of(local), pollPeers(status).stream()).toList();
-            return ClusterReport.of(agents, Instant.now());
+                    Stream.concat(Stream.of(local), pollPeers(status).stream())
+                                .toList();
+            return ClusterReport.of(agents,
+                        Instant.now());
         });
     }
 
@@ -170,9 +172,7 @@ public final class StatusViews implements StatusPageFeed.Source {
                 .map(healing -> healing.round().world().engine().snapshot())
                 .map(SwarmSnapshot::nodeAddress)
                 .orElse("");
-        return HostReport.of(
-                status,
-                addresses,
+        return HostReport.of(status, addresses,
                 addressesByInterface(config.get(), ownAddresses, AdvertiseAddress.literal(swarmAddress)));
     }
 
@@ -189,7 +189,8 @@ public final class StatusViews implements StatusPageFeed.Source {
     }
 
     /** Returns the names of the interfaces that VRRP runs on, assigns addresses to, or tracks. */
-    private static Set<String> vrrpInterfaceNames(HoldfastConfig config) {
+    private static Set<String> vrrpInterfaceNames(
+            HoldfastConfig config) {
         Set<String> used = new HashSet<>();
         for (InstanceConfig instance : config.vrrp().instances()) {
             used.add(instance.spec().interfaceName());

@@ -12,6 +12,7 @@ import ch.qos.logback.core.ConsoleAppender;
 import ch.qos.logback.core.joran.spi.JoranException;
 import ch.qos.logback.core.spi.ContextAwareBase;
 import ch.qos.logback.core.status.Status;
+import dev.holdfast.config.LogFormat;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -36,20 +37,15 @@ public final class LogSetup extends ContextAwareBase implements Configurator {
     static final int QUEUE_CAPACITY = 4096;
     private static final AtomicLong DROPPED = new AtomicLong();
 
-    /** The values of the key {@code log.format}. */
-    public enum Format {
-        TEXT,
-        JSON
-    }
 
     /** The settings in use. {@code modified} is the {@link java.io.File#lastModified} of the user's logback.xml. */
-    private record Applied(Format format, long modified) {}
+    private record Applied(LogFormat format, long modified) {}
 
-    private static Applied applied = new Applied(Format.TEXT, 0);
+    private static Applied applied = new Applied(LogFormat.TEXT, 0);
 
     @Override
     public ExecutionStatus configure(LoggerContext context) {
-        configureStderr(context, Format.TEXT);
+        configureStderr(context, LogFormat.TEXT);
         return ExecutionStatus.DO_NOT_INVOKE_NEXT_IF_ANY;
     }
 
@@ -58,7 +54,7 @@ public final class LogSetup extends ContextAwareBase implements Configurator {
      *
      * @param configFile {@code logback.xml} is looked for beside it, unless {@code -Dlogback.configurationFile} names another
      */
-    public static synchronized void apply(Format format, Path configFile) {
+    public static synchronized void apply(LogFormat format, Path configFile) {
         String explicitFile = System.getProperty("logback.configurationFile");
         Path xml = explicitFile == null ? configFile.resolveSibling("logback.xml") : Path.of(explicitFile);
         Applied requested = new Applied(format, xml.toFile().lastModified());
@@ -68,7 +64,7 @@ public final class LogSetup extends ContextAwareBase implements Configurator {
         }
     }
 
-    static void apply(LoggerContext context, Format format, Path xml) {
+    static void apply(LoggerContext context, LogFormat format, Path xml) {
         Optional<String> error = Optional.empty();
         if (Files.isRegularFile(xml)) {
             error = configureFromXml(context, xml);
@@ -101,7 +97,7 @@ public final class LogSetup extends ContextAwareBase implements Configurator {
                 .findFirst();
     }
 
-    private static void configureStderr(LoggerContext context, Format format) {
+    private static void configureStderr(LoggerContext context, LogFormat format) {
         ConsoleAppender<ILoggingEvent> stderr = new ConsoleAppender<>();
         stderr.setContext(context);
         stderr.setTarget("System.err");

@@ -2,10 +2,12 @@ package dev.holdfast.agent.runtime.script;
 
 import dev.holdfast.config.Command;
 import dev.holdfast.config.ScriptReview;
-import dev.holdfast.config.UnsafeScriptPath;
 import dev.holdfast.config.UnsafeScriptPath.ScriptWritePolicy;
+import dev.holdfast.config.UnsafeScriptPath;
 import dev.holdfast.config.user.NameService;
 import dev.holdfast.config.user.User;
+import dev.holdfast.vrrp.engine.ffi.Libc;
+import dev.holdfast.vrrp.engine.ffi.Linux;
 import java.io.File;
 import java.io.IOException;
 import java.io.OutputStream;
@@ -99,8 +101,8 @@ public final class ScriptRunner {
         Process process;
         StderrTail stderr;
         try {
-            List<String> argv = preparation.get(
-                    Math.max(timeout.toNanos(), MIN_PREPARATION_TIMEOUT.toNanos()), TimeUnit.NANOSECONDS);
+            List<String> argv =
+                    preparation.get(Math.max(timeout.toNanos(), MIN_PREPARATION_TIMEOUT.toNanos()), TimeUnit.NANOSECONDS);
             stderr = new StderrTail();
             try (stderr) {
                 process = start(argv, input, stderr.sink());
@@ -200,7 +202,7 @@ public final class ScriptRunner {
 
     private static User resolveUser(Optional<String> name) throws IOException {
         if (name.isEmpty()) {
-            int self = Posix.effectiveUser();
+            int self = Libc.geteuid();
             return new User(self, self);
         }
         return NameService.find(name.get())
@@ -222,7 +224,7 @@ public final class ScriptRunner {
             findTool("prlimit")
                     .ifPresent(prlimit -> argv.addAll(List.of(prlimit, "--nofile=" + openFiles + ":", "--")));
         }
-        if (runAs.uid() != Posix.effectiveUser() || (runAs.uid() == 0 && runAs.gid() != 0)) {
+        if (runAs.uid() != Libc.geteuid() || (runAs.uid() == 0 && runAs.gid() != 0)) {
             argv.addAll(List.of(
                     findTool("setpriv").orElseThrow(() -> new IOException("running it as another user needs setpriv")),
                     "--reuid=" + Integer.toUnsignedString(runAs.uid()),
@@ -247,7 +249,7 @@ public final class ScriptRunner {
         // List descendants before their parent dies. Killing the group also catches those that are already orphans.
         List<ProcessHandle> descendants = process.descendants().toList();
         if (ownGroup && process.isAlive()) {
-            Posix.killGroup(process.pid());
+            Libc.kill(-process.pid(), Linux.SIGKILL);
         }
         process.destroyForcibly();
         descendants.forEach(ProcessHandle::destroyForcibly);

@@ -29,7 +29,7 @@ final class StderrTail implements AutoCloseable {
 
     private final byte[] tail = new byte[TAIL_BYTES];
     private int length;
-    private Posix.@Nullable Pipe pipe;
+    private @Nullable Pipe pipe;
     private @Nullable Thread reader;
 
     /** Starts reading if a thread and a descriptor are available. */
@@ -37,7 +37,7 @@ final class StderrTail implements AutoCloseable {
         if (!READER_SLOTS.tryAcquire()) {
             return;
         }
-        Posix.Pipe opened = Posix.pipe().orElse(null);
+        Pipe opened = Pipe.open().orElse(null);
         try {
             if (opened == null) {
                 throw new IOException("no descriptor is left");

@@ -24,6 +24,7 @@ import com.fasterxml.jackson.databind.module.SimpleModule;
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import com.fasterxml.jackson.databind.node.TextNode;
+import com.fasterxml.jackson.datatype.jdk8.Jdk8Module;
 import dev.holdfast.swarm.core.finding.Code;
 import dev.holdfast.swarm.core.finding.Finding;
 import dev.holdfast.swarm.core.reason.LabelledEnum;
@@ -54,6 +55,7 @@ public final class JsonCodec {
             .disable(DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES)
             .disable(MapperFeature.AUTO_DETECT_IS_GETTERS)
             .enable(SerializationFeature.ORDER_MAP_ENTRIES_BY_KEYS)
+            .addModule(new Jdk8Module())
             .addModule(convert(Instant.class, String.class, Instant::toString, JsonCodec::parseInstant))
             .addModule(convert(Duration.class, Long.class, Duration::toMillis, Duration::ofMillis))
             .addModule(convert(Finding.class, Problem.class, Problem::of, Problem::finding))
@@ -131,8 +133,7 @@ public final class JsonCodec {
     }
 
     /** Returns a module that represents a type in JSON by converting it to and from another type. */
-    private static <T, J> SimpleModule convert(
-            Class<T> type, Class<J> jsonType, Function<T, J> toJson, Function<J, T> fromJson) {
+    private static <T, J> SimpleModule convert(Class<T> type, Class<J> jsonType, Function<T, J> toJson, Function<J, T> fromJson) {
         return new SimpleModule(type.getName())
                 .addSerializer(type, new JsonSerializer<T>() {
                     @Override

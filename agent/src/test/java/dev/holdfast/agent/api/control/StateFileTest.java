@@ -7,7 +7,9 @@ import static org.awaitility.Awaitility.await;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.Supplier;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -41,9 +43,14 @@ class StateFileTest {
     void retriesFailedWrite() throws Exception {
         // A non-empty directory in place of the file makes the write fail even for root, unlike permissions.
         Files.createDirectories(folder.resolve("state/in-the-way"));
-        try (StateFile state = new StateFile(folder, content::get, Duration.ofMillis(50))) {
+        AtomicInteger attempts = new AtomicInteger();
+        Supplier<String> counted = () -> {
+            attempts.incrementAndGet();
+            return content.get();
+        };
+        try (StateFile state = new StateFile(folder, counted, Duration.ofMillis(50))) {
             state.changed();
-            await().until(() -> Files.exists(folder.resolve("state.new")));
+            await().until(() -> attempts.get() > 1);
             Files.delete(folder.resolve("state/in-the-way"));
             Files.delete(folder.resolve("state"));
             await().until(() -> Files.isRegularFile(folder.resolve("state")));

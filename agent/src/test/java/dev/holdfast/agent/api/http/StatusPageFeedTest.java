@@ -1,8 +1,5 @@
 package dev.holdfast.agent.api.http;
 
-import static org.assertj.core.api.Assertions.assertThat;
-import static org.awaitility.Awaitility.await;
-
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
@@ -12,6 +9,7 @@ import dev.holdfast.agent.monitoring.history.Event;
 import dev.holdfast.agent.monitoring.status.ClusterReport;
 import dev.holdfast.agent.monitoring.status.HostReport;
 import dev.holdfast.agent.monitoring.status.Reports;
+import dev.holdfast.agent.monitoring.views.StatusSource;
 import dev.holdfast.agent.runtime.schedule.Scheduler;
 import java.time.Duration;
 import java.util.List;
@@ -21,6 +19,8 @@ import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 /** Tests when the status page's feed polls and publishes, with a real scheduler and a fake source. */
 @Timeout(60)
@@ -32,7 +32,7 @@ class StatusPageFeedTest {
     private final StatusPageFeed feed = new StatusPageFeed(source, scheduler);
 
     /** Simulates this host, "a", and one peer, "b". A test can make either of them fail or hang. */
-    private static final class FakeSource implements StatusPageFeed.Source {
+    private static final class FakeSource implements StatusSource {
         private final AtomicInteger adverts = new AtomicInteger();
         private final AtomicInteger asked = new AtomicInteger();
         private final CountDownLatch gate = new CountDownLatch(1);

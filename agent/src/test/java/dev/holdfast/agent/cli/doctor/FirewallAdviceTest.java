@@ -3,6 +3,7 @@ package dev.holdfast.agent.cli.doctor;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.holdfast.agent.monitoring.firewall.FirewallProbes;
+import dev.holdfast.agent.monitoring.firewall.RequiredTraffic;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 

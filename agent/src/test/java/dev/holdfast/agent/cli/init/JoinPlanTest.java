@@ -4,6 +4,7 @@ import dev.holdfast.agent.cluster.survey.HostSurvey;
 import dev.holdfast.agent.config.HoldfastConfig.PeersConfig;
 import dev.holdfast.config.HoldfastConfig;
 import dev.holdfast.config.SharedSettings;
+import dev.holdfast.keepalived.ConfigLoader;
 import dev.holdfast.swarm.core.config.HealMode;
 import dev.holdfast.swarm.core.peer.Member;
 import dev.holdfast.swarm.core.peer.MemberList;
@@ -50,8 +51,8 @@ class JoinPlanTest {
         "10.0.0.3, b, true, b", // replaces the unreachable member
         "10.9.0.2, b, false, b" // b itself joins again
     })
-    void addsSuffixToTakenNameUnlessChosenExplicitly(
-            String address, String requestedName, boolean explicit, String expectedName) throws Exception {
+    void addsSuffixToTakenNameUnlessChosenExplicitly(String address, String requestedName, boolean explicit, String expectedName)
+            throws Exception {
         assertThat(planForHostAt(address).name(requestedName, explicit)).isEqualTo(expectedName);
     }
 
@@ -74,7 +75,7 @@ class JoinPlanTest {
                   }
                 }
                 """);
-        String sharedText = SharedSettings.read(file).text();
+        String sharedText = SharedSettings.read(file, ConfigLoader.loadForCheck(file).config()).text();
         assertThat(sharedText).doesNotContain("/only/on", "node", "10.0.0.1");
 
         HoldfastConfig adapted = planForHostAt("10.0.0.3")

@@ -2,7 +2,6 @@ package dev.holdfast.agent.monitoring.history;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.holdfast.agent.failover.vrrp.Move;
 import dev.holdfast.vrrp.engine.spec.VipAddress;
 import dev.holdfast.vrrp.fsm.TransitionReason;
 import dev.holdfast.vrrp.net.IpAddress;

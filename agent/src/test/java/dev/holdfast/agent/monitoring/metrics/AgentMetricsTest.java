@@ -3,6 +3,7 @@ package dev.holdfast.agent.monitoring.metrics;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.holdfast.agent.Fixtures;
+import dev.holdfast.agent.cluster.heal.HealerStatus;
 import dev.holdfast.agent.cluster.peers.PeersStatus;
 import dev.holdfast.agent.failover.notify.HookCounters;
 import dev.holdfast.agent.failover.track.TrackerEffect;
@@ -225,7 +226,7 @@ class AgentMetricsTest {
                 Map.of(VrrpState.MASTER, 4L));
         TrackerStatus down = new TrackerStatus("api", TrackerKind.SCRIPT, RiseFall.State.DOWN, 0, "exit status 1");
         TrackerStatus unknown = new TrackerStatus("eth5", TrackerKind.INTERFACE, RiseFall.State.UNKNOWN, 0, "");
-        AgentStatus.Healing heal = healing(Reports.world(SwarmState.NO_LEADER, null, 0));
+        HealerStatus heal = healing(Reports.world(SwarmState.NO_LEADER, null, 0));
         return new AgentStatus(
                 "cube01",
                 "1.2.3",
@@ -272,8 +273,8 @@ class AgentMetricsTest {
         assertThat(writer.get()).isNotNull().returns(false, Thread::isVirtual);
     }
 
-    private static AgentStatus.Healing healing(World world) {
-        return new AgentStatus.Healing(
+    private static HealerStatus healing(World world) {
+        return new HealerStatus(
                 Round.of(world, Gate.ALL).with(Rules.FORCE, new Plan.Refuse(Reason.ENGINE_DOWN, "")),
                 Map.of(new Journal.Outcome(Action.FORCE, Result.SUCCESS), 1L),
                 Map.of(Reason.ENGINE_DOWN, 3L, Reason.BETTER_CANDIDATE, 2L));

@@ -2,6 +2,7 @@ package dev.holdfast.agent.monitoring.status;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.holdfast.agent.cluster.heal.HealerStatus;
 import dev.holdfast.agent.cluster.peers.PeersStatus;
 import dev.holdfast.agent.failover.notify.HookCounters;
 import dev.holdfast.config.report.ConfigWarning;
@@ -38,7 +39,7 @@ class HostFindingsTest {
             AgentStatus.Configuration configuration,
             List<HookCounters.Totals.Failing> failingHooks,
             boolean httpOpen,
-            Optional<AgentStatus.Healing> swarm) {
+            Optional<HealerStatus> swarm) {
         return new AgentStatus(
                 "a",
                 "1",
@@ -114,8 +115,8 @@ class HostFindingsTest {
                 .doesNotContain("handover");
     }
 
-    private static Optional<AgentStatus.Healing> healing(World world) {
-        return Optional.of(new AgentStatus.Healing(Round.of(world, Gate.ALL), Map.of(), Map.of()));
+    private static Optional<HealerStatus> healing(World world) {
+        return Optional.of(new HealerStatus(Round.of(world, Gate.ALL), Map.of(), Map.of()));
     }
 
     private static List<Finding> findings(World world) {

@@ -1,8 +1,5 @@
 package dev.holdfast.agent.runtime.log;
 
-import static org.assertj.core.api.Assertions.assertThat;
-import static org.awaitility.Awaitility.await;
-
 import ch.qos.logback.classic.AsyncAppender;
 import ch.qos.logback.classic.Level;
 import ch.qos.logback.classic.Logger;
@@ -13,6 +10,7 @@ import ch.qos.logback.core.ConsoleAppender;
 import ch.qos.logback.core.OutputStreamAppender;
 import ch.qos.logback.core.encoder.Encoder;
 import com.fasterxml.jackson.databind.ObjectMapper;
+import dev.holdfast.config.LogFormat;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.OutputStream;
@@ -30,6 +28,8 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 /** Tests the log formats, the queue and the rate limit, in a private Logback context that writes to memory. */
 @Timeout(30)
@@ -105,7 +105,7 @@ class LogTest {
                   <root level="debug"><appender-ref ref="FILE"/></root>
                 </configuration>
                 """.formatted(folder));
-        LogSetup.apply(context, LogSetup.Format.TEXT, xml);
+        LogSetup.apply(context, LogFormat.TEXT, xml);
         assertThat(context.getLogger("ROOT").iteratorForAppenders())
                 .toIterable()
                 .singleElement()
@@ -119,7 +119,7 @@ class LogTest {
     @Test
     void fallsBackToStderrWhenUserConfigurationIsInvalid(@TempDir Path folder) throws IOException {
         LogSetup.apply(
-                context, LogSetup.Format.TEXT, Files.writeString(folder.resolve("logback.xml"), "<configuration"));
+                context, LogFormat.TEXT, Files.writeString(folder.resolve("logback.xml"), "<configuration"));
         AsyncAppender queue = (AsyncAppender) context.getLogger("ROOT").getAppender("log");
         assertThat(queue.iteratorForAppenders().next()).isInstanceOf(ConsoleAppender.class);
         context.stop();

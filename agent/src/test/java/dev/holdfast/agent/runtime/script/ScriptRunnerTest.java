@@ -1,15 +1,10 @@
 package dev.holdfast.agent.runtime.script;
 
-import static dev.holdfast.agent.Fixtures.read;
-import static dev.holdfast.agent.Fixtures.sh;
-import static org.assertj.core.api.Assertions.assertThat;
-import static org.awaitility.Awaitility.await;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
-
 import dev.holdfast.config.Command;
 import dev.holdfast.config.UnsafeScriptPath.ScriptWritePolicy;
 import dev.holdfast.config.user.NameService;
 import dev.holdfast.config.user.User;
+import dev.holdfast.vrrp.engine.ffi.Libc;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -26,6 +21,11 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
+import static dev.holdfast.agent.Fixtures.read;
+import static dev.holdfast.agent.Fixtures.sh;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 /**
  * Tests {@link ScriptRunner} with real shell scripts. Tests that switch users are skipped unless they run as
@@ -110,19 +110,15 @@ class ScriptRunnerTest {
     void reportsUnknownUser() throws InterruptedException {
         AtomicReference<ScriptResult> result = new AtomicReference<>();
         ScriptRunner.run(
-                sh("exit 0"),
-                Optional.of("nobody-of-that-name"),
-                ScriptWritePolicy.GROUP,
-                false,
-                LONG_TIMEOUT,
-                result::set);
+                sh("exit 0"), Optional.of("nobody-of-that-name"), ScriptWritePolicy.GROUP, false,
+                LONG_TIMEOUT, result::set);
         assertThat(result.get().success()).isFalse();
         assertThat(result.get().describe()).contains("no user \"nobody-of-that-name\"");
     }
 
     @Test
     void runsScriptAsConfiguredUser() throws InterruptedException {
-        assumeTrue(Posix.effectiveUser() == 0, "switching users requires root");
+        assumeTrue(Libc.geteuid() == 0, "switching users requires root");
         User nobody = NameService.find("nobody").orElseThrow();
         AtomicReference<ScriptResult> result = new AtomicReference<>();
         ScriptRunner.run(
@@ -183,8 +179,7 @@ class ScriptRunnerTest {
         Path gate = folder.resolve("gate");
         Path output = folder.resolve("said");
         String service = "while [ ! -e $1 ]; do sleep 0.02; done; head -c 200000 /dev/zero >&2 && echo alive >$2";
-        assertThat(run(
-                        sh("(" + service + ") & echo started >&2; exit 1", gate.toString(), output.toString()),
+        assertThat(run(sh("(" + service + ") & echo started >&2; exit 1", gate.toString(), output.toString()),
                         LONG_TIMEOUT))
                 .isEqualTo(new ScriptResult.Exited(1, List.of("started")));
         assertThat(gate.toFile().mkdir()).isTrue();
@@ -193,7 +188,7 @@ class ScriptRunnerTest {
 
     @Test
     void letsUnprivilegedScriptReopenStderr() throws InterruptedException {
-        assumeTrue(Posix.effectiveUser() == 0, "switching users requires root");
+        assumeTrue(Libc.geteuid() == 0, "switching users requires root");
         AtomicReference<ScriptResult> result = new AtomicReference<>();
         ScriptRunner.run(
                 sh("echo me >/dev/stderr && exit 5"),
@@ -207,7 +202,7 @@ class ScriptRunnerTest {
 
     @Test
     void refusesWorldWritableScriptAsRoot() throws Exception {
-        assumeTrue(Posix.effectiveUser() == 0, "the permission check applies only to root");
+        assumeTrue(Libc.geteuid() == 0, "the permission check applies only to root");
         Files.setPosixFilePermissions(folder, PosixFilePermissions.fromString("rwxr-xr-x"));
         Path script = Files.writeString(folder.resolve("check.sh"), "#!/bin/sh\nexit 0\n");
         Files.setPosixFilePermissions(script, PosixFilePermissions.fromString("rwxrwxrwx"));

@@ -37,7 +37,7 @@ public final class Libc {
      * Calls made for each packet don't capture errno. Capturing allocates a small object per call, which the C1
      * compiler does not remove.
      */
-    private static final FunctionDescriptor ON_EACH_PACKET =
+    private static final FunctionDescriptor WITHOUT_ERRNO =
             FunctionDescriptor.of(JAVA_LONG, JAVA_LONG, JAVA_LONG, JAVA_LONG, JAVA_LONG);
 
     private static final MethodHandle BIND = link("bind", ON_BUFFERS);
@@ -54,14 +54,20 @@ public final class Libc {
 
     private static final MethodHandle SCHED_SETSCHEDULER = link("sched_setscheduler", ON_NUMBERS);
 
-    private static final MethodHandle SEND_PACKET = linkForPackets("sendmsg");
-    private static final MethodHandle SEND_PACKETS = linkForPackets("sendmmsg");
-    private static final MethodHandle RECEIVE_PACKET = linkForPackets("recvmsg");
-    private static final MethodHandle TIMERFD_SETTIME = linkForPackets("timerfd_settime");
+    private static final MethodHandle SEND_PACKET = linkWithoutErrno("sendmsg");
+    private static final MethodHandle SEND_PACKETS = linkWithoutErrno("sendmmsg");
+    private static final MethodHandle RECEIVE_PACKET = linkWithoutErrno("recvmsg");
+    private static final MethodHandle TIMERFD_SETTIME = linkWithoutErrno("timerfd_settime");
 
     // No caller needs errno from these, so they use the signature without it.
-    private static final MethodHandle SIGNAL = linkForPackets("signal");
-    private static final MethodHandle CLOCK_GETTIME = linkForPackets("clock_gettime");
+    private static final MethodHandle SIGNAL = linkWithoutErrno("signal");
+    private static final MethodHandle CLOCK_GETTIME = linkWithoutErrno("clock_gettime");
+    private static final MethodHandle PIPE2 = linkWithoutErrno("pipe2");
+    private static final MethodHandle FCHMOD = linkWithoutErrno("fchmod");
+    private static final MethodHandle KILL = linkWithoutErrno("kill");
+    private static final MethodHandle GETEUID = linkWithoutErrno("geteuid");
+    private static final MethodHandle GETPWNAM = linkWithoutErrno("getpwnam");
+    private static final MethodHandle GETGRNAM = linkWithoutErrno("getgrnam");
 
     private final MemorySegment callState;
     private final MemorySegment intOption;
@@ -77,8 +83,8 @@ public final class Libc {
                 LINKER.defaultLookup().findOrThrow(name), shape, Linker.Option.captureCallState("errno"));
     }
 
-    private static MethodHandle linkForPackets(String name) {
-        return LINKER.downcallHandle(LINKER.defaultLookup().findOrThrow(name), ON_EACH_PACKET);
+    private static MethodHandle linkWithoutErrno(String name) {
+        return LINKER.downcallHandle(LINKER.defaultLookup().findOrThrow(name), WITHOUT_ERRNO);
     }
 
     /** Freed memory must not reach the kernel. Checks the segment as the linker would, except for the owner thread. */
@@ -255,8 +261,43 @@ public final class Libc {
 
     /** signal(2) with SIG_DFL. */
     public static void resetSignal(int number) {
+        call(SIGNAL, number, 0);
+    }
+
+    /** pipe2(2) into an array of two ints: 0, or -1 without errno. */
+    public static int pipe2(MemorySegment fds, int flags) {
+        return (int) call(PIPE2, address(fds), flags);
+    }
+
+    /** fchmod(2): 0, or -1 without errno. */
+    public static int fchmod(int fd, int mode) {
+        return (int) call(FCHMOD, fd, mode);
+    }
+
+    /** kill(2) of a process or, if {@code pid} is negative, of a process group: 0, or -1 without errno. */
+    public static int kill(long pid, int signal) {
+        return (int) call(KILL, pid, signal);
+    }
+
+    /** geteuid(2): the effective user id of this process. */
+    public static int geteuid() {
+        return (int) call(GETEUID, 0, 0);
+    }
+
+    /** getpwnam(3): a pointer to a static {@code struct passwd}, or NULL. The next call overwrites the struct. */
+    public static MemorySegment getpwnam(MemorySegment name) {
+        return MemorySegment.ofAddress(call(GETPWNAM, address(name), 0));
+    }
+
+    /** getgrnam(3): a pointer to a static {@code struct group}, or NULL. The next call overwrites the struct. */
+    public static MemorySegment getgrnam(MemorySegment name) {
+        return MemorySegment.ofAddress(call(GETGRNAM, address(name), 0));
+    }
+
+    /** Calls a function of up to two arguments. Not for the packet path, where the handle must be a constant. */
+    private static long call(MethodHandle function, long first, long second) {
         try {
-            long _ = (long) SIGNAL.invokeExact((long) number, 0L, 0L, 0L);
+            return (long) function.invokeExact(first, second, 0L, 0L);
         } catch (Throwable t) {
             throw unexpected(t);
         }

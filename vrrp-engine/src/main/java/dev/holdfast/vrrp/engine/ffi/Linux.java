@@ -74,5 +74,8 @@ public final class Linux {
     public static final int SCHED_RR = 2;
     public static final int SCHED_RESET_ON_FORK = 0x40000000;
 
+    /** signal(7). */
+    public static final int SIGKILL = 9;
+
     private Linux() {}
 }

@@ -1,4 +1,4 @@
-package dev.holdfast.agent.cli.doctor;
+package dev.holdfast.agent.monitoring.firewall;
 
 import dev.holdfast.config.HoldfastConfig;
 import dev.holdfast.vrrp.engine.ffi.Linux;

@@ -1,8 +1,10 @@
-package dev.holdfast.agent.failover.vrrp;
+package dev.holdfast.agent.monitoring.history;
 
 import dev.holdfast.agent.failover.notify.NotifyEvent;
 import dev.holdfast.agent.failover.track.TrackerEffect;
 import dev.holdfast.agent.failover.track.Trackers;
+import dev.holdfast.agent.failover.vrrp.MasterStateTracker;
+import dev.holdfast.agent.failover.vrrp.ServiceRouters;
 import dev.holdfast.agent.runtime.log.LogRateLimiter;
 import dev.holdfast.agent.runtime.text.Layout;
 import dev.holdfast.vrrp.engine.spec.InstanceSpec;

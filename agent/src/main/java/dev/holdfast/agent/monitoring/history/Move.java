@@ -1,7 +1,5 @@
-package dev.holdfast.agent.failover.vrrp;
+package dev.holdfast.agent.monitoring.history;
 
-import dev.holdfast.agent.monitoring.history.Event;
-import dev.holdfast.agent.monitoring.history.Fact;
 import dev.holdfast.vrrp.engine.spec.VipAddress;
 import dev.holdfast.vrrp.fsm.TransitionReason;
 import dev.holdfast.vrrp.net.IpAddress;

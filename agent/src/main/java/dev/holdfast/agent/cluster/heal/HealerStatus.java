@@ -1,0 +1,26 @@
+package dev.holdfast.agent.cluster.heal;
+
+import dev.holdfast.swarm.core.gate.Round;
+import dev.holdfast.swarm.core.plan.Action;
+import dev.holdfast.swarm.core.plan.Result;
+import dev.holdfast.swarm.core.reason.Reason;
+import dev.holdfast.swarm.journal.Journal;
+import java.util.Map;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/**
+ * A snapshot of the Swarm healer, for the status and the metrics.
+ *
+ * @param round the latest reconciliation round
+ * @param calls the numbers of operations run since the agent started, by action and result
+ * @param refusals how often the healer has refused to act since the agent started, by reason
+ */
+public record HealerStatus(Round round, Map<Journal.Outcome, Long> calls, Map<Reason, Long> refusals) {
+    /** Returns the numbers of successful and of failed runs of an action. */
+    public Map<Result, Long> results(Action action) {
+        return Stream.of(Result.SUCCESS, Result.FAILURE)
+                .collect(Collectors.toMap(
+                        result -> result, result -> calls.getOrDefault(new Journal.Outcome(action, result), 0L)));
+    }
+}
