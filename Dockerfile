@@ -1,24 +1,47 @@
-# Holdfast as a container: docs/how-to/container.md. A release's image comes from deploy/oci/build, with the same settings.
-#
-# BUILD_IMAGE: whatever ./dev build can run in. It is left alone where agent/target/holdfast has been built already, so that an
-#              engine without access to anything can make the image too.
-# BASE_IMAGE:  whatever has bash, coreutils, util-linux and a C library at least as new as the build's.
-ARG BUILD_IMAGE=debian:trixie
+# Holdfast as a container; see docs/how-to/container.md. Releases are built from this file.
+ARG BUILD_IMAGE=maven:3.9-eclipse-temurin-25
 ARG BASE_IMAGE=debian:trixie-slim
 
 FROM ${BUILD_IMAGE} AS build
-COPY . /src
 WORKDIR /src
-RUN [ -x agent/target/holdfast/bin/holdfast ] || ./dev build \
- && mkdir -p /out/usr/lib /out/usr/bin /out/etc/holdfast /out/run/holdfast /out/var/lib/holdfast \
- && cp -a agent/target/holdfast /out/usr/lib/ \
- && cp deploy/oci/entrypoint deploy/oci/healthcheck /out/usr/lib/holdfast/lib/ \
- && ln -s ../lib/holdfast/bin/holdfast /out/usr/bin/holdfast
+
+# The dependencies have a layer of their own, which stays cached until a POM changes.
+COPY .mvn .mvn
+COPY mvnw pom.xml ./
+COPY agent/pom.xml agent/
+COPY config-core/pom.xml config-core/
+COPY keepalived-import/pom.xml keepalived-import/
+COPY lab/pom.xml lab/
+COPY peer-channel/pom.xml peer-channel/
+COPY swarm-core/pom.xml swarm-core/
+COPY swarm-heal/pom.xml swarm-heal/
+COPY vrrp-core/pom.xml vrrp-core/
+COPY vrrp-engine/pom.xml vrrp-engine/
+RUN ./mvnw --batch-mode --quiet -pl agent -am dependency:go-offline
+
+COPY . .
+RUN ./mvnw --batch-mode --quiet -pl agent -am -Dmaven.test.skip package
 
 FROM ${BASE_IMAGE}
-COPY --from=build /out /
+# Hooks and track scripts often use curl.
+RUN command -v curl \
+ || { apt-get update && apt-get install -y --no-install-recommends ca-certificates curl && rm -rf /var/lib/apt/lists/*; }
+COPY --from=build /src/agent/target/holdfast /usr/lib/holdfast
+COPY deploy/oci/entrypoint deploy/oci/healthcheck /usr/lib/holdfast/lib/
+RUN mkdir -p /etc/holdfast /run/holdfast /var/lib/holdfast \
+ && ln -s ../lib/holdfast/bin/holdfast /usr/bin/holdfast \
+ && holdfast version
+
+ARG VERSION=dev
+ARG REVISION
+ARG SOURCE
+LABEL org.opencontainers.image.title="Holdfast" \
+      org.opencontainers.image.description="A virtual IP with VRRP, and quorum recovery for Docker Swarm" \
+      org.opencontainers.image.licenses="Apache-2.0" \
+      org.opencontainers.image.version="${VERSION}" \
+      org.opencontainers.image.revision="${REVISION}" \
+      org.opencontainers.image.source="${SOURCE}"
 ENV LANG=C.UTF-8 HOLDFAST_CONTAINER=1
 HEALTHCHECK --interval=30s --timeout=20s --start-period=30s --retries=2 CMD ["/usr/lib/holdfast/lib/healthcheck"]
 ENTRYPOINT ["/usr/lib/holdfast/lib/entrypoint"]
 CMD ["run", "-c", "/etc/holdfast/holdfast.conf"]
-STOPSIGNAL SIGTERM

@@ -5,7 +5,7 @@
   <modelVersion>4.0.0</modelVersion>
   <groupId>dev.holdfast</groupId>
   <artifactId>holdfast</artifactId>
-  <version>1.0.0</version>
+  <version>1.0.0-rc.1</version>
   <packaging>pom</packaging>
   <name>Holdfast</name>
   <description>Node-local high availability for Docker Swarm hosts: VRRP and careful Swarm healing</description>
@@ -59,12 +59,14 @@
     <slf4j.version>2.0.20</slf4j.version>
     <typesafe-config.version>1.4.10</typesafe-config.version>
 
-    <!-- Tags of tests that don't run: ./dev soak runs those tagged soak, ./dev unit leaves out those tagged e2e too. -->
-    <holdfast.tests.left-out>soak,attack</holdfast.tests.left-out>
+    <!-- Tags of tests that don't run. Those tagged e2e need root: see the profile. ./dev soak runs the others. -->
+    <holdfast.tests.left-out>e2e,soak,attack</holdfast.tests.left-out>
     <holdfast.tests.jvms>2</holdfast.tests.jvms>
     <holdfast.tests.options>-XX:+UseSerialGC -Xmn128m --enable-native-access=ALL-UNNAMED --sun-misc-unsafe-memory-access=allow</holdfast.tests.options>
     <!-- The agent's own compiler. The optimizing one costs more than it saves, except in modules with long simulations. -->
     <holdfast.tests.compiler>-XX:TieredStopAtLevel=1</holdfast.tests.compiler>
+    <!-- JaCoCo puts its agent here. -->
+    <argLine/>
     <!-- Replaying a corpus needs no instrumentation; ./dev soak switches it on. -->
     <jazzer.hooks>false</jazzer.hooks>
   </properties>
@@ -331,7 +333,7 @@
           <!-- 3.7 needs Maven 3.9. Debian 12 and Ubuntu 24.04 have 3.8. -->
           <version>3.6.1</version>
           <configuration>
-            <argLine>${holdfast.tests.options} ${holdfast.tests.compiler}</argLine>
+            <argLine>@{argLine} ${holdfast.tests.options} ${holdfast.tests.compiler}</argLine>
             <trimStackTrace>false</trimStackTrace>
             <!-- Tests wait more than they compute: two classes at a time, each JVM an island. -->
             <forkCount>${holdfast.tests.jvms}</forkCount>
@@ -380,6 +382,12 @@
           <version>2.9.3</version>
         </plugin>
         <plugin>
+          <groupId>org.codehaus.mojo</groupId>
+          <artifactId>exec-maven-plugin</artifactId>
+          <!-- 3.7 needs Maven 3.9. -->
+          <version>3.6.4</version>
+        </plugin>
+        <plugin>
           <artifactId>maven-install-plugin</artifactId>
           <version>3.2.0</version>
         </plugin>
@@ -423,7 +431,7 @@
                 <rules>
                   <requireJavaVersion>
                     <version>[25,)</version>
-                    <message>Holdfast is built with JDK 25 or later; ./dev finds one for you.</message>
+                    <message>Holdfast needs a JDK 25, but Maven runs on ${java.version}. Use ./mvnw: it finds one, or says how to install it.</message>
                   </requireJavaVersion>
                   <requireMavenVersion>
                     <version>3.6.3</version>
@@ -444,6 +452,35 @@
         <groupId>com.diffplug.spotless</groupId>
         <artifactId>spotless-maven-plugin</artifactId>
       </plugin>
+      <plugin>
+        <groupId>org.jacoco</groupId>
+        <artifactId>jacoco-maven-plugin</artifactId>
+        <version>0.8.16</version>
+        <configuration>
+          <includes>
+            <include>dev/holdfast/**</include>
+          </includes>
+        </configuration>
+        <executions>
+          <execution>
+            <goals>
+              <goal>prepare-agent</goal>
+              <goal>report</goal>
+            </goals>
+          </execution>
+        </executions>
+      </plugin>
     </plugins>
   </build>
+
+  <profiles>
+    <!-- Adds the tests that need root and real peers, which ./dev test installs. Coverage would distort their timing. -->
+    <profile>
+      <id>e2e</id>
+      <properties>
+        <holdfast.tests.left-out>soak,attack</holdfast.tests.left-out>
+        <jacoco.skip>true</jacoco.skip>
+      </properties>
+    </profile>
+  </profiles>
 </project>

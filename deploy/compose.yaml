@@ -3,7 +3,7 @@
 #   docker compose up -d
 services:
   holdfast:
-    image: holdfast:1.0.0
+    image: holdfast:1.0.0-rc.1
     container_name: holdfast
     # The agent manages the host's addresses and packets.
     network_mode: host

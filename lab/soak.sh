@@ -99,7 +99,7 @@ soak_fuzz() {
       >"$log" 2>&1 || status=$?
     runs=$(sed -n 's/^Done \([0-9]*\) runs.*/\1/p' "$log")
     soak_note "$status" "fuzz ${class##*.}.$method: ${runs:-no} inputs" "$log" \
-      "mvn -pl $module -am test -Dtest='$class#$method' -Dsurefire.failIfNoSpecifiedTests=false -Djazzer.hooks=true" \
+      "./mvnw -Pe2e -pl $module -am test -Dtest='$class#$method' -Dsurefire.failIfNoSpecifiedTests=false -Djazzer.hooks=true" \
       "$(sed -n 's/.*Test unit written to //p' "$log")"
     find "$module/src/test/resources" -type d -empty -delete
   done
@@ -125,7 +125,7 @@ soak_schedules() {
     if [ $status -ne 0 ]; then
       bad=$(grep -o -m 1 'seed [0-9]\+' "$log" | cut -d' ' -f2 || true)
       soak_note $status "simulation of $module: seed ${bad:-unknown, from $seed on}" "$log" \
-        "mvn -pl $module -am test -Dtest='$tests' -Dsurefire.failIfNoSpecifiedTests=false -Dholdfast.simulation.seed=${bad:-$seed} -Dholdfast.simulation.schedules=$([ -n "$bad" ] && echo 1 || echo "$count")"
+        "./mvnw -Pe2e -pl $module -am test -Dtest='$tests' -Dsurefire.failIfNoSpecifiedTests=false -Dholdfast.simulation.seed=${bad:-$seed} -Dholdfast.simulation.schedules=$([ -n "$bad" ] && echo 1 || echo "$count")"
       return
     fi
     seed=$((seed + count))
@@ -156,7 +156,7 @@ soak_faults() {
     [[ $ran != 0\ passed,\ 0\ failed,* ]] || { status=1; ran="no test ran; is any tagged soak?"; }
     if [ $status -ne 0 ]; then
       soak_note $status "faults, round $rounds: $ran" "$log" \
-        "mvn test -Dgroups='soak & !swarm-matrix' -Dholdfast.tests.left-out=fuzz -Dholdfast.home=$root/$image"
+        "./mvnw -Pe2e test -Dgroups='soak & !swarm-matrix' -Dholdfast.tests.left-out=fuzz -Dholdfast.home=$root/$image"
       return
     fi
   done
@@ -180,7 +180,7 @@ soak_attack() {
   [[ $ran != 0\ passed,\ 0\ failed,* ]] || { status=1; ran="no test ran; is any tagged attack?"; }
   cat "$table"
   soak_note $status "attack: $ran" "$log" \
-    "mvn test -pl lab -am -Dgroups=attack -Dholdfast.tests.left-out=fuzz -Dholdfast.home=$root/$image -Dholdfast.attack.seconds=$seconds"
+    "./mvnw -Pe2e test -pl lab -am -Dgroups=attack -Dholdfast.tests.left-out=fuzz -Dholdfast.home=$root/$image -Dholdfast.attack.seconds=$seconds"
 }
 
 # A round that fails does not end it: the table is to be whole.
@@ -203,7 +203,7 @@ soak_swarm() {
     ran=$(count_tests)
     [[ $ran != 0\ passed,\ 0\ failed,* ]] || { status=1; ran="no test ran; is any tagged swarm-matrix?"; }
     soak_note $status "swarm, round $rounds: $ran" "$log" \
-      "mvn test -pl lab -am -Dgroups=swarm-matrix -Dholdfast.tests.left-out=fuzz -Dholdfast.home=$root/$image -Dholdfast.engine.root=$engine_root"
+      "./mvnw -Pe2e test -pl lab -am -Dgroups=swarm-matrix -Dholdfast.tests.left-out=fuzz -Dholdfast.home=$root/$image -Dholdfast.engine.root=$engine_root"
   done
 }
 
@@ -284,12 +284,13 @@ check_release() {
   export GNUPGHOME=$keys
   # shellcheck disable=SC2064
   trap "gpgconf --kill gpg-agent; rm -r $keys" EXIT
-  gpg --batch --passphrase '' --quick-generate-key test rsa2048 sign never && ./dev release --key test --url http://localhost && cd target/release \
+  gpg --batch --passphrase '' --quick-generate-key test rsa2048 sign never && ./dev release \
+    && deploy/release/sign target/release "$version" http://localhost test && cd target/release \
     && gpg --verify SHA256SUMS.asc && sha256sum --check --quiet SHA256SUMS || return
   for arch in amd64 arm64; do
-    grep -qx "Architecture: $arch" apt/Packages && grep -q pkg:deb/debian/libc6 "holdfast-$version-$arch.oci.cdx.json" || die "nothing for $arch"
+    grep -qx "Architecture: $arch" apt/Packages || die "nothing for $arch"
   done
-  for file in compose.yaml rpm/*.{x86_64,aarch64}.rpm ./*-{amd64,arm64}.{tar.gz,oci.tar,cdx.json}; do [ -s "$file" ] || die "$file is missing"; done
+  for file in compose.yaml rpm/*.{x86_64,aarch64}.rpm ./*-{amd64,arm64}.{tar.gz,cdx.json}; do [ -s "$file" ] || die "$file is missing"; done
   largest=$(stat -c %s apt/*.deb rpm/*.rpm | sort -n | tail -n 1)
   echo "the largest package has $((largest / 1000000)) MB"
 }

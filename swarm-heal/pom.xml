@@ -6,7 +6,7 @@
   <parent>
     <groupId>dev.holdfast</groupId>
     <artifactId>holdfast</artifactId>
-    <version>1.0.0</version>
+    <version>1.0.0-rc.1</version>
   </parent>
   <artifactId>swarm-heal</artifactId>
   <name>Holdfast: Swarm healing</name>

@@ -3,12 +3,15 @@ name: Release
 
 on:
   push:
-    tags: ["v[0-9]+.[0-9]+.[0-9]+"]
+    tags: ["v[0-9]+.[0-9]+.[0-9]+", "v[0-9]+.[0-9]+.[0-9]+-rc.[0-9]+"]
 
 permissions:
   contents: read
 
 concurrency: release
+
+env:
+  REGISTRY: ghcr.io
 
 defaults:
   run:
@@ -24,6 +27,8 @@ jobs:
     permissions:
       contents: read
       pages: read
+    outputs:
+      site: ${{ steps.pages.outputs.base_url }}
     # A release unpacks Debian's packages, which takes Debian's keys and the right to mount.
     container:
       image: debian:bookworm
@@ -40,12 +45,65 @@ jobs:
           java-version: 25
       - uses: actions/configure-pages@v5
         id: pages
-      - name: Build and sign
+      - name: Build
         env:
           LANG: C.UTF-8
           SITE: ${{ steps.pages.outputs.base_url }}
+        run: deploy/release/assemble "${GITHUB_REF_NAME#v}" "$SITE" "$REGISTRY/${GITHUB_REPOSITORY,,}"
+      - uses: actions/upload-artifact@v4
+        with:
+          name: unsigned
+          compression-level: 0
+          path: |
+            target/site
+            target/notes.md
+
+  image:
+    needs: test
+    strategy:
+      matrix:
+        include:
+          - { arch: amd64, runner: ubuntu-24.04 }
+          - { arch: arm64, runner: ubuntu-24.04-arm }
+    runs-on: ${{ matrix.runner }}
+    timeout-minutes: 30
+    permissions:
+      contents: read
+      packages: write
+    steps:
+      - uses: actions/checkout@v5
+        with:
+          persist-credentials: false
+      - uses: docker/setup-buildx-action@v3
+      - name: Build the Dockerfile, and push the image for this processor
+        env:
+          GH_TOKEN: ${{ github.token }}
+        run: |
+          version=${GITHUB_REF_NAME#v}
+          docker login "$REGISTRY" --username "$GITHUB_ACTOR" --password-stdin <<<"$GH_TOKEN"
+          docker buildx build --push --sbom=true --tag "$REGISTRY/${GITHUB_REPOSITORY,,}:$version-${{ matrix.arch }}" \
+            --build-arg "VERSION=$version" --build-arg "REVISION=$GITHUB_SHA" --build-arg "SOURCE=$GITHUB_SERVER_URL/$GITHUB_REPOSITORY" .
+
+  # Only this job sees the key. It runs no build, so no plugin or library can read the key.
+  sign:
+    needs: [test, build]
+    runs-on: ubuntu-24.04
+    timeout-minutes: 15
+    environment: signing
+    steps:
+      - uses: actions/checkout@v5
+        with:
+          persist-credentials: false
+      - run: sudo apt-get update && sudo apt-get install -y --no-install-recommends apt-utils createrepo-c rpm
+      - uses: actions/download-artifact@v5
+        with:
+          name: unsigned
+          path: target
+      - name: Sign
+        env:
+          SITE: ${{ needs.build.outputs.site }}
           RELEASE_KEY: ${{ secrets.RELEASE_KEY }}
-        run: deploy/release/assemble "${GITHUB_REF_NAME#v}" "$SITE" "ghcr.io/${GITHUB_REPOSITORY,,}"
+        run: deploy/release/finish "${GITHUB_REF_NAME#v}" "$SITE"
       - uses: actions/upload-artifact@v4
         with:
           name: release
@@ -56,7 +114,7 @@ jobs:
             target/notes.md
 
   publish:
-    needs: [test, build]
+    needs: [image, sign]
     runs-on: ubuntu-24.04
     timeout-minutes: 30
     permissions:
@@ -74,15 +132,10 @@ jobs:
       - uses: actions/download-artifact@v5
         with:
           name: release
-      - name: Push the image for both processors
+      - name: Join the images of both processors under one tag
         run: |
-          version=${GITHUB_REF_NAME#v} image=ghcr.io/${GITHUB_REPOSITORY,,}
-          docker login ghcr.io --username "$GITHUB_ACTOR" --password-stdin <<<"$GH_TOKEN"
-          for arch in amd64 arm64; do
-            docker load --input "assets/holdfast-$version-$arch.oci.tar"
-            docker tag "holdfast:$version" "$image:$version-$arch"
-            docker push "$image:$version-$arch"
-          done
+          version=${GITHUB_REF_NAME#v} image=$REGISTRY/${GITHUB_REPOSITORY,,}
+          docker login "$REGISTRY" --username "$GITHUB_ACTOR" --password-stdin <<<"$GH_TOKEN"
           docker buildx imagetools create --tag "$image:$version" --tag "$image:latest" "$image:$version"-{amd64,arm64}
       - uses: actions/upload-pages-artifact@v4
         with:
@@ -93,4 +146,4 @@ jobs:
         with:
           artifact_name: site-${{ github.run_attempt }}
       - name: Announce it, now that everything is there
-        run: gh release create "$GITHUB_REF_NAME" --verify-tag --title "Holdfast ${GITHUB_REF_NAME#v}" --notes-file notes.md assets/*
+        run: gh release create "$GITHUB_REF_NAME" --verify-tag --prerelease=${{ contains(github.ref_name, '-rc.') }} --title "Holdfast ${GITHUB_REF_NAME#v}" --notes-file notes.md assets/*

@@ -10,6 +10,33 @@ permissions:
   contents: read
 
 jobs:
+  unit:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 20
+    steps:
+      - uses: actions/checkout@v5
+        with:
+          persist-credentials: false
+      - uses: actions/setup-java@v5
+        with:
+          distribution: temurin
+          java-version: 25
+          cache: maven
+      - run: ./mvnw --batch-mode --no-transfer-progress --threads 2 verify
+      - uses: actions/upload-artifact@v4
+        with:
+          name: coverage
+          path: "*/target/site/jacoco"
+
+  image:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 20
+    steps:
+      - uses: actions/checkout@v5
+        with:
+          persist-credentials: false
+      - run: ./dev image
+
   test:
     # No container: the lab makes network namespaces and starts Docker engines.
     runs-on: ubuntu-24.04

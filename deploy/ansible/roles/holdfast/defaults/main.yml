@@ -1,4 +1,4 @@
-# Required: where the release is served, the folder of install.sh.
+# Required: where the release is served, the folder of install.sh. It must be HTTPS, because that script runs as root.
 holdfast_url: ""
 # Required: the virtual address, with or without a prefix. A host that has a configuration keeps it.
 holdfast_vip: ""

@@ -7,6 +7,8 @@
   ansible.builtin.uri:
     url: "{{ holdfast_url | regex_replace('/$', '') }}/install.sh"
     return_content: true
+    # A redirect could lead to plain HTTP.
+    follow_redirects: none
   register: holdfast_installer
   check_mode: false
 

@@ -1,10 +1,10 @@
 - name: Check the play
   ansible.builtin.assert:
     that:
-      - holdfast_url is match('https?://')
+      - holdfast_url is match('https://')
       - holdfast_vip | length > 0
       - ansible_play_batch | length == 1
-    fail_msg: "Set holdfast_url and holdfast_vip, and give the play serial: 1."
+    fail_msg: "Set holdfast_url to an https:// address, set holdfast_vip, and give the play serial: 1."
     quiet: true
 
 - name: Look for Holdfast

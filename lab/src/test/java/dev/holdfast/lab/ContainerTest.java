@@ -10,18 +10,17 @@ import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
-import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.api.parallel.ResourceLock;
 
-/** Both container images on real engines, run by Compose with the shipped file and the commands of the how-to. */
+/** The container image on real engines, run by Compose with the shipped file and the commands of the how-to. */
 @EndToEnd
 @Tag("soak")
 @ResourceLock("engines")
-@Timeout(value = 15, unit = TimeUnit.MINUTES)
+@Timeout(value = 25, unit = TimeUnit.MINUTES)
 class ContainerTest {
     private static final Path ROOT = Path.of("..").toAbsolutePath().normalize();
     private static final Duration SOON = Duration.ofSeconds(90);
@@ -32,28 +31,44 @@ class ContainerTest {
     @TempDir
     private static Path folder;
 
-    private static String image;
-    private static String archive;
+    private static Path archive;
 
-    /** It gets the program's version, so Compose finds it only if the shipped file names that. */
-    @BeforeAll
-    static void buildTheImageOfARelease() {
-        Path program = AgentProcess.executable();
-        String version =
-                Command.run(program.toString(), "version").orThrow().out().split("\\s", -1)[1];
-        image = "holdfast:" + version;
-        archive = Command.run(
-                        LONG,
-                        List.of(
-                                "env",
-                                "SOURCE_DATE_EPOCH=1767225600",
-                                ROOT + "/deploy/oci/build",
-                                program.getParent().getParent().toString(),
-                                version,
-                                folder.toString()))
-                .orThrow()
-                .out()
-                .strip();
+    /**
+     * Builds the Dockerfile from the sources, once for all tests. Lab hosts reach no registry, so stand-ins replace its
+     * base images: Debian's packages, with this machine's JDK, Maven and local repository.
+     */
+    private static void buildImage(Dockerd engine) {
+        if (archive != null) {
+            return;
+        }
+        Command.run(LONG, List.of("env", "--chdir=" + ROOT, "sh", "-ec", """
+                deploy/common/unpack-debian $(dpkg --print-architecture) target/debian/container \\
+                  base-files,base-passwd,libc-bin,libstdc++6,zlib1g,dash,bash,coreutils,findutils,grep,sed,util-linux,curl
+                ./mvnw --quiet -pl agent -am dependency:go-offline
+                maven=$(./mvnw --batch-mode --version | sed -n 's/^Maven home: //p')
+                mkdir -p $0/root/.m2 $0/usr/lib/jvm $0/usr/bin
+                cp -rL "$maven" $0/maven
+                cp -rL "$(.mvn/find-jdk)" $0/usr/lib/jvm/ || true  # A distribution's JDK has dangling links.
+                cp -r ~/.m2/repository $0/root/.m2/
+                ln -s /maven/bin/mvn $0/usr/bin/
+                """, folder + "/tools"))
+                .orThrow();
+        Path saved = folder.resolve("image.tar");
+        engine.host()
+                .exec(
+                        Duration.ofMinutes(12),
+                        "env",
+                        "--chdir=" + ROOT,
+                        "DOCKER_HOST=" + engine.url(),
+                        "sh",
+                        "-ec",
+                        """
+                tar -c -C target/debian/container . | docker import - lab/debian
+                tar -c -C target/debian/container . -C %s/tools . | docker import - lab/maven
+                DOCKER_BUILDKIT=0 BUILD_IMAGE=lab/maven BASE_IMAGE=lab/debian ./dev image
+                docker save --output %s holdfast
+                """.formatted(folder, saved));
+        archive = saved;
     }
 
     private static String on(Dockerd engine, String script) {
@@ -74,22 +89,6 @@ class ContainerTest {
                                         "- /var/run/docker.sock",
                                         "- " + URI.create(engine.url()).getPath())
                                 .replace("/var/lib/docker", engine.data().toString()));
-    }
-
-    /** No registry can be asked, so the base is the Debian of a release's image. */
-    private static void buildTheDockerfile(Dockerd engine) {
-        on(engine, """
-                tar -C %1$s/target/debian/container-$(docker version --format '{{.Server.Arch}}') -c . | docker import - lab/debian
-                DOCKER_BUILDKIT=0 docker build --build-arg BUILD_IMAGE=lab/debian --build-arg BASE_IMAGE=lab/debian --tag %2$s %1$s
-                """.formatted(ROOT, image));
-    }
-
-    private static String settings(Dockerd engine) {
-        return engine.docker(
-                "image",
-                "inspect",
-                "--format={{with .Config}}{{json .Healthcheck}} {{.Entrypoint}} {{.Cmd}} {{.StopSignal}}{{end}}",
-                image);
     }
 
     private static String state(Dockerd engine, String field) {
@@ -155,6 +154,7 @@ class ContainerTest {
                 .toList();
         for (Dockerd engine : engines) {
             engine.awaitReady();
+            buildImage(engine);
             install(engine);
         }
         return engines;
@@ -165,8 +165,7 @@ class ContainerTest {
         List<Dockerd> engines = engines(lab, "a", "b");
         Dockerd a = engines.getFirst();
         Dockerd b = engines.getLast();
-        buildTheDockerfile(a);
-        assertThat(settings(a)).isEqualTo(settings(b));
+
         formCluster(lab, engines);
         // No complaint: neither about rights nor about a start cache that does not fit.
         engines.forEach(

@@ -29,7 +29,8 @@ class ReleaseTest {
     private static final String URL = "http://10.77.0.99:8000";
     private static final String INSTALL = "curl -fsSL " + URL + "/install.sh | sh";
     private static final String CONFIG = "/etc/holdfast/holdfast.conf";
-    private static final String OLD = "0.0.9";
+    private static final String OLD = "1.0.0-rc.1";
+    private static final String HTTPS_URL = "https://10.77.0.99:8443/site";
     private static final String NEW = "1.0.0";
 
     @TempDir
@@ -46,7 +47,7 @@ class ReleaseTest {
                   "$deploy/deb/build" "$image" $version $version/apt
                   "$deploy/rpm/build" "$image" $version $version/rpm
                   "$deploy/tar/build" "$image" $version $version
-                  "$deploy/release/publish" $version $version %s test
+                  "$deploy/release/sign" $version $version %s test
                 done
                 """.formatted(OLD, NEW, URL));
     }
@@ -69,15 +70,36 @@ class ReleaseTest {
                 .strip();
     }
 
-    private static void serve(Lab lab) {
+    private static Host serve(Lab lab) {
         offer(OLD);
-        HttpServer server = lab.host("site", "eth0", "10.77.0.99/24").call(() -> {
+        Host site = lab.host("site", "eth0", "10.77.0.99/24");
+        HttpServer server = site.call(() -> {
             HttpServer files = SimpleFileServer.createFileServer(
                     new InetSocketAddress(8000), folder.resolve("site"), SimpleFileServer.OutputLevel.NONE);
             files.start();
             return files;
         });
         lab.closeWithLab(() -> server.stop(0));
+        return site;
+    }
+
+    /** Also serves the site at {@link #HTTPS_URL}, with a certificate that the hosts trust. */
+    private static void serveHttps(Host site, List<Debian> hosts) {
+        String certificate = shell("openssl req -x509 -newkey rsa:2048 -nodes -subj /CN=site"
+                + " -addext subjectAltName=IP:10.77.0.99 -keyout tls.key | tee tls.crt");
+        site.start(
+                "https",
+                "sh",
+                "-c",
+                "cd " + folder + " && exec openssl s_server -quiet -WWW -accept 8443 -key tls.key -cert tls.crt");
+        for (Debian host : hosts) {
+            host.write("/usr/local/share/ca-certificates/site.crt", certificate + "\n");
+            on(host, "update-ca-certificates");
+            Await.until(
+                    "HTTPS",
+                    SOON,
+                    () -> host.run("curl", "-fs", HTTPS_URL + "/install.sh").ok());
+        }
     }
 
     private static void offer(String version) {
@@ -135,7 +157,7 @@ class ReleaseTest {
         offer(NEW);
         for (Debian host : hosts) {
             on(host, INSTALL);
-            assertThat(on(host, "dpkg-query --show holdfast")).contains(NEW);
+            assertThat(on(host, "dpkg-query --show holdfast")).endsWith(NEW + "\n");
             Await.until(
                     "the upgraded host to stand by",
                     SOON,
@@ -255,12 +277,17 @@ class ReleaseTest {
     @Test
     @Timeout(value = 20, unit = TimeUnit.MINUTES)
     void ansibleInstallsJoinsAndUpgradesHostByHost(Lab lab) {
-        serve(lab);
+        Host site = serve(lab);
         List<Debian> hosts = Stream.of("a", "b")
-                .map(name -> Debian.boot(lab.host(name), lab, DebianRoot.of("trixie", "python3")))
+                .map(name -> Debian.boot(lab.host(name), lab, DebianRoot.of("trixie", "python3", "ca-certificates")))
                 .toList();
         Debian first = hosts.getFirst();
         String upgrade = "--extra-vars=holdfast_upgrade=true";
+        serveHttps(site, hosts);
+
+        Command.Output overHttp = play(hosts, "--extra-vars=holdfast_url=" + URL);
+        assertThat(overHttp.ok()).isFalse();
+        assertThat(overHttp.out()).contains("an https:// address");
 
         Command.Output installed = play(hosts, "-vvvv").orThrow();
 
@@ -294,7 +321,7 @@ class ReleaseTest {
         Await.until("an answer", SOON, () -> probe.answering().isPresent());
         Instant began = Instant.now();
         assertThat(play(hosts, upgrade).orThrow().out()).containsPattern("(?s)(changed=1 .*){2}");
-        hosts.forEach(host -> assertThat(on(host, "dpkg-query --show holdfast")).contains(NEW));
+        hosts.forEach(host -> assertThat(on(host, "dpkg-query --show holdfast")).endsWith(NEW + "\n"));
         assertThat(probe.longestGapSince(began).length()).isLessThan(Duration.ofSeconds(2));
 
         // The first host is installed anew. It must never found a second cluster.
@@ -313,8 +340,8 @@ class ReleaseTest {
     /** Runs the shipped playbook. In place of ssh, a script enters the host and runs its last argument. */
     private static Command.Output play(List<Debian> hosts, String... options) {
         Host first = hosts.getFirst().host();
-        StringBuilder inventory =
-                new StringBuilder("""
+        StringBuilder inventory = new StringBuilder(
+                """
                 unreachable ansible_ssh_executable=%s
                 [all:vars]
                 ansible_user=root
@@ -322,7 +349,7 @@ class ReleaseTest {
                 holdfast_url=%s
                 holdfast_vip=%s/24
                 [holdfast]
-                """.formatted(first.writeScript("no-ssh", "#!/bin/sh\nexit 255\n"), URL, Router.VIP));
+                """.formatted(first.writeScript("no-ssh", "#!/bin/sh\nexit 255\n"), HTTPS_URL, Router.VIP));
         for (Debian host : hosts) {
             Path ssh = host.host().writeScript("ssh", """
                     #!/bin/bash

@@ -1,0 +1,38 @@
+name: Soak
+
+on:
+  schedule:
+    - cron: "17 2 * * 6"
+  workflow_dispatch:
+
+permissions:
+  contents: read
+
+jobs:
+  soak:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 360
+    strategy:
+      fail-fast: false
+      matrix:
+        part: [fuzz, simulation, faults, keepalived, attack, shop]
+    steps:
+      - uses: actions/checkout@v5
+        with:
+          persist-credentials: false
+      - uses: actions/setup-java@v5
+        with:
+          distribution: temurin
+          java-version: 25
+      - name: Let the lab use the runner's Compose, and Debian's packages
+        run: |
+          sudo ln -sf /usr/libexec/docker/cli-plugins/docker-compose /usr/local/bin/
+          sudo apt-get update && sudo apt-get install -y debian-archive-keyring
+      - run: sudo --preserve-env=JAVA_HOME ./dev soak ${{ matrix.part }}
+      - uses: actions/upload-artifact@v4
+        if: failure()
+        with:
+          name: soak-${{ matrix.part }}
+          path: |
+            target/soak
+            lab/target/lab-dumps
