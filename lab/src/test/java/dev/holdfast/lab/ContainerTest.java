@@ -46,7 +46,8 @@ class ContainerTest {
                   base-files,base-passwd,libc-bin,libstdc++6,zlib1g,dash,bash,coreutils,findutils,grep,sed,util-linux,curl
                 ./mvnw --quiet -pl agent -am dependency:go-offline
                 maven=$(./mvnw --batch-mode --version | sed -n 's/^Maven home: //p')
-                mkdir -p $0/root/.m2 $0/usr/lib/jvm $0/usr/bin
+                cp -a target/debian/container $0
+                        mkdir -p $0/root/.m2 $0/usr/lib/jvm
                 cp -rL "$maven" $0/maven
                 cp -rL "$(.mvn/find-jdk)" $0/usr/lib/jvm/ || true  # A distribution's JDK has dangling links.
                 cp -r ~/.m2/repository $0/root/.m2/
@@ -64,7 +65,7 @@ class ContainerTest {
                         "-ec",
                         """
                 tar -c -C target/debian/container . | docker import - lab/debian
-                tar -c -C target/debian/container . -C %s/tools . | docker import - lab/maven
+                tar -c -C %s/tools . | docker import - lab/maven
                 DOCKER_BUILDKIT=0 BUILD_IMAGE=lab/maven BASE_IMAGE=lab/debian ./dev image
                 docker save --output %s holdfast
                 """.formatted(folder, saved));
