@@ -1,5 +1,7 @@
 package dev.holdfast.keepalived;
 
+import dev.holdfast.config.TrackerKind;
+
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.holdfast.config.Command;

@@ -20,7 +20,7 @@ import java.util.List;
  * {@link ConfigException} that an operator can act on. It is used for HOCON, for keepalived.conf and for their
  * includes.
  */
-final class ConfigFileReader {
+public final class ConfigFileReader {
     /** The size limit of 1 MiB, which is far more than any real configuration needs. */
     private static final int MAX_BYTES = 1 << 20;
 
@@ -31,7 +31,7 @@ final class ConfigFileReader {
      *
      * @throws ConfigException if the file is missing, unreadable, too large or not a regular file
      */
-    static String read(Path file) throws ConfigException {
+    public static String read(Path file) throws ConfigException {
         if (Files.isDirectory(file)) {
             throw unreadable(file, "a file, not a directory");
         }
@@ -57,7 +57,7 @@ final class ConfigFileReader {
     }
 
     /** Decodes UTF-8, with a fallback to Latin-1 for old files, and removes a byte order mark. */
-    static String decode(byte[] bytes) {
+    public static String decode(byte[] bytes) {
         String text;
         try {
             text = StandardCharsets.UTF_8

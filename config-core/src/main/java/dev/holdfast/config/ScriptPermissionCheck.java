@@ -16,14 +16,14 @@ import java.util.stream.Stream;
  * check at startup and ignores the scripts that fail it, so the importer needs it to preserve the meaning of a
  * keepalived.conf.
  */
-final class ScriptPermissionCheck {
+public final class ScriptPermissionCheck {
     private ScriptPermissionCheck() {}
 
     /**
      * Returns the reason why the user (root if empty) cannot run the program. The result is empty if the user can
      * run it, or if the permissions cannot be read.
      */
-    static Optional<String> whyCannotRun(String program, Optional<String> user) {
+    public static Optional<String> whyCannotRun(String program, Optional<String> user) {
         if (program.startsWith("<")) {
             // This is a shell redirection, not the name of a program.
             return Optional.empty();

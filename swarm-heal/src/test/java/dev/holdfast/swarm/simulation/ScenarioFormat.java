@@ -1,8 +1,8 @@
-package dev.holdfast.swarm.world;
+package dev.holdfast.swarm.simulation;
 
-import dev.holdfast.swarm.world.Scenario.Address;
-import dev.holdfast.swarm.world.Scenario.Service;
-import dev.holdfast.swarm.world.Scenario.Trait;
+import dev.holdfast.swarm.simulation.Scenario.Address;
+import dev.holdfast.swarm.simulation.Scenario.Service;
+import dev.holdfast.swarm.simulation.Scenario.Trait;
 import java.util.ArrayList;
 import java.util.EnumSet;
 import java.util.HashMap;

@@ -64,7 +64,7 @@ public final class ServiceRouters {
     }
 
     /** Returns the configured instance whose virtual address shares the longest prefix with the given address. */
-    static Optional<InstanceSpec> model(List<InstanceSpec> configured, IpAddress address) {
+    public static Optional<InstanceSpec> model(List<InstanceSpec> configured, IpAddress address) {
         return configured.stream()
                 .filter(spec -> spec.family() == address.family())
                 .min(Comparator.comparingInt(spec -> distance(spec, address)));

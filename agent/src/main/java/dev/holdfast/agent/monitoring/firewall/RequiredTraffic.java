@@ -19,13 +19,13 @@ import java.util.function.Predicate;
  * @param group the multicast group; empty for unicast
  * @param large whether the test packet is padded to the MTU, to detect MTU mismatches
  */
-record RequiredTraffic(String purpose, int protocol, int port, Optional<String> group, boolean large) {
-    static final int OVERLAY_PORT = 4789;
+public record RequiredTraffic(String purpose, int protocol, int port, Optional<String> group, boolean large) {
+    public static final int OVERLAY_PORT = 4789;
     private static final int MANAGER_PORT = 2377;
     private static final int GOSSIP_PORT = 7946;
 
     /** Returns the VRRP traffic of an instance. */
-    static RequiredTraffic adverts(InstanceSpec spec) {
+    public static RequiredTraffic adverts(InstanceSpec spec) {
         Optional<String> group = Optional.empty();
         if (spec.transport() instanceof Transport.Multicast multicast) {
             group = Optional.of(multicast.group(spec.family()).toString());
@@ -34,7 +34,7 @@ record RequiredTraffic(String purpose, int protocol, int port, Optional<String> 
     }
 
     /** Returns the traffic between agents, or nothing if the filter rejects the peer channel's listen address. */
-    static List<RequiredTraffic> ofAgents(HoldfastConfig config, Predicate<InetAddress> addressFilter) {
+    public static List<RequiredTraffic> ofAgents(HoldfastConfig config, Predicate<InetAddress> addressFilter) {
         InetSocketAddress listen = config.peers().listen();
         if (!addressFilter.test(listen.getAddress())) {
             return List.of();
@@ -43,7 +43,7 @@ record RequiredTraffic(String purpose, int protocol, int port, Optional<String> 
     }
 
     /** Returns the traffic of Docker Swarm: cluster management, gossip and overlay networks. */
-    static List<RequiredTraffic> ofSwarm(int overlayPort) {
+    public static List<RequiredTraffic> ofSwarm(int overlayPort) {
         return List.of(
                 tcp("packets for Swarm managers", MANAGER_PORT),
                 tcp("packets between Swarm nodes", GOSSIP_PORT),
@@ -56,7 +56,7 @@ record RequiredTraffic(String purpose, int protocol, int port, Optional<String> 
         return new RequiredTraffic(purpose, Linux.IPPROTO_TCP, port, Optional.empty(), /* large= */ false);
     }
 
-    static RequiredTraffic udp(String purpose, int port) {
+    public static RequiredTraffic udp(String purpose, int port) {
         return new RequiredTraffic(purpose, Linux.IPPROTO_UDP, port, Optional.empty(), /* large= */ false);
     }
 
@@ -64,7 +64,7 @@ record RequiredTraffic(String purpose, int protocol, int port, Optional<String> 
         return new RequiredTraffic(purpose, protocol, port, group, large);
     }
 
-    boolean isVrrp() {
+    public boolean isVrrp() {
         return protocol == Linux.IPPROTO_VRRP;
     }
 
@@ -74,12 +74,12 @@ record RequiredTraffic(String purpose, int protocol, int port, Optional<String> 
     }
 
     /** Returns "tcp" or "udp". Not meaningful for VRRP. */
-    String protocolName() {
+    public String protocolName() {
         return protocol == Linux.IPPROTO_TCP ? "tcp" : "udp";
     }
 
     /** Returns a text such as "packets for Swarm managers (2377/tcp)". */
-    String text() {
+    public String text() {
         String details = isVrrp() ? "IP protocol 112, " + group.orElse("unicast") : port + "/" + protocolName();
         return purpose + " (" + details + ")";
     }

@@ -3,7 +3,7 @@ package dev.holdfast.agent.monitoring.status;
 import dev.holdfast.agent.cluster.heal.HealerStatus;
 import dev.holdfast.agent.cluster.peers.PeersStatus;
 import dev.holdfast.agent.failover.track.TrackerEffect;
-import dev.holdfast.agent.text.Layout;
+import dev.holdfast.agent.runtime.text.Layout;
 import dev.holdfast.config.report.ConfigWarning.WarningReason;
 import dev.holdfast.config.report.ConfigWarning;
 import dev.holdfast.swarm.core.cluster.SwarmNode;

@@ -1,7 +1,7 @@
 package dev.holdfast.agent.cli.init;
 
 import dev.holdfast.agent.cluster.survey.HostSurvey;
-import dev.holdfast.agent.config.HoldfastConfig.PeersConfig;
+import dev.holdfast.config.HoldfastConfig.PeersConfig;
 import dev.holdfast.config.HoldfastConfig;
 import dev.holdfast.config.SharedSettings;
 import dev.holdfast.keepalived.ConfigLoader;

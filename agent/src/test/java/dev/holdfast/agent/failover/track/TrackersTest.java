@@ -1,6 +1,6 @@
 package dev.holdfast.agent.failover.track;
 
-import dev.holdfast.agent.config.Command;
+import dev.holdfast.config.Command;
 import dev.holdfast.config.ConfigFixtures;
 import dev.holdfast.config.InstanceConfig;
 import dev.holdfast.config.NotifyConfig;

@@ -1,6 +1,6 @@
 package dev.holdfast.agent.monitoring.alerts;
 
-import dev.holdfast.agent.alerts.SimulatedCluster.Fault;
+import dev.holdfast.agent.monitoring.alerts.SimulatedCluster.Fault;
 import dev.holdfast.agent.monitoring.history.AlertHistory;
 import dev.holdfast.agent.monitoring.history.Event;
 import dev.holdfast.agent.monitoring.history.SimulatedHistory;
@@ -15,14 +15,14 @@ import java.util.Optional;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
-import static dev.holdfast.agent.alerts.SimulatedCluster.cannotReach;
-import static dev.holdfast.agent.alerts.SimulatedCluster.cutOffFromPeers;
-import static dev.holdfast.agent.alerts.SimulatedCluster.cutOffFromReceiver;
-import static dev.holdfast.agent.alerts.SimulatedCluster.poweredOff;
-import static dev.holdfast.agent.alerts.SimulatedCluster.problem;
-import static dev.holdfast.agent.alerts.SimulatedCluster.problemOn;
-import static dev.holdfast.agent.alerts.SimulatedCluster.suspended;
-import static dev.holdfast.agent.alerts.SimulatedCluster.unplugged;
+import static dev.holdfast.agent.monitoring.alerts.SimulatedCluster.cannotReach;
+import static dev.holdfast.agent.monitoring.alerts.SimulatedCluster.cutOffFromPeers;
+import static dev.holdfast.agent.monitoring.alerts.SimulatedCluster.cutOffFromReceiver;
+import static dev.holdfast.agent.monitoring.alerts.SimulatedCluster.poweredOff;
+import static dev.holdfast.agent.monitoring.alerts.SimulatedCluster.problem;
+import static dev.holdfast.agent.monitoring.alerts.SimulatedCluster.problemOn;
+import static dev.holdfast.agent.monitoring.alerts.SimulatedCluster.suspended;
+import static dev.holdfast.agent.monitoring.alerts.SimulatedCluster.unplugged;
 import static org.assertj.core.api.Assertions.assertThat;
 
 /**

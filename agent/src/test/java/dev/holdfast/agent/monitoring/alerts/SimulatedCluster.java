@@ -1,11 +1,11 @@
-package dev.holdfast.agent.alerts;
+package dev.holdfast.agent.monitoring.alerts;
 
-import dev.holdfast.agent.history.SimulatedHistory;
-import dev.holdfast.agent.status.AlertStatus;
-import dev.holdfast.agent.status.ClusterReport;
-import dev.holdfast.agent.status.HostReport;
-import dev.holdfast.agent.status.Reports;
-import dev.holdfast.agent.text.JsonCodec;
+import dev.holdfast.agent.monitoring.history.SimulatedHistory;
+import dev.holdfast.agent.monitoring.status.AlertStatus;
+import dev.holdfast.agent.monitoring.status.ClusterReport;
+import dev.holdfast.agent.monitoring.status.HostReport;
+import dev.holdfast.agent.monitoring.status.Reports;
+import dev.holdfast.agent.runtime.text.JsonCodec;
 import dev.holdfast.swarm.core.finding.Code;
 import dev.holdfast.swarm.core.finding.Finding;
 import dev.holdfast.swarm.core.time.Moment;

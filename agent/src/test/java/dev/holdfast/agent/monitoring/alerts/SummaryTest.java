@@ -1,10 +1,10 @@
-package dev.holdfast.agent.alerts;
+package dev.holdfast.agent.monitoring.alerts;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.holdfast.agent.history.SimulatedHistory;
-import dev.holdfast.agent.status.ClusterReport;
-import dev.holdfast.agent.status.Reports;
+import dev.holdfast.agent.monitoring.history.SimulatedHistory;
+import dev.holdfast.agent.monitoring.status.ClusterReport;
+import dev.holdfast.agent.monitoring.status.Reports;
 import dev.holdfast.swarm.core.time.Moment;
 import java.time.Instant;
 import org.junit.jupiter.api.Test;

@@ -1,6 +1,6 @@
 package dev.holdfast.agent.monitoring.history;
 
-import dev.holdfast.agent.history.Event.Kind;
+import dev.holdfast.agent.monitoring.history.Event.Kind;
 import dev.holdfast.agent.monitoring.status.Reports;
 import dev.holdfast.swarm.core.cluster.StandaloneContainer;
 import dev.holdfast.swarm.core.cluster.SwarmService;
