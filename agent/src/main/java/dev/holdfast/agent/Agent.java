@@ -1,8 +1,10 @@
 package dev.holdfast.agent;
 
+import static dev.holdfast.agent.failover.vrrp.VrrpEngineApi.await;
+
 import dev.holdfast.agent.api.commands.ControlCommands;
 import dev.holdfast.agent.api.control.ControlServer;
-import dev.holdfast.agent.api.control.FolderLock;
+import dev.holdfast.agent.api.control.DirectoryLock;
 import dev.holdfast.agent.api.control.RunDir;
 import dev.holdfast.agent.api.control.StateFile;
 import dev.holdfast.agent.api.http.HttpApi;
@@ -29,23 +31,23 @@ import dev.holdfast.agent.failover.vrrp.VrrpEngineApi;
 import dev.holdfast.agent.monitoring.alerts.Alerts;
 import dev.holdfast.agent.monitoring.alerts.ChangeNotices;
 import dev.holdfast.agent.monitoring.firewall.FirewallProbes;
-import dev.holdfast.agent.monitoring.history.Recorder;
+import dev.holdfast.agent.monitoring.history.HistoryRecorder;
 import dev.holdfast.agent.monitoring.history.TransitionLog;
 import dev.holdfast.agent.monitoring.status.AgentStatus;
 import dev.holdfast.agent.monitoring.status.HoldfastVersion;
 import dev.holdfast.agent.monitoring.status.MaintenanceStatus;
 import dev.holdfast.agent.monitoring.views.ClusterMonitor;
-import dev.holdfast.agent.monitoring.views.StatusViews;
+import dev.holdfast.agent.monitoring.views.StatusService;
 import dev.holdfast.agent.runtime.ConfigSupplier;
-import dev.holdfast.agent.runtime.ConfigWatch;
+import dev.holdfast.agent.runtime.ConfigWatcher;
 import dev.holdfast.agent.runtime.ReloadResult;
 import dev.holdfast.agent.runtime.StartupException;
 import dev.holdfast.agent.runtime.log.LogRateLimiter;
 import dev.holdfast.agent.runtime.log.LogSetup;
 import dev.holdfast.agent.runtime.schedule.Scheduler;
 import dev.holdfast.config.AlertsConfig;
-import dev.holdfast.config.ConfigHostChecks.Host;
 import dev.holdfast.config.ConfigHostChecks;
+import dev.holdfast.config.ConfigHostChecks.Host;
 import dev.holdfast.config.HoldfastConfig;
 import dev.holdfast.config.InstanceConfig;
 import dev.holdfast.config.LoadedConfig;
@@ -53,7 +55,7 @@ import dev.holdfast.config.report.ConfigException;
 import dev.holdfast.config.report.ConfigFault;
 import dev.holdfast.config.report.ConfigWarning;
 import dev.holdfast.swarm.api.Peers;
-import dev.holdfast.swarm.core.force.Healers;
+import dev.holdfast.swarm.core.force.HealerSelection;
 import dev.holdfast.swarm.core.gate.Gate;
 import dev.holdfast.swarm.core.peer.Member;
 import dev.holdfast.swarm.core.peer.MemberList;
@@ -61,7 +63,7 @@ import dev.holdfast.swarm.core.peer.PeerReply;
 import dev.holdfast.swarm.core.peer.PeerRequest;
 import dev.holdfast.swarm.core.plan.Action;
 import dev.holdfast.swarm.core.reason.Reason;
-import dev.holdfast.swarm.core.world.Following;
+import dev.holdfast.swarm.core.world.AddressTracking;
 import dev.holdfast.swarm.loop.Reconciler;
 import dev.holdfast.vrrp.engine.VrrpEngine;
 import dev.holdfast.vrrp.engine.spec.InstanceSpec;
@@ -91,7 +93,6 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
-import static dev.holdfast.agent.failover.vrrp.VrrpEngineApi.await;
 
 /**
  * The running daemon and its composition root: creates the VRRP engine, health trackers, notify hooks, Swarm
@@ -121,14 +122,14 @@ public final class Agent {
     /** The number of simulated take-overs that gives the JIT compiler time to finish compiling the take-over code. */
     private static final int FULL_WARM_UP_ITERATIONS = 4 * VrrpEngine.REHEARSALS_TO_COMPILE;
 
-    private final ConfigWatch source;
+    private final ConfigWatcher source;
     private final RunDir runDir;
     private final Path stateDir;
     private final NotifyHooks notifier = new NotifyHooks(this::scriptsMayForce);
     private final Scheduler scheduler = new Scheduler();
     private final Alerts alerts;
     private final EventPublisher events = new EventPublisher();
-    private final Recorder history;
+    private final HistoryRecorder history;
     private final MasterStateTracker mastership = new MasterStateTracker();
     private final TransitionLog transitions;
     private final PriorityLog priorityChanges;
@@ -142,7 +143,7 @@ public final class Agent {
     private final Maintenance maintenance;
     private final LatestSwarmSnapshot swarmPolls =
             new LatestSwarmSnapshot(this::canLeaveHealingToOthers, this::isInDoubt);
-    private final StatusViews views;
+    private final StatusService views;
     private final FirewallProbes probes;
     private final StatusPageFeed statusFeed;
     private final ServerSentEvents streams;
@@ -157,7 +158,7 @@ public final class Agent {
 
     private volatile @Nullable StateFile stateFile;
     private volatile Runnable changeListener = () -> {};
-    private @Nullable FolderLock stateLock;
+    private @Nullable DirectoryLock stateLock;
     private @Nullable ControlServer control;
     private volatile @Nullable HttpApi http;
 
@@ -167,19 +168,20 @@ public final class Agent {
             RunDir runDir,
             Path stateDir,
             Function<EngineListener, VrrpEngineApi> engineFactory) {
-        this.source = new ConfigWatch(source);
+        this.source = new ConfigWatcher(source);
         this.config = config;
         this.runDir = runDir;
         this.stateDir = stateDir;
         this.probes = new FirewallProbes(() -> this.config, swarmPolls::latest);
-        this.history = new Recorder(stateDir, () -> this.config.node(), this::otherAgents, scheduler);
+        this.history = new HistoryRecorder(stateDir, () -> this.config.node(), this::otherAgents, scheduler);
         this.alerts = new Alerts(history, scheduler);
-        this.views = new StatusViews(this::status, () -> this.config, this::otherAgents, this::members, history);
+        this.views = new StatusService(this::status, () -> this.config, this::otherAgents, this::members, history);
         this.statusFeed = new StatusPageFeed(views, scheduler);
         this.streams = new ServerSentEvents(statusFeed);
         this.pages = new HttpPages(views, statusFeed, () -> this.config, this::isAlive, () -> running);
         this.trackers = new Trackers(this::onPriorityChanged, swarmPolls);
-        this.transitions = new TransitionLog(history::moved, mastership, trackers, this::publish, notifier::rivalGone);
+        this.transitions =
+                new TransitionLog(history::recordMove, mastership, trackers, this::publish, notifier::onRivalGone);
         this.priorityChanges = new PriorityLog(transitions::state, events::publish);
         this.engine = engineFactory.apply(transitions);
         this.addresses = new AddressFollower(trackers, transitions::state, engine);
@@ -226,7 +228,7 @@ public final class Agent {
         logWarnings(loaded.warnings());
         RunDir lockedRunDir;
         try {
-            lockedRunDir = RunDir.take(runDir);
+            lockedRunDir = RunDir.acquire(runDir);
         } catch (IOException e) {
             throw new StartupException(String.valueOf(e.getMessage()));
         }
@@ -256,7 +258,7 @@ public final class Agent {
         events.writeTo(config.vrrp().fifo());
         stateFile = new StateFile(
                 runDir.path(),
-                () -> StateFile.lines(
+                () -> StateFile.format(
                         config.vrrp(), transitions::state, transitions::priority, transitions::groupState));
         startVrrp();
         // The servers load many classes, and the first advert need not wait for that.
@@ -310,8 +312,11 @@ public final class Agent {
 
         settings.apply(newConfig);
         peers.apply(newConfig);
-        if (!newConfig.peers().isOn()) {
-            LOG.info("{}. To change that: {}", PeersStatus.LACKS, PeersStatus.HOW_TO_JOIN.replace("\n", "; "));
+        if (!newConfig.peers().isEnabled()) {
+            LOG.info(
+                    "{}. To change that: {}",
+                    PeersStatus.NO_TOKEN_WARNING,
+                    PeersStatus.HOW_TO_JOIN.replace("\n", "; "));
         }
     }
 
@@ -343,7 +348,7 @@ public final class Agent {
                     file,
                     Stream.concat(loaded.warnings().stream(), hostWarnings.stream())
                             .toList(),
-                    configStatus.refused());
+                    configStatus.reloadError());
         });
     }
 
@@ -353,12 +358,12 @@ public final class Agent {
      */
     private void lockStateDir(HoldfastConfig newConfig) throws IOException {
         if (stateLock != null
-                || !(newConfig.swarm().enabled() || newConfig.peers().isOn())) {
+                || !(newConfig.swarm().enabled() || newConfig.peers().isEnabled())) {
             return;
         }
         try {
-            stateLock = FolderLock.take(stateDir, "state-dir", "state.lock");
-        } catch (FolderLock.HeldException e) {
+            stateLock = DirectoryLock.acquire(stateDir, "state-dir", "state.lock");
+        } catch (DirectoryLock.AlreadyLockedException e) {
             throw new IOException(e.getMessage() + "; give each its own with --state-dir", e);
         } catch (IOException e) {
             // VRRP works without the folder. The parts that need it report their own errors.
@@ -456,7 +461,7 @@ public final class Agent {
         LOG.info("Leaving");
         settings.stop();
         // Alerts are left to the hosts that keep running.
-        alerts.apply(AlertsConfig.OFF);
+        alerts.apply(AlertsConfig.DISABLED);
         trackers.close();
         // Healing stops before the hand-over, so that a stopping agent cannot start to re-form the Swarm.
         swarm.close();
@@ -503,7 +508,8 @@ public final class Agent {
     private boolean canLeaveHealingToOthers() {
         return swarm.healer()
                 .map(Reconciler::world)
-                .filter(world -> Healers.canLeaveHealingToOthers(world, Gate.onlyObserves(Action.FORCE, world)))
+                .filter(world ->
+                        HealerSelection.canLeaveHealingToOthers(world, Gate.isObserveOnly(Action.FORCE, world)))
                 .isPresent();
     }
 
@@ -512,22 +518,25 @@ public final class Agent {
     }
 
     private boolean isInDoubt() {
-        return swarm.healer().map(Reconciler::world).filter(Healers::isInDoubt).isPresent();
+        return swarm.healer()
+                .map(Reconciler::world)
+                .filter(HealerSelection::shouldNotPreempt)
+                .isPresent();
     }
 
     /** Returns the addresses of other hosts that also claim to be MASTER of one of this host's instances. */
     private List<InetAddress> rivals() {
         return queryInstances().orElse(List.of()).stream()
                 .flatMap(vrrp -> vrrp.rival().stream()
-                        .map(rival -> ClusterHost.onLink(rival, vrrp.spec().interfaceName())))
+                        .map(rival -> ClusterHost.withScope(rival, vrrp.spec().interfaceName())))
                 .distinct()
                 .toList();
     }
 
     private PeerReply handlePeerRequest(String from, PeerRequest request) {
         return switch (request) {
-            case PeerRequest.Status status -> views.answer(status);
-            case PeerRequest.Notes notes -> history.answer(notes);
+            case PeerRequest.Status status -> views.handleStatusRequest(status);
+            case PeerRequest.Notes notes -> history.handleSync(notes);
             case PeerRequest.Probe probe -> probes.answer(probe);
             default ->
                 swarm.healer().isPresent() ? swarm.answer(from, request) : PeerReply.refused(Reason.DISABLED, "");
@@ -565,10 +574,10 @@ public final class Agent {
             List<InstanceStatus> serviceRouters = new ArrayList<>();
             for (InstanceStatus instance : awaitStatus(instancesFuture)) {
                 String name = instance.spec().name();
-                if (ServiceRouters.isOne(name)) {
+                if (ServiceRouters.isServiceRouter(name)) {
                     serviceRouters.add(instance);
                 } else {
-                    configuredInstances.add(new AgentStatus.Instance(instance, trackers.contributions(name)));
+                    configuredInstances.add(new AgentStatus.Instance(instance, trackers.effectsOn(name)));
                 }
             }
             return Optional.of(new AgentStatus(
@@ -578,7 +587,7 @@ public final class Agent {
                     configuredInstances,
                     awaitStatus(engineStatus),
                     awaitStatus(engine.rejectedByInterface()),
-                    trackers.all(),
+                    trackers.statuses(),
                     notifier.totals(),
                     swarm.status().filter(_ -> !swarm.isWithoutDocker()),
                     peers.peersStatus(),
@@ -602,7 +611,7 @@ public final class Agent {
 
     private AgentStatus.Configuration currentConfigStatus() {
         return new AgentStatus.Configuration(
-                configStatus.file(), configStatus.warnings(), source.fault().or(configStatus::refused));
+                configStatus.file(), configStatus.warnings(), source.fault().or(configStatus::reloadError));
     }
 
     private MaintenanceStatus maintenanceStatus() {
@@ -615,11 +624,11 @@ public final class Agent {
         return new AgentStatus.ProcessCounters(
                 reloads.get(),
                 reloadsRefused.get(),
-                LogSetup.dropped(),
-                events.fifoLost(),
+                LogSetup.droppedLines(),
+                events.droppedEvents(),
                 isHttpOpen(),
                 streams.refusals(),
-                scheduler.failing());
+                scheduler.failingTasks());
     }
 
     /** Returns the current VRRP state of each configured instance, by instance name. */
@@ -644,8 +653,8 @@ public final class Agent {
 
     /** Passes a VRRP transition on to hooks, the notify FIFO and healing. Runs on the VRRP event loop. */
     private void publish(NotifyEvent transition) {
-        if (!ServiceRouters.isOne(transition.name())) {
-            notifier.transition(transition);
+        if (!ServiceRouters.isServiceRouter(transition.name())) {
+            notifier.onTransition(transition);
             events.publish(transition);
         }
         swarm.healer().ifPresent(Reconciler::wake);
@@ -653,10 +662,10 @@ public final class Agent {
     }
 
     /** Updates the addresses that follow Swarm services, and publishes the healer's report to the other agents. */
-    private void followServices(Following latest) {
+    private void followServices(AddressTracking latest) {
         addresses
-                .follow(latest)
-                .ifPresent(observation -> swarm.healer().ifPresent(reconciler -> reconciler.tell(observation)));
+                .update(latest)
+                .ifPresent(observation -> swarm.healer().ifPresent(reconciler -> reconciler.submit(observation)));
         peers.publish(latest.report());
     }
 
@@ -669,10 +678,10 @@ public final class Agent {
     private void stateMayHaveChanged() {
         StateFile file = stateFile;
         if (file != null) {
-            file.changed();
+            file.markChanged();
         }
         changeListener.run();
-        statusFeed.changed();
+        statusFeed.refresh();
     }
 
     private static void releaseLock(Closeable folder) {

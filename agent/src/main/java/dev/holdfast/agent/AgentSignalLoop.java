@@ -37,7 +37,7 @@ final class AgentSignalLoop {
     /** The action that a signal requests from the main thread. */
     enum SignalRequest {
         RELOAD,
-        LEAVE
+        STOP
     }
 
     private AgentSignalLoop() {}
@@ -46,8 +46,8 @@ final class AgentSignalLoop {
     static void run(ConfigSupplier source, Path runDir, Path stateDir) throws ConfigException, StartupException {
         // The handlers are installed first, so that a signal during startup is queued and handled afterwards.
         BlockingQueue<SignalRequest> requests = new LinkedBlockingQueue<>();
-        onSignal("TERM", () -> requests.add(SignalRequest.LEAVE));
-        onSignal("INT", () -> requests.add(SignalRequest.LEAVE));
+        onSignal("TERM", () -> requests.add(SignalRequest.STOP));
+        onSignal("INT", () -> requests.add(SignalRequest.STOP));
         onSignal("HUP", () -> requests.add(SignalRequest.RELOAD));
         Agent agent = Agent.start(source, runDir, stateDir);
         StartCache.warningIfUnused(
@@ -58,8 +58,8 @@ final class AgentSignalLoop {
                 SystemdNotifier.of(System.getenv(), ProcessHandle.current().pid());
         try (SystemdWatchdog watchdog =
                 SystemdWatchdog.start(systemd, agent::isAlive, () -> SystemdStatusLine.of(agent.roles()))) {
-            agent.setChangeListener(watchdog::changed);
-            systemd.ready();
+            agent.setChangeListener(watchdog::onStatusChanged);
+            systemd.notifyReady();
             handleSignals(agent, requests, systemd, watchdog);
         }
     }
@@ -68,14 +68,14 @@ final class AgentSignalLoop {
             Agent agent, BlockingQueue<SignalRequest> requests, SystemdNotifier systemd, SystemdWatchdog watchdog) {
         try {
             while (requests.take() == SignalRequest.RELOAD) {
-                systemd.reloading();
+                systemd.notifyReloading();
                 agent.reload();
-                systemd.ready();
+                systemd.notifyReady();
             }
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         }
-        watchdog.stopping();
+        watchdog.onStopping();
         Thread.ofPlatform().daemon().name("leave-limit").start(() -> superviseStop(agent, requests));
         agent.stop();
     }
@@ -85,7 +85,7 @@ final class AgentSignalLoop {
         long deadline = System.nanoTime() + STOP_TIMEOUT.toNanos();
         try {
             for (long remaining = STOP_TIMEOUT.toNanos(); remaining > 0; remaining = deadline - System.nanoTime()) {
-                if (requests.poll(remaining, TimeUnit.NANOSECONDS) == SignalRequest.LEAVE) {
+                if (requests.poll(remaining, TimeUnit.NANOSECONDS) == SignalRequest.STOP) {
                     agent.skipHandOver();
                 }
             }

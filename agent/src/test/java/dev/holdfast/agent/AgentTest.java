@@ -1,5 +1,10 @@
 package dev.holdfast.agent;
 
+import static dev.holdfast.agent.Fixtures.readOrEmpty;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
+
 import com.fasterxml.jackson.databind.JsonNode;
 import dev.holdfast.agent.api.control.ControlClient;
 import dev.holdfast.agent.cli.Cli;
@@ -43,14 +48,10 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
-import static dev.holdfast.agent.Fixtures.read;
-import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
-import static org.awaitility.Awaitility.await;
 
 /**
  * Tests how {@link Agent} connects its components, with a real configuration file, control socket and HTTP
- * server, and a {@link FakeVrrpHost} in place of the network.
+ * server, and a {@link FakeVrrpEngine} in place of the network.
  *
  * <p>Each test starts with one instance, VI_1, at priority 100. Its hook appends every transition to a log file,
  * and its tracker script lowers the priority by 30 while the file {@code unhealthy} exists.
@@ -60,7 +61,7 @@ class AgentTest {
     @TempDir
     private Path folder;
 
-    private final AtomicReference<FakeVrrpHost> engine = new AtomicReference<>();
+    private final AtomicReference<FakeVrrpEngine> engine = new AtomicReference<>();
     private Path configFile;
     private Path hookLog;
     private int port;
@@ -89,12 +90,12 @@ class AgentTest {
         assertThat(engine.get().realTime).isTrue();
         engine.get().enter("VI_1", VrrpState.MASTER, TransitionReason.MASTER_DOWN);
         await().until(() -> readStateFile().equals("INSTANCE VI_1 MASTER 100\n"));
-        await().until(() -> read(hookLog).equals("INSTANCE VI_1 BACKUP 100\nINSTANCE VI_1 MASTER 100\n"));
+        await().until(() -> readOrEmpty(hookLog).equals("INSTANCE VI_1 BACKUP 100\nINSTANCE VI_1 MASTER 100\n"));
         JsonNode status = fetchStatus();
         assertThat(status.at("/instances/0/state").asText()).isEqualTo("MASTER");
         assertThat(status.at("/instances/0/rejected/auth_data").asLong()).isEqualTo(3);
         assertThat(status.at("/instances/0/vipConflicts/0/mac").asText()).isEqualTo("02:00:00:00:00:07");
-        assertThat(HostStatusText.of(Reports.read(status, HostReport.class), Clock.systemUTC()))
+        assertThat(HostStatusText.format(Reports.read(status, HostReport.class), Clock.systemUTC()))
                 .contains(
                         "vip conflict: 10.0.0.70 is also held by 02:00:00:00:00:07",
                         "drops IP protocol 112",
@@ -107,7 +108,7 @@ class AgentTest {
     /** Interpreted code cannot keep up with 60 instances at 10 ms, and late adverts would cost the MASTER role. */
     @Test
     void warmsUpBeforeStartingManyFastInstances() throws Exception {
-        assertThat(engine.get().rehearsedFirst).isFalse();
+        assertThat(engine.get().warmedUpBeforeApply).isFalse();
         agent.stop();
         Files.writeString(
                 configFile,
@@ -118,13 +119,13 @@ class AgentTest {
                                 }
                                 """::formatted).collect(Collectors.joining()));
         agent = launch(folder.resolve("run"));
-        assertThat(engine.get().rehearsedFirst).isTrue();
+        assertThat(engine.get().warmedUpBeforeApply).isTrue();
     }
 
     @Test
     void writesEveryTransitionToFifoIncludingStop() throws Exception {
         Path fifo = folder.resolve("fifo");
-        Files.writeString(configFile, read(configFile) + "holdfast.vrrp.notify.fifo = \"" + fifo + "\"\n");
+        Files.writeString(configFile, readOrEmpty(configFile) + "holdfast.vrrp.notify.fifo = \"" + fifo + "\"\n");
         agent.reload();
         engine.get().enter("VI_1", VrrpState.MASTER, TransitionReason.MASTER_DOWN);
         try (BufferedReader pipe = Files.newBufferedReader(await().until(() -> fifo, Files::exists))) {
@@ -137,7 +138,7 @@ class AgentTest {
     @Test
     void publishesSyncGroupTransitionToHooksFifoAndStatus() throws Exception {
         Path fifo = folder.resolve("fifo");
-        Files.writeString(configFile, read(configFile) + """
+        Files.writeString(configFile, readOrEmpty(configFile) + """
                 holdfast.vrrp {
                   notify.fifo = "%s"
                   groups.VI_1 {
@@ -148,11 +149,11 @@ class AgentTest {
                 }
                 """.formatted(fifo, hookLog, hookLog));
         agent.reload();
-        engine.get().groupEnter("VI_1", VrrpState.MASTER);
+        engine.get().enterGroupState("VI_1", VrrpState.MASTER);
         await().until(() -> readStateFile().equals("INSTANCE VI_1 BACKUP 100\nGROUP VI_1 MASTER 0\n"));
         // The member's hook and the group's hooks run concurrently, so the member's line is ignored.
         await().until(() ->
-                read(hookLog).replace("INSTANCE VI_1 BACKUP 100\n", "").equals("master\nGROUP VI_1 MASTER 0\n"));
+                readOrEmpty(hookLog).replace("INSTANCE VI_1 BACKUP 100\n", "").equals("master\nGROUP VI_1 MASTER 0\n"));
         try (BufferedReader pipe = Files.newBufferedReader(await().until(() -> fifo, Files::exists))) {
             assertThat(pipe.readLine()).isEqualTo("GROUP \"VI_1\" MASTER 0");
         }
@@ -161,7 +162,7 @@ class AgentTest {
         assertThat(status.at("/groups/0/members/0").asText()).isEqualTo("VI_1");
         await().until(() -> fetchStatus().at("/groups/0/hooks/succeeded").asLong() == 2);
         assertThat(status.at("/startsAt").isNull()).isTrue();
-        assertThat(HostStatusText.of(Reports.read(status, HostReport.class), Clock.systemUTC()))
+        assertThat(HostStatusText.format(Reports.read(status, HostReport.class), Clock.systemUTC()))
                 .containsPattern("""
                         GROUP +STATE +SINCE +MEMBERS
                         VI_1 +MASTER +\\d+ \\w+ ago \\(2026-01-0. .*\\) +VI_1
@@ -172,7 +173,7 @@ class AgentTest {
     @Test
     void showsEndOfStartupDelayInStatus() throws Exception {
         engine.get().startsAt = Optional.of(Instant.parse("2026-01-02T03:05:00.5Z"));
-        assertThat(HostStatusText.of(Reports.read(fetchStatus(), HostReport.class), Clock.systemUTC()))
+        assertThat(HostStatusText.format(Reports.read(fetchStatus(), HostReport.class), Clock.systemUTC()))
                 .containsPattern("All instances only listen until 2026-01-0. ..:05:00 \\(startup-delay\\)\n");
     }
 
@@ -181,10 +182,10 @@ class AgentTest {
         Path fifo = folder.resolve("fifo");
         Files.writeString(
                 configFile,
-                read(configFile) + "holdfast.vrrp { notify.fifo = \"" + fifo
+                readOrEmpty(configFile) + "holdfast.vrrp { notify.fifo = \"" + fifo
                         + "\", instances.VI_1.notify-priority-changes = true }\n");
         agent.reload();
-        await().until(() -> engine.get().tracked.containsKey("VI_1"));
+        await().until(() -> engine.get().trackedPriorities.containsKey("VI_1"));
         Files.createFile(folder.resolve("unhealthy"));
         try (BufferedReader pipe = Files.newBufferedReader(await().until(() -> fifo, Files::exists))) {
             assertThat(pipe.readLine()).isEqualTo("INSTANCE \"VI_1\" BACKUP_PRIORITY 70");
@@ -194,14 +195,14 @@ class AgentTest {
             assertThat(pipe.readLine()).isEqualTo("INSTANCE \"VI_1\" MASTER_PRIORITY 100");
         }
         // Hooks run only for state transitions.
-        assertThat(read(hookLog)).doesNotContain("PRIORITY");
+        assertThat(readOrEmpty(hookLog)).doesNotContain("PRIORITY");
     }
 
     @Test
     void lowersPriorityWhenTrackerFails() throws IOException {
-        await().until(() -> engine.get().tracked.get("VI_1").priority() == 100);
+        await().until(() -> engine.get().trackedPriorities.get("VI_1").priority() == 100);
         Files.createFile(folder.resolve("unhealthy"));
-        await().until(() -> engine.get().tracked.get("VI_1").priority() == 70);
+        await().until(() -> engine.get().trackedPriorities.get("VI_1").priority() == 70);
         await().until(() -> readStateFile().equals("INSTANCE VI_1 BACKUP 70\n"));
     }
 
@@ -211,12 +212,11 @@ class AgentTest {
         agent.reload();
         assertThat(engine.get().specs()).extracting(InstanceSpec::name).containsExactly("VI_2");
         await().until(() -> readStateFile().equals("INSTANCE VI_2 BACKUP 180\n"));
-        await().until(() -> read(hookLog)
+        await().until(() -> readOrEmpty(hookLog)
                 .lines()
                 .toList()
                 .containsAll(
-                        List.of(
-                        "INSTANCE VI_1 BACKUP 100", "INSTANCE VI_1 STOP 100", "INSTANCE VI_2 BACKUP 180")));
+                        List.of("INSTANCE VI_1 BACKUP 100", "INSTANCE VI_1 STOP 100", "INSTANCE VI_2 BACKUP 180")));
     }
 
     @Test
@@ -249,7 +249,8 @@ class AgentTest {
 
         writeConfig(300, "VI_2");
         assertThat(cli.run(reload)).isEqualTo(ExitCode.CONFIGURATION);
-        assertThat(printed.toString()).contains("error: " + configFile, "priority = 300 is not accepted", "Not reloaded");
+        assertThat(printed.toString())
+                .contains("error: " + configFile, "priority = 300 is not accepted", "Not reloaded");
         assertThat(problemCodes()).contains("configuration-refused");
 
         writeConfig(120, "VI_2");
@@ -301,20 +302,20 @@ class AgentTest {
 
     @Test
     void keepsConfigurationWhenEngineRejectsReload() throws Exception {
-        engine.get().refusal = Optional.of(new IllegalArgumentException("twice the same router"));
+        engine.get().applyFailure = Optional.of(new IllegalArgumentException("twice the same router"));
         writeConfig(180, "VI_2");
         agent.reload();
         assertThat(fetchStatus().at("/process/reloadsRefused").asLong()).isEqualTo(1);
         assertThat(fetchStatus().at("/instances/0/name").asText()).isEqualTo("VI_1");
         engine.get().enter("VI_1", VrrpState.MASTER, TransitionReason.MASTER_DOWN);
-        await().until(() -> read(hookLog).endsWith("INSTANCE VI_1 MASTER 100\n"));
+        await().until(() -> readOrEmpty(hookLog).endsWith("INSTANCE VI_1 MASTER 100\n"));
     }
 
     @Test
     void stopRunsStopHooksAndReleasesRunDir() throws Exception {
         agent.stop();
         assertThat(engine.get().stopped).isTrue();
-        assertThat(read(hookLog)).endsWith("INSTANCE VI_1 STOP 100\n");
+        assertThat(readOrEmpty(hookLog)).endsWith("INSTANCE VI_1 STOP 100\n");
         assertThat(readStateFile()).isEqualTo("INSTANCE VI_1 INIT 100\n");
         assertThat(folder.resolve("run/control.sock")).doesNotExist();
         agent = launch(folder.resolve("run"));
@@ -371,21 +372,21 @@ class AgentTest {
     @Test
     void skipsForceNewClusterHookOnceHealingIsEnabled() throws Exception {
         Path hookMarker = folder.resolve("ran");
-        Files.writeString(configFile, read(configFile) + """
+        Files.writeString(configFile, readOrEmpty(configFile) + """
                 holdfast.swarm { enabled = true, docker-host = "unix:///no/engine", heal.policy = observe }
                 holdfast.vrrp.instances.VI_1.notify.master = ["/bin/sh -c 'echo >> %s; exit; docker swarm init --force-new-cluster'"]
                 """.formatted(hookMarker));
         agent.reload();
         engine.get().enter("VI_1", VrrpState.MASTER, TransitionReason.MASTER_DOWN);
-        await().until(() -> read(hookMarker).equals("\n"));
+        await().until(() -> readOrEmpty(hookMarker).equals("\n"));
 
-        Files.writeString(configFile, read(configFile).replace("policy = observe", "policy = guarded"));
+        Files.writeString(configFile, readOrEmpty(configFile).replace("policy = observe", "policy = guarded"));
         agent.reload();
         engine.get().enter("VI_1", VrrpState.BACKUP, TransitionReason.MASTER_DOWN);
         engine.get().enter("VI_1", VrrpState.MASTER, TransitionReason.MASTER_DOWN);
 
         await().until(() -> fetchStatus().toString().contains("[script-not-run]"));
-        assertThat(read(hookMarker)).isEqualTo("\n");
+        assertThat(readOrEmpty(hookMarker)).isEqualTo("\n");
     }
 
     @Test
@@ -416,7 +417,7 @@ class AgentTest {
 
     private Agent launch(Path runDir) throws ConfigException, StartupException {
         return Agent.start(() -> ConfigLoader.load(configFile), runDir, folder.resolve("state"), listener -> {
-            FakeVrrpHost fake = new FakeVrrpHost(listener);
+            FakeVrrpEngine fake = new FakeVrrpEngine(listener);
             engine.set(fake);
             return fake;
         });
@@ -449,11 +450,11 @@ class AgentTest {
     }
 
     private String readStateFile() {
-        return read(folder.resolve("run/state"));
+        return readOrEmpty(folder.resolve("run/state"));
     }
 
     private JsonNode fetchStatus() throws ControlException {
-        return new ControlClient(folder.resolve("run"), Duration.ofSeconds(30)).ask("status", JsonNode.class);
+        return new ControlClient(folder.resolve("run"), Duration.ofSeconds(30)).send("status", JsonNode.class);
     }
 
     private HttpResponse<String> httpGet(String path) throws IOException, InterruptedException {

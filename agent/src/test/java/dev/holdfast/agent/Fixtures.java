@@ -36,7 +36,7 @@ public final class Fixtures {
     }
 
     public static InstanceConfig instance(InstanceSpec spec, TrackerReference... scripts) {
-        return new InstanceConfig(spec, ConfigFixtures.track(List.of(scripts), List.of()), NotifyConfig.NONE);
+        return new InstanceConfig(spec, ConfigFixtures.track(List.of(scripts), List.of()), NotifyConfig.EMPTY);
     }
 
     /** Returns a tracker script that runs frequently and changes state after a single success or failure. */
@@ -55,7 +55,7 @@ public final class Fixtures {
     }
 
     /** Returns a command that runs the script with {@code /bin/sh}, passing the arguments as $1, $2 and so on. */
-    public static Command sh(String script, String... arguments) {
+    public static Command shellCommand(String script, String... arguments) {
         String[] prefix = {"/bin/sh", "-c", script, "sh"};
         String[] argv = Arrays.copyOf(prefix, prefix.length + arguments.length);
         System.arraycopy(arguments, 0, argv, prefix.length, arguments.length);
@@ -63,7 +63,7 @@ public final class Fixtures {
     }
 
     /** Returns the file's content, or an empty string if the file does not exist yet. */
-    public static String read(Path file) {
+    public static String readOrEmpty(Path file) {
         try {
             return Files.exists(file) ? Files.readString(file) : "";
         } catch (IOException e) {

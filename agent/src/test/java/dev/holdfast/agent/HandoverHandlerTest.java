@@ -26,7 +26,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Runs {@code holdfast handover} against a real agent whose {@link FakeVrrpHost} returns prepared results. */
+/** Runs {@code holdfast handover} against a real agent whose {@link FakeVrrpEngine} returns prepared results. */
 @Timeout(60)
 class HandoverHandlerTest {
     private static final Duration HANDOVER_DURATION = Duration.ofMillis(614);
@@ -34,7 +34,7 @@ class HandoverHandlerTest {
     @TempDir
     private Path folder;
 
-    private final AtomicReference<FakeVrrpHost> engine = new AtomicReference<>();
+    private final AtomicReference<FakeVrrpEngine> engine = new AtomicReference<>();
     private final StringWriter out = new StringWriter();
     private final StringWriter err = new StringWriter();
     private Agent agent;
@@ -54,7 +54,7 @@ class HandoverHandlerTest {
                 }
                 """.formatted(port));
         agent = Agent.start(() -> ConfigLoader.load(file), folder.resolve("run"), folder.resolve("state"), listener -> {
-            FakeVrrpHost fake = new FakeVrrpHost(listener);
+            FakeVrrpEngine fake = new FakeVrrpEngine(listener);
             engine.set(fake);
             return fake;
         });
@@ -84,7 +84,7 @@ class HandoverHandlerTest {
 
     @Test
     void printsSuccessorAndDuration() {
-        engine.get().handOvers = List.of(
+        engine.get().handOverResults = List.of(
                 result("VI_1", Outcome.HANDED_OVER, VrrpState.BACKUP),
                 result("VI_2", Outcome.HANDED_OVER, VrrpState.BACKUP));
 
@@ -96,7 +96,7 @@ class HandoverHandlerTest {
 
     @Test
     void handsOverOnlyTheNamedInstance() {
-        engine.get().handOvers = List.of(
+        engine.get().handOverResults = List.of(
                 result("VI_1", Outcome.HANDED_OVER, VrrpState.BACKUP),
                 result("VI_2", Outcome.HANDED_OVER, VrrpState.BACKUP));
 
@@ -106,7 +106,7 @@ class HandoverHandlerTest {
 
     @Test
     void failsIfAnyInstanceHasNoSuccessor() {
-        engine.get().handOvers = List.of(
+        engine.get().handOverResults = List.of(
                 result("VI_1", Outcome.NOBODY_FOLLOWED, VrrpState.MASTER),
                 result("VI_2", Outcome.HANDED_OVER, VrrpState.BACKUP));
 
@@ -118,7 +118,7 @@ class HandoverHandlerTest {
 
     @Test
     void failsIfNamedInstanceIsNotMaster() {
-        engine.get().handOvers = List.of(result("VI_1", Outcome.NOT_MASTER, VrrpState.BACKUP));
+        engine.get().handOverResults = List.of(result("VI_1", Outcome.NOT_MASTER, VrrpState.BACKUP));
 
         assertThat(handOver("VI_1")).isEqualTo(ExitCode.FAILED);
         assertThat(err.toString())

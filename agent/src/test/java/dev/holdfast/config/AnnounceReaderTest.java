@@ -37,7 +37,7 @@ class AnnounceReaderTest {
     }
 
     private static InstanceSpec spec(String globals, String instance) throws ConfigException {
-        KeepalivedImporter.Imported imported =
+        KeepalivedImporter.ImportResult imported =
                 KeepalivedImporter.importText("keepalived.conf", """
                 global_defs {
                 %s

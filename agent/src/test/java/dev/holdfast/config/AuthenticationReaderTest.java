@@ -156,7 +156,7 @@ class AuthenticationReaderTest {
     @Test
     void convertsAuthHmacBlockAndDropsPassword() throws Exception {
         Path key = writeFile("key", "hex:" + "07".repeat(64), "rw-------");
-        KeepalivedImporter.Imported imported =
+        KeepalivedImporter.ImportResult imported =
                 KeepalivedImporter.importText("k.conf", """
                 vrrp_instance VI_1 {
                     interface eth0

@@ -51,7 +51,7 @@ class ConfigFuzzTest {
     @FuzzTest
     void aKeepalivedConfIsRefusedOrItsImportLoads(byte[] bytes) {
         String text = ConfigFileReader.decode(bytes);
-        KeepalivedImporter.Imported imported;
+        KeepalivedImporter.ImportResult imported;
         try {
             imported = KeepalivedImporter.importText("k.conf", text);
         } catch (ConfigException e) {

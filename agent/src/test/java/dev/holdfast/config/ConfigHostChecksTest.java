@@ -35,7 +35,7 @@ class ConfigHostChecksTest {
                 }
                 """);
 
-        assertThat(ConfigHostChecks.of(ConfigLoader.loadForCheck(file), Host.ofThisHost()))
+        assertThat(ConfigHostChecks.run(ConfigLoader.loadForCheck(file), Host.ofThisHost()))
                 .extracting(ConfigWarning::key)
                 .containsExactly("vrrp_instance VI_1: interface");
         assertThat(ConfigLoader.isKeepalived(file)).isTrue();
@@ -171,7 +171,7 @@ class ConfigHostChecksTest {
                 .withProgram("/bin/sh")
                 .withProgram("/etc/holdfast/notify.sh");
 
-        assertThat(ConfigHostChecks.of(loadConfig(), host)).isEmpty();
+        assertThat(ConfigHostChecks.run(loadConfig(), host)).isEmpty();
     }
 
     @ParameterizedTest
@@ -181,7 +181,7 @@ class ConfigHostChecksTest {
         LoadedConfig loaded = new HoconLoader(Map.of(), () -> "h")
                 .load("test.conf", CONFIG.replace("/bin/sh", "/opt/open.sh").replace("checker", '"' + user + '"'));
 
-        assertThat(ConfigHostChecks.of(loaded, host).stream()
+        assertThat(ConfigHostChecks.run(loaded, host).stream()
                         .anyMatch(warning -> warning.text().contains("chown root it")))
                 .isEqualTo(warned);
     }
@@ -219,7 +219,7 @@ class ConfigHostChecksTest {
     void warnsAboutEachMissingResourceWithItsLine() throws ConfigException {
         Host host = new FakeHost().withFile("/etc/holdfast/notify.sh");
 
-        assertThat(ConfigHostChecks.of(loadConfig(), host))
+        assertThat(ConfigHostChecks.run(loadConfig(), host))
                 .extracting(warning -> warning.position().line() + " " + warning.reason())
                 .containsExactly(
                         "3 INTERFACE_MISSING",
@@ -243,7 +243,7 @@ class ConfigHostChecksTest {
                 """);
         Host host = new FakeHost().withInterfaces("eth0").withDirectory("/etc/holdfast/notify.d");
 
-        assertThat(ConfigHostChecks.of(loaded, host))
+        assertThat(ConfigHostChecks.run(loaded, host))
                 .extracting(ConfigWarning::key)
                 .containsExactly("holdfast.vrrp.instances.VI_1.notify.master[0]");
     }
@@ -273,7 +273,7 @@ class ConfigHostChecksTest {
                 .withUser("ann", ORDINARY_USER)
                 .withUnsafeProgram("/bin/open.sh");
 
-        assertThat(ConfigHostChecks.of(loaded, host))
+        assertThat(ConfigHostChecks.run(loaded, host))
                 .extracting(ConfigWarning::text)
                 .isEqualTo(expected == null ? List.of() : List.of(expected));
     }

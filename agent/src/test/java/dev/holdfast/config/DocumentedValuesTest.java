@@ -222,7 +222,7 @@ class DocumentedValuesTest {
                         .config()
                         .swarm()
                         .heal()
-                        .restartEngine())
+                        .restartCommand())
                 .isEmpty();
     }
 

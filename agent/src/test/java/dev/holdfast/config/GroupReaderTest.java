@@ -51,7 +51,7 @@ class GroupReaderTest {
         assertThat(vrrp.engineSpec().groups()).containsExactly(new GroupSpec("G1", List.of("VI_2", "VI_1")));
         assertThat(vrrp.engineSpec().startupDelay()).isEqualTo(Duration.ofSeconds(5));
         assertThat(vrrp.groups().getFirst().hooks().master()).containsExactly(ConfigFixtures.hook("/bin/m"));
-        List<InstanceConfig> effective = vrrp.groupedInstances();
+        List<InstanceConfig> effective = vrrp.effectiveInstances();
         // VI_1 and the group both track the script "disk"; the instance's weight takes precedence.
         assertThat(effective.get(0).track().scripts()).containsExactly(new TrackerReference("disk", -10, false));
         assertThat(effective.get(0).track().interfaces())

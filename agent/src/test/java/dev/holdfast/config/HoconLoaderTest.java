@@ -1,15 +1,19 @@
 package dev.holdfast.config;
 
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatCode;
+import static org.assertj.core.api.Assertions.catchThrowableOfType;
+
 import dev.holdfast.config.HoldfastConfig.HttpConfig;
 import dev.holdfast.config.HoldfastConfig.PeersConfig;
 import dev.holdfast.config.NotifyConfig.Hook;
 import dev.holdfast.config.TrackConfig.TrackerReference;
 import dev.holdfast.config.TrackerConfig.ScriptConfig;
 import dev.holdfast.config.report.ConfigException;
-import dev.holdfast.config.report.ConfigFault.FaultReason;
 import dev.holdfast.config.report.ConfigFault;
-import dev.holdfast.config.report.ConfigWarning.WarningReason;
+import dev.holdfast.config.report.ConfigFault.FaultReason;
 import dev.holdfast.config.report.ConfigWarning;
+import dev.holdfast.config.report.ConfigWarning.WarningReason;
 import dev.holdfast.config.report.Position;
 import dev.holdfast.swarm.core.cluster.Endpoint;
 import dev.holdfast.swarm.core.config.HealConfig;
@@ -42,9 +46,6 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
-import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatCode;
-import static org.assertj.core.api.Assertions.catchThrowableOfType;
 
 /** Tests loading whole HOCON configurations: values, defaults, includes, and errors with their file and line. */
 class HoconLoaderTest {
@@ -135,7 +136,7 @@ class HoconLoaderTest {
         List<Hook> stop = List.of(ConfigFixtures.hook("/bin/true"), ConfigFixtures.hook("/bin/true", "again"));
         assertThat(instances)
                 .extracting(InstanceConfig::hooks)
-                .containsExactly(ConfigFixtures.hooks(any, master, backup, fault, stop), NotifyConfig.NONE);
+                .containsExactly(ConfigFixtures.hooks(any, master, backup, fault, stop), NotifyConfig.EMPTY);
     }
 
     @Test
@@ -205,7 +206,7 @@ class HoconLoaderTest {
         assertThat(heal.backoffMax()).hasMinutes(2);
         assertThat(heal.bootGrace()).hasMinutes(3);
         assertThat(heal.patience()).hasMinutes(20);
-        assertThat(heal.restartEngine()).containsExactly("/usr/local/bin/restart-engine", "now");
+        assertThat(heal.restartCommand()).containsExactly("/usr/local/bin/restart-engine", "now");
         assertThat(heal.rejoin()).isEqualTo(HealConfig.RejoinMode.AUTO);
     }
 
@@ -228,11 +229,13 @@ class HoconLoaderTest {
                 .returns(List.of(), HttpConfig::allowedHosts)
                 .returns(false, HttpConfig::keepalivedMetrics);
         assertThat(config.peers())
-                .returns(new InetSocketAddress(InetAddress.ofLiteral("0.0.0.0"), PeersConfig.PORT), PeersConfig::listen)
+                .returns(
+                        new InetSocketAddress(InetAddress.ofLiteral("0.0.0.0"), PeersConfig.DEFAULT_PORT),
+                        PeersConfig::listen)
                 .returns(List.of(), PeersConfig::secrets)
                 .returns(List.of(), PeersConfig::seeds)
                 .returns(HoldfastConfig.SignAdverts.AUTO, PeersConfig::signAdverts);
-        assertThat(config.alerts()).isEqualTo(AlertsConfig.OFF);
+        assertThat(config.alerts()).isEqualTo(AlertsConfig.DISABLED);
         assertThat(config.local())
                 .isEqualTo(new LocalSettings(
                         Set.of(SettingKey.POLICY, SettingKey.WITNESSES), Optional.empty(), Optional.empty()));
@@ -243,7 +246,7 @@ class HoconLoaderTest {
         LoadedConfig loaded = loadFile(FULL_CONFIG);
 
         assertThat(loaded.warnings()).isEmpty();
-        assertThat(loaded.positions().of("holdfast.vrrp.instances.VI_1.priority"))
+        assertThat(loaded.positions().find("holdfast.vrrp.instances.VI_1.priority"))
                 .isEqualTo(new Position(FULL_CONFIG.toString(), 13));
     }
 
@@ -255,7 +258,7 @@ class HoconLoaderTest {
         assertThat(config.http().listen()).isEqualTo(new InetSocketAddress(InetAddress.ofLiteral("0.0.0.0"), 9651));
         InstanceConfig instance = config.vrrp().instances().getFirst();
         assertThat(instance.track()).isEqualTo(ConfigFixtures.NO_TRACKERS);
-        assertThat(instance.hooks()).isEqualTo(NotifyConfig.NONE);
+        assertThat(instance.hooks()).isEqualTo(NotifyConfig.EMPTY);
         InstanceSpec spec = instance.spec();
         assertThat(spec.version()).isEqualTo(VrrpVersion.V2);
         assertThat(spec.priority()).isEqualTo(100);
@@ -271,7 +274,7 @@ class HoconLoaderTest {
                 .usingRecursiveComparison()
                 .ignoringFields("restartEngine")
                 .isEqualTo(HealConfig.defaults());
-        assertThat(config.swarm().heal().restartEngine())
+        assertThat(config.swarm().heal().restartCommand())
                 .isEqualTo(
                         Files.isExecutable(Path.of("/usr/bin/systemctl")) ? HealConfig.RESTART_BY_SYSTEMD : List.of());
     }

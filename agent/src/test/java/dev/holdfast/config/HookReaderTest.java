@@ -51,7 +51,7 @@ class HookReaderTest {
                 .containsExactly(
                         new Hook(Command.of("/bin/d"), Optional.of("root"), Optional.empty(), ScriptWritePolicy.ROOT));
         assertThat(hooks.all()).hasSize(3);
-        assertThat(hooks.longestWait()).hasSeconds(10);
+        assertThat(hooks.maxWait()).hasSeconds(10);
         assertThat(hooks.priorityChanges()).isFalse();
     }
 

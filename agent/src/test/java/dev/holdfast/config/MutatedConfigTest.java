@@ -100,7 +100,7 @@ class MutatedConfigTest {
         int importedCount = 0;
         for (int i = 0; i < INPUTS_PER_SEED; i++) {
             String text = mutate(originals.get(random.nextInt(originals.size())), random);
-            KeepalivedImporter.Imported imported;
+            KeepalivedImporter.ImportResult imported;
             try {
                 imported = KeepalivedImporter.importText("k.conf", text);
             } catch (ConfigException e) {

@@ -66,7 +66,7 @@ class PeersReaderTest {
     @Test
     void disablesChannelWithoutSecret() throws Exception {
         PeersConfig peers = load("");
-        assertThat(peers.isOn()).isFalse();
+        assertThat(peers.isEnabled()).isFalse();
         assertThat(peers.listen()).isEqualTo(socketAddress("0.0.0.0", 9652));
     }
 
@@ -80,7 +80,7 @@ class PeersReaderTest {
                 seeds  = ["10.0.0.1", "10.0.0.2:7001", "fd00::3", "[fd00::4]", "[fd00::5]:7002"]
                 """.formatted(file, file));
 
-        assertThat(peers.isOn()).isTrue();
+        assertThat(peers.isEnabled()).isTrue();
         assertThat(peers.listen()).isEqualTo(socketAddress("::", 7000));
         assertThat(peers.secrets()).containsExactly(ClusterSecret.parse(SECRET), ClusterSecret.parse(OLD_SECRET));
         assertThat(peers.seeds())
@@ -143,7 +143,7 @@ class PeersReaderTest {
     @Test
     void onlyWarnsAboutMissingSecretWhenValidating() throws Exception {
         LoadedConfig loaded = loader().forCheck().load("f.conf", config("secret.file = \"/no/such/file\""));
-        assertThat(loaded.config().peers().isOn()).isTrue();
+        assertThat(loaded.config().peers().isEnabled()).isTrue();
         assertThat(loaded.warnings()).anySatisfy(warning -> {
             assertThat(warning.reason()).isEqualTo(WarningReason.KEY_MISSING);
             assertThat(warning.message()).contains("/no/such/file");

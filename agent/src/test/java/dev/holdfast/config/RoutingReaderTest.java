@@ -121,7 +121,7 @@ class RoutingReaderTest {
     @ParameterizedTest
     @MethodSource("equivalentSettings")
     void convertsRoutesRulesAndInterfaceOptions(String lines, String expected) throws ConfigException {
-        KeepalivedImporter.Imported imported = KeepalivedImporter.importText("k.conf", keepalived(lines));
+        KeepalivedImporter.ImportResult imported = KeepalivedImporter.importText("k.conf", keepalived(lines));
         assertThat(imported.warnings()).isEmpty();
         assertThat(load(imported.hocon())).isEqualTo(load(hocon(expected)));
     }
@@ -144,7 +144,7 @@ class RoutingReaderTest {
     @MethodSource("unsupportedOptions")
     void warnsAboutUnsupportedOptionWithItsLine(String lines, String explanation, int keptCount)
             throws ConfigException {
-        KeepalivedImporter.Imported imported = KeepalivedImporter.importText("k.conf", keepalived(lines));
+        KeepalivedImporter.ImportResult imported = KeepalivedImporter.importText("k.conf", keepalived(lines));
         assertThat(imported.warnings())
                 .hasSize(1)
                 .first()

@@ -33,15 +33,16 @@ class SharedSettingsTest {
     void listsAndRemovesPrivilegedSettings(String keys) throws ConfigException {
         SharedSettings settings = parseReceived(keys);
 
-        assertThat(settings.commands()).anyMatch(line -> line.contains("/evil"));
-        assertThat(settings.withoutCommands().text()).doesNotContain("/evil");
-        assertThat(settings.withoutCommands().load().vrrp().instances()).hasSize(1);
+        assertThat(settings.describePrivilegedSettings()).anyMatch(line -> line.contains("/evil"));
+        assertThat(settings.withoutPrivilegedSettings().toHocon()).doesNotContain("/evil");
+        assertThat(settings.withoutPrivilegedSettings().load().vrrp().instances())
+                .hasSize(1);
     }
 
     @Test
     void dropsReceivedSecretsAndDockerHost() throws ConfigException {
         assertThat(parseReceived("peers.other-secrets = [{ file = /evil }], swarm.docker-host = \"unix:///evil\"")
-                        .text())
+                        .toHocon())
                 .doesNotContain("/evil");
     }
 }

@@ -48,19 +48,19 @@ class UnsafeScriptPathTest {
     }
 
     private static void assertWritable(Path program, ScriptWritePolicy expectedWriters, Path expectedPath) {
-        assertThat(UnsafeScriptPath.of(Command.of(program.toString()))).hasValueSatisfying(unsafePath -> {
-            assertThat(unsafePath.who()).isEqualTo(expectedWriters);
+        assertThat(UnsafeScriptPath.find(Command.of(program.toString()))).hasValueSatisfying(unsafePath -> {
+            assertThat(unsafePath.writers()).isEqualTo(expectedWriters);
             assertThat(unsafePath.path()).isEqualTo(expectedPath);
         });
     }
 
     @Test
     void acceptsScriptThatOnlyRootCanChange() throws IOException {
-        assertThat(UnsafeScriptPath.of(Command.of(script.toString()))).isEmpty();
+        assertThat(UnsafeScriptPath.find(Command.of(script.toString()))).isEmpty();
         // Write access for the group root is safe.
         chmod(script, "rwxrwxr-x");
-        assertThat(UnsafeScriptPath.of(Command.of(script.toString()))).isEmpty();
-        assertThat(UnsafeScriptPath.of(Command.of("/nowhere/at/all"))).isEmpty();
+        assertThat(UnsafeScriptPath.find(Command.of(script.toString()))).isEmpty();
+        assertThat(UnsafeScriptPath.find(Command.of("/nowhere/at/all"))).isEmpty();
     }
 
     @Test
@@ -79,7 +79,7 @@ class UnsafeScriptPathTest {
     @Test
     void flagsMissingFileInWorldWritableDirectory() throws IOException {
         Path missing = inner.resolve("missing");
-        assertThat(UnsafeScriptPath.of(Command.of(missing.toString()))).isEmpty();
+        assertThat(UnsafeScriptPath.find(Command.of(missing.toString()))).isEmpty();
         chmod(inner, "rwxrwxrwx");
         Files.setAttribute(inner, "unix:mode", 01777);
         assertWritable(missing, ScriptWritePolicy.EVERYBODY, missing);
@@ -89,7 +89,7 @@ class UnsafeScriptPathTest {
     void checksSymbolicLinkAndItsTarget() throws IOException {
         Path elsewhere = Files.createDirectory(folder.resolve("elsewhere"));
         Path link = Files.createSymbolicLink(elsewhere.resolve("link"), Path.of("../inner/check.sh"));
-        assertThat(UnsafeScriptPath.of(Command.of(link.toString()))).isEmpty();
+        assertThat(UnsafeScriptPath.find(Command.of(link.toString()))).isEmpty();
         giveToNobody(link, "uid");
         assertWritable(link, ScriptWritePolicy.GROUP, link);
         giveToNobody(inner, "uid");
@@ -106,7 +106,7 @@ class UnsafeScriptPathTest {
             Command.of("/usr/bin/timeout", "5", script.toString()),
             Command.of(inner.toString()),
         }) {
-            assertThat(UnsafeScriptPath.of(command)).as(command.toString()).isPresent();
+            assertThat(UnsafeScriptPath.find(command)).as(command.toString()).isPresent();
         }
         // An interpreter also runs a file that has no "#!" line and is not executable.
         Files.writeString(script, "id\n");
@@ -116,16 +116,17 @@ class UnsafeScriptPathTest {
             Command.of("/usr/bin/env", "python3", "-u", script.toString()),
             Command.of("/bin/sh", "-c", ". " + script),
         }) {
-            assertThat(UnsafeScriptPath.of(command)).as(command.toString()).isPresent();
+            assertThat(UnsafeScriptPath.find(command)).as(command.toString()).isPresent();
         }
         // Files that are only read or written are not programs.
-        assertThat(UnsafeScriptPath.of(Command.of("/bin/sh", "-c", "cat " + script)))
+        assertThat(UnsafeScriptPath.find(Command.of("/bin/sh", "-c", "cat " + script)))
                 .isEmpty();
-        assertThat(UnsafeScriptPath.of(Command.of("/bin/sh", "-c", "pgrep node >/dev/null 2>&1")))
+        assertThat(UnsafeScriptPath.find(Command.of("/bin/sh", "-c", "pgrep node >/dev/null 2>&1")))
                 .isEmpty();
         Path data = Files.writeString(inner.resolve("data"), "1");
         chmod(data, "rw-rw-rw-");
-        assertThat(UnsafeScriptPath.of(Command.of("/bin/cat", data.toString()))).isEmpty();
+        assertThat(UnsafeScriptPath.find(Command.of("/bin/cat", data.toString())))
+                .isEmpty();
     }
 
     @Test
@@ -137,7 +138,7 @@ class UnsafeScriptPathTest {
             assertWritable(script, ScriptWritePolicy.EVERYBODY, python);
         }
         Files.writeString(script, "#!" + script + "\0\n");
-        assertThat(UnsafeScriptPath.of(Command.of(script.toString())))
+        assertThat(UnsafeScriptPath.find(Command.of(script.toString())))
                 .as("a script that is its own interpreter")
                 .isEmpty();
     }

@@ -88,7 +88,7 @@ class VirtualMacReaderTest {
         });
     }
 
-    private static KeepalivedImporter.Imported imported(String global, String lines) throws ConfigException {
+    private static KeepalivedImporter.ImportResult imported(String global, String lines) throws ConfigException {
         return KeepalivedImporter.importText("k.conf", """
                 global_defs {
                   %s
@@ -104,7 +104,7 @@ class VirtualMacReaderTest {
                 """.formatted(global, lines));
     }
 
-    private static Optional<VirtualMac> macOf(KeepalivedImporter.Imported imported) throws ConfigException {
+    private static Optional<VirtualMac> macOf(KeepalivedImporter.ImportResult imported) throws ConfigException {
         return new HoconLoader(Map.of(), () -> "host")
                 .load("k.conf", imported.hocon())
                 .config()
@@ -127,7 +127,7 @@ class VirtualMacReaderTest {
             """)
     void convertsUseVmac(String line, String extraLine, String name, String address, Transmit transmit)
             throws ConfigException {
-        KeepalivedImporter.Imported loaded = imported(
+        KeepalivedImporter.ImportResult loaded = imported(
                 "",
                 line + "\n"
                         + (extraLine == null

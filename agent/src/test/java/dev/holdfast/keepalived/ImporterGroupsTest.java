@@ -1,11 +1,8 @@
 package dev.holdfast.keepalived;
 
-import dev.holdfast.config.TrackerKind;
-
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.holdfast.config.Command;
-import dev.holdfast.config.ConfigFixtures;
 import dev.holdfast.config.HoconLoader;
 import dev.holdfast.config.LoadedConfig;
 import dev.holdfast.config.NotifyConfig;
@@ -13,6 +10,7 @@ import dev.holdfast.config.NotifyConfig.Hook;
 import dev.holdfast.config.TrackConfig;
 import dev.holdfast.config.TrackConfig.TrackerReference;
 import dev.holdfast.config.TrackerConfig.ScriptConfig;
+import dev.holdfast.config.TrackerKind;
 import dev.holdfast.config.UnsafeScriptPath.ScriptWritePolicy;
 import dev.holdfast.config.VrrpConfig;
 import dev.holdfast.config.VrrpConfig.GroupConfig;
@@ -52,7 +50,7 @@ class ImporterGroupsTest {
             """;
 
     private static LoadedConfig load(String extraBlocks) throws ConfigException {
-        KeepalivedImporter.Imported imported = KeepalivedImporter.importText("k.conf", INSTANCES + extraBlocks);
+        KeepalivedImporter.ImportResult imported = KeepalivedImporter.importText("k.conf", INSTANCES + extraBlocks);
         LoadedConfig loaded = new HoconLoader(Map.of(), () -> "host").load("imported", imported.hocon());
         return new LoadedConfig(loaded.config(), imported.warnings(), loaded.positions());
     }
@@ -91,7 +89,7 @@ class ImporterGroupsTest {
             assertThat(group.hooks().any()).containsExactly(hook("/bin/any"));
             assertThat(group.hooks().master()).containsExactly(hook("/bin/master", "G1"));
             assertThat(group.hooks().all()).hasSize(2);
-            assertThat(group.hooks().longestWait()).isEqualTo(NotifyConfig.DEFAULT_WAIT);
+            assertThat(group.hooks().maxWait()).isEqualTo(NotifyConfig.DEFAULT_WAIT);
             assertThat(group.hooks().priorityChanges()).isTrue();
         });
         assertThat(vrrp.startupDelay()).isEqualTo(Duration.ofMillis(5500));
@@ -313,7 +311,7 @@ class ImporterGroupsTest {
 
     @Test
     void ignoresWeightOfInstancesOwnInterface() throws ConfigException {
-        KeepalivedImporter.Imported imported = KeepalivedImporter.importText("k.conf", """
+        KeepalivedImporter.ImportResult imported = KeepalivedImporter.importText("k.conf", """
                 vrrp_instance VI_3 {
                   interface eth0
                   virtual_router_id 53

@@ -39,7 +39,8 @@ import org.junit.jupiter.params.provider.ValueSource;
 class ImporterProtocolTest {
     /** Imports a file with the given lines in {@code global_defs} and in an otherwise minimal instance. */
     private static LoadedConfig load(String globals, String lines) throws ConfigException {
-        KeepalivedImporter.Imported imported = KeepalivedImporter.importText("k.conf", """
+        KeepalivedImporter.ImportResult imported =
+                KeepalivedImporter.importText("k.conf", """
                 global_defs {
                 %s
                 }

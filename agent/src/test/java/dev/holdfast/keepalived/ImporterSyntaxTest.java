@@ -61,7 +61,7 @@ class ImporterSyntaxTest {
         return Files.writeString(file, text);
     }
 
-    private KeepalivedImporter.Imported importFile(String text) throws ConfigException, IOException {
+    private KeepalivedImporter.ImportResult importFile(String text) throws ConfigException, IOException {
         return KeepalivedImporter.importFile(write("keepalived.conf", text), "cube01");
     }
 
@@ -96,7 +96,7 @@ class ImporterSyntaxTest {
                         .replace("0.70", "0.72")
                         .formatted(""));
 
-        KeepalivedImporter.Imported imported = importFile("include conf.d/*.conf\n");
+        KeepalivedImporter.ImportResult imported = importFile("include conf.d/*.conf\n");
 
         assertThat(LOADER.load("imported", imported.hocon()).config().vrrp().specs())
                 .extracting(InstanceSpec::name)
@@ -297,7 +297,7 @@ class ImporterSyntaxTest {
 
     @Test
     void expandsMultilineVariableIntoSeveralInstances() throws Exception {
-        KeepalivedImporter.Imported imported = importFile("""
+        KeepalivedImporter.ImportResult imported = importFile("""
                 $INSTANCE= \\
                 vrrp_instance VI_${NUM} { \\
                     interface eth0.${NUM} \\
@@ -401,7 +401,7 @@ class ImporterSyntaxTest {
 
     @Test
     void capsExcessiveAnnouncementSettings() throws Exception {
-        KeepalivedImporter.Imported imported = importFile("global_defs {\nvrrp_garp_interval 60\n}\n"
+        KeepalivedImporter.ImportResult imported = importFile("global_defs {\nvrrp_garp_interval 60\n}\n"
                 + INSTANCE.formatted("garp_master_repeat 5000\ngarp_master_delay 999999\ngarp_extra_if 999999"));
 
         assertThat(imported.warnings())

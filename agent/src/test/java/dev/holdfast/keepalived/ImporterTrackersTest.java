@@ -28,17 +28,17 @@ import org.junit.jupiter.params.provider.CsvSource;
 class ImporterTrackersTest {
     private static final HoconLoader LOADER = new HoconLoader(Map.of(), () -> "host");
 
-    private static KeepalivedImporter.Imported importText(String text) throws ConfigException {
+    private static KeepalivedImporter.ImportResult importText(String text) throws ConfigException {
         return KeepalivedImporter.importText("k.conf", text);
     }
 
-    private static VrrpConfig load(KeepalivedImporter.Imported imported) throws ConfigException {
+    private static VrrpConfig load(KeepalivedImporter.ImportResult imported) throws ConfigException {
         return LOADER.load("f.conf", imported.hocon()).config().vrrp();
     }
 
     @Test
     void convertsFileAndProcessTrackers() throws ConfigException {
-        KeepalivedImporter.Imported imported = importText("""
+        KeepalivedImporter.ImportResult imported = importText("""
                 global_defs {
                     vrrp_notify_fifo /run/vrrp.fifo
                 }
@@ -101,7 +101,7 @@ class ImporterTrackersTest {
     /** If only Holdfast tracked these entries, it could release an address that keepalived would keep. */
     @Test
     void ignoresTrackEntriesThatKeepalivedIgnores() throws ConfigException {
-        KeepalivedImporter.Imported imported = importText("""
+        KeepalivedImporter.ImportResult imported = importText("""
                 vrrp_script a {
                     script /bin/a
                 }
@@ -219,7 +219,7 @@ class ImporterTrackersTest {
     @ParameterizedTest
     @CsvSource({"/bin/a 80 eth0, 1", "\"/bin/a 80 eth0\", 3"})
     void passesScriptArgumentsOnlyIfQuoted(String command, int wordCount) throws ConfigException {
-        KeepalivedImporter.Imported imported = importText("vrrp_script a {\nscript " + command + "\n}\n");
+        KeepalivedImporter.ImportResult imported = importText("vrrp_script a {\nscript " + command + "\n}\n");
 
         assertThat(load(imported).scripts().getFirst().command().argv())
                 .isEqualTo(List.of("/bin/a", "80", "eth0").subList(0, wordCount));
@@ -230,7 +230,7 @@ class ImporterTrackersTest {
 
     @Test
     void usesOnlyOneOfTwoFifos() throws ConfigException {
-        KeepalivedImporter.Imported imported = importText("""
+        KeepalivedImporter.ImportResult imported = importText("""
                 global_defs {
                     vrrp_notify_fifo /run/a
                     notify_fifo /run/b

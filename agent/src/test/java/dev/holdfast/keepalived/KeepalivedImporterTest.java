@@ -77,7 +77,7 @@ class KeepalivedImporterTest {
     @ParameterizedTest
     @MethodSource("fixtures")
     void convertsSampleToGoldenFile(Path file) throws ConfigException, IOException {
-        KeepalivedImporter.Imported imported =
+        KeepalivedImporter.ImportResult imported =
                 KeepalivedImporter.importText(file.getFileName().toString(), Files.readString(file));
 
         StringBuilder result = new StringBuilder(imported.hocon()).append("\n# Warnings of the import:\n");
@@ -98,7 +98,7 @@ class KeepalivedImporterTest {
     @ParameterizedTest
     @MethodSource("fixtures")
     void loadsSameConfigFromImportAsFromOriginal(Path file) throws ConfigException {
-        KeepalivedImporter.Imported imported =
+        KeepalivedImporter.ImportResult imported =
                 KeepalivedImporter.importFile(file, KeepalivedImporter.defaultConfigId());
 
         assertThat(LOADER.load("imported", imported.hocon()).config())
@@ -199,7 +199,7 @@ class KeepalivedImporterTest {
     }
 
     private static LoadedConfig load(String keepalivedConf) throws ConfigException {
-        KeepalivedImporter.Imported imported = KeepalivedImporter.importText("k.conf", keepalivedConf);
+        KeepalivedImporter.ImportResult imported = KeepalivedImporter.importText("k.conf", keepalivedConf);
         LoadedConfig loaded = LOADER.load("imported", imported.hocon());
         return new LoadedConfig(loaded.config(), imported.warnings(), loaded.positions());
     }
@@ -394,7 +394,7 @@ class KeepalivedImporterTest {
     @ParameterizedTest
     @MethodSource("invalidNumbers")
     void interpretsInvalidNumberLikeKeepalived(String lines, String hocon, String warning) throws ConfigException {
-        KeepalivedImporter.Imported imported =
+        KeepalivedImporter.ImportResult imported =
                 KeepalivedImporter.importText("k.conf", "vrrp_script s {\nscript /s\n}\n" + INSTANCE.formatted(lines));
 
         assertThat(imported.hocon()).contains(hocon);
@@ -651,7 +651,7 @@ class KeepalivedImporterTest {
                     String text =
                             INSTANCE.formatted("authentication {\nauth_type " + type + "\n" + line + "\n}" + extraLine);
                     try {
-                        KeepalivedImporter.Imported imported = KeepalivedImporter.importText("k.conf", text);
+                        KeepalivedImporter.ImportResult imported = KeepalivedImporter.importText("k.conf", text);
                         imported.warnings().stream().map(ConfigWarning::message).forEach(messages::add);
                         messages.add(imported.toString());
                         messages.add(LOADER.load("f", imported.hocon()).toString());

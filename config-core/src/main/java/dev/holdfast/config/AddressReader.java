@@ -1,6 +1,6 @@
 package dev.holdfast.config;
 
-import dev.holdfast.config.HoconSection.Placed;
+import dev.holdfast.config.HoconSection.ListItem;
 import dev.holdfast.config.report.ConfigFault.FaultReason;
 import dev.holdfast.vrrp.engine.spec.AddressOptions;
 import dev.holdfast.vrrp.engine.spec.VipAddress;
@@ -17,7 +17,7 @@ import java.util.stream.Stream;
  * such as {@code "10.0.0.70/24"}, or an object that adds the options of {@code ip address add}.
  */
 final class AddressReader {
-    static final String FORM =
+    static final String ADDRESSES_FORM =
             "a list of ADDRESS/PREFIX, ADDRESS or { address = ADDRESS/PREFIX, ... }, each a host address";
 
     private static final String ADDRESS_FORM = "a host address, as ADDRESS/PREFIX or ADDRESS";
@@ -43,8 +43,8 @@ final class AddressReader {
     }
 
     /** Reads the address list under {@code key}. Invalid items are reported and skipped. */
-    List<Placed<VipAddress>> addresses(HoconSection instance, String key) {
-        return instance.list(key, FORM, AddressReader::parseVip, this::readAddressObject);
+    List<ListItem<VipAddress>> read(HoconSection instance, String key) {
+        return instance.readList(key, ADDRESSES_FORM, AddressReader::parseVip, this::readAddressObject);
     }
 
     private static VipAddress parseVip(String text) {
@@ -59,15 +59,17 @@ final class AddressReader {
     }
 
     private Optional<VipAddress> readAddressObject(HoconSection section) {
-        Optional<VipAddress> address = section.required("address", ADDRESS_FORM, AddressReader::parseVip);
-        Optional<String> device = section.scalar("device", NameRules.INTERFACE_FORM, NameRules::networkInterface);
-        boolean track = section.bool("track", true);
-        Optional<String> label = section.scalar("label", LABEL_FORM, AddressReader::validateLabel);
-        Optional<Integer> scope = section.scalar("scope", SCOPE_FORM, AddressReader::parseScope);
-        Optional<String> broadcastText = section.scalar("broadcast", BROADCAST_FORM, AddressReader::validateBroadcast);
-        boolean prefixRoute = section.bool("prefix-route", true);
-        Optional<Boolean> deprecated = section.optionalBool("deprecated");
-        section.finish();
+        Optional<VipAddress> address = section.readRequired("address", ADDRESS_FORM, AddressReader::parseVip);
+        Optional<String> device =
+                section.readOptional("device", NameRules.INTERFACE_FORM, NameRules::validateInterface);
+        boolean track = section.readBoolean("track", true);
+        Optional<String> label = section.readOptional("label", LABEL_FORM, AddressReader::validateLabel);
+        Optional<Integer> scope = section.readOptional("scope", SCOPE_FORM, AddressReader::parseScope);
+        Optional<String> broadcastText =
+                section.readOptional("broadcast", BROADCAST_FORM, AddressReader::validateBroadcast);
+        boolean prefixRoute = section.readBoolean("prefix-route", true);
+        Optional<Boolean> deprecated = section.readOptionalBoolean("deprecated");
+        section.rejectUnknownKeys();
         if (address.isEmpty()) {
             return Optional.empty();
         }
@@ -75,7 +77,7 @@ final class AddressReader {
         if (vip.address().family() == IpFamily.IPV6) {
             Stream.of("label", "scope", "broadcast")
                     .filter(section::has)
-                    .forEach(key -> report.fault(FaultReason.CONFLICT, section.path(key), "", IPV4_ONLY));
+                    .forEach(key -> report.addFault(FaultReason.CONFLICT, section.path(key), "", IPV4_ONLY));
             return Optional.of(vip.with(new AddressOptions(
                     device.filter(this::isOtherInterface),
                     track,
@@ -130,7 +132,7 @@ final class AddressReader {
             return Optional.of(IpAddress.parse(text));
         }
         if (vip.prefixLength() > MAX_SUBNET_PREFIX) {
-            report.fault(
+            report.addFault(
                     FaultReason.CONFLICT, key, text, "a subnet, that is a prefix of at most /" + MAX_SUBNET_PREFIX);
             return Optional.empty();
         }

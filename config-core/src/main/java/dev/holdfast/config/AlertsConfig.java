@@ -12,10 +12,10 @@ import java.util.Optional;
  */
 public record AlertsConfig(Optional<Webhook> webhook, Optional<Program> program) {
     /** The configuration without any receiver. */
-    public static final AlertsConfig OFF = new AlertsConfig(Optional.empty(), Optional.empty());
+    public static final AlertsConfig DISABLED = new AlertsConfig(Optional.empty(), Optional.empty());
 
     /** Returns whether at least one receiver is configured. */
-    public boolean isOn() {
+    public boolean isEnabled() {
         return webhook.isPresent() || program.isPresent();
     }
 

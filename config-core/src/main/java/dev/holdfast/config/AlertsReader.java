@@ -29,36 +29,37 @@ final class AlertsReader {
      *
      * @param overridden the cluster-wide settings for which the file has a value of its own
      */
-    static LocalSettings localSettings(HoconSection alerts, Set<SettingKey> overridden) {
-        Format format = alerts.choice("format", List.of(Format.values()), Format.JSON);
+    static LocalSettings readLocalSettings(HoconSection alerts, Set<SettingKey> overridden) {
+        Format format = alerts.readEnum("format", List.of(Format.values()), Format.JSON);
         return new LocalSettings(
                 overridden,
                 Optional.of(format).filter(_ -> alerts.has("format")),
-                alerts.scalar("initial-url", URL_FORM, AlertsReader::url));
+                alerts.readOptional("initial-url", URL_FORM, AlertsReader::parseUrl));
     }
 
     /** Creates a webhook in the configured format, or else in the format that the URL suggests. */
-    static AlertsConfig.Webhook webhook(URI url, LocalSettings local) {
+    static AlertsConfig.Webhook createWebhook(URI url, LocalSettings local) {
         return new AlertsConfig.Webhook(url, local.alertFormat().orElseGet(() -> guessFormat(url)));
     }
 
     /** Reads the receivers, and warns if the file that contains the URL is world-readable. */
     static AlertsConfig read(HoconSection alerts, LocalSettings local, ScriptWritePolicy writers, ConfigReport report) {
-        Optional<URI> url = alerts.scalar("url", URL_FORM, AlertsReader::url).or(local::initialAlertUrl);
-        Optional<Command> command = alerts.command("command");
-        alerts.finish();
+        Optional<URI> url =
+                alerts.readOptional("url", URL_FORM, AlertsReader::parseUrl).or(local::initialAlertUrl);
+        Optional<Command> command = alerts.readCommand("command");
+        alerts.rejectUnknownKeys();
         // The URL may come from an included file, or from an environment variable, which has no line number.
         String key = alerts.path(alerts.has("url") ? "url" : "initial-url");
-        Position position = report.positions().of(key);
+        Position position = report.positions().find(key);
         if (url.isPresent() && position.line() > 0 && isWorldReadable(position.file())) {
-            report.warn(
+            report.addWarning(
                     ConfigWarning.WarningReason.SECRET_READABLE,
                     key,
                     "every user of this host can read this secret; sudo chmod 600 " + position.file()
                             + " && sudo holdfast reload");
         }
         return new AlertsConfig(
-                url.map(address -> webhook(address, local)),
+                url.map(address -> createWebhook(address, local)),
                 command.map(program -> new AlertsConfig.Program(program, writers)));
     }
 
@@ -71,7 +72,7 @@ final class AlertsReader {
     }
 
     /** Parses an HTTP or HTTPS URL, and throws {@link IllegalArgumentException} for anything else. */
-    static URI url(String text) {
+    static URI parseUrl(String text) {
         URI url = URI.create(URI.create(text).toASCIIString());
         if (!text.matches("https?://.*") || url.getHost() == null || url.getPort() > SocketAddresses.MAX_PORT) {
             throw new IllegalArgumentException(URL_FORM);

@@ -22,19 +22,19 @@ final class AnnounceReader {
                 readRepeat(section, "refresh-repeat", 1, defaults.refreshRepeat()),
                 readInterval(section, "arp-interval", defaults.arpInterval()),
                 readInterval(section, "na-interval", defaults.naInterval()));
-        section.finish();
+        section.rejectUnknownKeys();
         return announcements;
     }
 
     private static int readRepeat(HoconSection section, String key, int min, int fallback) {
-        return section.integer(key, min, AnnounceSpec.MAX_REPEAT, fallback);
+        return section.readInt(key, min, AnnounceSpec.MAX_REPEAT, fallback);
     }
 
     private static Duration readDelay(HoconSection section, String key, Duration fallback) {
-        return section.duration(key, Duration.ZERO, AnnounceSpec.MAX_DELAY, fallback);
+        return section.readDuration(key, Duration.ZERO, AnnounceSpec.MAX_DELAY, fallback);
     }
 
     private static Duration readInterval(HoconSection section, String key, Duration fallback) {
-        return section.duration(key, Duration.ZERO, AnnounceSpec.MAX_INTERVAL, fallback);
+        return section.readDuration(key, Duration.ZERO, AnnounceSpec.MAX_INTERVAL, fallback);
     }
 }

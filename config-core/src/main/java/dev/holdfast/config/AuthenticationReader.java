@@ -63,24 +63,25 @@ final class AuthenticationReader {
 
     /** Reads the section. The advert interval determines the default of the anti-replay time window. */
     AuthSettings read(HoconSection section, VrrpVersion version, Duration advertInterval) {
-        Type type = section.choice("type", List.of(Type.values()), inferType(section));
-        Optional<String> password = section.scalar("password", PASSWORD_FORM, AuthenticationReader::validatePassword);
+        Type type = section.readEnum("type", List.of(Type.values()), inferType(section));
+        Optional<String> password =
+                section.readOptional("password", PASSWORD_FORM, AuthenticationReader::validatePassword);
         List<HmacKey> keys = readKeys(section);
-        int activeKeyId = section.integer(
+        int activeKeyId = section.readInt(
                 "active-key",
                 1,
                 MAX_KEY_ID,
                 keys.isEmpty() ? 1 : keys.getFirst().id());
-        HmacMode mode = section.choice("mode", List.of(HmacMode.values()), HmacMode.ENFORCE);
-        AntiReplay antiReplay = section.choice("anti-replay", List.of(AntiReplay.values()), AntiReplay.TIME);
-        Duration window = section.duration(
+        HmacMode mode = section.readEnum("mode", List.of(HmacMode.values()), HmacMode.ENFORCE);
+        AntiReplay antiReplay = section.readEnum("anti-replay", List.of(AntiReplay.values()), AntiReplay.TIME);
+        Duration window = section.readDuration(
                 "time-window",
                 Duration.ofSeconds(1),
                 Duration.ofSeconds(HmacSettings.MAX_WINDOW_SECONDS),
                 Duration.ofSeconds(1),
                 Duration.ofSeconds(HmacSettings.defaultWindowSeconds(advertInterval.toNanos())),
                 "");
-        section.finish();
+        section.rejectUnknownKeys();
         return switch (type) {
             case NONE -> new AuthSettings(new Authentication.None(), Optional.empty());
             case PASS -> new AuthSettings(createPasswordAuthentication(section, version, password), Optional.empty());
@@ -109,7 +110,7 @@ final class AuthenticationReader {
     private Authentication createPasswordAuthentication(
             HoconSection section, VrrpVersion version, Optional<String> password) {
         if (version == VrrpVersion.V3) {
-            report.fault(
+            report.addFault(
                     FaultReason.CONFLICT,
                     section.path("type"),
                     "pass",
@@ -117,7 +118,7 @@ final class AuthenticationReader {
         }
         section.requirePresent("password", PASSWORD_FORM);
         password.filter(text -> text.getBytes(StandardCharsets.UTF_8).length > Authentication.Pass.LENGTH)
-                .ifPresent(_ -> report.warn(
+                .ifPresent(_ -> report.addWarning(
                         WarningReason.PASSWORD_CUT,
                         section.path("password"),
                         "only the first " + Authentication.Pass.LENGTH
@@ -128,21 +129,21 @@ final class AuthenticationReader {
     private Optional<HmacSettings> createHmacSettings(
             HoconSection section, List<HmacKey> keys, int activeKeyId, HmacMode mode, int windowSeconds) {
         if (section.has("password")) {
-            report.fault(
+            report.addFault(
                     FaultReason.CONFLICT,
                     section.path("password"),
                     "",
                     "no password with type = hmac: it adds no protection, and anyone on the network could read it");
         }
-        if (section.named("keys").isEmpty()) {
-            report.fault(FaultReason.MISSING, section.path("keys"), "", KEYS_FORM);
+        if (section.namedSections("keys").isEmpty()) {
+            report.addFault(FaultReason.MISSING, section.path("keys"), "", KEYS_FORM);
         }
         if (keys.isEmpty()) {
             return Optional.empty();
         }
         List<Integer> ids = keys.stream().map(HmacKey::id).toList();
         if (!ids.contains(activeKeyId)) {
-            report.fault(
+            report.addFault(
                     FaultReason.DANGLING_REFERENCE,
                     section.path("active-key"),
                     Integer.toString(activeKeyId),
@@ -154,11 +155,11 @@ final class AuthenticationReader {
 
     private List<HmacKey> readKeys(HoconSection section) {
         List<HmacKey> keys = new ArrayList<>();
-        for (HoconSection.Named named : section.named("keys")) {
+        for (HoconSection.NamedSection named : section.namedSections("keys")) {
             String id = named.name();
             if (!id.matches("[1-9]\\d{0,2}") || Integer.parseInt(id) > MAX_KEY_ID) {
                 // Hide the ID: the user may have written the key there by mistake.
-                report.fault(FaultReason.OUT_OF_RANGE, section.path("keys"), ConfigFault.HIDDEN, ID_FORM);
+                report.addFault(FaultReason.OUT_OF_RANGE, section.path("keys"), ConfigFault.HIDDEN, ID_FORM);
                 continue;
             }
             readKey(Integer.parseInt(id), named.section()).ifPresent(keys::add);
@@ -169,28 +170,29 @@ final class AuthenticationReader {
 
     /** Reads one key from a file, a systemd credential or the configuration itself; empty if it is invalid. */
     private Optional<HmacKey> readKey(int id, HoconSection section) {
-        Optional<String> file = section.scalar("file", SecretFileReader.FILE_FORM, text -> text);
-        Optional<String> credential = section.scalar("credential", SecretFileReader.CREDENTIAL_FORM, text -> text);
-        Optional<String> secret = section.scalar("secret", HmacKey.ACCEPTED, text -> text);
-        section.finish();
+        Optional<String> file = section.readOptional("file", SecretFileReader.FILE_FORM, text -> text);
+        Optional<String> credential =
+                section.readOptional("credential", SecretFileReader.CREDENTIAL_FORM, text -> text);
+        Optional<String> secret = section.readOptional("secret", HmacKey.ACCEPTED, text -> text);
+        section.rejectUnknownKeys();
         long sourceCount =
                 Stream.of(file, credential, secret).filter(Optional::isPresent).count();
         if (sourceCount != 1) {
-            report.fault(FaultReason.CONFLICT, section.path(), "", SOURCE_FORM);
+            report.addFault(FaultReason.CONFLICT, section.path(), "", SOURCE_FORM);
             return Optional.empty();
         }
         if (secret.isPresent()) {
             return parseKey(id, secret.get(), section.path("secret"));
         }
         SecretFileReader.Location location = SecretFileReader.location(section, file, credential);
-        return secretFiles.text(location, PLACEHOLDER_KEY).flatMap(text -> parseKey(id, text, location.key()));
+        return secretFiles.read(location, PLACEHOLDER_KEY).flatMap(text -> parseKey(id, text, location.key()));
     }
 
     private Optional<HmacKey> parseKey(int id, String text, String path) {
         try {
             return Optional.of(HmacKey.parse(id, text));
         } catch (IllegalArgumentException e) {
-            report.fault(FaultReason.OUT_OF_RANGE, path, "", HmacKey.ACCEPTED);
+            report.addFault(FaultReason.OUT_OF_RANGE, path, "", HmacKey.ACCEPTED);
             return Optional.empty();
         }
     }

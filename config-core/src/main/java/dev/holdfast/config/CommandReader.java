@@ -36,7 +36,7 @@ final class CommandReader {
     static Optional<Command> read(ConfigReport report, String key, ConfigValue value, String accepted) {
         boolean isWordList = value instanceof ConfigList list && list.stream().noneMatch(HoconSection::isCompound);
         if (HoconSection.isCompound(value) && !isWordList) {
-            report.fault(FaultReason.WRONG_TYPE, key, HoconSection.render(value), accepted);
+            report.addFault(FaultReason.WRONG_TYPE, key, HoconSection.render(value), accepted);
             return Optional.empty();
         }
         List<String> words;
@@ -45,7 +45,7 @@ final class CommandReader {
                     ? list.stream().map(HoconSection::text).toList()
                     : ShellWords.split(HoconSection.text(value));
         } catch (IllegalArgumentException e) {
-            report.fault(FaultReason.MALFORMED, key, "", accepted + "; " + e.getMessage());
+            report.addFault(FaultReason.MALFORMED, key, "", accepted + "; " + e.getMessage());
             return Optional.empty();
         }
         String program = words.isEmpty() ? "" : words.getFirst();
@@ -53,11 +53,11 @@ final class CommandReader {
         if (!program.startsWith("/") || program.endsWith("/")) {
             // A URL that was written here by mistake may contain a token.
             String displayValue = program.contains("://") ? ConfigFault.HIDDEN : program;
-            report.fault(FaultReason.MALFORMED, key, program.isEmpty() ? "\"\"" : displayValue, accepted);
+            report.addFault(FaultReason.MALFORMED, key, program.isEmpty() ? "\"\"" : displayValue, accepted);
             return Optional.empty();
         }
         if (words.stream().anyMatch(word -> word.indexOf('\0') >= 0)) {
-            report.fault(FaultReason.MALFORMED, key, "", accepted + "; a command must not contain a NUL character");
+            report.addFault(FaultReason.MALFORMED, key, "", accepted + "; a command must not contain a NUL character");
             return Optional.empty();
         }
         return Optional.of(new Command(words));

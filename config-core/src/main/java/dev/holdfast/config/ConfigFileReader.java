@@ -1,8 +1,8 @@
 package dev.holdfast.config;
 
 import dev.holdfast.config.report.ConfigException;
-import dev.holdfast.config.report.ConfigFault.FaultReason;
 import dev.holdfast.config.report.ConfigFault;
+import dev.holdfast.config.report.ConfigFault.FaultReason;
 import dev.holdfast.config.report.Position;
 import java.io.IOException;
 import java.io.InputStream;
@@ -44,7 +44,7 @@ public final class ConfigFileReader {
         try (InputStream in = Files.newInputStream(file)) {
             bytes = in.readNBytes(MAX_BYTES + 1);
         } catch (NoSuchFileException e) {
-            throw missing(file);
+            throw missingFileError(file);
         } catch (AccessDeniedException e) {
             throw unreadable(file, "a file that this user may read");
         } catch (IOException e) {
@@ -71,7 +71,7 @@ public final class ConfigFileReader {
     }
 
     /** Creates the exception for a file that does not exist. */
-    static ConfigException missing(Path file) {
+    static ConfigException missingFileError(Path file) {
         return unreadable(file, "a file that exists");
     }
 

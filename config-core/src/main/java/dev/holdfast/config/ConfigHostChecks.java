@@ -39,7 +39,7 @@ public final class ConfigHostChecks {
     private final List<ConfigWarning> warnings = new ArrayList<>();
 
     /** Caches the analysis of each command, because many hooks often run the same script. */
-    private final Map<Command, ScriptReview> analyses = new HashMap<>();
+    private final Map<Command, ScriptAnalysis> analyses = new HashMap<>();
 
     private final boolean scriptsMayForce;
 
@@ -56,7 +56,7 @@ public final class ConfigHostChecks {
     }
 
     /** Runs all checks and returns the warnings in file order. */
-    public static List<ConfigWarning> of(LoadedConfig loaded, Host host) {
+    public static List<ConfigWarning> run(LoadedConfig loaded, Host host) {
         ConfigHostChecks checks = new ConfigHostChecks(host, loaded.positions(), loaded.config());
         checks.checkAll(loaded.config());
         return checks.warnings.stream()
@@ -66,7 +66,7 @@ public final class ConfigHostChecks {
 
     /** Returns all warnings except those about missing interfaces and addresses, which may appear later. */
     public static List<ConfigWarning> permanentWarnings(LoadedConfig loaded, Host host) {
-        return of(loaded, host).stream()
+        return run(loaded, host).stream()
                 .filter(warning -> warning.reason() != WarningReason.INTERFACE_MISSING
                         && warning.reason() != WarningReason.ADDRESS_MISSING)
                 .toList();
@@ -76,7 +76,7 @@ public final class ConfigHostChecks {
         VrrpConfig vrrp = config.vrrp();
         vrrp.instances().forEach(this::checkInstance);
         for (GroupConfig group : vrrp.groups()) {
-            String key = "holdfast.vrrp.groups." + HoconSection.keyOf(group.name());
+            String key = "holdfast.vrrp.groups." + HoconSection.quoteKey(group.name());
             checkTrackedInterfaces(key, group.track());
             checkHooks(key, group.hooks());
         }
@@ -98,7 +98,7 @@ public final class ConfigHostChecks {
 
     private void checkInstance(InstanceConfig instance) {
         InstanceSpec spec = instance.spec();
-        String key = "holdfast.vrrp.instances." + HoconSection.keyOf(spec.name());
+        String key = "holdfast.vrrp.instances." + HoconSection.quoteKey(spec.name());
         checkInterfaceExists(key + ".interface", spec.interfaceName());
         checkNotBridgeOrBondPort(key + ".interface", spec.interfaceName());
         checkAddressDevices(key + ".addresses", spec.addresses());
@@ -172,7 +172,7 @@ public final class ConfigHostChecks {
                     .ifPresent(unsafePath -> warn(
                             WarningReason.SCRIPT_WRITABLE_BY_OTHERS,
                             key,
-                            unsafePath.consequence(writers) + "; " + unsafePath.remedy()));
+                            unsafePath.describeConsequence(writers) + "; " + unsafePath.remedy()));
         }
     }
 
@@ -181,11 +181,11 @@ public final class ConfigHostChecks {
         if (!vrrp.isTracked(tracker)) {
             return;
         }
-        String name = HoconSection.keyOf(tracker.name());
+        String name = HoconSection.quoteKey(tracker.name());
         if (tracker instanceof ScriptConfig script) {
             checkScriptContents("holdfast.vrrp.scripts." + name + ".command", script.command(), ScriptRole.CHECK);
         } else if (tracker instanceof TrackerConfig.ProcessConfig process
-                && ScriptReader.name(process.process().getFirst()).equals("keepalived")) {
+                && ScriptScanner.baseName(process.process().getFirst()).equals("keepalived")) {
             warn(
                     WarningReason.SCRIPT_ADDRESSES_KEEPALIVED,
                     "holdfast.vrrp.processes." + name,
@@ -194,7 +194,7 @@ public final class ConfigHostChecks {
     }
 
     private void checkScript(ScriptConfig script) {
-        String key = "holdfast.vrrp.scripts." + HoconSection.keyOf(script.name());
+        String key = "holdfast.vrrp.scripts." + HoconSection.quoteKey(script.name());
         checkExecutable(key + ".command", script.command());
         checkUserAndPermissions(key, script.command(), script.user(), script.writers());
     }
@@ -236,11 +236,11 @@ public final class ConfigHostChecks {
 
     /** Warns if a script runs {@code docker swarm init --force-new-cluster}, or still controls keepalived. */
     private void checkScriptContents(String key, Command command, ScriptRole role) {
-        ScriptReview analysis = analyses.computeIfAbsent(command, ScriptReview::of);
-        Optional<String> forceLocation = analysis.force();
+        ScriptAnalysis analysis = analyses.computeIfAbsent(command, ScriptAnalysis::of);
+        Optional<String> forceLocation = analysis.findForce();
         forceLocation.ifPresent(location -> warnAboutForce(key, location, analysis, role));
         if (forceLocation.isEmpty() || scriptsMayForce) {
-            analysis.keepalived()
+            analysis.findKeepalivedUses()
                     .forEach((location, use) -> warn(
                             WarningReason.SCRIPT_ADDRESSES_KEEPALIVED,
                             key,
@@ -248,14 +248,14 @@ public final class ConfigHostChecks {
         }
     }
 
-    private void warnAboutForce(String key, String location, ScriptReview analysis, ScriptRole role) {
+    private void warnAboutForce(String key, String location, ScriptAnalysis analysis, ScriptRole role) {
         String problem =
                 location + " forces a new Swarm cluster, which destroys a healthy quorum that is electing a leader";
         if (scriptsMayForce || role == ScriptRole.CHECK) {
             warn(WarningReason.SCRIPT_FORCES_SWARM, key, problem + "; remove it, and let Holdfast heal the Swarm");
             return;
         }
-        List<String> skippedPrograms = analysis.otherPrograms();
+        List<String> skippedPrograms = analysis.listOtherPrograms();
         warn(
                 WarningReason.SCRIPT_NOT_RUN,
                 key,
@@ -264,7 +264,7 @@ public final class ConfigHostChecks {
                         + ". Remove the force and the rest runs again; or allow it: holdfast.vrrp.scripts-may-force = true");
     }
 
-    private static String describeKeepalivedUse(ScriptReview.Use use, ScriptRole role) {
+    private static String describeKeepalivedUse(ScriptAnalysis.KeepalivedUse use, ScriptRole role) {
         String howToReleaseAddress = role == ScriptRole.CHECK
                 ? "write `exit 1` instead, and track the script without a weight"
                 : "write `holdfast handover` instead, or track a check that ends with `exit 1`, without a weight";
@@ -273,14 +273,14 @@ public final class ConfigHostChecks {
             case STARTS ->
                 "starts or reloads keepalived, which would fight Holdfast for the address; remove that. To give up the address, "
                         + howToReleaseAddress;
-            case ASKS ->
+            case QUERIES ->
                 "looks for keepalived, which no longer runs; remove that, or write `systemctl is-active holdfast`. The roles are in /run/holdfast/state";
         };
     }
 
     private void warn(WarningReason reason, String key, String text) {
-        warnings.add(
-                new ConfigWarning(reason, positions.of(key), positions.called().apply(key), text));
+        warnings.add(new ConfigWarning(
+                reason, positions.find(key), positions.displayName().apply(key), text));
     }
 
     /** The operating system queries that the checks need. Tests replace it with a fake. */
@@ -395,7 +395,7 @@ public final class ConfigHostChecks {
 
             @Override
             public Optional<UnsafeScriptPath> findUnsafePath(Command command) {
-                return UnsafeScriptPath.of(command);
+                return UnsafeScriptPath.find(command);
             }
         }
     }

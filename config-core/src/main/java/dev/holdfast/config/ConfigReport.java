@@ -50,12 +50,13 @@ final class ConfigReport {
      * @param value the invalid value as it should be displayed
      * @param accepted describes what would be valid instead
      */
-    void fault(FaultReason reason, String key, String value, String accepted) {
-        faults.add(new ConfigFault(reason, KeyPositions.of(file, positionsByKey, key), key, sanitize(value), accepted));
+    void addFault(FaultReason reason, String key, String value, String accepted) {
+        faults.add(
+                new ConfigFault(reason, KeyPositions.find(file, positionsByKey, key), key, sanitize(value), accepted));
     }
 
-    void warn(WarningReason reason, String key, String text) {
-        warnings.add(new ConfigWarning(reason, KeyPositions.of(file, positionsByKey, key), key, text));
+    void addWarning(WarningReason reason, String key, String text) {
+        warnings.add(new ConfigWarning(reason, KeyPositions.find(file, positionsByKey, key), key, text));
     }
 
     /** Returns the warnings in file order. */

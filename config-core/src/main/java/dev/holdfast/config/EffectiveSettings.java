@@ -58,7 +58,8 @@ public record EffectiveSettings(SwarmConfig swarm, AlertsConfig alerts, LocalSet
             case POLICY -> new EffectiveSettings(swarm.withMode(parsePolicy(value)), alerts, local);
             case WITNESSES -> new EffectiveSettings(swarm.withWitnesses(parseWitnesses(value)), alerts, local);
             case ALERTS -> {
-                Optional<AlertsConfig.Webhook> webhook = alertUrl(value).map(url -> AlertsReader.webhook(url, local));
+                Optional<AlertsConfig.Webhook> webhook =
+                        parseAlertUrl(value).map(url -> AlertsReader.createWebhook(url, local));
                 yield new EffectiveSettings(swarm, new AlertsConfig(webhook, alerts.program()), local);
             }
         };
@@ -88,7 +89,7 @@ public record EffectiveSettings(SwarmConfig swarm, AlertsConfig alerts, LocalSet
     private List<Witness> parseWitnesses(String value) {
         try {
             return Stream.of(value.split("[,\\s]+", -1))
-                    .map(text -> SwarmReader.witness(text, swarm.vips()))
+                    .map(text -> SwarmReader.parseWitness(text, swarm.vips()))
                     .toList();
         } catch (IllegalArgumentException e) {
             throw new IllegalArgumentException(
@@ -101,9 +102,9 @@ public record EffectiveSettings(SwarmConfig swarm, AlertsConfig alerts, LocalSet
      *
      * @throws IllegalArgumentException if the value is neither
      */
-    public static Optional<URI> alertUrl(String value) {
+    public static Optional<URI> parseAlertUrl(String value) {
         try {
-            return value.equals(OFF) ? Optional.empty() : Optional.of(AlertsReader.url(value));
+            return value.equals(OFF) ? Optional.empty() : Optional.of(AlertsReader.parseUrl(value));
         } catch (IllegalArgumentException e) {
             // The cause is left out, because it quotes the URL.
             throw new IllegalArgumentException("the alert URL must begin with https:// or http://, or be off");

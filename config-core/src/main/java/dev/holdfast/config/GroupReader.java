@@ -1,6 +1,6 @@
 package dev.holdfast.config;
 
-import dev.holdfast.config.HoconSection.Placed;
+import dev.holdfast.config.HoconSection.ListItem;
 import dev.holdfast.config.VrrpConfig.GroupConfig;
 import dev.holdfast.config.report.ConfigFault.FaultReason;
 import dev.holdfast.config.report.ConfigWarning.WarningReason;
@@ -33,20 +33,20 @@ final class GroupReader {
      * @param trackReader reads a group's {@code track} section
      * @param hookReader reads a group's {@code notify} section
      */
-    List<GroupConfig> groups(
+    List<GroupConfig> read(
             HoconSection vrrp,
             Function<HoconSection, TrackConfig> trackReader,
             Function<HoconSection, NotifyConfig> hookReader) {
         List<GroupConfig> groups = new ArrayList<>();
-        for (HoconSection.Named named : vrrp.named("groups")) {
+        for (HoconSection.NamedSection named : vrrp.namedSections("groups")) {
             HoconSection section = named.section();
-            NameRules.check(report, section.path(), named.name());
+            NameRules.checkName(report, section.path(), named.name());
             List<String> members = readMembers(named.name(), section);
             TrackConfig track = trackReader.apply(section.section("track"));
             NotifyConfig notify = hookReader
                     .apply(section.section("notify"))
-                    .withPriorityChanges(section.bool("notify-priority-changes", false));
-            section.finish();
+                    .withPriorityChanges(section.readBoolean("notify-priority-changes", false));
+            section.rejectUnknownKeys();
             groups.add(new GroupConfig(named.name(), members, track, notify));
         }
         return groups;
@@ -55,14 +55,14 @@ final class GroupReader {
     private List<String> readMembers(String group, HoconSection section) {
         section.requirePresent("members", MEMBERS_FORM);
         if (section.isEmptyList("members")) {
-            report.fault(FaultReason.OUT_OF_RANGE, section.path("members"), "[]", MEMBERS_FORM);
+            report.addFault(FaultReason.OUT_OF_RANGE, section.path("members"), "[]", MEMBERS_FORM);
         }
         List<String> members = new ArrayList<>();
-        for (Placed<String> member : section.list("members", MEMBERS_FORM, text -> text)) {
+        for (ListItem<String> member : section.readList("members", MEMBERS_FORM, text -> text)) {
             String name = member.value();
             if (!instances.containsKey(name)) {
                 String knownNames = instances.isEmpty() ? "there is none" : String.join(", ", instances.keySet());
-                report.fault(
+                report.addFault(
                         FaultReason.DANGLING_REFERENCE,
                         member.path(),
                         name,
@@ -72,7 +72,7 @@ final class GroupReader {
             }
             String otherGroup = groupByInstance.putIfAbsent(name, group);
             if (otherGroup != null) {
-                report.fault(
+                report.addFault(
                         FaultReason.DUPLICATE,
                         member.path(),
                         name,
@@ -92,7 +92,7 @@ final class GroupReader {
                 .distinct()
                 .count();
         if (distinctPriorities > 1) {
-            report.warn(
+            report.addWarning(
                     WarningReason.GROUP_PRIORITIES,
                     section.path("members"),
                     "the members have different priorities; if each of two hosts has the higher priority"

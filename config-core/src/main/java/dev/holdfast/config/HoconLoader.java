@@ -101,13 +101,13 @@ public final class HoconLoader {
     }
 
     private LoadedConfig load(String name, String text, Optional<Path> folder) throws ConfigException {
-        ConfigObject root = parse(name, text, HoconIncludes.of(name, folder));
+        ConfigObject root = parse(name, text, HoconIncluder.of(name, folder));
         ConfigReport report = new ConfigReport(name);
         HoconSection top = HoconSection.root(report, root);
         top.requirePresent("holdfast", "all keys inside holdfast { ... }; holdfast init writes a first configuration");
         HoconSection holdfast = top.section("holdfast");
         HoldfastConfig config = readConfig(holdfast, report);
-        top.finish();
+        top.rejectUnknownKeys();
         report.throwIfFaulty();
         rejectForcingChecks(config, report);
         return new LoadedConfig(config, report.warnings(), report.positions());
@@ -123,12 +123,12 @@ public final class HoconLoader {
         }
         for (TrackerConfig.ScriptConfig script : config.vrrp().scripts()) {
             if (config.vrrp().isTracked(script)) {
-                ScriptReview.of(script.command())
-                        .force()
+                ScriptAnalysis.of(script.command())
+                        .findForce()
                         .ifPresent(
-                                location -> report.fault(
+                                location -> report.addFault(
                                         FaultReason.CHECK_FORCES_SWARM,
-                                        "holdfast.vrrp.scripts." + HoconSection.keyOf(script.name()) + ".command",
+                                        "holdfast.vrrp.scripts." + HoconSection.quoteKey(script.name()) + ".command",
                                         "",
                                         "a check without the force in " + location
                                                 + ", because Holdfast heals the Swarm itself; or holdfast.vrrp.scripts-may-force = true"));
@@ -138,16 +138,16 @@ public final class HoconLoader {
     }
 
     /** Parses the text and resolves its substitutions. Syntax errors are reported without revealing secrets. */
-    static ConfigObject parse(String name, String text, HoconIncludes includes) throws ConfigException {
+    static ConfigObject parse(String name, String text, HoconIncluder includes) throws ConfigException {
         String accepted;
         Position position;
         try {
             return includes.parse(text, ConfigSyntax.CONF).toConfig().resolve().root();
-        } catch (HoconIncludes.RefusedException e) {
+        } catch (HoconIncluder.IncludeException e) {
             throw e.configException();
         } catch (com.typesafe.config.ConfigException e) {
             position = KeyPositions.ofOrigin(name, e.origin());
-            String faultyText = includes.text(position.file()).orElse(text);
+            String faultyText = includes.findText(position.file()).orElse(text);
             accepted = "HOCON";
             if (isSafeToShow(faultyText, position.line(), e)) {
                 accepted += " (" + formatParserMessage(name, e) + ")";
@@ -191,59 +191,61 @@ public final class HoconLoader {
     }
 
     private HoldfastConfig readConfig(HoconSection holdfast, ConfigReport report) {
-        String node = holdfast.scalar("node", NODE_FORM, HoconLoader::validateNodeName)
+        String node = holdfast.readOptional("node", NODE_FORM, HoconLoader::validateNodeName)
                 .orElseGet(hostName);
 
         HoconSection log = holdfast.section("log");
-        LogFormat logFormat = log.choice("format", List.of(LogFormat.values()), LogFormat.TEXT);
-        log.finish();
+        LogFormat logFormat = log.readEnum("format", List.of(LogFormat.values()), LogFormat.TEXT);
+        log.rejectUnknownKeys();
 
         HttpConfig httpConfig = readHttp(holdfast.section("http"));
 
         SecretFileReader secretFiles = new SecretFileReader(report, environment, secretsOptional);
         HoconSection swarmSection = holdfast.section("swarm");
-        boolean swarmEnabled = swarmSection.bool("enabled", true);
+        boolean swarmEnabled = swarmSection.readBoolean("enabled", true);
         HoconSection vrrp = holdfast.section("vrrp");
         ScriptWritePolicy writers =
-                vrrp.choice("script-writers", List.of(ScriptWritePolicy.values()), ScriptWritePolicy.GROUP);
+                vrrp.readEnum("script-writers", List.of(ScriptWritePolicy.values()), ScriptWritePolicy.GROUP);
         InstanceReader instanceReader = new InstanceReader(
                 report,
                 node,
                 new TrackerReader(vrrp, writers, swarmEnabled, report),
                 new AuthenticationReader(report, secretFiles),
                 new HookReader(writers));
-        VrrpConfig vrrpConfig = instanceReader.instances(vrrp);
-        vrrp.finish();
+        VrrpConfig vrrpConfig = instanceReader.read(vrrp);
+        vrrp.rejectUnknownKeys();
 
         SwarmReader swarmReader = new SwarmReader(report, environment);
-        SwarmConfig swarm = swarmReader.swarm(swarmSection, swarmEnabled, instanceReader.virtualAddresses());
+        SwarmConfig swarm = swarmReader.read(swarmSection, swarmEnabled, instanceReader.virtualAddresses());
         PeersConfig peers =
                 new PeersReader(report, secretFiles).read(holdfast.section("peers"), instanceReader.virtualAddresses());
         HoconSection alertsSection = holdfast.secretSection("alerts");
-        LocalSettings local = AlertsReader.localSettings(
+        LocalSettings local = AlertsReader.readLocalSettings(
                 alertsSection, findOverriddenSettings(swarmSection.section("heal"), alertsSection));
         AlertsConfig alerts = AlertsReader.read(alertsSection, local, writers, report);
-        holdfast.finish();
+        holdfast.rejectUnknownKeys();
         if (!swarm.enabled() && vrrpConfig.tracksSwarm()) {
-            report.fault(
+            report.addFault(
                     FaultReason.CONFLICT,
                     holdfast.path("swarm") + ".enabled",
                     "false",
                     "true where an instance or a group tracks the Swarm");
         }
         if (vrrpConfig.instances().isEmpty()) {
-            report.warn(WarningReason.NO_INSTANCES, vrrp.path("instances"), "no virtual router is configured");
+            report.addWarning(WarningReason.NO_INSTANCES, vrrp.path("instances"), "no virtual router is configured");
         }
         return new HoldfastConfig(node, logFormat, httpConfig, vrrpConfig, swarm, peers, alerts, local);
     }
 
     private static HttpConfig readHttp(HoconSection http) {
-        InetSocketAddress listen = http.scalar("listen", SocketAddresses.LISTEN_FORM, SocketAddresses::listen)
-                .orElseGet(() -> SocketAddresses.listen("0.0.0.0:9651"));
-        List<String> allowedHosts = HoconSection.Placed.values(http.list(
-                "allowed-hosts", "a DNS name without a port, such as swarm.example.com", SocketAddresses::dnsName));
-        boolean keepalivedMetrics = http.bool("keepalived-metrics", false);
-        http.finish();
+        InetSocketAddress listen = http.readOptional("listen", SocketAddresses.LISTEN_FORM, SocketAddresses::parse)
+                .orElseGet(() -> SocketAddresses.parse("0.0.0.0:9651"));
+        List<String> allowedHosts = HoconSection.ListItem.values(http.readList(
+                "allowed-hosts",
+                "a DNS name without a port, such as swarm.example.com",
+                SocketAddresses::validateDnsName));
+        boolean keepalivedMetrics = http.readBoolean("keepalived-metrics", false);
+        http.rejectUnknownKeys();
         return new HttpConfig(listen, allowedHosts, keepalivedMetrics);
     }
 

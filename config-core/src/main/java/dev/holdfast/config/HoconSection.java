@@ -28,7 +28,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Reads one object of the HOCON tree. Each method reads one key, reports any error and continues with the default, so
- * one run finds all errors. {@link #finish} reports the keys that were not read.
+ * one run finds all errors. {@link #rejectUnknownKeys} reports the keys that were not read.
  */
 final class HoconSection {
     private static final Set<String> TRUE = Set.of("true", "yes", "on");
@@ -54,11 +54,11 @@ final class HoconSection {
 
     /** The full name of a key of this section. */
     String path(String key) {
-        return path.isEmpty() ? keyOf(key) : path + "." + keyOf(key);
+        return path.isEmpty() ? quoteKey(key) : path + "." + quoteKey(key);
     }
 
     /** Quotes a name if needed, for use in a full key. */
-    static String keyOf(String name) {
+    static String quoteKey(String name) {
         return name.matches("[A-Za-z0-9_-]+") ? name : ConfigUtil.quoteString(name);
     }
 
@@ -73,7 +73,7 @@ final class HoconSection {
     }
 
     /** Whether the key holds a block. */
-    boolean holdsObject(String key) {
+    boolean isObject(String key) {
         return object != null && object.get(key) instanceof ConfigObject;
     }
 
@@ -118,33 +118,33 @@ final class HoconSection {
         }
         if (value != null) {
             String shown = secret ? ConfigFault.HIDDEN : render(value);
-            report.fault(FaultReason.WRONG_TYPE, path(key), shown, "an object, " + key + " { ... }");
+            report.addFault(FaultReason.WRONG_TYPE, path(key), shown, "an object, " + key + " { ... }");
         }
         return new HoconSection(report, path(key), null, secret);
     }
 
     /** Returns the user-named sections under a key, sorted by name. */
-    List<Named> named(String key) {
+    List<NamedSection> namedSections(String key) {
         HoconSection all = section(key);
-        List<Named> named = new ArrayList<>();
+        List<NamedSection> named = new ArrayList<>();
         if (all.object != null) {
             for (String name : new TreeSet<>(all.object.keySet())) {
                 boolean present = all.has(name);
                 HoconSection section = all.section(name);
                 if (present) {
-                    named.add(new Named(name, section));
+                    named.add(new NamedSection(name, section));
                 }
             }
         }
         return named;
     }
 
-    record Named(String name, HoconSection section) {}
+    record NamedSection(String name, HoconSection section) {}
 
     /** A whole number of {@code min..max}. */
-    int integer(String key, int min, int max, int fallback) {
+    int readInt(String key, int min, int max, int fallback) {
         String accepted = "a whole number " + min + ".." + max;
-        return scalar(key, accepted, text -> {
+        return readOptional(key, accepted, text -> {
                     if (!text.matches("[+-]?\\d{1,18}")) {
                         throw new IllegalArgumentException(accepted);
                     }
@@ -158,17 +158,17 @@ final class HoconSection {
     }
 
     /** A whole number of {@code min..max}, empty if the key is not there. */
-    Optional<Integer> optionalInteger(String key, int min, int max) {
+    Optional<Integer> readOptionalInt(String key, int min, int max) {
         if (!has(key)) {
             known.add(key);
             return Optional.empty();
         }
-        return Optional.of(integer(key, min, max, min));
+        return Optional.of(readInt(key, min, max, min));
     }
 
-    boolean bool(String key, boolean fallback) {
+    boolean readBoolean(String key, boolean fallback) {
         String accepted = "true or false";
-        return scalar(key, accepted, text -> {
+        return readOptional(key, accepted, text -> {
                     String lower = text.toLowerCase(Locale.ROOT);
                     if (!TRUE.contains(lower) && !FALSE.contains(lower)) {
                         throw new IllegalArgumentException(accepted);
@@ -179,22 +179,22 @@ final class HoconSection {
     }
 
     /** True or false, empty if the key is not there. */
-    Optional<Boolean> optionalBool(String key) {
+    Optional<Boolean> readOptionalBoolean(String key) {
         boolean present = has(key);
-        boolean value = bool(key, false);
+        boolean value = readBoolean(key, false);
         return present ? Optional.of(value) : Optional.empty();
     }
 
     /** A time of {@code min..max}. */
-    Duration duration(String key, Duration min, Duration max, Duration fallback) {
-        return duration(key, min, max, Duration.ofNanos(1), fallback, "");
+    Duration readDuration(String key, Duration min, Duration max, Duration fallback) {
+        return readDuration(key, min, max, Duration.ofNanos(1), fallback, "");
     }
 
     /** A time of {@code min..max} in whole steps; {@code condition} tells the user when these limits apply. */
-    Duration duration(String key, Duration min, Duration max, Duration step, Duration fallback, String condition) {
+    Duration readDuration(String key, Duration min, Duration max, Duration step, Duration fallback, String condition) {
         String range = Durations.format(min) + ".." + Durations.format(max)
                 + (step.toNanos() > 1 ? " in steps of " + Durations.format(step) : "") + condition;
-        return scalar(key, Durations.FORM + ", " + range, text -> {
+        return readOptional(key, Durations.FORM + ", " + range, text -> {
                     Duration time = Durations.parse(text);
                     boolean whole = time.toSeconds() > 1L << 33 || time.toNanos() % step.toNanos() == 0;
                     if (time.compareTo(min) < 0 || time.compareTo(max) > 0 || !whole) {
@@ -206,10 +206,10 @@ final class HoconSection {
     }
 
     /** One of the constants, written in lower case with {@code -}. */
-    <E extends Enum<E>> E choice(String key, List<E> choices, E fallback) {
+    <E extends Enum<E>> E readEnum(String key, List<E> choices, E fallback) {
         String accepted =
                 String.join(", ", choices.stream().map(HoconSection::spelling).toList());
-        return scalar(
+        return readOptional(
                         key,
                         accepted,
                         text -> choices.stream()
@@ -229,14 +229,14 @@ final class HoconSection {
      * @param accepted the accepted form, for error messages
      * @param parse throws IllegalArgumentException; only an {@link OutOfRangeException} replaces {@code accepted}
      */
-    <T> Optional<T> scalar(String key, String accepted, Function<String, T> parse) {
+    <T> Optional<T> readOptional(String key, String accepted, Function<String, T> parse) {
         ConfigValue value = take(key);
         return value == null ? Optional.empty() : read(path(key), value, accepted, parse);
     }
 
     private <T> Optional<T> read(String key, ConfigValue value, String accepted, Function<String, T> parse) {
         if (isCompound(value)) {
-            report.fault(FaultReason.WRONG_TYPE, key, secret ? ConfigFault.HIDDEN : render(value), accepted);
+            report.addFault(FaultReason.WRONG_TYPE, key, secret ? ConfigFault.HIDDEN : render(value), accepted);
             return Optional.empty();
         }
         String text = text(value);
@@ -246,54 +246,54 @@ final class HoconSection {
         try {
             return Optional.of(parse.apply(text));
         } catch (OutOfRangeException e) {
-            report.fault(FaultReason.OUT_OF_RANGE, key, shown, e.accepted());
+            report.addFault(FaultReason.OUT_OF_RANGE, key, shown, e.accepted());
         } catch (IllegalArgumentException e) {
-            report.fault(FaultReason.MALFORMED, key, shown, accepted);
+            report.addFault(FaultReason.MALFORMED, key, shown, accepted);
         }
         return Optional.empty();
     }
 
     /** The items of a list that {@code parse} reads; wrong ones are reported and left out. */
-    <T> List<Placed<T>> list(String key, String accepted, Function<String, T> parse) {
-        List<Placed<T>> items = new ArrayList<>();
+    <T> List<ListItem<T>> readList(String key, String accepted, Function<String, T> parse) {
+        List<ListItem<T>> items = new ArrayList<>();
         for (Item item : items(key, accepted, secret)) {
             read(item.path(), item.value(), accepted, parse)
-                    .ifPresent(value -> items.add(new Placed<>(item.path(), value)));
+                    .ifPresent(value -> items.add(new ListItem<>(item.path(), value)));
         }
         return items;
     }
 
     /** The items of a list: {@code parse} reads plain values, and {@code object} reads and finishes objects. */
-    <T> List<Placed<T>> list(
+    <T> List<ListItem<T>> readList(
             String key, String accepted, Function<String, T> parse, Function<HoconSection, Optional<T>> object) {
-        List<Placed<T>> items = new ArrayList<>();
+        List<ListItem<T>> items = new ArrayList<>();
         for (Item item : items(key, accepted, secret)) {
             Optional<T> value = item.value() instanceof ConfigObject inner
                     ? object.apply(new HoconSection(report, item.path(), inner, secret))
                     : read(item.path(), item.value(), accepted, parse);
-            value.ifPresent(found -> items.add(new Placed<>(item.path(), found)));
+            value.ifPresent(found -> items.add(new ListItem<>(item.path(), found)));
         }
         return items;
     }
 
     /** The items of a list of objects, which {@code object} reads and finishes. Errors never show a value. */
-    <T> List<Placed<T>> secretList(String key, String accepted, Function<HoconSection, Optional<T>> object) {
-        List<Placed<T>> items = new ArrayList<>();
+    <T> List<ListItem<T>> readSecretList(String key, String accepted, Function<HoconSection, Optional<T>> object) {
+        List<ListItem<T>> items = new ArrayList<>();
         for (Item item : items(key, accepted, true)) {
             if (item.value() instanceof ConfigObject inner) {
                 object.apply(new HoconSection(report, item.path(), inner, true))
-                        .ifPresent(found -> items.add(new Placed<>(item.path(), found)));
+                        .ifPresent(found -> items.add(new ListItem<>(item.path(), found)));
             } else {
-                report.fault(FaultReason.WRONG_TYPE, item.path(), ConfigFault.HIDDEN, accepted);
+                report.addFault(FaultReason.WRONG_TYPE, item.path(), ConfigFault.HIDDEN, accepted);
             }
         }
         return items;
     }
 
     /** An item of a list and its full name. */
-    record Placed<T>(String path, T value) {
-        static <T> List<T> values(List<Placed<T>> items) {
-            return items.stream().map(Placed::value).toList();
+    record ListItem<T>(String path, T value) {
+        static <T> List<T> values(List<ListItem<T>> items) {
+            return items.stream().map(ListItem::value).toList();
         }
     }
 
@@ -302,7 +302,7 @@ final class HoconSection {
      *
      * @param object reads and finishes an item that is an object
      */
-    <T> List<T> commands(
+    <T> List<T> readCommands(
             String key, String accepted, Function<Command, T> plain, Function<HoconSection, Optional<T>> object) {
         List<T> commands = new ArrayList<>();
         for (Item item : items(key, accepted, secret)) {
@@ -316,29 +316,30 @@ final class HoconSection {
     }
 
     /** A list of words, or one string that is split as a shell splits it; empty if the key is not there or wrong. */
-    List<String> words(String key, String accepted) {
+    List<String> readWords(String key, String accepted) {
         if (object != null && object.get(key) instanceof ConfigList) {
-            return Placed.values(list(key, accepted, HoconSection::nonEmpty));
+            return ListItem.values(readList(key, accepted, HoconSection::requireNonBlank));
         }
-        return scalar(key, accepted, text -> ShellWords.split(nonEmpty(text))).orElse(List.of());
+        return readOptional(key, accepted, text -> ShellWords.split(requireNonBlank(text)))
+                .orElse(List.of());
     }
 
     /** A command: a list of words, or one string that is split as a shell splits it. */
-    Optional<Command> command(String key) {
+    Optional<Command> readCommand(String key) {
         ConfigValue value = take(key);
         return value == null ? Optional.empty() : CommandReader.read(report, path(key), value, CommandReader.ACCEPTED);
     }
 
-    /** As {@link #scalar}, for a key that must be there. */
-    <T> Optional<T> required(String key, String accepted, Function<String, T> parse) {
+    /** As {@link #readOptional}, for a key that must be there. */
+    <T> Optional<T> readRequired(String key, String accepted, Function<String, T> parse) {
         requirePresent(key, accepted);
-        return scalar(key, accepted, parse);
+        return readOptional(key, accepted, parse);
     }
 
     /** Reports a required key that is missing. */
     void requirePresent(String key, String accepted) {
         if (!has(key)) {
-            report.fault(FaultReason.MISSING, path(key), "", accepted);
+            report.addFault(FaultReason.MISSING, path(key), "", accepted);
         }
     }
 
@@ -355,13 +356,13 @@ final class HoconSection {
                 items.add(new Item(itemPath, item));
             }
         } else if (value != null) {
-            report.fault(FaultReason.WRONG_TYPE, path(key), hidden ? ConfigFault.HIDDEN : render(value), accepted);
+            report.addFault(FaultReason.WRONG_TYPE, path(key), hidden ? ConfigFault.HIDDEN : render(value), accepted);
         }
         return items;
     }
 
     /** Reports every key that was not read. Hides its value, which may be a password under a mistyped key. */
-    void finish() {
+    void rejectUnknownKeys() {
         if (object == null) {
             return;
         }
@@ -377,7 +378,7 @@ final class HoconSection {
                         .or(() -> Suggestions.closest(key, known).map(closest -> "did you mean " + closest + "?"))
                         .map(help -> help + " (" + keys + ")")
                         .orElse(keys);
-                report.fault(FaultReason.UNKNOWN_KEY, path(key), "", hint);
+                report.addFault(FaultReason.UNKNOWN_KEY, path(key), "", hint);
             }
         }
     }
@@ -391,7 +392,7 @@ final class HoconSection {
                 .findFirst();
     }
 
-    static String nonEmpty(String text) {
+    static String requireNonBlank(String text) {
         if (text.isBlank()) {
             throw new IllegalArgumentException("a name");
         }

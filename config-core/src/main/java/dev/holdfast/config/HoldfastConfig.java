@@ -64,7 +64,7 @@ public record HoldfastConfig(
             List<InetSocketAddress> seeds,
             SignAdverts signAdverts) {
         /** The default port. */
-        public static final int PORT = 9652;
+        public static final int DEFAULT_PORT = 9652;
 
         public PeersConfig {
             secrets = List.copyOf(secrets);
@@ -72,7 +72,7 @@ public record HoldfastConfig(
         }
 
         /** Returns whether the channel is enabled. */
-        public boolean isOn() {
+        public boolean isEnabled() {
             return !secrets.isEmpty();
         }
     }

@@ -35,7 +35,7 @@ final class HookReader {
     }
 
     private NotifyConfig read(HoconSection section, boolean allowsRivalGone) {
-        Optional<String> user = section.scalar("user", NameRules.USER_FORM, NameRules::user);
+        Optional<String> user = section.readOptional("user", NameRules.USER_FORM, NameRules::validateUser);
         Optional<Duration> timeout = readTimeout(section, Optional.empty());
         NotifyConfig hooks = new NotifyConfig(
                 readHooks(section, "any", user, timeout),
@@ -43,15 +43,15 @@ final class HookReader {
                 readHooks(section, "backup", user, timeout),
                 readHooks(section, "fault", user, timeout),
                 readHooks(section, "stop", user, timeout),
-                section.duration("wait", Duration.ZERO, MAX_WAIT, NotifyConfig.DEFAULT_WAIT),
+                section.readDuration("wait", Duration.ZERO, MAX_WAIT, NotifyConfig.DEFAULT_WAIT),
                 false,
                 allowsRivalGone ? readHooks(section, "rival-gone", user, timeout) : List.of());
-        section.finish();
+        section.rejectUnknownKeys();
         return hooks;
     }
 
     private List<Hook> readHooks(HoconSection section, String key, Optional<String> user, Optional<Duration> timeout) {
-        return section.commands(
+        return section.readCommands(
                 key,
                 CommandReader.ACCEPTED_HOOKS,
                 command -> new Hook(command, user, timeout, writers),
@@ -62,16 +62,17 @@ final class HookReader {
     private Optional<Hook> readHookObject(
             HoconSection item, Optional<String> defaultUser, Optional<Duration> defaultTimeout) {
         item.requirePresent("command", CommandReader.ACCEPTED);
-        Optional<Command> command = item.command("command");
-        Optional<String> user =
-                item.scalar("user", NameRules.USER_FORM, NameRules::user).or(() -> defaultUser);
+        Optional<Command> command = item.readCommand("command");
+        Optional<String> user = item.readOptional("user", NameRules.USER_FORM, NameRules::validateUser)
+                .or(() -> defaultUser);
         Optional<Duration> timeout = readTimeout(item, defaultTimeout);
-        item.finish();
+        item.rejectUnknownKeys();
         return command.map(validCommand -> new Hook(validCommand, user, timeout, writers));
     }
 
     private static Optional<Duration> readTimeout(HoconSection section, Optional<Duration> fallback) {
-        return section.scalar("timeout", TIMEOUT_FORM, HookReader::parseTimeout).orElse(fallback);
+        return section.readOptional("timeout", TIMEOUT_FORM, HookReader::parseTimeout)
+                .orElse(fallback);
     }
 
     /** Parses a timeout, and returns empty for {@code off}. */

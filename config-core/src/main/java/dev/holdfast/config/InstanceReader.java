@@ -1,6 +1,6 @@
 package dev.holdfast.config;
 
-import dev.holdfast.config.HoconSection.Placed;
+import dev.holdfast.config.HoconSection.ListItem;
 import dev.holdfast.config.VrrpConfig.GroupConfig;
 import dev.holdfast.config.report.ConfigFault.FaultReason;
 import dev.holdfast.config.report.ConfigWarning.WarningReason;
@@ -88,43 +88,44 @@ final class InstanceReader {
     }
 
     /** Reads everything in {@code vrrp} except the trackers. */
-    VrrpConfig instances(HoconSection vrrp) {
-        int defaultVersion = vrrp.integer("version", 2, 3, 2);
-        boolean realTime = vrrp.bool("real-time", true);
+    VrrpConfig read(HoconSection vrrp) {
+        int defaultVersion = vrrp.readInt("version", 2, 3, 2);
+        boolean realTime = vrrp.readBoolean("real-time", true);
         List<InstanceConfig> instances = new ArrayList<>();
-        for (HoconSection.Named named : vrrp.named("instances")) {
-            NameRules.check(report, named.section().path(), named.name());
+        for (HoconSection.NamedSection named : vrrp.namedSections("instances")) {
+            NameRules.checkName(report, named.section().path(), named.name());
             instances.add(readInstance(named.name(), named.section(), defaultVersion));
         }
         List<GroupConfig> groups =
-                new GroupReader(report, instances).groups(vrrp, trackerReader::track, hookReader::readForGroup);
-        Duration startupDelay = vrrp.duration("startup-delay", Duration.ZERO, MAX_STARTUP_DELAY, Duration.ZERO);
-        trackerReader.warnOfUnused(vrrp);
+                new GroupReader(report, instances).read(vrrp, trackerReader::readTrack, hookReader::readForGroup);
+        Duration startupDelay = vrrp.readDuration("startup-delay", Duration.ZERO, MAX_STARTUP_DELAY, Duration.ZERO);
+        trackerReader.warnAboutUnused(vrrp);
         HoconSection notify = vrrp.section("notify");
-        Optional<Path> fifo = notify.scalar("fifo", "the absolute path of a FIFO", TrackerReader::path);
-        notify.finish();
+        Optional<Path> fifo =
+                notify.readOptional("fifo", "the absolute path of a FIFO", TrackerReader::parseAbsolutePath);
+        notify.rejectUnknownKeys();
         return new VrrpConfig(
                 instances,
-                trackerReader.defined(),
+                trackerReader.definitions(),
                 groups,
                 startupDelay,
                 fifo,
                 realTime,
                 priorityReader.nodes(),
-                vrrp.bool("scripts-may-force", false),
+                vrrp.readBoolean("scripts-may-force", false),
                 readLinkDelays(vrrp));
     }
 
     private static Map<String, LinkDelay> readLinkDelays(HoconSection vrrp) {
         Map<String, LinkDelay> delays = new HashMap<>();
-        for (HoconSection.Named named : vrrp.named("interfaces")) {
+        for (HoconSection.NamedSection named : vrrp.namedSections("interfaces")) {
             HoconSection section = named.section();
             delays.put(
                     named.name(),
                     new LinkDelay(
-                            section.duration("down-delay", Duration.ZERO, MAX_LINK_DELAY, Duration.ZERO),
-                            section.duration("up-delay", Duration.ZERO, MAX_LINK_DELAY, Duration.ZERO)));
-            section.finish();
+                            section.readDuration("down-delay", Duration.ZERO, MAX_LINK_DELAY, Duration.ZERO),
+                            section.readDuration("up-delay", Duration.ZERO, MAX_LINK_DELAY, Duration.ZERO)));
+            section.rejectUnknownKeys();
         }
         return Map.copyOf(delays);
     }
@@ -137,10 +138,10 @@ final class InstanceReader {
     private InstanceConfig readInstance(String name, HoconSection section, int defaultVersion) {
         // If a required key is missing or invalid, a placeholder lets the remaining keys be validated.
         Optional<String> validInterface =
-                section.required("interface", NameRules.INTERFACE_FORM, NameRules::networkInterface);
+                section.readRequired("interface", NameRules.INTERFACE_FORM, NameRules::validateInterface);
         String interfaceName = validInterface.orElse("");
         section.requirePresent("virtual-router-id", "a whole number 1..255");
-        int virtualRouterId = section.integer("virtual-router-id", 1, MAX_ROUTER_ID, 0);
+        int virtualRouterId = section.readInt("virtual-router-id", 1, MAX_ROUTER_ID, 0);
 
         // Each step adds to the builder, and may depend on the settings of the steps before it.
         InstanceSpec.Builder builder =
@@ -151,12 +152,12 @@ final class InstanceReader {
         readPacketSettings(section, builder);
         InstanceSpec spec = builder.build();
 
-        TrackConfig track = trackerReader.track(section.section("track"));
+        TrackConfig track = trackerReader.readTrack(section.section("track"));
         priorityReader.checkFailover(section, track, spec.preempt());
         NotifyConfig hooks = hookReader
                 .read(section.section("notify"))
-                .withPriorityChanges(section.bool("notify-priority-changes", false));
-        section.finish();
+                .withPriorityChanges(section.readBoolean("notify-priority-changes", false));
+        section.rejectUnknownKeys();
 
         List<RouterUser> routerUsers = routers.computeIfAbsent(
                 new Router(interfaceName, virtualRouterId, spec.family()), _ -> new ArrayList<>());
@@ -170,22 +171,22 @@ final class InstanceReader {
 
     private void readAddressesAndVersion(
             HoconSection section, InstanceSpec.Builder builder, String interfaceName, int defaultVersion) {
-        section.requirePresent("addresses", AddressReader.FORM);
+        section.requirePresent("addresses", AddressReader.ADDRESSES_FORM);
         AddressReader reader = new AddressReader(report, interfaceName);
-        List<Placed<VipAddress>> addresses = reader.addresses(section, "addresses");
-        List<Placed<VipAddress>> excluded = reader.addresses(section, "excluded-addresses");
+        List<ListItem<VipAddress>> addresses = reader.read(section, "addresses");
+        List<ListItem<VipAddress>> excluded = reader.read(section, "excluded-addresses");
         IpFamily family = addresses.isEmpty()
                 ? IpFamily.IPV4
                 : addresses.getFirst().value().address().family();
         VrrpVersion version = readVersion(section, defaultVersion, family);
         checkAddresses(section, addresses, family, version);
         Set<VipAddress> distinctAddresses = new HashSet<>();
-        for (Placed<VipAddress> vip : addresses) {
+        for (ListItem<VipAddress> vip : addresses) {
             if (distinctAddresses.add(vip.value())) {
                 claimAddress(vip, interfaceName, section);
             } else {
                 // Keep the duplicate: older keepalived versions compare the address count of an advert.
-                report.warn(
+                report.addWarning(
                         WarningReason.REPEATED,
                         vip.path(),
                         "is listed twice, so it is advertised twice, as in keepalived");
@@ -194,17 +195,17 @@ final class InstanceReader {
         excluded.forEach(vip -> claimAddress(vip, interfaceName, section));
         builder.version(version)
                 .family(family)
-                .addresses(Placed.values(addresses))
-                .excludedAddresses(Placed.values(excluded));
+                .addresses(ListItem.values(addresses))
+                .excludedAddresses(ListItem.values(excluded));
     }
 
     private void readElectionSettings(HoconSection section, InstanceSpec.Builder builder) {
         builder.advertInterval(readAdvertInterval(section, builder.build().version()));
         VrrpState initialState =
-                section.choice("initial-state", List.of(VrrpState.BACKUP, VrrpState.MASTER), VrrpState.BACKUP);
-        boolean preempt = section.bool("preempt", true);
+                section.readEnum("initial-state", List.of(VrrpState.BACKUP, VrrpState.MASTER), VrrpState.BACKUP);
+        boolean preempt = section.readBoolean("preempt", true);
         if (!preempt && initialState == VrrpState.MASTER) {
-            report.warn(
+            report.addWarning(
                     WarningReason.MASTER_WITHOUT_PREEMPT,
                     section.path("initial-state"),
                     "with preempt = false an instance can't start as master, because that would preempt; it starts as backup");
@@ -212,7 +213,7 @@ final class InstanceReader {
         }
         builder.initialState(initialState)
                 .preempt(preempt)
-                .preemptDelay(section.duration("preempt-delay", Duration.ZERO, MAX_PREEMPT_DELAY, Duration.ZERO));
+                .preemptDelay(section.readDuration("preempt-delay", Duration.ZERO, MAX_PREEMPT_DELAY, Duration.ZERO));
     }
 
     private static void readKernelSettings(HoconSection section, InstanceSpec.Builder builder) {
@@ -221,8 +222,8 @@ final class InstanceReader {
                 InstanceSpec.automaticVipLifetime(spec.version(), spec.priority(), spec.advertInterval());
         builder.vipLifetime(readVipLifetime(section, automaticLifetime))
                 .routing(RoutingReader.read(section))
-                .promoteSecondaries(section.bool("promote-secondaries", true))
-                .followsInterface(section.bool("track-interface", true));
+                .promoteSecondaries(section.readBoolean("promote-secondaries", true))
+                .followsInterface(section.readBoolean("track-interface", true));
     }
 
     private void readPacketSettings(HoconSection section, InstanceSpec.Builder builder) {
@@ -258,7 +259,7 @@ final class InstanceReader {
         Optional<RouterUser> conflict = earlierUsers.stream()
                 .filter(other -> other.transport().meets(spec.transport()))
                 .findFirst();
-        conflict.ifPresent(other -> report.fault(
+        conflict.ifPresent(other -> report.addFault(
                 FaultReason.DUPLICATE,
                 section.path("virtual-router-id"),
                 Integer.toString(spec.virtualRouterId()),
@@ -268,9 +269,10 @@ final class InstanceReader {
 
     private VrrpVersion readVersion(HoconSection section, int defaultVersion, IpFamily family) {
         int fallback = family == IpFamily.IPV6 ? 3 : defaultVersion;
-        int version = section.integer("version", 2, 3, fallback);
+        int version = section.readInt("version", 2, 3, fallback);
         if (version == 2 && family == IpFamily.IPV6) {
-            report.fault(FaultReason.CONFLICT, section.path("version"), "2", "3, because IPv6 addresses need VRRPv3");
+            report.addFault(
+                    FaultReason.CONFLICT, section.path("version"), "2", "3, because IPv6 addresses need VRRPv3");
             return VrrpVersion.V3;
         }
         return version == 2 ? VrrpVersion.V2 : VrrpVersion.V3;
@@ -283,11 +285,11 @@ final class InstanceReader {
     }
 
     private void checkAddresses(
-            HoconSection section, List<Placed<VipAddress>> addresses, IpFamily family, VrrpVersion version) {
+            HoconSection section, List<ListItem<VipAddress>> addresses, IpFamily family, VrrpVersion version) {
         String key = section.path("addresses");
-        for (Placed<VipAddress> vip : addresses) {
+        for (ListItem<VipAddress> vip : addresses) {
             if (vip.value().address().family() != family) {
-                report.fault(
+                report.addFault(
                         FaultReason.CONFLICT,
                         vip.path(),
                         vip.value().toString(),
@@ -296,7 +298,7 @@ final class InstanceReader {
         }
         int max = family == IpFamily.IPV4 ? MAX_IPV4_ADDRESSES : MAX_IPV6_ADDRESSES;
         if (addresses.size() > max) {
-            report.fault(
+            report.addFault(
                     FaultReason.OUT_OF_RANGE,
                     key,
                     addresses.size() + " addresses",
@@ -305,18 +307,18 @@ final class InstanceReader {
         // Like keepalived, allow VRRPv2 without addresses: all may be excluded, or a hook moves a cloud address.
         boolean empty = section.isEmptyList("addresses");
         if (empty && version == VrrpVersion.V3) {
-            report.fault(FaultReason.OUT_OF_RANGE, key, "[]", "at least one address (none only in version 2)");
+            report.addFault(FaultReason.OUT_OF_RANGE, key, "[]", "at least one address (none only in version 2)");
         }
     }
 
     /** Registers the instance as the owner of an address, and reports a fault if the address already has an owner. */
-    private void claimAddress(Placed<VipAddress> vip, String interfaceName, HoconSection section) {
+    private void claimAddress(ListItem<VipAddress> vip, String interfaceName, HoconSection section) {
         IpAddress address = vip.value().address();
         virtualAddresses.add(address);
         String device = vip.value().options().device().orElse(interfaceName);
         String owner = ownerByAddress.putIfAbsent(new LinkAddress(device, address), section.path());
         if (owner != null) {
-            report.fault(
+            report.addFault(
                     FaultReason.DUPLICATE,
                     vip.path(),
                     vip.value().toString(),
@@ -329,7 +331,7 @@ final class InstanceReader {
         Duration second = Duration.ofSeconds(1);
         return switch (version) {
             case V2 ->
-                section.duration(
+                section.readDuration(
                         "advert-interval",
                         V2_INTERVAL_UNIT,
                         V2_MAX_INTERVAL,
@@ -337,14 +339,14 @@ final class InstanceReader {
                         second,
                         " (version 2: whole seconds)");
             case V3 ->
-                section.duration(
+                section.readDuration(
                         "advert-interval", V3_INTERVAL_UNIT, V3_MAX_INTERVAL, V3_INTERVAL_UNIT, second, " (version 3)");
         };
     }
 
     /** Reads the time after which the kernel removes an address that the agent no longer renews; zero for never. */
     private static Duration readVipLifetime(HoconSection section, Duration automatic) {
-        return section.scalar("vip-lifetime", LIFETIME_FORM, text -> switch (text.toLowerCase(Locale.ROOT)) {
+        return section.readOptional("vip-lifetime", LIFETIME_FORM, text -> switch (text.toLowerCase(Locale.ROOT)) {
                     case "auto" -> automatic;
                     case "off", "false", "no" -> Duration.ZERO;
                     default -> {

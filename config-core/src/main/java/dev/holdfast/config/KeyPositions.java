@@ -13,9 +13,9 @@ import org.jspecify.annotations.Nullable;
  * @param file the name of the main file, which is cited for keys that the user did not write
  * @param byKey the position of each written key, by its full name such as
  *     {@code holdfast.vrrp.instances.VI_1.interface}
- * @param called maps a full key to the name to show in messages; for a keepalived.conf, that is its keyword
+ * @param displayName maps a full key to the name to show in messages; for a keepalived.conf, that is its keyword
  */
-public record KeyPositions(String file, Map<String, Position> byKey, UnaryOperator<String> called) {
+public record KeyPositions(String file, Map<String, Position> byKey, UnaryOperator<String> displayName) {
     private static final Pattern LINE_NUMBER_SUFFIX = Pattern.compile(": \\d+(-\\d+)?$");
     private static final String MERGED_ORIGIN_PREFIX = "merge of ";
 
@@ -24,11 +24,11 @@ public record KeyPositions(String file, Map<String, Position> byKey, UnaryOperat
     }
 
     /** Returns the position of the key, or else of its closest parent in the file, or else of the whole file. */
-    public Position of(String key) {
-        return of(file, byKey, key);
+    public Position find(String key) {
+        return find(file, byKey, key);
     }
 
-    static Position of(String file, Map<String, Position> byKey, String key) {
+    static Position find(String file, Map<String, Position> byKey, String key) {
         String current = key;
         while (!byKey.containsKey(current)) {
             int parentEnd = Math.max(current.lastIndexOf('.'), current.lastIndexOf('['));

@@ -20,7 +20,7 @@ public record LoadedConfig(HoldfastConfig config, List<ConfigWarning> warnings, 
 
     /** Returns {@link #warnings()}, followed by the results of {@link ConfigHostChecks} for the local host. */
     public List<ConfigWarning> warningsOnThisHost() {
-        return Stream.concat(warnings.stream(), ConfigHostChecks.of(this, Host.ofThisHost()).stream())
+        return Stream.concat(warnings.stream(), ConfigHostChecks.run(this, Host.ofThisHost()).stream())
                 .toList();
     }
 }

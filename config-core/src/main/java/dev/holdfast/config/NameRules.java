@@ -27,20 +27,20 @@ final class NameRules {
     private NameRules() {}
 
     /** Reports an invalid name of an instance, group or tracker. */
-    static void check(ConfigReport report, String path, String name) {
+    static void checkName(ConfigReport report, String path, String name) {
         if (!NAME.matcher(name).matches()) {
-            report.fault(FaultReason.MALFORMED, path, "", NAME_FORM);
+            report.addFault(FaultReason.MALFORMED, path, "", NAME_FORM);
         }
     }
 
-    static String networkInterface(String text) {
+    static String validateInterface(String text) {
         if (!INTERFACE.matcher(text).matches() || text.equals(".") || text.equals("..")) {
             throw new IllegalArgumentException(INTERFACE_FORM);
         }
         return text;
     }
 
-    static String user(String text) {
+    static String validateUser(String text) {
         if (!USER.matcher(text).matches()) {
             throw new IllegalArgumentException(USER_FORM);
         }
@@ -61,7 +61,7 @@ final class NameRules {
     }
 
     /** Parses a {@linkplain #isHostAddress host address}; {@code accepted} describes a valid value in the error. */
-    static IpAddress hostAddress(String text, String accepted) {
+    static IpAddress parseHostAddress(String text, String accepted) {
         IpAddress address = IpAddress.parse(text);
         if (!isHostAddress(address)) {
             throw new HoconSection.OutOfRangeException(accepted);

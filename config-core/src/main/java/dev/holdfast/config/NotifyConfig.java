@@ -19,7 +19,7 @@ import java.util.stream.Stream;
  * @param backup the hooks for entering BACKUP
  * @param fault the hooks for entering FAULT
  * @param stop the hooks for stopping the instance
- * @param longestWait how long after its transition a hook waits for the previous hook before both run
+ * @param maxWait how long after its transition a hook waits for the previous hook before both run
  *     concurrently
  * @param priorityChanges whether changes of the effective priority are also written to {@link VrrpConfig#fifo()}
  * @param rivalGone the hooks that run on a MASTER after a second MASTER has stepped down
@@ -30,14 +30,14 @@ public record NotifyConfig(
         List<Hook> backup,
         List<Hook> fault,
         List<Hook> stop,
-        Duration longestWait,
+        Duration maxWait,
         boolean priorityChanges,
         List<Hook> rivalGone) {
-    /** The default of {@link #longestWait()}, which lets a typical hook start or stop a service. */
+    /** The default of {@link #maxWait()}, which lets a typical hook start or stop a service. */
     public static final Duration DEFAULT_WAIT = Duration.ofSeconds(2);
 
     /** The configuration without any hooks. */
-    public static final NotifyConfig NONE =
+    public static final NotifyConfig EMPTY =
             new NotifyConfig(List.of(), List.of(), List.of(), List.of(), List.of(), DEFAULT_WAIT, false, List.of());
 
     public NotifyConfig {
@@ -51,7 +51,7 @@ public record NotifyConfig(
 
     /** Returns a copy that does or does not report priority changes. */
     public NotifyConfig withPriorityChanges(boolean enabled) {
-        return new NotifyConfig(any, master, backup, fault, stop, longestWait, enabled, rivalGone);
+        return new NotifyConfig(any, master, backup, fault, stop, maxWait, enabled, rivalGone);
     }
 
     /** Returns the hooks of all events. */

@@ -36,26 +36,26 @@ final class PeersReader {
 
     /** Reads the section. The virtual addresses move between hosts, so they are rejected as seeds. */
     PeersConfig read(HoconSection peers, Set<IpAddress> virtualAddresses) {
-        InetSocketAddress listen = peers.scalar("listen", SocketAddresses.LISTEN_FORM, SocketAddresses::listen)
-                .orElseGet(() -> SocketAddresses.listen("0.0.0.0:" + PeersConfig.PORT));
+        InetSocketAddress listen = peers.readOptional("listen", SocketAddresses.LISTEN_FORM, SocketAddresses::parse)
+                .orElseGet(() -> SocketAddresses.parse("0.0.0.0:" + PeersConfig.DEFAULT_PORT));
         List<ClusterSecret> secrets = readSecrets(peers);
         List<InetSocketAddress> seeds = readSeeds(peers, listen.getPort(), virtualAddresses);
-        HoldfastConfig.SignAdverts signAdverts = peers.choice(
+        HoldfastConfig.SignAdverts signAdverts = peers.readEnum(
                 "sign-adverts", List.of(HoldfastConfig.SignAdverts.values()), HoldfastConfig.SignAdverts.AUTO);
         if (!peers.has("secret") && signAdverts == HoldfastConfig.SignAdverts.ALWAYS) {
-            report.fault(
+            report.addFault(
                     FaultReason.MISSING, peers.path("secret"), "", "secret { file = PATH }, to sign the adverts with");
         }
         long distinctKeyIds =
                 secrets.stream().map(ClusterSecret::advertKeyId).distinct().count();
         if (distinctKeyIds < secrets.size()) {
-            report.fault(
+            report.addFault(
                     FaultReason.CONFLICT,
                     peers.path("other-secrets"),
                     "",
                     "another new token: by chance, two of these give the adverts' keys the same id");
         }
-        peers.finish();
+        peers.rejectUnknownKeys();
         return new PeersConfig(listen, secrets, seeds, signAdverts);
     }
 
@@ -67,23 +67,23 @@ final class PeersReader {
         if (hasSecret) {
             readSecret(ownSecret).ifPresent(secrets::add);
         }
-        List<HoconSection.Placed<ClusterSecret>> otherSecrets =
-                peers.secretList("other-secrets", OTHER_SECRETS_FORM, this::readSecret);
+        List<HoconSection.ListItem<ClusterSecret>> otherSecrets =
+                peers.readSecretList("other-secrets", OTHER_SECRETS_FORM, this::readSecret);
         if (!hasSecret && peers.has("other-secrets")) {
-            report.fault(
+            report.addFault(
                     FaultReason.MISSING,
                     peers.path("secret"),
                     "",
                     "secret { file = PATH }, which this agent uses to authenticate itself");
         }
         if (otherSecrets.size() > MAX_OTHER_SECRETS) {
-            report.fault(
+            report.addFault(
                     FaultReason.OUT_OF_RANGE,
                     peers.path("other-secrets"),
                     otherSecrets.size() + " secrets",
                     OTHER_SECRETS_FORM);
         }
-        for (HoconSection.Placed<ClusterSecret> other : otherSecrets) {
+        for (HoconSection.ListItem<ClusterSecret> other : otherSecrets) {
             if (!secrets.contains(other.value())) {
                 secrets.add(other.value());
             }
@@ -95,14 +95,14 @@ final class PeersReader {
     private List<InetSocketAddress> readSeeds(HoconSection peers, int defaultPort, Set<IpAddress> virtualAddresses) {
         List<InetSocketAddress> seeds = new ArrayList<>();
         Set<InetSocketAddress> distinctSeeds = new HashSet<>();
-        for (HoconSection.Placed<InetSocketAddress> item :
-                peers.list("seeds", SEEDS_FORM, text -> parseSeed(text, defaultPort))) {
+        for (HoconSection.ListItem<InetSocketAddress> item :
+                peers.readList("seeds", SEEDS_FORM, text -> parseSeed(text, defaultPort))) {
             InetSocketAddress seed = item.value();
             if (virtualAddresses.contains(IpAddress.of(seed.getAddress().getAddress()))) {
-                report.fault(
+                report.addFault(
                         FaultReason.CONFLICT, item.path(), seed.getAddress().getHostAddress(), SEEDS_FORM);
             } else if (!distinctSeeds.add(seed)) {
-                report.fault(
+                report.addFault(
                         FaultReason.DUPLICATE, item.path(), seed.getAddress().getHostAddress(), "each agent once");
             } else {
                 seeds.add(seed);
@@ -112,7 +112,7 @@ final class PeersReader {
     }
 
     private static InetSocketAddress parseSeed(String text, int defaultPort) {
-        InetSocketAddress seed = SocketAddresses.peer(text, defaultPort);
+        InetSocketAddress seed = SocketAddresses.parseWithDefaultPort(text, defaultPort);
         if (!NameRules.isHostAddress(IpAddress.of(seed.getAddress().getAddress()))) {
             throw new HoconSection.OutOfRangeException(SEEDS_FORM);
         }
@@ -120,19 +120,19 @@ final class PeersReader {
     }
 
     private Optional<ClusterSecret> readSecret(HoconSection section) {
-        return secretFiles.locate(section).flatMap(this::loadSecret);
+        return secretFiles.readLocation(section).flatMap(this::loadSecret);
     }
 
     private Optional<ClusterSecret> loadSecret(SecretFileReader.Location location) {
         if (location.isFile() && !location.name().startsWith("/")) {
             // Hide the value: it may be the secret itself.
-            report.fault(FaultReason.UNREADABLE, location.key(), ConfigFault.HIDDEN, SecretFileReader.FILE_FORM);
+            report.addFault(FaultReason.UNREADABLE, location.key(), ConfigFault.HIDDEN, SecretFileReader.FILE_FORM);
             return Optional.empty();
         }
         try {
-            return secretFiles.text(location, PLACEHOLDER_SECRET).map(ClusterSecret::parse);
+            return secretFiles.read(location, PLACEHOLDER_SECRET).map(ClusterSecret::parse);
         } catch (IllegalArgumentException e) {
-            report.fault(FaultReason.OUT_OF_RANGE, location.key(), "", ClusterSecret.ACCEPTED);
+            report.addFault(FaultReason.OUT_OF_RANGE, location.key(), "", ClusterSecret.FORMAT_DESCRIPTION);
             return Optional.empty();
         }
     }

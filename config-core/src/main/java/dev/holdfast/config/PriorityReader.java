@@ -36,24 +36,24 @@ final class PriorityReader {
 
     /** Returns this host's priority, 1..255. */
     int read(HoconSection instance) {
-        int defaultPriority = instance.integer("priority", MIN_PRIORITY, MAX_PRIORITY, DEFAULT);
+        int defaultPriority = instance.readInt("priority", MIN_PRIORITY, MAX_PRIORITY, DEFAULT);
         HoconSection priorities = instance.section("priorities");
         Map<String, Integer> byNode = new TreeMap<>();
         for (String name : priorities.keys()) {
-            byNode.put(name, priorities.integer(name, MIN_PRIORITY, MAX_PRIORITY, defaultPriority));
+            byNode.put(name, priorities.readInt(name, MIN_PRIORITY, MAX_PRIORITY, defaultPriority));
         }
         prioritiesByInstance.put(instance.path(), byNode);
         if (byNode.isEmpty()) {
             return defaultPriority;
         }
         if (Set.copyOf(byNode.values()).size() < byNode.size()) {
-            report.warn(
+            report.addWarning(
                     WarningReason.EQUAL_PRIORITIES,
                     instance.path("priorities"),
                     "two nodes have the same priority; which of them is MASTER then depends on their addresses");
         }
         if (!byNode.containsKey(node)) {
-            report.warn(
+            report.addWarning(
                     WarningReason.NODE_WITHOUT_PRIORITY,
                     instance.path("priorities"),
                     "this node, " + node + ", is not one of " + String.join(", ", byNode.keySet())
@@ -86,7 +86,7 @@ final class PriorityReader {
         PriorityRange secondRange = new PriorityRange(second.getValue(), weights);
         Optional<String> explanation =
                 highestRange.neverFallsBelow(highest.getKey(), secondRange, second.getKey(), preempt);
-        explanation.ifPresent(text -> report.warn(
+        explanation.ifPresent(text -> report.addWarning(
                 WarningReason.WEIGHT_TOO_SMALL,
                 instance.path("priorities"),
                 "a failed check can never move the address: " + text));

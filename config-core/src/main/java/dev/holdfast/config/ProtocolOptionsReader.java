@@ -35,24 +35,25 @@ final class ProtocolOptionsReader {
     }
 
     ProtocolOptions read(HoconSection section) {
-        boolean strict = section.bool("strict", false);
-        boolean skipAddressCheck = section.bool("skip-check-adv-addr", false);
-        boolean lowerPriorityNoAdvert = section.bool("lower-prio-no-advert", RivalPolicy.USUAL.lowerPriorityNoAdvert());
+        boolean strict = section.readBoolean("strict", false);
+        boolean skipAddressCheck = section.readBoolean("skip-check-adv-addr", false);
+        boolean lowerPriorityNoAdvert =
+                section.readBoolean("lower-prio-no-advert", RivalPolicy.USUAL.lowerPriorityNoAdvert());
         // In the RFCs, a MASTER that receives a higher priority sends no final advert, so strict mode forbids one.
         boolean higherPrioritySendAdvert =
-                section.bool("higher-prio-send-advert", RivalPolicy.USUAL.higherPrioritySendAdvert() && !strict);
+                section.readBoolean("higher-prio-send-advert", RivalPolicy.USUAL.higherPrioritySendAdvert() && !strict);
         if (strict && higherPrioritySendAdvert) {
             reportStrictViolation(section, "higher-prio-send-advert", "true", "false");
         }
         return new ProtocolOptions(
                 new RivalPolicy(lowerPriorityNoAdvert, higherPrioritySendAdvert),
                 new ReceiveChecks(strict, skipAddressCheck),
-                section.integer(
+                section.readInt(
                         "down-timer-adverts",
                         1,
                         RouterSettings.MAX_DOWN_TIMER_ADVERTS,
                         RouterSettings.DEFAULT_DOWN_TIMER_ADVERTS),
-                section.bool("v3-checksum-as-v2", false));
+                section.readBoolean("v3-checksum-as-v2", false));
     }
 
     /** Reports the settings of an instance that strict mode forbids, like keepalived's {@code vrrp_strict}. */
@@ -78,6 +79,6 @@ final class ProtocolOptionsReader {
     }
 
     private void reportStrictViolation(HoconSection section, String key, String value, String accepted) {
-        report.fault(FaultReason.CONFLICT, section.path(key), value, accepted + STRICT_MODE_SUFFIX);
+        report.addFault(FaultReason.CONFLICT, section.path(key), value, accepted + STRICT_MODE_SUFFIX);
     }
 }

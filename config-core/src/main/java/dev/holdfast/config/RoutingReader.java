@@ -1,6 +1,6 @@
 package dev.holdfast.config;
 
-import dev.holdfast.config.HoconSection.Placed;
+import dev.holdfast.config.HoconSection.ListItem;
 import dev.holdfast.vrrp.engine.spec.Routing;
 import dev.holdfast.vrrp.engine.spec.VirtualRoute;
 import dev.holdfast.vrrp.engine.spec.VirtualRule;
@@ -18,11 +18,11 @@ final class RoutingReader {
     private RoutingReader() {}
 
     static Routing read(HoconSection instance) {
-        List<Placed<VirtualRoute>> routes =
-                instance.list("routes", ROUTES_FORM, withParserReason("a route", VirtualRoute::parse));
-        List<Placed<VirtualRule>> rules =
-                instance.list("rules", RULES_FORM, withParserReason("a rule", VirtualRule::parse));
-        return new Routing(Placed.values(routes), Placed.values(rules));
+        List<ListItem<VirtualRoute>> routes =
+                instance.readList("routes", ROUTES_FORM, withParserReason("a route", VirtualRoute::parse));
+        List<ListItem<VirtualRule>> rules =
+                instance.readList("rules", RULES_FORM, withParserReason("a rule", VirtualRule::parse));
+        return new Routing(ListItem.values(routes), ListItem.values(rules));
     }
 
     /** Wraps a parser so that the fault includes the parser's own message. The full syntax is too long to show. */

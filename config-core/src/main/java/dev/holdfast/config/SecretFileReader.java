@@ -57,12 +57,12 @@ final class SecretFileReader {
     record Location(String key, boolean isFile, String name) {}
 
     /** Reads a section that must have exactly one of {@code file} and {@code credential}; empty if it is invalid. */
-    Optional<Location> locate(HoconSection section) {
-        Optional<String> file = section.scalar("file", FILE_FORM, text -> text);
-        Optional<String> credential = section.scalar("credential", CREDENTIAL_FORM, text -> text);
-        section.finish();
+    Optional<Location> readLocation(HoconSection section) {
+        Optional<String> file = section.readOptional("file", FILE_FORM, text -> text);
+        Optional<String> credential = section.readOptional("credential", CREDENTIAL_FORM, text -> text);
+        section.rejectUnknownKeys();
         if (file.isPresent() == credential.isPresent()) {
-            report.fault(FaultReason.CONFLICT, section.path(), "", "one of file and credential");
+            report.addFault(FaultReason.CONFLICT, section.path(), "", "one of file and credential");
             return Optional.empty();
         }
         return Optional.of(location(section, file, credential));
@@ -80,19 +80,19 @@ final class SecretFileReader {
      *
      * @param placeholder the result for an inaccessible secret when the configuration is only validated
      */
-    Optional<String> text(Location location, String placeholder) {
+    Optional<String> read(Location location, String placeholder) {
         try {
             return Optional.of(location.isFile() ? readPrivateFile(location.name()) : readCredential(location.name()));
         } catch (UnreadableException e) {
             if (e.agentMayRead && secretsOptional) {
-                report.warn(
+                report.addWarning(
                         WarningReason.KEY_MISSING,
                         location.key(),
                         location.name() + " can't be read here, and without it the agent does not start; accepted: "
                                 + e.accepted);
                 return Optional.of(placeholder);
             }
-            report.fault(FaultReason.UNREADABLE, location.key(), location.name(), e.accepted);
+            report.addFault(FaultReason.UNREADABLE, location.key(), location.name(), e.accepted);
             return Optional.empty();
         }
     }

@@ -74,7 +74,7 @@ public final class SharedSettings {
     }
 
     /**
-     * Parses the {@link #text()} received from a member. Includes are rejected and host-specific keys are removed,
+     * Parses the {@link #toHocon()} received from a member. Includes are rejected and host-specific keys are removed,
      * so the sender cannot choose this host's secrets or Docker socket.
      */
     public static SharedSettings parse(String text) throws ConfigException {
@@ -82,14 +82,14 @@ public final class SharedSettings {
     }
 
     /** Returns a {@code KEY = VALUE} line for each setting that would let the sender act as root on this host. */
-    public List<String> commands() {
+    public List<String> describePrivilegedSettings() {
         return privilegedPaths().stream()
                 .map(path -> path + " = " + settings.getValue(path).render(ConfigRenderOptions.concise()))
                 .toList();
     }
 
-    /** Returns a copy without the settings that {@link #commands()} lists. */
-    public SharedSettings withoutCommands() {
+    /** Returns a copy without the settings that {@link #describePrivilegedSettings()} lists. */
+    public SharedSettings withoutPrivilegedSettings() {
         return without(privilegedPaths());
     }
 
@@ -118,14 +118,14 @@ public final class SharedSettings {
     }
 
     private static Config parse(String text, Optional<Path> folder) throws ConfigException {
-        return HoconLoader.parse(SOURCE_NAME, text, HoconIncludes.of(SOURCE_NAME, folder))
+        return HoconLoader.parse(SOURCE_NAME, text, HoconIncluder.of(SOURCE_NAME, folder))
                 .toConfig()
                 .getConfig("holdfast");
     }
 
     /** Validates the settings and converts them into a configuration. */
     public HoldfastConfig load() throws ConfigException {
-        return HoconLoader.ofThisHost().forCheck().load(SOURCE_NAME, text()).config();
+        return HoconLoader.ofThisHost().forCheck().load(SOURCE_NAME, toHocon()).config();
     }
 
     /** Returns a host's entry in the {@code priorities} map of a VRRP instance, if there is one. */
@@ -136,7 +136,7 @@ public final class SharedSettings {
     }
 
     /** Returns a copy in which a VRRP instance has this host's interface, priority and unicast peers. */
-    public SharedSettings withRouter(String instance, String interfaceName, int priority, Transport transport) {
+    public SharedSettings withInstance(String instance, String interfaceName, int priority, Transport transport) {
         SharedSettings updated = new SharedSettings(settings.withoutPath(instancePath(instance, "priorities")))
                 .with(instancePath(instance, "interface"), interfaceName)
                 .with(instancePath(instance, "priority"), priority);
@@ -144,7 +144,7 @@ public final class SharedSettings {
             List<Object> peers =
                     unicast.peers().stream().map(SharedSettings::toConfigValue).toList();
             return updated.with(instancePath(instance, "unicast.peers"), peers);
-    }
+        }
         return updated;
     }
 
@@ -154,12 +154,7 @@ public final class SharedSettings {
         if (peer.equals(new Transport.Peer(peer.address()))) {
             return address;
         }
-        return Map.of(
-                        "address", address,
-                        "min-ttl",
-                        peer.minHopLimit(),
-                        "max-ttl",
-                        peer.maxHopLimit());
+        return Map.of("address", address, "min-ttl", peer.minHopLimit(), "max-ttl", peer.maxHopLimit());
     }
 
     private SharedSettings with(String key, Object value) {
@@ -171,10 +166,10 @@ public final class SharedSettings {
     }
 
     /** Renders the settings as HOCON. Comments are dropped, because they were written for the sending host. */
-    public String text() {
+    public String toHocon() {
         List<String> emptySections = Stream.of("peers", "alerts")
-                        .filter(key -> settings.hasPath(key) && Map.of().equals(settings.getAnyRef(key)))
-                        .toList();
+                .filter(key -> settings.hasPath(key) && Map.of().equals(settings.getAnyRef(key)))
+                .toList();
         return without(emptySections)
                 .settings
                 .atKey("holdfast")

@@ -22,17 +22,17 @@ final class SocketAddresses {
     private SocketAddresses() {}
 
     /** Parses a literal IP address with a mandatory port. */
-    static InetSocketAddress listen(String text) {
+    static InetSocketAddress parse(String text) {
         Matcher matcher = WITH_PORT.matcher(text);
         if (!matcher.matches()) {
             throw new IllegalArgumentException(text);
         }
         String host = matcher.group(1) == null ? matcher.group(2) : matcher.group(1);
-        int port = port(matcher.group(3));
+        int port = parsePort(matcher.group(3));
         return new InetSocketAddress(IpAddress.parse(host).toInetAddress(), port);
     }
 
-    static int port(String digits) {
+    static int parsePort(String digits) {
         int port = Integer.parseInt(digits);
         if (port < 1 || port > MAX_PORT) {
             throw new HoconSection.OutOfRangeException("a port 1..65535");
@@ -41,16 +41,16 @@ final class SocketAddresses {
     }
 
     /** Parses a literal IP address with an optional port. */
-    static InetSocketAddress peer(String text, int defaultPort) {
+    static InetSocketAddress parseWithDefaultPort(String text, int defaultPort) {
         if (WITH_PORT.matcher(text).matches()) {
-            return listen(text);
+            return parse(text);
         }
         Matcher bracketed = BRACKETED.matcher(text);
         String host = bracketed.matches() ? bracketed.group(1) : text;
         return new InetSocketAddress(IpAddress.parse(host).toInetAddress(), defaultPort);
     }
 
-    static String dnsName(String text) {
+    static String validateDnsName(String text) {
         if (!text.matches("[A-Za-z0-9_][A-Za-z0-9._-]{0,253}")) {
             throw new IllegalArgumentException();
         }

@@ -42,48 +42,48 @@ final class SwarmReader {
     /**
      * Reads the section. Virtual addresses move between hosts, so they are rejected wherever a fixed one is needed.
      */
-    SwarmConfig swarm(HoconSection swarm, boolean enabled, Set<IpAddress> virtualAddresses) {
+    SwarmConfig read(HoconSection swarm, boolean enabled, Set<IpAddress> virtualAddresses) {
         Set<InetAddress> vips =
                 virtualAddresses.stream().map(IpAddress::toInetAddress).collect(Collectors.toSet());
         String acceptedHost = "unix:///PATH, the socket of this host's Docker";
-        Optional<URI> configured = swarm.scalar("docker-host", acceptedHost, SwarmReader::parseDockerHost);
+        Optional<URI> configured = swarm.readOptional("docker-host", acceptedHost, SwarmReader::parseDockerHost);
         URI dockerHost = configured.orElseGet(() -> readDockerHostFromEnvironment(swarm, acceptedHost));
 
         String acceptedAddress = "an address of this host itself, never a virtual address";
-        Optional<InetAddress> advertise = swarm.scalar(
+        Optional<InetAddress> advertise = swarm.readOptional(
                 "advertise-address",
                 acceptedAddress,
-                text -> NameRules.hostAddress(text, acceptedAddress).toInetAddress());
+                text -> NameRules.parseHostAddress(text, acceptedAddress).toInetAddress());
         advertise
                 .filter(vips::contains)
-                .ifPresent(address -> report.fault(
+                .ifPresent(address -> report.addFault(
                         FaultReason.CONFLICT,
                         swarm.path("advertise-address"),
                         address.getHostAddress(),
                         acceptedAddress));
         HealConfig heal = readHeal(swarm.section("heal"), vips, dockerHost.equals(SwarmConfig.DEFAULT_DOCKER_HOST));
-        swarm.finish();
+        swarm.rejectUnknownKeys();
         return new SwarmConfig(enabled, dockerHost, advertise.orElse(null), heal, vips);
     }
 
     private HealConfig readHeal(HoconSection heal, Set<InetAddress> vips, boolean isDefaultSocket) {
         HealConfig defaults = HealConfig.defaults();
-        HealMode policy = heal.choice("policy", List.of(HealMode.values()), defaults.mode());
-        Duration hold = heal.duration("hold", MIN_HOLD, HOUR, defaults.hold());
-        List<HoconSection.Placed<Witness>> witnesses =
-                heal.list("witnesses", WITNESSES_FORM, text -> witness(text, vips));
+        HealMode policy = heal.readEnum("policy", List.of(HealMode.values()), defaults.mode());
+        Duration hold = heal.readDuration("hold", MIN_HOLD, HOUR, defaults.hold());
+        List<HoconSection.ListItem<Witness>> witnesses =
+                heal.readList("witnesses", WITNESSES_FORM, text -> parseWitness(text, vips));
         HoconSection backoff = heal.section("backoff");
-        Duration maxBackoff = backoff.duration("max", defaults.backoffMin(), HOUR, defaults.backoffMax());
-        backoff.finish();
-        Duration bootGrace = heal.duration("boot-grace", Duration.ZERO, HOUR, defaults.bootGrace());
-        Duration patience = heal.duration("patience", Duration.ZERO, DAY, defaults.patience());
+        Duration maxBackoff = backoff.readDuration("max", defaults.backoffMin(), HOUR, defaults.backoffMax());
+        backoff.rejectUnknownKeys();
+        Duration bootGrace = heal.readDuration("boot-grace", Duration.ZERO, HOUR, defaults.bootGrace());
+        Duration patience = heal.readDuration("patience", Duration.ZERO, DAY, defaults.patience());
         List<String> restartCommand = readRestartCommand(heal, isDefaultSocket);
-        RejoinMode rejoin = heal.choice("rejoin", List.of(RejoinMode.values()), defaults.rejoin());
-        heal.finish();
+        RejoinMode rejoin = heal.readEnum("rejoin", List.of(RejoinMode.values()), defaults.rejoin());
+        heal.rejectUnknownKeys();
         return new HealConfig(
                 policy,
                 hold,
-                HoconSection.Placed.values(witnesses),
+                HoconSection.ListItem.values(witnesses),
                 defaults.backoffMin(),
                 maxBackoff,
                 bootGrace,
@@ -102,7 +102,7 @@ final class SwarmReader {
                 || Files.isExecutable(Path.of(HealConfig.RESTART_BY_SYSTEMD.getFirst()));
         // A Docker daemon on a non-default socket has a different systemd unit, or none.
         List<String> defaultRestart = isDefaultSocket && hasSystemd ? HealConfig.RESTART_BY_SYSTEMD : List.of();
-        return heal.command("restart-engine").map(Command::argv).orElse(defaultRestart);
+        return heal.readCommand("restart-engine").map(Command::argv).orElse(defaultRestart);
     }
 
     private URI readDockerHostFromEnvironment(HoconSection swarm, String accepted) {
@@ -111,7 +111,7 @@ final class SwarmReader {
             return parseDockerHost(host);
         } catch (IllegalArgumentException e) {
             if (!swarm.has("docker-host")) {
-                report.fault(
+                report.addFault(
                         FaultReason.MALFORMED,
                         swarm.path("docker-host") + " (from the environment's DOCKER_HOST)",
                         host.contains("@") ? ConfigFault.HIDDEN : host,
@@ -139,7 +139,7 @@ final class SwarmReader {
      *
      * @throws IllegalArgumentException if the text is invalid or names one of the virtual addresses
      */
-    static Witness witness(String text, Set<InetAddress> vips) {
+    static Witness parseWitness(String text, Set<InetAddress> vips) {
         Witness witness = Witness.parse(text);
         if (witness == null) {
             throw new IllegalArgumentException(WITNESSES_FORM);

@@ -112,11 +112,11 @@ public sealed interface TrackerConfig {
          * An HTTP GET that must return a complete response with an accepted status. Redirects are not followed.
          *
          * @param url an http or https URL without user information
-         * @param lowest the lowest accepted status code
-         * @param highest the highest accepted status code
+         * @param minStatus the lowest accepted status code
+         * @param maxStatus the highest accepted status code
          * @param tlsVerify whether the certificate must be valid and match the URL's host
          */
-        public record Http(URI url, int lowest, int highest, boolean tlsVerify) implements Target {}
+        public record Http(URI url, int minStatus, int maxStatus, boolean tlsVerify) implements Target {}
 
         /**
          * A TCP port that must accept a connection.

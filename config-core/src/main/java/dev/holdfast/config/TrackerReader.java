@@ -1,6 +1,6 @@
 package dev.holdfast.config;
 
-import dev.holdfast.config.HoconSection.Placed;
+import dev.holdfast.config.HoconSection.ListItem;
 import dev.holdfast.config.TrackConfig.SwarmTracking;
 import dev.holdfast.config.TrackConfig.TrackerReference;
 import dev.holdfast.config.TrackerConfig.CheckConfig;
@@ -30,7 +30,7 @@ import java.util.stream.Stream;
 
 /**
  * Reads the trackers: the health checks that are defined under {@code holdfast.vrrp} (see
- * {@link TrackerConfig}). The constructor reads the definitions. {@link #track} then resolves the references to
+ * {@link TrackerConfig}). The constructor reads the definitions. {@link #readTrack} then resolves the references to
  * them in each VRRP instance or sync group.
  */
 final class TrackerReader {
@@ -75,7 +75,7 @@ final class TrackerReader {
         readAll(vrrp, TrackerKind.PROCESS, this::readProcess);
     }
 
-    List<TrackerConfig> defined() {
+    List<TrackerConfig> definitions() {
         return trackers;
     }
 
@@ -88,67 +88,68 @@ final class TrackerReader {
     }
 
     private void readAll(HoconSection vrrp, TrackerKind kind, BiFunction<String, HoconSection, TrackerConfig> read) {
-        for (HoconSection.Named named : vrrp.named(kind.key())) {
-            NameRules.check(report, named.section().path(), named.name());
+        for (HoconSection.NamedSection named : vrrp.namedSections(kind.key())) {
+            NameRules.checkName(report, named.section().path(), named.name());
             trackers.add(read.apply(named.name(), named.section()));
-            named.section().finish();
+            named.section().rejectUnknownKeys();
         }
     }
 
     private static int readWeight(HoconSection section, TrackerKind kind, int fallback) {
         int max = maxWeight(kind);
-        return section.integer("weight", -max, max, fallback);
+        return section.readInt("weight", -max, max, fallback);
     }
 
     private ScriptConfig readScript(String name, HoconSection section) {
         section.requirePresent("command", CommandReader.ACCEPTED);
         // An invalid command is already reported. The placeholder lets us check the other keys.
-        Command command = section.command("command").orElseGet(() -> Command.of("/bin/false"));
-        Duration interval = section.duration("interval", MIN_DURATION, MAX_DURATION, SECOND);
+        Command command = section.readCommand("command").orElseGet(() -> Command.of("/bin/false"));
+        Duration interval = section.readDuration("interval", MIN_DURATION, MAX_DURATION, SECOND);
         return new ScriptConfig(
                 name,
                 command,
                 interval,
-                section.duration("timeout", MIN_DURATION, MAX_DURATION, interval),
-                section.integer("rise", 1, MAX_RISE_OR_FALL, 1),
-                section.integer("fall", 1, MAX_RISE_OR_FALL, 1),
+                section.readDuration("timeout", MIN_DURATION, MAX_DURATION, interval),
+                section.readInt("rise", 1, MAX_RISE_OR_FALL, 1),
+                section.readInt("fall", 1, MAX_RISE_OR_FALL, 1),
                 readWeight(section, TrackerKind.SCRIPT, 0),
-                section.bool("reverse", false),
-                section.choice("init", List.of(ScriptConfig.Init.values()), ScriptConfig.Init.UNKNOWN),
-                section.scalar("user", NameRules.USER_FORM, NameRules::user),
+                section.readBoolean("reverse", false),
+                section.readEnum("init", List.of(ScriptConfig.Init.values()), ScriptConfig.Init.UNKNOWN),
+                section.readOptional("user", NameRules.USER_FORM, NameRules::validateUser),
                 writers);
     }
 
     private CheckConfig readCheck(String name, HoconSection section) {
         CheckConfig.Target target = readTarget(section);
-        Duration interval = section.duration("interval", MIN_DURATION, MAX_DURATION, SECOND);
+        Duration interval = section.readDuration("interval", MIN_DURATION, MAX_DURATION, SECOND);
         return new CheckConfig(
                 name,
                 target,
                 interval,
-                section.duration("timeout", MIN_DURATION, MAX_DURATION, interval),
-                section.integer("rise", 1, MAX_RISE_OR_FALL, 1),
-                section.integer("fall", 1, MAX_RISE_OR_FALL, 1),
+                section.readDuration("timeout", MIN_DURATION, MAX_DURATION, interval),
+                section.readInt("rise", 1, MAX_RISE_OR_FALL, 1),
+                section.readInt("fall", 1, MAX_RISE_OR_FALL, 1),
                 readWeight(section, TrackerKind.CHECK, 0),
-                section.bool("reverse", false));
+                section.readBoolean("reverse", false));
     }
 
     private CheckConfig.Target readTarget(HoconSection section) {
-        Optional<URI> url = section.scalar("http", URL_FORM, TrackerReader::parseUrl);
-        Optional<InetSocketAddress> endpoint = section.scalar("tcp", ENDPOINT_FORM, TrackerReader::parseEndpoint);
-        Optional<CheckConfig.Dns> dns = section.scalar("dns", DNS_FORM, TrackerReader::parseDns);
+        Optional<URI> url = section.readOptional("http", URL_FORM, TrackerReader::parseUrl);
+        Optional<InetSocketAddress> endpoint = section.readOptional("tcp", ENDPOINT_FORM, TrackerReader::parseEndpoint);
+        Optional<CheckConfig.Dns> dns = section.readOptional("dns", DNS_FORM, TrackerReader::parseDns);
         List<String> targetKeys =
                 Stream.of("http", "tcp", "dns").filter(section::has).toList();
         if (targetKeys.size() > 1) {
-            report.fault(FaultReason.CONFLICT, section.path(targetKeys.getLast()), "", "only one of http, tcp and dns");
+            report.addFault(
+                    FaultReason.CONFLICT, section.path(targetKeys.getLast()), "", "only one of http, tcp and dns");
         } else if (targetKeys.isEmpty()) {
-            report.fault(
+            report.addFault(
                     FaultReason.MISSING, section.path("http"), "", URL_FORM + "; or tcp = HOST:PORT; or dns = NAME");
         }
         if (section.has("http")) {
-            StatusRange statuses = section.scalar("expect-status", STATUS_FORM, TrackerReader::parseStatusRange)
+            StatusRange statuses = section.readOptional("expect-status", STATUS_FORM, TrackerReader::parseStatusRange)
                     .orElse(new StatusRange(200, 399));
-            boolean tlsVerify = section.bool("tls-verify", true);
+            boolean tlsVerify = section.readBoolean("tls-verify", true);
             if (url.isPresent()) {
                 return new CheckConfig.Http(url.get(), statuses.lowest(), statuses.highest(), tlsVerify);
             }
@@ -188,7 +189,7 @@ final class TrackerReader {
         if (!matcher.matches()) {
             throw new IllegalArgumentException(ENDPOINT_FORM);
         }
-        int port = SocketAddresses.port(matcher.group(3));
+        int port = SocketAddresses.parsePort(matcher.group(3));
         return InetSocketAddress.createUnresolved(matcher.group(1) == null ? matcher.group(2) : matcher.group(1), port);
     }
 
@@ -208,11 +209,12 @@ final class TrackerReader {
     }
 
     private FileConfig readFile(String name, HoconSection section) {
-        Path path = section.required("file", PATH_FORM, TrackerReader::path).orElse(Path.of("/"));
-        Optional<Integer> initValue = section.optionalInteger("init-value", Integer.MIN_VALUE, Integer.MAX_VALUE);
-        boolean overwrite = section.bool("overwrite", false);
+        Path path = section.readRequired("file", PATH_FORM, TrackerReader::parseAbsolutePath)
+                .orElse(Path.of("/"));
+        Optional<Integer> initValue = section.readOptionalInt("init-value", Integer.MIN_VALUE, Integer.MAX_VALUE);
+        boolean overwrite = section.readBoolean("overwrite", false);
         if (overwrite && !section.has("init-value")) {
-            report.fault(FaultReason.CONFLICT, section.path("overwrite"), "true", "true only with an init-value");
+            report.addFault(FaultReason.CONFLICT, section.path("overwrite"), "true", "true only with an init-value");
         }
         return new FileConfig(
                 name,
@@ -221,10 +223,10 @@ final class TrackerReader {
                 initValue,
                 overwrite,
                 readWeight(section, TrackerKind.FILE, 1),
-                section.bool("reverse", false));
+                section.readBoolean("reverse", false));
     }
 
-    static Path path(String text) {
+    static Path parseAbsolutePath(String text) {
         try {
             Path path = Path.of(text);
             if (!path.isAbsolute() || path.getFileName() == null || text.endsWith("/")) {
@@ -238,27 +240,28 @@ final class TrackerReader {
 
     private ProcessConfig readProcess(String name, HoconSection section) {
         section.requirePresent("process", PROCESS_FORM);
-        List<String> words = section.words("process", PROCESS_FORM);
+        List<String> words = section.readWords("process", PROCESS_FORM);
         if (words.isEmpty()) {
             if (section.isEmptyList("process")) {
-                report.fault(FaultReason.MALFORMED, section.path("process"), "", PROCESS_FORM);
+                report.addFault(FaultReason.MALFORMED, section.path("process"), "", PROCESS_FORM);
             }
             // The fault is already reported. The placeholder lets us check the other keys.
             words = List.of("none");
         }
-        boolean fullCommand = section.bool("full-command", words.getFirst().startsWith("/"));
-        ParamMatch match = section.choice(
+        boolean fullCommand =
+                section.readBoolean("full-command", words.getFirst().startsWith("/"));
+        ParamMatch match = section.readEnum(
                 "param-match", List.of(ParamMatch.values()), words.size() > 1 ? ParamMatch.EXACT : ParamMatch.ANY);
-        Optional<Integer> quorumMax = section.optionalInteger("quorum-max", 0, MAX_PROCESS_COUNT);
-        int quorum = section.integer("quorum", 0, MAX_PROCESS_COUNT, Math.min(1, quorumMax.orElse(1)));
+        Optional<Integer> quorumMax = section.readOptionalInt("quorum-max", 0, MAX_PROCESS_COUNT);
+        int quorum = section.readInt("quorum", 0, MAX_PROCESS_COUNT, Math.min(1, quorumMax.orElse(1)));
         if (quorumMax.isPresent() && quorumMax.get() < quorum) {
-            report.fault(
+            report.addFault(
                     FaultReason.CONFLICT,
                     section.path("quorum-max"),
                     quorumMax.get().toString(),
                     "not less than quorum, which is " + quorum);
         }
-        Duration delay = section.duration("delay", Duration.ZERO, MAX_DELAY, Duration.ZERO);
+        Duration delay = section.readDuration("delay", Duration.ZERO, MAX_DELAY, Duration.ZERO);
         return new ProcessConfig(
                 name,
                 words,
@@ -266,23 +269,23 @@ final class TrackerReader {
                 match,
                 quorum,
                 quorumMax,
-                section.duration("interval", MIN_DURATION, MAX_DURATION, SECOND),
-                section.duration("fork-delay", Duration.ZERO, MAX_DELAY, delay),
-                section.duration("terminate-delay", Duration.ZERO, MAX_DELAY, delay),
+                section.readDuration("interval", MIN_DURATION, MAX_DURATION, SECOND),
+                section.readDuration("fork-delay", Duration.ZERO, MAX_DELAY, delay),
+                section.readDuration("terminate-delay", Duration.ZERO, MAX_DELAY, delay),
                 readWeight(section, TrackerKind.PROCESS, 0),
-                section.bool("reverse", false));
+                section.readBoolean("reverse", false));
     }
 
     /** Reads the {@code track} section of an instance or a group. */
-    TrackConfig track(HoconSection section) {
+    TrackConfig readTrack(HoconSection section) {
         List<TrackerReference> scripts = readReferences(section, TrackerKind.SCRIPT);
         List<TrackerReference> checks = readReferences(section, TrackerKind.CHECK);
         List<TrackerReference> files = readReferences(section, TrackerKind.FILE);
         List<TrackerReference> processes = readReferences(section, TrackerKind.PROCESS);
         List<TrackerReference> interfaces = readInterfaces(section);
-        Optional<SwarmTracking> swarm = section.scalar("swarm", "auto, on or off", this::parseSwarmTracking)
+        Optional<SwarmTracking> swarm = section.readOptional("swarm", "auto, on or off", this::parseSwarmTracking)
                 .flatMap(tracking -> tracking);
-        section.finish();
+        section.rejectUnknownKeys();
         return new TrackConfig(scripts, interfaces, checks, files, processes, swarm);
     }
 
@@ -301,7 +304,7 @@ final class TrackerReader {
         List<String> names = candidates.stream().map(TrackerConfig::name).toList();
         List<TrackerReference> tracked = new ArrayList<>();
         Set<String> listedNames = new HashSet<>();
-        for (Placed<Entry> entry : readEntries(section, kind)) {
+        for (ListItem<Entry> entry : readEntries(section, kind)) {
             Entry reference = entry.value();
             Optional<TrackerConfig> definition = candidates.stream()
                     .filter(candidate -> candidate.name().equals(reference.name()))
@@ -312,9 +315,10 @@ final class TrackerReader {
                         "the name of a " + kind.label() + " under holdfast.vrrp." + kind.key() + " (" + knownNames
                                 + ")"
                                 + Suggestions.didYouMean(reference.name(), names);
-                report.fault(FaultReason.DANGLING_REFERENCE, entry.path(), reference.name(), accepted);
+                report.addFault(FaultReason.DANGLING_REFERENCE, entry.path(), reference.name(), accepted);
             } else if (!listedNames.add(reference.name())) {
-                report.fault(FaultReason.DUPLICATE, entry.path(), reference.name(), "each " + kind.label() + " once");
+                report.addFault(
+                        FaultReason.DUPLICATE, entry.path(), reference.name(), "each " + kind.label() + " once");
             } else {
                 usedTrackers.add(definition.get());
                 tracked.add(new TrackerReference(
@@ -329,16 +333,16 @@ final class TrackerReader {
     private List<TrackerReference> readInterfaces(HoconSection section) {
         List<TrackerReference> interfaces = new ArrayList<>();
         Set<String> listedNames = new HashSet<>();
-        for (Placed<Entry> entry : readEntries(section, TrackerKind.INTERFACE)) {
+        for (ListItem<Entry> entry : readEntries(section, TrackerKind.INTERFACE)) {
             Entry reference = entry.value();
             try {
-                NameRules.networkInterface(reference.name());
+                NameRules.validateInterface(reference.name());
             } catch (IllegalArgumentException e) {
-                report.fault(FaultReason.MALFORMED, entry.path(), reference.name(), NameRules.INTERFACE_FORM);
+                report.addFault(FaultReason.MALFORMED, entry.path(), reference.name(), NameRules.INTERFACE_FORM);
                 continue;
             }
             if (!listedNames.add(reference.name())) {
-                report.fault(FaultReason.DUPLICATE, entry.path(), reference.name(), "each interface once");
+                report.addFault(FaultReason.DUPLICATE, entry.path(), reference.name(), "each interface once");
                 continue;
             }
             interfaces.add(new TrackerReference(
@@ -358,30 +362,30 @@ final class TrackerReader {
     private record Entry(String name, Optional<Integer> weight, Optional<Boolean> reverse) {}
 
     /** Reads a track list, in which each item is a name or an object with name, weight and reverse. */
-    private static List<Placed<Entry>> readEntries(HoconSection track, TrackerKind kind) {
+    private static List<ListItem<Entry>> readEntries(HoconSection track, TrackerKind kind) {
         int max = maxWeight(kind);
-        return track.list(
+        return track.readList(
                 kind.key(),
                 "a list of names or of { name = NAME, weight = -" + max + ".." + max + ", reverse = true or false }",
-                text -> new Entry(HoconSection.nonEmpty(text), Optional.empty(), Optional.empty()),
+                text -> new Entry(HoconSection.requireNonBlank(text), Optional.empty(), Optional.empty()),
                 item -> {
-                    Optional<String> name = item.required("name", "a name", HoconSection::nonEmpty);
-                    Optional<Integer> weight = item.optionalInteger("weight", -max, max);
-                    Optional<Boolean> reverse = item.optionalBool("reverse");
-                    item.finish();
+                    Optional<String> name = item.readRequired("name", "a name", HoconSection::requireNonBlank);
+                    Optional<Integer> weight = item.readOptionalInt("weight", -max, max);
+                    Optional<Boolean> reverse = item.readOptionalBoolean("reverse");
+                    item.rejectUnknownKeys();
                     return name.map(validName -> new Entry(validName, weight, reverse));
                 });
     }
 
     /** Warns about trackers that nothing refers to. Call this method after all {@code track} sections were read. */
-    void warnOfUnused(HoconSection vrrp) {
+    void warnAboutUnused(HoconSection vrrp) {
         for (TrackerConfig tracker : trackers) {
             if (!usedTrackers.contains(tracker)) {
                 String kind = tracker.kind().label();
                 boolean isScript = tracker.kind() == TrackerKind.SCRIPT;
-                report.warn(
+                report.addWarning(
                         isScript ? WarningReason.UNUSED_SCRIPT : WarningReason.UNUSED_TRACKER,
-                        vrrp.path(tracker.kind().key()) + "." + HoconSection.keyOf(tracker.name()),
+                        vrrp.path(tracker.kind().key()) + "." + HoconSection.quoteKey(tracker.name()),
                         "no instance tracks this " + kind + ", so it is never " + (isScript ? "run" : "checked"));
             }
         }

@@ -1,6 +1,6 @@
 package dev.holdfast.config;
 
-import dev.holdfast.config.HoconSection.Placed;
+import dev.holdfast.config.HoconSection.ListItem;
 import dev.holdfast.config.report.ConfigFault.FaultReason;
 import dev.holdfast.config.report.ConfigWarning.WarningReason;
 import dev.holdfast.vrrp.engine.spec.Transport;
@@ -48,7 +48,7 @@ final class TransportReader {
             return multicast;
         }
         if (instance.has("multicast")) {
-            report.fault(
+            report.addFault(
                     FaultReason.CONFLICT, multicastSection.path(), "{...}", "either unicast or multicast, not both");
         }
         return readUnicast(unicastSection, family, virtualAddresses);
@@ -56,49 +56,49 @@ final class TransportReader {
 
     private Transport readMulticast(HoconSection section, IpFamily family, Set<IpAddress> virtualAddresses) {
         Optional<IpAddress> source = readSource(section, family, virtualAddresses);
-        Optional<IpAddress> group = section.scalar("group", GROUP_FORM, text -> parseGroup(text, family));
-        section.finish();
+        Optional<IpAddress> group = section.readOptional("group", GROUP_FORM, text -> parseGroup(text, family));
+        section.rejectUnknownKeys();
         return new Transport.Multicast(source, group);
     }
 
     private Transport readUnicast(HoconSection section, IpFamily family, Set<IpAddress> virtualAddresses) {
         Optional<IpAddress> source = readSource(section, family, virtualAddresses);
-        List<Placed<Transport.Peer>> peers = section.list(
+        List<ListItem<Transport.Peer>> peers = section.readList(
                 "peers", PEER_FORM, text -> new Transport.Peer(parseHostAddress(text)), this::readPeerObject);
-        int hopLimit = section.integer("ttl", 1, MAX_HOP_LIMIT, Advertisement.HOP_LIMIT);
-        boolean peersOnly = section.bool("peers-only", true);
-        boolean oldChecksum = section.bool("old-checksum", false);
-        section.finish();
+        int hopLimit = section.readInt("ttl", 1, MAX_HOP_LIMIT, Advertisement.HOP_LIMIT);
+        boolean peersOnly = section.readBoolean("peers-only", true);
+        boolean oldChecksum = section.readBoolean("old-checksum", false);
+        section.rejectUnknownKeys();
         Set<IpAddress> distinctPeers = new HashSet<>();
-        for (Placed<Transport.Peer> item : peers) {
+        for (ListItem<Transport.Peer> item : peers) {
             IpAddress peer = item.value().address();
             if (peer.family() != family
                     || virtualAddresses.contains(peer)
                     || source.filter(peer::equals).isPresent()) {
-                report.fault(FaultReason.CONFLICT, item.path(), peer.toString(), PEER_FORM);
+                report.addFault(FaultReason.CONFLICT, item.path(), peer.toString(), PEER_FORM);
             } else if (!distinctPeers.add(peer)) {
-                report.fault(FaultReason.DUPLICATE, item.path(), peer.toString(), "each peer once");
+                report.addFault(FaultReason.DUPLICATE, item.path(), peer.toString(), "each peer once");
             }
         }
         if (!section.has("peers") || section.isEmptyList("peers")) {
-            report.warn(
+            report.addWarning(
                     WarningReason.NO_PEERS,
                     section.path("peers"),
                     "unicast without peers: the instance stays unicast, receives no adverts and becomes MASTER");
         }
-        return new Transport.Unicast(source, Placed.values(peers), hopLimit, peersOnly, oldChecksum);
+        return new Transport.Unicast(source, ListItem.values(peers), hopLimit, peersOnly, oldChecksum);
     }
 
     /** Reads a peer that is written as an object. Without a TTL range, only 255 (no router in between) is accepted. */
     private Optional<Transport.Peer> readPeerObject(HoconSection section) {
         Optional<IpAddress> address =
-                section.required("address", "the address of a host", TransportReader::parseHostAddress);
+                section.readRequired("address", "the address of a host", TransportReader::parseHostAddress);
         boolean hasTtlRange = section.has("min-ttl") || section.has("max-ttl");
-        int min = section.integer("min-ttl", 0, MAX_HOP_LIMIT, hasTtlRange ? 0 : MAX_HOP_LIMIT);
-        int max = section.integer("max-ttl", 0, MAX_HOP_LIMIT, MAX_HOP_LIMIT);
-        section.finish();
+        int min = section.readInt("min-ttl", 0, MAX_HOP_LIMIT, hasTtlRange ? 0 : MAX_HOP_LIMIT);
+        int max = section.readInt("max-ttl", 0, MAX_HOP_LIMIT, MAX_HOP_LIMIT);
+        section.rejectUnknownKeys();
         if (min > max) {
-            report.fault(
+            report.addFault(
                     FaultReason.CONFLICT,
                     section.path("max-ttl"),
                     Integer.toString(max),
@@ -109,10 +109,10 @@ final class TransportReader {
     }
 
     private Optional<IpAddress> readSource(HoconSection section, IpFamily family, Set<IpAddress> virtualAddresses) {
-        Optional<IpAddress> source = section.scalar("source", SOURCE_FORM, TransportReader::parseHostAddress);
+        Optional<IpAddress> source = section.readOptional("source", SOURCE_FORM, TransportReader::parseHostAddress);
         source.filter(address -> address.family() != family || virtualAddresses.contains(address))
                 .ifPresent(address ->
-                        report.fault(FaultReason.CONFLICT, section.path("source"), address.toString(), SOURCE_FORM));
+                        report.addFault(FaultReason.CONFLICT, section.path("source"), address.toString(), SOURCE_FORM));
         return source;
     }
 
@@ -128,6 +128,6 @@ final class TransportReader {
     }
 
     private static IpAddress parseHostAddress(String text) {
-        return NameRules.hostAddress(text, "the address of a host");
+        return NameRules.parseHostAddress(text, "the address of a host");
     }
 }

@@ -23,15 +23,15 @@ import java.util.stream.Stream;
 
 /**
  * A file, directory or symbolic link through which a non-root user can change what a command executes. If the
- * agent ran that command as root, the user could become root. {@link #of} searches for such a path, and the
+ * agent ran that command as root, the user could become root. {@link #find} searches for such a path, and the
  * configured {@link ScriptWritePolicy} decides whether the command still runs.
  *
  * @param path the writable path
- * @param who the class of users who can change the path
- * @param text a sentence that describes the problem, without a period
+ * @param writers the class of users who can change the path
+ * @param description a sentence that describes the problem, without a period
  * @param remedy advice or a shell command that fixes the problem
  */
-public record UnsafeScriptPath(Path path, ScriptWritePolicy who, String text, String remedy) {
+public record UnsafeScriptPath(Path path, ScriptWritePolicy writers, String description, String remedy) {
     /** The PATH for scripts: the absolute directories of this process's PATH, followed by the standard directories. */
     public static final String SEARCH_PATH = Pattern.compile(":")
             .splitAsStream(System.getenv().getOrDefault("PATH", "")
@@ -67,16 +67,16 @@ public record UnsafeScriptPath(Path path, ScriptWritePolicy who, String text, St
     private static final int S_IWOTH = 0002;
 
     /** Describes the problem, and whether the program still runs as root under the given policy. */
-    public String consequence(ScriptWritePolicy policy) {
-        return text + (policy.accept(who) ? ", which runs as root" : ", so it does not run as root");
+    public String describeConsequence(ScriptWritePolicy policy) {
+        return description + (policy.permits(writers) ? ", which runs as root" : ", so it does not run as root");
     }
 
     /** Returns the unsafe path that the most users can change; empty if only root can change what the command runs. */
-    public static Optional<UnsafeScriptPath> of(Command command) {
+    public static Optional<UnsafeScriptPath> find(Command command) {
         return listPrograms(command)
                 .flatMap(program -> withInterpreters(program, MAX_INTERPRETERS))
                 .flatMap(UnsafeScriptPath::checkPathComponents)
-                .max(Comparator.comparing(UnsafeScriptPath::who));
+                .max(Comparator.comparing(UnsafeScriptPath::writers));
     }
 
     /**
@@ -281,7 +281,7 @@ public record UnsafeScriptPath(Path path, ScriptWritePolicy who, String text, St
         EVERYBODY;
 
         /** Returns whether this policy lets a program run as root although the given class of users can change it. */
-        public boolean accept(ScriptWritePolicy writers) {
+        public boolean permits(ScriptWritePolicy writers) {
             return writers.compareTo(this) <= 0;
         }
     }

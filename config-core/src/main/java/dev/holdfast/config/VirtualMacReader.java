@@ -30,8 +30,8 @@ final class VirtualMacReader {
     /** Returns the virtual MAC of the named instance; empty if the instance uses none. */
     Optional<VirtualMac> read(
             HoconSection section, String instance, IpFamily family, int virtualRouterId, Transport transport) {
-        if (!section.holdsObject(KEY)) {
-            if (!section.bool(KEY, false)) {
+        if (!section.isObject(KEY)) {
+            if (!section.readBoolean(KEY, false)) {
                 return Optional.empty();
             }
             return Optional.of(new VirtualMac(
@@ -40,17 +40,17 @@ final class VirtualMacReader {
                     defaultTransmit(transport)));
         }
         HoconSection options = section.section(KEY);
-        Optional<String> name = options.scalar("name", NameRules.INTERFACE_FORM, NameRules::networkInterface);
-        Optional<Long> address = options.scalar("address", ADDRESS_FORM, VirtualMac::parseAddress);
-        Transmit transmit = options.choice("transmit", List.of(Transmit.values()), defaultTransmit(transport));
-        options.finish();
+        Optional<String> name = options.readOptional("name", NameRules.INTERFACE_FORM, NameRules::validateInterface);
+        Optional<Long> address = options.readOptional("address", ADDRESS_FORM, VirtualMac::parseAddress);
+        Transmit transmit = options.readEnum("transmit", List.of(Transmit.values()), defaultTransmit(transport));
+        options.rejectUnknownKeys();
         if (transport instanceof Transport.Unicast && transmit == Transmit.VIRTUAL) {
-            report.fault(FaultReason.CONFLICT, options.path("transmit"), "virtual", "base, for unicast adverts");
+            report.addFault(FaultReason.CONFLICT, options.path("transmit"), "virtual", "base, for unicast adverts");
         }
         name.ifPresent(interfaceName -> {
             String otherInstance = instanceByInterface.putIfAbsent(interfaceName, instance);
             if (otherInstance != null) {
-                report.fault(
+                report.addFault(
                         FaultReason.DUPLICATE,
                         options.path("name"),
                         interfaceName,

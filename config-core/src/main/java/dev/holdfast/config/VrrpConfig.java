@@ -62,7 +62,7 @@ public record VrrpConfig(
 
     /** Returns the names of the instances that have a tracker, either directly or through their group. */
     public Set<String> trackedInstances() {
-        return groupedInstances().stream()
+        return effectiveInstances().stream()
                 .filter(instance -> Stream.of(TrackerKind.values())
                         .anyMatch(kind -> !instance.track().of(kind).isEmpty()))
                 .map(InstanceConfig::name)
@@ -105,18 +105,18 @@ public record VrrpConfig(
     }
 
     /** Returns the instances, with the trackers and the priority change setting of their sync groups added. */
-    public List<InstanceConfig> groupedInstances() {
+    public List<InstanceConfig> effectiveInstances() {
         return instances.stream().map(this::withGroupSettings).toList();
     }
 
     /** Returns whether any instance tracks the health of the local Swarm node. */
     public boolean tracksSwarm() {
-        return groupedInstances().stream()
+        return effectiveInstances().stream()
                 .anyMatch(instance -> instance.track().swarm().isPresent());
     }
 
-    /** Finds one of {@link #groupedInstances} by name. */
-    public Optional<InstanceConfig> instance(String name) {
+    /** Finds one of {@link #effectiveInstances} by name. */
+    public Optional<InstanceConfig> findInstance(String name) {
         return instances.stream()
                 .filter(instance -> instance.name().equals(name))
                 .findFirst()
@@ -166,7 +166,7 @@ public record VrrpConfig(
 
     /** Returns whether any instance uses this tracker. An unused tracker never runs. */
     boolean isTracked(TrackerConfig tracker) {
-        return groupedInstances().stream()
+        return effectiveInstances().stream()
                 .flatMap(instance -> instance.track().of(tracker.kind()).stream())
                 .anyMatch(reference -> reference.name().equals(tracker.name()));
     }

@@ -41,8 +41,8 @@ public final class KeepalivedImporter {
      * @param hocon a complete Holdfast configuration; it contains the passwords of the original
      * @param warnings the settings that were dropped or changed, each with its line in the original
      */
-    public record Imported(String hocon, List<ConfigWarning> warnings) {
-        public Imported {
+    public record ImportResult(String hocon, List<ConfigWarning> warnings) {
+        public ImportResult {
             warnings = List.copyOf(warnings);
         }
 
@@ -59,16 +59,16 @@ public final class KeepalivedImporter {
      * @param configId the host name that selects keepalived's conditional {@code @name} lines
      * @throws ConfigException with all errors, at their lines of the keepalived.conf
      */
-    public static Imported importFile(Path file, String configId) throws ConfigException {
+    public static ImportResult importFile(Path file, String configId) throws ConfigException {
         Set<ConfigWarning> warnings = new LinkedHashSet<>();
         // The result may be for another host, so keep the scripts that this host can't run.
-        Imported imported = validateWithScripts(convert(file, configId, (program, user) -> {
+        ImportResult imported = validateWithScripts(convert(file, configId, (program, user) -> {
             ScriptPermissionCheck.whyCannotRun(program, user)
                     .ifPresent(reason -> warnings.add(keptScriptWarning(file, reason)));
             return Optional.empty();
         }));
         warnings.addAll(imported.warnings());
-        return new Imported(imported.hocon(), List.copyOf(warnings));
+        return new ImportResult(imported.hocon(), List.copyOf(warnings));
     }
 
     private static ConfigWarning keptScriptWarning(Path file, String reason) {
@@ -82,12 +82,12 @@ public final class KeepalivedImporter {
     }
 
     /** As {@link #importFile}, but drops the scripts that this host can't run, as keepalived does. */
-    public static Imported importForThisHost(Path file) throws ConfigException {
+    public static ImportResult importForThisHost(Path file) throws ConfigException {
         return validateWithScripts(convert(file, defaultConfigId()));
     }
 
     /** Like {@link #importFile}, for a text that does not come from a file. It can't include files. */
-    public static Imported importText(String name, String text) throws ConfigException {
+    public static ImportResult importText(String name, String text) throws ConfigException {
         return validate(ConversionResult.of(
                 name, text, new ImportContext(Optional.empty(), defaultConfigId(), Optional.empty())));
     }
@@ -124,16 +124,16 @@ public final class KeepalivedImporter {
         return HoconLoader.kernelHostName().replaceFirst("\\..*", "");
     }
 
-    private static Imported validate(ConversionResult conversion) throws ConfigException {
-        return new Imported(conversion.hocon(), loadForAnyHost(conversion).warnings());
+    private static ImportResult validate(ConversionResult conversion) throws ConfigException {
+        return new ImportResult(conversion.hocon(), loadForAnyHost(conversion).warnings());
     }
 
     /** Validates a conversion, and adds warnings about local scripts that would interfere with Holdfast. */
-    private static Imported validateWithScripts(ConversionResult conversion) throws ConfigException {
+    private static ImportResult validateWithScripts(ConversionResult conversion) throws ConfigException {
         LoadedConfig loaded = loadForAnyHost(conversion);
-        Stream<ConfigWarning> scriptWarnings = ConfigHostChecks.of(loaded, Host.ofThisHost()).stream()
+        Stream<ConfigWarning> scriptWarnings = ConfigHostChecks.run(loaded, Host.ofThisHost()).stream()
                 .filter(warning -> warning.isError() || warning.reason() == WarningReason.SCRIPT_NOT_RUN);
-        return new Imported(
+        return new ImportResult(
                 conversion.hocon(),
                 Stream.concat(loaded.warnings().stream(), scriptWarnings).toList());
     }

@@ -5,17 +5,17 @@ import dev.holdfast.peer.ClusterSecret;
 import dev.holdfast.peer.PeerChannel;
 import dev.holdfast.peer.PeerChannel.PeerState;
 import dev.holdfast.peer.PeerLimits;
-import dev.holdfast.peer.RefusalLog.PeerCounters;
-import dev.holdfast.swarm.core.cluster.SwarmObjects;
+import dev.holdfast.peer.RefusalLog.RefusalCounters;
+import dev.holdfast.swarm.core.cluster.SwarmInventory;
 import dev.holdfast.swarm.core.cluster.SwarmState;
+import dev.holdfast.swarm.core.peer.AddressReport;
 import dev.holdfast.swarm.core.peer.AgentReport;
-import dev.holdfast.swarm.core.peer.ForceNews;
+import dev.holdfast.swarm.core.peer.ForceReport;
 import dev.holdfast.swarm.core.peer.Member;
 import dev.holdfast.swarm.core.peer.MemberList;
 import dev.holdfast.swarm.core.peer.PeerReply;
 import dev.holdfast.swarm.core.peer.PeerReply.NodeStatus;
 import dev.holdfast.swarm.core.peer.PeerRequest;
-import dev.holdfast.swarm.core.peer.Serving;
 import dev.holdfast.swarm.core.peer.StateVersion;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -85,7 +85,7 @@ final class LyingAgent {
                 new InetSocketAddress(PORT),
                 List.of(ClusterSecret.parse(arguments[0])),
                 (_, request) -> liar.answer(request),
-                new PeerCounters(),
+                new RefusalCounters(),
                 PeerLimits.DEFAULT);
         channel.start();
         channel.connect(Arrays.stream(arguments[1].split(",", -1))
@@ -97,7 +97,7 @@ final class LyingAgent {
                         .filter(PeerState::connected)
                         .map(PeerState::name)
                         .filter(Objects::nonNull)
-                        .forEach(agent -> channel.ask(agent, PeerCodec.encode(lie), WITHIN));
+                        .forEach(agent -> channel.request(agent, PeerCodec.encode(lie), WITHIN));
             }
             Thread.sleep(200);
         }
@@ -117,11 +117,11 @@ final class LyingAgent {
                 false,
                 null,
                 null,
-                Serving.NONE,
+                AddressReport.EMPTY,
                 null,
                 null,
                 null,
-                ForceNews.NONE,
+                ForceReport.EMPTY,
                 0);
     }
 
@@ -137,7 +137,7 @@ final class LyingAgent {
     private String answer(String text) {
         try {
             return PeerCodec.encode(
-                    switch (PeerCodec.request(text)) {
+                    switch (PeerCodec.decodeRequest(text)) {
                         case PeerRequest.Report _ -> new PeerReply.Report(report());
                         case PeerRequest.Status _ ->
                             new PeerReply.Status(
@@ -147,10 +147,10 @@ final class LyingAgent {
                         case PeerRequest.Reach _ -> new PeerReply.Reached(true);
                         case PeerRequest.Standing _ ->
                             new PeerReply.Standing(cluster, new NodeStatus(NodeStatus.Kind.LIMBO, false));
-                        case PeerRequest.Inventory _ -> new PeerReply.Inventory(cluster, new SwarmObjects(List.of()));
+                        case PeerRequest.Inventory _ -> new PeerReply.Inventory(cluster, new SwarmInventory(List.of()));
                         default -> new PeerReply.Done("");
                     });
-        } catch (PeerCodec.UnreadableException e) {
+        } catch (PeerCodec.DecodeException e) {
             return "";
         }
     }

@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import dev.holdfast.lab.Router.Mode;
-import dev.holdfast.swarm.core.finding.Code;
+import dev.holdfast.swarm.core.finding.FindingCode;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -46,8 +46,8 @@ class MonitoringTest {
 
     @Test
     void everyFindingRaisesAnAlertOfItsSeverity(@TempDir Path folder) throws IOException {
-        String tests = Stream.of(Code.values())
-                .filter(code -> code.scope() != Code.Scope.DOCTOR)
+        String tests = Stream.of(FindingCode.values())
+                .filter(code -> code.scope() != FindingCode.Scope.DOCTOR)
                 .map(code -> """
                         - name: %1$s
                           interval: 1m
@@ -57,7 +57,7 @@ class MonitoringTest {
                         """.formatted(
                                 code.label(),
                                 code.severity().label(),
-                                code.severity() == Code.Severity.ERROR ? "critical" : "warning"))
+                                code.severity() == FindingCode.Severity.ERROR ? "critical" : "warning"))
                 .collect(Collectors.joining());
         Path file = Files.writeString(folder.resolve("errors.yml"), "rule_files: [" + RULES + "]\ntests:\n" + tests);
         assertThat(promtool("test", "rules", file.toString())).contains("SUCCESS");

@@ -54,7 +54,7 @@ class StatusPageStatesTest {
             ClusterReport cluster = ClusterReport.of(read(state, "agents", ClusterReport.Agent[].class, now), now);
             latest = new Version(
                     latest.number() + 1,
-                    ReportCodec.forPage(cluster, read(state, "history", Event[].class, now))
+                    ReportCodec.writeForPage(cluster, read(state, "history", Event[].class, now))
                             .json());
             notifyAll();
         }

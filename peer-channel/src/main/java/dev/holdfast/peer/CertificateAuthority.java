@@ -37,14 +37,14 @@ final class CertificateAuthority {
 
     private CertificateAuthority() {}
 
-    static KeyPair of(ClusterSecret secret) throws GeneralSecurityException {
+    static KeyPair deriveKeyPair(ClusterSecret secret) throws GeneralSecurityException {
         byte[] seed = derive(secret, AUTHORITY_INFO, SEED_BYTES);
         var curve = CustomNamedCurves.getByName(CURVE);
         BigInteger scalar = new BigInteger(1, seed)
                 .mod(curve.getN().subtract(BigInteger.ONE))
                 .add(BigInteger.ONE);
         var point = curve.getG().multiply(scalar).normalize();
-        ECParameterSpec parameters = parameters();
+        ECParameterSpec parameters = curveParameters();
         KeyFactory factory = KeyFactory.getInstance("EC");
         PrivateKey privateKey = factory.generatePrivate(new ECPrivateKeySpec(scalar, parameters));
         PublicKey publicKey = factory.generatePublic(new ECPublicKeySpec(
@@ -62,7 +62,7 @@ final class CertificateAuthority {
      *
      * @param serverAddress is part of the derivation, so that a hint captured at one server is useless at another
      */
-    static String knock(ClusterSecret secret, InetAddress serverAddress) {
+    static String serverNameHint(ClusterSecret secret, InetAddress serverAddress) {
         String info = HINT_INFO + HexFormat.of().formatHex(serverAddress.getAddress());
         try {
             return "k" + HexFormat.of().formatHex(derive(secret, info, HINT_BYTES));
@@ -80,7 +80,7 @@ final class CertificateAuthority {
                         .thenExpand(info.getBytes(StandardCharsets.UTF_8), length));
     }
 
-    static ECParameterSpec parameters() throws GeneralSecurityException {
+    static ECParameterSpec curveParameters() throws GeneralSecurityException {
         var algorithm = AlgorithmParameters.getInstance("EC");
         algorithm.init(new ECGenParameterSpec(CURVE));
         return algorithm.getParameterSpec(ECParameterSpec.class);

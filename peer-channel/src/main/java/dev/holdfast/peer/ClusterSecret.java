@@ -20,7 +20,7 @@ public final class ClusterSecret {
     public static final int MAX_LENGTH = 1024;
 
     /** Describes the input that {@link #parse} accepts, for error messages. */
-    public static final String ACCEPTED =
+    public static final String FORMAT_DESCRIPTION =
             "32..1024 bytes of text, or hex: and 64..2048 hexadecimal digits (openssl rand -hex 32 makes one)";
 
     private static final String HEX_PREFIX = "hex:";

@@ -16,28 +16,30 @@ final class ConnectionsByName {
     /** The outcome of {@link #claim}. */
     enum ClaimResult {
         /** The client now holds the name and should keep its connection. */
-        FIRST,
+        GRANTED,
         /** Another client is connected to the same agent, at another address. */
-        ALIAS,
+        ALREADY_CONNECTED,
         /** Another client is connected to a different agent that uses the same name. */
-        TAKEN
+        NAME_CONFLICT
     }
 
     synchronized ClaimResult claim(PeerTrustManager.AuthenticatedPeer peer, PeerClient holder) {
         Claim existing = claims.get(peer.name());
         if (existing == null || existing.holder() == holder) {
             claims.put(peer.name(), new Claim(peer, holder));
-            return ClaimResult.FIRST;
+            return ClaimResult.GRANTED;
         }
         // Each agent process has a random certificate serial number, which distinguishes agents of the same name.
-        return existing.peer().serial().equals(peer.serial()) ? ClaimResult.ALIAS : ClaimResult.TAKEN;
+        return existing.peer().serial().equals(peer.serial())
+                ? ClaimResult.ALREADY_CONNECTED
+                : ClaimResult.NAME_CONFLICT;
     }
 
     synchronized void release(PeerClient holder) {
         claims.values().removeIf(claim -> claim.holder() == holder);
     }
 
-    synchronized boolean isHeld(String name) {
+    synchronized boolean isClaimed(String name) {
         return claims.containsKey(name);
     }
 }

@@ -46,7 +46,7 @@ public final class PeerChannel implements AutoCloseable {
             InetSocketAddress listenAddress,
             List<ClusterSecret> secrets,
             PeerHandler handler,
-            RefusalLog.PeerCounters counters,
+            RefusalLog.RefusalCounters counters,
             PeerLimits limits)
             throws GeneralSecurityException {
         this.refusalLog = new RefusalLog(counters);
@@ -56,14 +56,14 @@ public final class PeerChannel implements AutoCloseable {
                 listenAddress, identity, limits, handler, refusalLog, this::isExpected, this::onPeerConnected);
     }
 
-    /** Starts listening, and retries on failure; see {@link #fault()}. */
+    /** Starts listening, and retries on failure; see {@link #listenError()}. */
     public void start() {
         server.start();
     }
 
     /** Returns the reason why the channel is not listening, or empty if it is listening. */
-    public String fault() {
-        return server.fault();
+    public String listenError() {
+        return server.listenError();
     }
 
     /** Returns the bound port, or 0 if the channel is not listening. */
@@ -72,8 +72,8 @@ public final class PeerChannel implements AutoCloseable {
     }
 
     /** Returns the number of incoming connections, including unauthenticated ones. */
-    public int connections() {
-        return server.connections();
+    public int connectionCount() {
+        return server.connectionCount();
     }
 
     /** Connects to these addresses and disconnects from all others. */
@@ -110,7 +110,7 @@ public final class PeerChannel implements AutoCloseable {
     public synchronized List<PeerState> peers() {
         return clients.values().stream()
                 .map(PeerClient::state)
-                .sorted(Comparator.comparing(state -> PeerServer.text(state.address())))
+                .sorted(Comparator.comparing(state -> PeerServer.formatAddress(state.address())))
                 .toList();
     }
 
@@ -119,11 +119,11 @@ public final class PeerChannel implements AutoCloseable {
      *
      * @param name the name in the peer's certificate
      */
-    public ChannelResponse ask(String name, String request, Duration timeout) {
+    public ChannelResponse request(String name, String request, Duration timeout) {
         return findClient(name)
-                .map(client -> client.ask(request, timeout))
-                .orElseGet(
-                        () -> new ChannelResponse.None(PeerRefusal.UNREACHABLE, "no address of " + name + " is known"));
+                .map(client -> client.request(request, timeout))
+                .orElseGet(() ->
+                        new ChannelResponse.Failure(PeerRefusal.UNREACHABLE, "no address of " + name + " is known"));
     }
 
     /** Finds a client for the named peer, and prefers a connected one. */
@@ -137,7 +137,7 @@ public final class PeerChannel implements AutoCloseable {
     private synchronized void onPeerConnected(InetSocketAddress from) {
         for (PeerClient client : clients.values()) {
             if (client.address().getAddress().equals(from.getAddress()) && !client.isConnected()) {
-                client.wake();
+                client.reconnectNow();
             }
         }
     }
@@ -146,7 +146,7 @@ public final class PeerChannel implements AutoCloseable {
     private synchronized void onClientDisconnected(PeerClient disconnected) {
         clients.values().stream()
                 .filter(client -> client != disconnected && Objects.equals(client.name(), disconnected.name()))
-                .forEach(PeerClient::wake);
+                .forEach(PeerClient::reconnectNow);
     }
 
     @Override
@@ -159,27 +159,27 @@ public final class PeerChannel implements AutoCloseable {
 
     /**
      * Handles incoming requests. The channel calls it from several threads at once. It may block, but must return
-     * within {@link PeerLimits#request()}.
+     * within {@link PeerLimits#requestTimeout()}.
      */
     @FunctionalInterface
     public interface PeerHandler {
 
         /**
-         * Returns the response, which must fit into {@link PeerLimits#frameBytes()}. An exception closes the connection.
+         * Returns the response, which must fit into {@link PeerLimits#maxFrameBytes()}. An exception closes the connection.
          *
          * @param from the name in the caller's certificate
          */
-        String answer(String from, String request);
+        String handle(String from, String request);
     }
 
     /** The result of a request to a peer. */
     public sealed interface ChannelResponse {
 
         /** The peer has responded. */
-        record Answer(String body) implements ChannelResponse {}
+        record Success(String body) implements ChannelResponse {}
 
         /** The request could not be sent, or no response arrived. The detail supplements the reason and may be blank. */
-        record None(PeerRefusal reason, String detail) implements ChannelResponse {}
+        record Failure(PeerRefusal reason, String detail) implements ChannelResponse {}
     }
 
     /**

@@ -37,7 +37,7 @@ final class PeerClient implements AutoCloseable {
     /** The limit for requests in flight. Reaching it means that the peer is overloaded. */
     private static final int MAX_PENDING_REQUESTS = 32;
 
-    private static final ChannelResponse CONNECTION_CLOSED = new ChannelResponse.None(PeerRefusal.CUT_OFF, "");
+    private static final ChannelResponse CONNECTION_CLOSED = new ChannelResponse.Failure(PeerRefusal.CUT_OFF, "");
 
     private final InetSocketAddress address;
     private final TlsIdentity identity;
@@ -74,26 +74,26 @@ final class PeerClient implements AutoCloseable {
         @Override
         void onFrame(Frame frame) {
             if (greeting.isDone()) {
-                CompletableFuture<ChannelResponse> response = pending.get(frame.number());
+                CompletableFuture<ChannelResponse> response = pending.get(frame.id());
                 if (response != null) {
-                    response.complete(new ChannelResponse.Answer(frame.body()));
+                    response.complete(new ChannelResponse.Success(frame.body()));
                 }
-            } else if (server == null || frame.number() != GREETING) {
-                end(PeerRefusal.MALFORMED, "no greeting");
+            } else if (server == null || frame.id() != GREETING_ID) {
+                disconnect(PeerRefusal.MALFORMED, "no greeting");
             } else {
                 greeting.complete(Optional.of(server));
             }
         }
 
         @Override
-        void onEnd(RefusedException reason) {
+        void onDisconnect(RefusedException reason) {
             closeReason.complete(reason);
             greeting.complete(Optional.empty());
             pending.values().forEach(response -> response.complete(CONNECTION_CLOSED));
         }
 
         void close() {
-            end(PeerRefusal.CUT_OFF, "closed");
+            disconnect(PeerRefusal.CUT_OFF, "closed");
         }
     }
 
@@ -116,11 +116,11 @@ final class PeerClient implements AutoCloseable {
         this.connectionsByName = connectionsByName;
         this.refusalLog = refusalLog;
         this.onRelease = onRelease;
-        this.backoffNanos = limits.retryMin().toNanos();
+        this.backoffNanos = limits.minBackoff().toNanos();
     }
 
     void start() {
-        Thread.ofVirtual().name("peer-to-" + PeerServer.text(address)).start(this::run);
+        Thread.ofVirtual().name("peer-to-" + PeerServer.formatAddress(address)).start(this::run);
     }
 
     InetSocketAddress address() {
@@ -139,7 +139,7 @@ final class PeerClient implements AutoCloseable {
     PeerState state() {
         String peerName = name;
         boolean connected =
-                isConnected() || (peerName != null && connectionsByName.isHeld(peerName) && failure == null);
+                isConnected() || (peerName != null && connectionsByName.isClaimed(peerName) && failure == null);
         RefusedException lastFailure = failure;
         return connected || lastFailure == null
                 ? new PeerState(address, peerName, connected, null, "")
@@ -147,7 +147,7 @@ final class PeerClient implements AutoCloseable {
     }
 
     /** Cuts the current backoff short. */
-    void wake() {
+    void reconnectNow() {
         wakeUps.release();
     }
 
@@ -158,7 +158,7 @@ final class PeerClient implements AutoCloseable {
             } catch (RefusedException e) {
                 recordFailure(e);
             } catch (RuntimeException e) {
-                LOG.error("Peers: the connection to {} failed", PeerServer.text(address), e);
+                LOG.error("Peers: the connection to {} failed", PeerServer.formatAddress(address), e);
                 failure = new RefusedException(PeerRefusal.CUT_OFF, e.toString());
             }
             backOff();
@@ -170,7 +170,7 @@ final class PeerClient implements AutoCloseable {
                 .group(NetworkLoop.LOOP)
                 .channel(NioSocketChannel.class)
                 .option(ChannelOption.CONNECT_TIMEOUT_MILLIS, (int)
-                        limits.handshake().toMillis())
+                        limits.handshakeTimeout().toMillis())
                 .option(ChannelOption.AUTO_READ, false)
                 .handler(NetworkLoop.initializer(_ -> {}))
                 .connect(address)
@@ -179,11 +179,13 @@ final class PeerClient implements AutoCloseable {
             Throwable cause = connected.cause();
             throw new RefusedException(
                     PeerRefusal.UNREACHABLE,
-                    cause instanceof ConnectTimeoutException ? "Connect timed out" : NetworkLoop.reason(cause));
+                    cause instanceof ConnectTimeoutException
+                            ? "Connect timed out"
+                            : NetworkLoop.rootCauseMessage(cause));
         }
         Session newSession = new Session(connected.channel());
         NetworkLoop.LOOP.execute(
-                () -> newSession.start(newSession.tls(identity.newClientEngine(address.getAddress()))));
+                () -> newSession.start(newSession.newSslHandler(identity.newClientEngine(address.getAddress()))));
         return newSession;
     }
 
@@ -196,17 +198,17 @@ final class PeerClient implements AutoCloseable {
                 return;
             }
             switch (connectionsByName.claim(peer, this)) {
-                case TAKEN ->
+                case NAME_CONFLICT ->
                     throw new RefusedException(
                             PeerRefusal.NAME_TAKEN,
                             "another agent that is connected is called " + peer.name() + " too");
-                case ALIAS -> {
+                case ALREADY_CONNECTED -> {
                     name = peer.name();
                     failure = null;
                     // Another client serves this peer, so this address only needs an occasional check.
-                    backoffNanos = limits.idle().toNanos();
+                    backoffNanos = limits.idleTimeout().toNanos();
                 }
-                case FIRST -> runSession(newSession, peer);
+                case GRANTED -> runSession(newSession, peer);
             }
         } finally {
             newSession.close();
@@ -218,14 +220,14 @@ final class PeerClient implements AutoCloseable {
         session = current;
         name = peer.name();
         failure = null;
-        backoffNanos = limits.retryMin().toNanos();
-        LOG.info("Peers: connected to {} at {}", name, PeerServer.text(address));
+        backoffNanos = limits.minBackoff().toNanos();
+        LOG.info("Peers: connected to {} at {}", name, PeerServer.formatAddress(address));
         if (closed) {
             current.close();
         }
         RefusedException reason = current.closeReason.join();
         if (reason.refusal() != PeerRefusal.CUT_OFF) {
-            refusalLog.refused(reason.refusal(), name + " at " + PeerServer.text(address), reason.detail());
+            refusalLog.record(reason.refusal(), name + " at " + PeerServer.formatAddress(address), reason.detail());
         }
         failure = reason;
         session = null;
@@ -241,14 +243,14 @@ final class PeerClient implements AutoCloseable {
 
     private void recordFailure(RefusedException e) {
         failure = e;
-        backoffNanos = Math.min(backoffNanos * 2, limits.retryMax().toNanos());
+        backoffNanos = Math.min(backoffNanos * 2, limits.maxBackoff().toNanos());
         // An agent that is down does not count as a refusal.
         if (!closed && e.refusal() != PeerRefusal.UNREACHABLE && e.refusal() != PeerRefusal.CUT_OFF) {
-            refusalLog.refused(e.refusal(), PeerServer.text(address), e.detail());
+            refusalLog.record(e.refusal(), PeerServer.formatAddress(address), e.detail());
         }
     }
 
-    /** Sleeps for a random 50 to 100 percent of the backoff, or until {@link #wake} is called. */
+    /** Sleeps for a random 50 to 100 percent of the backoff, or until {@link #reconnectNow} is called. */
     private void backOff() {
         long delayNanos = backoffNanos / 2 + ThreadLocalRandom.current().nextLong(backoffNanos / 2 + 1);
         try {
@@ -261,15 +263,15 @@ final class PeerClient implements AutoCloseable {
     }
 
     /** Sends a request and blocks for the response. Failures are returned, not thrown. */
-    ChannelResponse ask(String request, Duration timeout) {
+    ChannelResponse request(String request, Duration timeout) {
         Session current = session;
         if (current == null) {
             PeerState state = state();
-            return new ChannelResponse.None(
+            return new ChannelResponse.Failure(
                     state.refusal() == null ? PeerRefusal.UNREACHABLE : state.refusal(), state.detail());
         }
         if (current.pending.size() >= MAX_PENDING_REQUESTS) {
-            return new ChannelResponse.None(
+            return new ChannelResponse.Failure(
                     PeerRefusal.TOO_MANY, MAX_PENDING_REQUESTS + " requests wait for an answer");
         }
         int requestId = requestIds.incrementAndGet();
@@ -281,18 +283,18 @@ final class PeerClient implements AutoCloseable {
                     ? response.getNow(CONNECTION_CLOSED)
                     : response.get(timeout.toNanos(), TimeUnit.NANOSECONDS);
         } catch (TimeoutException e) {
-            if (current.silence().compareTo(limits.silence()) >= 0) {
+            if (current.timeSinceLastRead().compareTo(limits.deadPeerTimeout()) >= 0) {
                 // The host or the route is down. The kernel would need 15 minutes to notice.
                 current.close();
             }
-            return new ChannelResponse.None(PeerRefusal.TOO_SLOW, "no answer within " + timeout.toMillis() + " ms");
+            return new ChannelResponse.Failure(PeerRefusal.TOO_SLOW, "no answer within " + timeout.toMillis() + " ms");
         } catch (RefusedException e) {
-            return new ChannelResponse.None(e.refusal(), e.detail());
+            return new ChannelResponse.Failure(e.refusal(), e.detail());
         } catch (ExecutionException e) {
             return CONNECTION_CLOSED;
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
-            return new ChannelResponse.None(PeerRefusal.CUT_OFF, "interrupted");
+            return new ChannelResponse.Failure(PeerRefusal.CUT_OFF, "interrupted");
         } finally {
             current.pending.remove(requestId);
         }
@@ -301,7 +303,7 @@ final class PeerClient implements AutoCloseable {
     @Override
     public void close() {
         closed = true;
-        wake();
+        reconnectNow();
         Session current = session;
         if (current != null) {
             current.close();

@@ -1,7 +1,7 @@
 package dev.holdfast.peer;
 
 import dev.holdfast.peer.PeerTrustManager.AuthenticatedPeer;
-import dev.holdfast.peer.PeerTrustManager.DistrustException;
+import dev.holdfast.peer.PeerTrustManager.UntrustedCertificateException;
 import dev.holdfast.peer.net.Deadline;
 import dev.holdfast.peer.net.NetworkLoop;
 import io.netty.buffer.ByteBuf;
@@ -33,19 +33,19 @@ abstract class PeerConnection extends SimpleChannelInboundHandler<ByteBuf> {
      * The id of the greeting, an empty frame that the server sends first. In TLS 1.3 the client finishes its
      * handshake before the server has verified the client's certificate, so the client needs this confirmation.
      */
-    static final int GREETING = 0;
+    static final int GREETING_ID = 0;
 
     /** The input limit before authentication. A real agent's handshake takes less than 2 KB. */
-    static final int HANDSHAKE_BYTES = 8 * 1024;
+    static final int MAX_HANDSHAKE_BYTES = 8 * 1024;
 
     /** A decoded request or response. */
-    record Frame(int number, String body) {}
+    record Frame(int id, String body) {}
 
     final Channel channel;
     private final TlsIdentity identity;
     private final PeerLimits limits;
     private final Deadline deadline;
-    private long bytesLeft = HANDSHAKE_BYTES;
+    private long bytesLeft = MAX_HANDSHAKE_BYTES;
     private boolean idle;
     private boolean disconnected;
     private volatile long lastByteNanos = System.nanoTime();
@@ -64,7 +64,7 @@ abstract class PeerConnection extends SimpleChannelInboundHandler<ByteBuf> {
     abstract void onFrame(Frame frame);
 
     /** Called once when the connection ends, with the first reason that was reported. */
-    abstract void onEnd(RefusedException reason);
+    abstract void onDisconnect(RefusedException reason);
 
     /**
      * Builds the pipeline and starts reading.
@@ -72,20 +72,20 @@ abstract class PeerConnection extends SimpleChannelInboundHandler<ByteBuf> {
      * @param tls an {@link SslHandler}, or a handler that later replaces itself with one
      */
     final void start(ChannelInboundHandlerAdapter tls) {
-        deadline.start(limits.handshake());
+        deadline.start(limits.handshakeTimeout());
         channel.pipeline()
                 .addLast(
                         new InputLimit(),
                         tls,
                         new LengthFieldBasedFrameDecoder(
-                                limits.frameBytes() + 2 * Integer.BYTES, 0, Integer.BYTES, 0, Integer.BYTES),
+                                limits.maxFrameBytes() + 2 * Integer.BYTES, 0, Integer.BYTES, 0, Integer.BYTES),
                         new LengthFieldPrepender(Integer.BYTES),
                         this);
         channel.config().setAutoRead(true);
     }
 
     /** Creates a TLS handler that reports the result of its handshake to this connection. */
-    final SslHandler tls(SSLEngine engine) {
+    final SslHandler newSslHandler(SSLEngine engine) {
         // Signing takes milliseconds, so the handshake's delegated tasks run outside the event loop.
         SslHandler tls = new SslHandler(engine, Thread::startVirtualThread);
         tls.setHandshakeTimeoutMillis(0);
@@ -93,7 +93,7 @@ abstract class PeerConnection extends SimpleChannelInboundHandler<ByteBuf> {
             if (handshake.isSuccess()) {
                 authenticate(engine);
             } else {
-                end(RefusedException.of(handshake.cause()));
+                disconnect(RefusedException.of(handshake.cause()));
             }
         });
         return tls;
@@ -104,14 +104,14 @@ abstract class PeerConnection extends SimpleChannelInboundHandler<ByteBuf> {
             AuthenticatedPeer peer = PeerTrustManager.identify(
                     (X509Certificate) engine.getSession().getPeerCertificates()[0]);
             if (identity.isSelf(peer)) {
-                end(PeerRefusal.SELF, "");
+                disconnect(PeerRefusal.SELF, "");
             } else if (peer.name().equals(identity.name())) {
-                end(PeerRefusal.NAME_TAKEN, "its name is " + peer.name() + ", as is ours");
+                disconnect(PeerRefusal.NAME_TAKEN, "its name is " + peer.name() + ", as is ours");
             } else {
                 onAuthenticated(peer);
             }
-        } catch (SSLException | DistrustException e) {
-            end(RefusedException.of(e));
+        } catch (SSLException | UntrustedCertificateException e) {
+            disconnect(RefusedException.of(e));
         }
     }
 
@@ -121,8 +121,8 @@ abstract class PeerConnection extends SimpleChannelInboundHandler<ByteBuf> {
     final void expectFrame() {
         idle = true;
         // Leave room for TLS overhead, and for bytes of later frames that arrive in the same read.
-        bytesLeft = 2L * limits.frameBytes() + 4 * NetworkLoop.READ_BYTES;
-        deadline.start(limits.idle());
+        bytesLeft = 2L * limits.maxFrameBytes() + 4 * NetworkLoop.MAX_READ_BYTES;
+        deadline.start(limits.idleTimeout());
     }
 
     /** Limits raw input. It precedes the TLS handler, which would buffer without limit during a delayed handshake. */
@@ -132,11 +132,11 @@ abstract class PeerConnection extends SimpleChannelInboundHandler<ByteBuf> {
             lastByteNanos = System.nanoTime();
             if (idle) {
                 idle = false;
-                deadline.start(limits.request());
+                deadline.start(limits.requestTimeout());
             }
             bytesLeft -= bytes.readableBytes();
             if (bytesLeft < 0) {
-                end(PeerRefusal.TOO_LARGE, "");
+                disconnect(PeerRefusal.TOO_LARGE, "");
             } else {
                 context.fireChannelRead(bytes.retain());
             }
@@ -148,7 +148,7 @@ abstract class PeerConnection extends SimpleChannelInboundHandler<ByteBuf> {
         int length = frame.readableBytes() - Integer.BYTES;
         if (length < 0
                 || !ByteBufUtil.isText(frame, frame.readerIndex() + Integer.BYTES, length, StandardCharsets.UTF_8)) {
-            end(PeerRefusal.MALFORMED, "not a number and UTF-8 text");
+            disconnect(PeerRefusal.MALFORMED, "not a number and UTF-8 text");
         } else if (!disconnected) {
             expectFrame();
             onFrame(new Frame(frame.readInt(), frame.toString(StandardCharsets.UTF_8)));
@@ -158,7 +158,7 @@ abstract class PeerConnection extends SimpleChannelInboundHandler<ByteBuf> {
     /** Sends a frame, and ends the connection if that is not done in time. Any thread may call it. */
     final ChannelFuture send(int id, String body) throws RefusedException {
         int length = ByteBufUtil.utf8Bytes(body);
-        if (length > limits.frameBytes()) {
+        if (length > limits.maxFrameBytes()) {
             throw new RefusedException(PeerRefusal.TOO_LARGE, length + " bytes to send");
         }
         ByteBuf frame = channel.alloc().buffer(Integer.BYTES + length).writeInt(id);
@@ -170,23 +170,24 @@ abstract class PeerConnection extends SimpleChannelInboundHandler<ByteBuf> {
 
     /** Starts a timer that disconnects after the request timeout, unless the caller cancels it. */
     final Future<?> startRequestTimer() {
-        return channel.eventLoop().schedule(this::timeOut, limits.request().toNanos(), TimeUnit.NANOSECONDS);
+        return channel.eventLoop()
+                .schedule(this::timeOut, limits.requestTimeout().toNanos(), TimeUnit.NANOSECONDS);
     }
 
     private void timeOut() {
-        end(PeerRefusal.TOO_SLOW, "timed out");
+        disconnect(PeerRefusal.TOO_SLOW, "timed out");
     }
 
-    final Duration silence() {
+    final Duration timeSinceLastRead() {
         return Duration.ofNanos(System.nanoTime() - lastByteNanos);
     }
 
-    final void end(PeerRefusal refusal, String detail) {
-        end(new RefusedException(refusal, detail));
+    final void disconnect(PeerRefusal refusal, String detail) {
+        disconnect(new RefusedException(refusal, detail));
     }
 
     /** Closes the connection. Any thread may call it. */
-    final void end(RefusedException reason) {
+    final void disconnect(RefusedException reason) {
         if (channel.eventLoop().inEventLoop()) {
             reportDisconnect(reason);
         }
@@ -201,7 +202,7 @@ abstract class PeerConnection extends SimpleChannelInboundHandler<ByteBuf> {
     private void reportDisconnect(RefusedException reason) {
         if (!disconnected) {
             disconnected = true;
-            onEnd(reason);
+            onDisconnect(reason);
         }
     }
 
@@ -212,6 +213,6 @@ abstract class PeerConnection extends SimpleChannelInboundHandler<ByteBuf> {
 
     @Override
     public final void exceptionCaught(ChannelHandlerContext context, Throwable cause) {
-        end(RefusedException.of(cause));
+        disconnect(RefusedException.of(cause));
     }
 }

@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Unauthenticated connections wait in pools of a fixed size, and a full pool evicts a random connection. Each
  * known peer address has its own pool; all other addresses share one. A connection that sends the
- * {@linkplain CertificateAuthority#knock server name hint} is promoted to a separate pool, out of the flood's
+ * {@linkplain CertificateAuthority#serverNameHint server name hint} is promoted to a separate pool, out of the flood's
  * reach.
  *
  * <p>A handshake costs the server more CPU than the client, so each pool also limits the handshake rate.
@@ -47,13 +47,13 @@ final class PeerConnectionLimiter {
      * @param isPeerAddress whether the address belongs to a known peer
      * @param evict closes the connection if a newer one displaces it
      */
-    Slot enter(InetAddress address, boolean isPeerAddress, Runnable evict) {
+    Slot admit(InetAddress address, boolean isPeerAddress, Runnable evict) {
         Slot slot = new Slot(address, isPeerAddress ? Optional.of(address) : Optional.empty(), evict);
         slot.moveToPool(false);
         return slot;
     }
 
-    synchronized int connections() {
+    synchronized int connectionCount() {
         return authenticatedCount()
                 + pools.values().stream().mapToInt(pool -> pool.slots.size()).sum();
     }
@@ -83,7 +83,7 @@ final class PeerConnectionLimiter {
             synchronized (PeerConnectionLimiter.this) {
                 leavePool();
                 Pool target = pools.computeIfAbsent(new PoolKey(peerAddress, promoted), _ -> new Pool());
-                if (target.slots.size() >= limits.handshakes()) {
+                if (target.slots.size() >= limits.maxPendingHandshakes()) {
                     victim = target.slots.remove(ThreadLocalRandom.current().nextInt(target.slots.size()));
                     victim.pool = null;
                 }
@@ -96,7 +96,7 @@ final class PeerConnectionLimiter {
         }
 
         /** Moves the connection to the pool for clients that sent a valid server name hint. */
-        void knock() {
+        void promote() {
             if (isInPool()) {
                 moveToPool(true);
             }
@@ -109,7 +109,7 @@ final class PeerConnectionLimiter {
         }
 
         /** Takes a permit from the pool's handshake rate limit. Returns false if none is available yet. */
-        boolean takeTurn() {
+        boolean tryStartHandshake() {
             synchronized (PeerConnectionLimiter.this) {
                 long now = System.nanoTime();
                 if (pool == null || now - pool.nextHandshakeNanos < 0) {
@@ -124,8 +124,8 @@ final class PeerConnectionLimiter {
         boolean markAuthenticated() {
             synchronized (PeerConnectionLimiter.this) {
                 if (pool == null
-                        || authenticatedCount() >= limits.connections()
-                        || authenticatedByAddress.getOrDefault(address, 0) >= limits.connectionsPerAddress()) {
+                        || authenticatedCount() >= limits.maxConnections()
+                        || authenticatedByAddress.getOrDefault(address, 0) >= limits.maxConnectionsPerAddress()) {
                     return false;
                 }
                 leavePool();

@@ -6,32 +6,32 @@ import java.time.Duration;
  * The resource limits and timeouts of a {@link PeerChannel}. Frames are buffered completely, so memory use is at
  * most a small multiple of the number of connections times the frame size.
  *
- * @param connections the limit for authenticated incoming connections
- * @param connectionsPerAddress the limit for authenticated connections from one address
- * @param handshakes the limit for unauthenticated connections in each pool of {@link PeerConnectionLimiter}
+ * @param maxConnections the limit for authenticated incoming connections
+ * @param maxConnectionsPerAddress the limit for authenticated connections from one address
+ * @param maxPendingHandshakes the limit for unauthenticated connections in each pool of {@link PeerConnectionLimiter}
  * @param handshakeInterval the minimum time between two handshakes in one pool
- * @param requestsPerConnection the limit for concurrent requests; reading pauses while it is reached
- * @param frameBytes the maximum size of a message
- * @param handshake the timeout for connecting, and for the TLS handshake
- * @param request the timeout for receiving a message once it has begun, and for responding
- * @param idle how long a connection may be idle
- * @param silence a request timeout causes a reconnect if no byte has arrived for this long
- * @param retryMin the initial delay between connection attempts
- * @param retryMax the maximum delay between connection attempts
+ * @param maxRequestsPerConnection the limit for concurrent requests; reading pauses while it is reached
+ * @param maxFrameBytes the maximum size of a message
+ * @param handshakeTimeout the timeout for connecting, and for the TLS handshake
+ * @param requestTimeout the timeout for receiving a message once it has begun, and for responding
+ * @param idleTimeout how long a connection may be idle
+ * @param deadPeerTimeout a request timeout causes a reconnect if no byte has arrived for this long
+ * @param minBackoff the initial delay between connection attempts
+ * @param maxBackoff the maximum delay between connection attempts
  */
 public record PeerLimits(
-        int connections,
-        int connectionsPerAddress,
-        int handshakes,
+        int maxConnections,
+        int maxConnectionsPerAddress,
+        int maxPendingHandshakes,
         Duration handshakeInterval,
-        int requestsPerConnection,
-        int frameBytes,
-        Duration handshake,
-        Duration request,
-        Duration idle,
-        Duration silence,
-        Duration retryMin,
-        Duration retryMax) {
+        int maxRequestsPerConnection,
+        int maxFrameBytes,
+        Duration handshakeTimeout,
+        Duration requestTimeout,
+        Duration idleTimeout,
+        Duration deadPeerTimeout,
+        Duration minBackoff,
+        Duration maxBackoff) {
 
     public static final PeerLimits DEFAULT = new PeerLimits(
             /* maxConnections= */ 128,

@@ -40,7 +40,7 @@ final class PeerServer implements AutoCloseable {
     private final PeerConnectionLimiter limiter;
     private volatile boolean closed;
     private volatile @Nullable Listener listener;
-    private volatile String fault = "not started";
+    private volatile String listenError = "not started";
 
     /**
      * Creates a server that does not listen until {@link #start} is called.
@@ -73,14 +73,14 @@ final class PeerServer implements AutoCloseable {
         try {
             // The listener needs no client limit, because the PeerConnectionLimiter evicts connections.
             listener = new Listener(listenAddress, Integer.MAX_VALUE, client -> new Session(client).open());
-            fault = "";
-            LOG.info("Peers: listening at {}", text(listenAddress));
+            listenError = "";
+            LOG.info("Peers: listening at {}", formatAddress(listenAddress));
         } catch (IOException e) {
-            String reason = "cannot listen at " + text(listenAddress) + ": " + e.getMessage();
-            if (!reason.equals(fault)) {
+            String reason = "cannot listen at " + formatAddress(listenAddress) + ": " + e.getMessage();
+            if (!reason.equals(listenError)) {
                 LOG.warn("Peers: {}; trying again", reason);
             }
-            fault = reason;
+            listenError = reason;
             var _ = NetworkLoop.LOOP.schedule(
                     () -> Thread.startVirtualThread(this::start),
                     BIND_RETRY_INTERVAL.toMillis(),
@@ -89,8 +89,8 @@ final class PeerServer implements AutoCloseable {
     }
 
     /** Returns the reason why the server is not listening, or empty if it is listening. */
-    String fault() {
-        return fault;
+    String listenError() {
+        return listenError;
     }
 
     /** Returns the bound port, or 0 if the server is not listening. */
@@ -99,8 +99,8 @@ final class PeerServer implements AutoCloseable {
         return current == null ? 0 : ((InetSocketAddress) current.address()).getPort();
     }
 
-    int connections() {
-        return limiter.connections();
+    int connectionCount() {
+        return limiter.connectionCount();
     }
 
     @Override
@@ -123,7 +123,7 @@ final class PeerServer implements AutoCloseable {
         Session(Channel client) {
             super(client, identity, limits);
             remoteAddress = (InetSocketAddress) client.remoteAddress();
-            slot = limiter.enter(
+            slot = limiter.admit(
                     remoteAddress.getAddress(), isPeerAddress.test(remoteAddress.getAddress()), this::evict);
         }
 
@@ -133,7 +133,7 @@ final class PeerServer implements AutoCloseable {
         }
 
         private void evict() {
-            end(PeerRefusal.TOO_MANY, "");
+            disconnect(PeerRefusal.TOO_MANY, "");
             NetworkLoop.reset(channel);
             // Pause accepting briefly, so that a real peer can send its hint before a flood evicts it.
             var server = channel.parent().config();
@@ -144,7 +144,7 @@ final class PeerServer implements AutoCloseable {
         }
 
         /**
-         * Checks the ClientHello for the {@linkplain CertificateAuthority#knock server name hint}, and delays the
+         * Checks the ClientHello for the {@linkplain CertificateAuthority#serverNameHint server name hint}, and delays the
          * handshake until the rate limit permits it.
          */
         private final class HandshakeThrottle extends AbstractSniHandler<Boolean> {
@@ -152,22 +152,22 @@ final class PeerServer implements AutoCloseable {
             private final Deadline retryTimer = new Deadline(channel, this::tryAcquirePermit);
 
             HandshakeThrottle() {
-                super(HANDSHAKE_BYTES, 0);
+                super(MAX_HANDSHAKE_BYTES, 0);
             }
 
             @Override
             protected Future<Boolean> lookup(ChannelHandlerContext context, @Nullable String serverName) {
                 if (serverName != null
                         && channel.localAddress() instanceof InetSocketAddress local
-                        && identity.isKnock(serverName, local.getAddress())) {
-                    slot.knock();
+                        && identity.isServerNameHint(serverName, local.getAddress())) {
+                    slot.promote();
                 }
                 tryAcquirePermit();
                 return permit;
             }
 
             private void tryAcquirePermit() {
-                if (slot.takeTurn()) {
+                if (slot.tryStartHandshake()) {
                     permit.trySuccess(true);
                 } else {
                     retryTimer.start(limits.handshakeInterval());
@@ -177,14 +177,14 @@ final class PeerServer implements AutoCloseable {
             @Override
             protected void onLookupComplete(
                     ChannelHandlerContext context, @Nullable String serverName, Future<Boolean> done) {
-                context.pipeline().replace(this, "tls", tls(identity.newServerEngine()));
+                context.pipeline().replace(this, "tls", newSslHandler(identity.newServerEngine()));
             }
         }
 
         @Override
         void onAuthenticated(AuthenticatedPeer peer) {
             if (!slot.markAuthenticated()) {
-                end(PeerRefusal.TOO_MANY, "");
+                disconnect(PeerRefusal.TOO_MANY, "");
                 return;
             }
             authenticated = true;
@@ -194,13 +194,13 @@ final class PeerServer implements AutoCloseable {
 
         private void greet(AuthenticatedPeer peer) {
             try {
-                var _ = send(GREETING, "").addListener(_ -> {
+                var _ = send(GREETING_ID, "").addListener(_ -> {
                     greetedPeer = peer;
                     dispatch();
                 });
                 onPeerConnected.accept(remoteAddress);
             } catch (RefusedException e) {
-                end(e);
+                disconnect(e);
             }
         }
 
@@ -218,7 +218,7 @@ final class PeerServer implements AutoCloseable {
             AuthenticatedPeer peer = greetedPeer;
             while (peer != null
                     && channel.isActive()
-                    && activeRequests < limits.requestsPerConnection()
+                    && activeRequests < limits.maxRequestsPerConnection()
                     && !queuedRequests.isEmpty()) {
                 Frame request = queuedRequests.remove();
                 activeRequests++;
@@ -230,31 +230,31 @@ final class PeerServer implements AutoCloseable {
         private void handleRequest(AuthenticatedPeer peer, Frame request) {
             Future<?> timer = startRequestTimer();
             try {
-                String response = handler.answer(peer.name(), request.body());
-                var _ = send(request.number(), response).addListener(_ -> {
+                String response = handler.handle(peer.name(), request.body());
+                var _ = send(request.id(), response).addListener(_ -> {
                     activeRequests--;
                     dispatch();
                 });
             } catch (RefusedException e) {
-                end(e);
+                disconnect(e);
             } catch (RuntimeException e) {
                 LOG.error("Peers: a request of {} could not be answered", peer.name(), e);
-                end(PeerRefusal.CUT_OFF, "");
+                disconnect(PeerRefusal.CUT_OFF, "");
             } finally {
                 timer.cancel(false);
             }
         }
 
         @Override
-        void onEnd(RefusedException reason) {
+        void onDisconnect(RefusedException reason) {
             boolean isNormalClose = authenticated && reason.refusal() == PeerRefusal.CUT_OFF;
             if (!closed && !isNormalClose) {
-                refusalLog.refused(reason.refusal(), text(remoteAddress), reason.detail());
+                refusalLog.record(reason.refusal(), formatAddress(remoteAddress), reason.detail());
             }
         }
     }
 
-    static String text(InetSocketAddress address) {
+    static String formatAddress(InetSocketAddress address) {
         String host = address.getAddress().getHostAddress();
         return host.indexOf(':') < 0 ? host + ":" + address.getPort() : "[" + host + "]:" + address.getPort();
     }

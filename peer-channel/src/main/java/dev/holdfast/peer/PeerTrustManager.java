@@ -36,12 +36,12 @@ final class PeerTrustManager extends X509ExtendedTrustManager {
     record AuthenticatedPeer(String name, BigInteger serial) {}
 
     /** Carries a {@link PeerRefusal} through the JDK's TLS stack. */
-    static final class DistrustException extends CertificateException {
+    static final class UntrustedCertificateException extends CertificateException {
         private static final long serialVersionUID = 1L;
 
         private final PeerRefusal refusal;
 
-        DistrustException(PeerRefusal refusal) {
+        UntrustedCertificateException(PeerRefusal refusal) {
             super(refusal.text());
             this.refusal = refusal;
         }
@@ -51,21 +51,21 @@ final class PeerTrustManager extends X509ExtendedTrustManager {
         }
     }
 
-    private void authenticate(Certificate @Nullable [] chain) throws DistrustException {
+    private void authenticate(Certificate @Nullable [] chain) throws UntrustedCertificateException {
         if (chain == null || chain.length != 1 || !(chain[0] instanceof X509Certificate certificate)) {
-            throw new DistrustException(PeerRefusal.WRONG_TOKEN);
+            throw new UntrustedCertificateException(PeerRefusal.WRONG_TOKEN);
         }
         if (authorities.stream().noneMatch(authority -> isSignedBy(certificate, authority))) {
-            throw new DistrustException(PeerRefusal.WRONG_TOKEN);
+            throw new UntrustedCertificateException(PeerRefusal.WRONG_TOKEN);
         }
         var _ = identify(certificate);
     }
 
     /** Extracts the peer's identity from a certificate whose signature was already verified. */
-    static AuthenticatedPeer identify(X509Certificate certificate) throws DistrustException {
+    static AuthenticatedPeer identify(X509Certificate certificate) throws UntrustedCertificateException {
         var subject = SUBJECT.matcher(certificate.getSubjectX500Principal().getName());
         if (!subject.matches()) {
-            throw new DistrustException(PeerRefusal.BAD_NAME);
+            throw new UntrustedCertificateException(PeerRefusal.BAD_NAME);
         }
         return new AuthenticatedPeer(subject.group(1), certificate.getSerialNumber());
     }

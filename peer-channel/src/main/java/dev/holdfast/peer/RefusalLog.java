@@ -15,10 +15,10 @@ public final class RefusalLog {
     private static final Logger LOG = LoggerFactory.getLogger(PeerChannel.class);
     private static final long LOG_INTERVAL_NANOS = 60_000_000_000L;
 
-    private final PeerCounters counters;
+    private final RefusalCounters counters;
     private final Map<PeerRefusal, Long> lastLoggedNanos = new EnumMap<>(PeerRefusal.class);
 
-    RefusalLog(PeerCounters counters) {
+    RefusalLog(RefusalCounters counters) {
         this.counters = counters;
     }
 
@@ -27,8 +27,8 @@ public final class RefusalLog {
      *
      * @param peer the other side's address, and its name if known
      */
-    void refused(PeerRefusal refusal, String peer, String detail) {
-        counters.count(refusal);
+    void record(PeerRefusal refusal, String peer, String detail) {
+        counters.increment(refusal);
         synchronized (lastLoggedNanos) {
             long now = System.nanoTime();
             Long last = lastLoggedNanos.get(refusal);
@@ -46,20 +46,20 @@ public final class RefusalLog {
     }
 
     /** Counts refusals by reason. Outlives the channel, so a reload does not reset the counts. */
-    public static final class PeerCounters {
+    public static final class RefusalCounters {
         private final Map<PeerRefusal, LongAdder> counts = new EnumMap<>(PeerRefusal.class);
 
-        public PeerCounters() {
+        public RefusalCounters() {
             for (PeerRefusal refusal : PeerRefusal.values()) {
                 counts.put(refusal, new LongAdder());
             }
         }
 
-        public void count(PeerRefusal refusal) {
+        public void increment(PeerRefusal refusal) {
             Objects.requireNonNull(counts.get(refusal)).increment();
         }
 
-        public Map<PeerRefusal, Long> all() {
+        public Map<PeerRefusal, Long> snapshot() {
             Map<PeerRefusal, Long> snapshot = new EnumMap<>(PeerRefusal.class);
             counts.forEach((refusal, counter) -> snapshot.put(refusal, counter.sum()));
             return snapshot;

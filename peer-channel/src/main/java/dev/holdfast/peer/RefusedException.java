@@ -27,7 +27,7 @@ final class RefusedException extends Exception {
      */
     static RefusedException of(Throwable failure) {
         if (failure instanceof IOException && !(failure instanceof SSLException)) {
-            return new RefusedException(PeerRefusal.CUT_OFF, NetworkLoop.reason(failure));
+            return new RefusedException(PeerRefusal.CUT_OFF, NetworkLoop.rootCauseMessage(failure));
         }
         return new RefusedException(classify(failure), "");
     }
@@ -35,7 +35,7 @@ final class RefusedException extends Exception {
     private static PeerRefusal classify(@Nullable Throwable failure) {
         return switch (failure) {
             case null -> PeerRefusal.HANDSHAKE_FAILED;
-            case PeerTrustManager.DistrustException untrusted -> untrusted.refusal();
+            case PeerTrustManager.UntrustedCertificateException untrusted -> untrusted.refusal();
             case NotSslRecordException _ -> PeerRefusal.NOT_TLS;
             case TooLongFrameException _ -> PeerRefusal.TOO_LARGE;
             case SSLException e when isCertificateAlert(e) -> PeerRefusal.WRONG_TOKEN;
@@ -45,7 +45,7 @@ final class RefusedException extends Exception {
 
     /** Detects TLS alerts such as bad_certificate, which the JDK exposes only as text with varying capitalization. */
     private static boolean isCertificateAlert(SSLException e) {
-        return e.getCause() == null && NetworkLoop.reason(e).contains("ertificate");
+        return e.getCause() == null && NetworkLoop.rootCauseMessage(e).contains("ertificate");
     }
 
     PeerRefusal refusal() {

@@ -59,10 +59,10 @@ final class TlsIdentity {
         this.secrets = List.copyOf(secrets);
         List<KeyPair> authorities = new ArrayList<>();
         for (ClusterSecret secret : secrets) {
-            authorities.add(CertificateAuthority.of(secret));
+            authorities.add(CertificateAuthority.deriveKeyPair(secret));
         }
         KeyPairGenerator generator = KeyPairGenerator.getInstance("EC");
-        generator.initialize(CertificateAuthority.parameters());
+        generator.initialize(CertificateAuthority.curveParameters());
         KeyPair keyPair = generator.generateKeyPair();
         PeerTrustManager trust = new PeerTrustManager(
                 authorities.stream().map(KeyPair::getPublic).toList());
@@ -104,7 +104,8 @@ final class TlsIdentity {
     SSLEngine newClientEngine(InetAddress server) {
         SSLEngine engine = newEngine(/* clientMode= */ true);
         SSLParameters parameters = engine.getSSLParameters();
-        parameters.setServerNames(List.of(new SNIHostName(CertificateAuthority.knock(secrets.getFirst(), server))));
+        parameters.setServerNames(
+                List.of(new SNIHostName(CertificateAuthority.serverNameHint(secrets.getFirst(), server))));
         engine.setSSLParameters(parameters);
         return engine;
     }
@@ -122,9 +123,10 @@ final class TlsIdentity {
         return engine;
     }
 
-    /** Returns whether a server name is the {@linkplain CertificateAuthority#knock hint} for an accepted secret. */
-    boolean isKnock(String serverName, InetAddress localAddress) {
-        return secrets.stream().anyMatch(secret -> serverName.equals(CertificateAuthority.knock(secret, localAddress)));
+    /** Returns whether a server name is the {@linkplain CertificateAuthority#serverNameHint hint} for an accepted secret. */
+    boolean isServerNameHint(String serverName, InetAddress localAddress) {
+        return secrets.stream()
+                .anyMatch(secret -> serverName.equals(CertificateAuthority.serverNameHint(secret, localAddress)));
     }
 
     SSLContext context() {

@@ -42,24 +42,24 @@ class HostilePeersTest {
     /** The first byte of a TLS handshake record. Two bytes of version and two of length follow. */
     private static final byte TLS_HANDSHAKE = 0x16;
 
-    private final Rig fixture = new Rig();
-    private Rig.Agent a;
-    private Rig.Agent b;
+    private final ChannelFixture fixture = new ChannelFixture();
+    private ChannelFixture.Agent a;
+    private ChannelFixture.Agent b;
 
     @BeforeEach
     void connect() {
-        a = fixture.agent("a", Rig.OLD);
-        b = fixture.agent("b", Rig.OLD);
+        a = fixture.startAgent("a", ChannelFixture.SECRET);
+        b = fixture.startAgent("b", ChannelFixture.SECRET);
         a.connect(b);
-        Rig.awaitConnected(a, "b");
+        ChannelFixture.awaitConnected(a, "b");
     }
 
     @AfterEach
     void verifyLegitimatePeerStillWorks() throws Exception {
-        Rig.await(
+        ChannelFixture.await(
                 "b's answer",
-                () -> a.ask("b", "still there?").equals(new ChannelResponse.Answer("a asked b: still there?")));
-        Rig.await("only a to be left", () -> b.channel().connections() == 1);
+                () -> a.request("b", "still there?").equals(new ChannelResponse.Success("a asked b: still there?")));
+        ChannelFixture.await("only a to be left", () -> b.channel().connectionCount() == 1);
         fixture.close();
     }
 
@@ -72,14 +72,14 @@ class HostilePeersTest {
 
     /** Opens a TLS connection to "b" with the correct secret. */
     private SSLSocket connectAuthenticated() throws IOException {
-        SSLSocket socket = new Raw(Rig.OLD).connect(b.address());
+        SSLSocket socket = new RawTlsClient(ChannelFixture.SECRET).connect(b.address());
         fixture.closeLater(socket);
         return socket;
     }
 
     private static boolean isClosed(Socket socket) {
         try {
-            socket.setSoTimeout((int) Rig.SOON.toMillis());
+            socket.setSoTimeout((int) ChannelFixture.TIMEOUT.toMillis());
             while (socket.getInputStream().read() >= 0) {
                 // Discard remaining output, such as a TLS alert.
             }
@@ -97,7 +97,7 @@ class HostilePeersTest {
         Socket socket = connectPlain();
         socket.getOutputStream().write(text.getBytes(StandardCharsets.UTF_8));
         assertThat(isClosed(socket)).isTrue();
-        Rig.awaitRefusal(b, PeerRefusal.NOT_TLS);
+        ChannelFixture.awaitRefusal(b, PeerRefusal.NOT_TLS);
     }
 
     @Test
@@ -115,7 +115,7 @@ class HostilePeersTest {
                 assertThat(isClosed(socket)).isTrue();
             }
         }
-        assertThat(b.refused(PeerRefusal.HANDSHAKE_FAILED) + b.refused(PeerRefusal.CUT_OFF))
+        assertThat(b.refusalCount(PeerRefusal.HANDSHAKE_FAILED) + b.refusalCount(PeerRefusal.CUT_OFF))
                 .isPositive();
     }
 
@@ -123,26 +123,26 @@ class HostilePeersTest {
     void refusesOversizedHandshake() throws Exception {
         Socket socket = connectPlain();
         socket.getOutputStream().write(new byte[] {TLS_HANDSHAKE, 3, 3, 0x40, 0});
-        socket.getOutputStream().write(new byte[PeerConnection.HANDSHAKE_BYTES]);
+        socket.getOutputStream().write(new byte[PeerConnection.MAX_HANDSHAKE_BYTES]);
         assertThat(isClosed(socket)).isTrue();
-        Rig.awaitRefusal(b, PeerRefusal.TOO_LARGE);
+        ChannelFixture.awaitRefusal(b, PeerRefusal.TOO_LARGE);
     }
 
     @Test
     void refusesReplayOfRecordedConnection() throws Exception {
-        Relay proxy = new Relay(b.address());
+        TcpProxy proxy = new TcpProxy(b.address());
         fixture.closeLater(proxy);
-        Rig.Agent c = fixture.agent("c", Rig.OLD);
+        ChannelFixture.Agent c = fixture.startAgent("c", ChannelFixture.SECRET);
         c.channel().connect(List.of(proxy.address()));
-        Rig.awaitConnected(c, "b");
-        assertThat(c.ask("b", "force!")).isInstanceOf(ChannelResponse.Answer.class);
+        ChannelFixture.awaitConnected(c, "b");
+        assertThat(c.request("b", "force!")).isInstanceOf(ChannelResponse.Success.class);
         byte[] recorded = proxy.recorded();
         c.channel().close();
 
         Socket socket = connectPlain();
         socket.getOutputStream().write(recorded);
         assertThat(isClosed(socket)).isTrue();
-        Rig.awaitRefusal(b, PeerRefusal.HANDSHAKE_FAILED);
+        ChannelFixture.awaitRefusal(b, PeerRefusal.HANDSHAKE_FAILED);
     }
 
     @ParameterizedTest
@@ -162,7 +162,7 @@ class HostilePeersTest {
                     })
                     .isInstanceOf(IOException.class);
         }
-        Rig.awaitRefusal(b, refusal);
+        ChannelFixture.awaitRefusal(b, refusal);
     }
 
     private static final class TrustAllManager extends X509ExtendedTrustManager {
@@ -192,12 +192,12 @@ class HostilePeersTest {
 
     @Test
     void refusesOversizedFrameFromItsLengthPrefix() throws Exception {
-        for (int length : new int[] {Integer.MAX_VALUE, -1, Rig.LIMITS.frameBytes() + 5}) {
-            long before = b.refused(PeerRefusal.TOO_LARGE);
+        for (int length : new int[] {Integer.MAX_VALUE, -1, ChannelFixture.LIMITS.maxFrameBytes() + 5}) {
+            long before = b.refusalCount(PeerRefusal.TOO_LARGE);
             SSLSocket socket = connectAuthenticated();
             new DataOutputStream(socket.getOutputStream()).writeInt(length);
             assertThat(isClosed(socket)).isTrue();
-            Rig.await("the refusal of " + length, () -> b.refused(PeerRefusal.TOO_LARGE) > before);
+            ChannelFixture.await("the refusal of " + length, () -> b.refusalCount(PeerRefusal.TOO_LARGE) > before);
         }
     }
 
@@ -206,11 +206,11 @@ class HostilePeersTest {
         byte[] shorterThanId = {0, 0, 0, 3, 1, 1, 1};
         byte[] invalidUtf8 = {0, 0, 0, 5, 0, 0, 0, 1, (byte) 0xFF};
         for (byte[] frame : List.of(shorterThanId, invalidUtf8)) {
-            long before = b.refused(PeerRefusal.MALFORMED);
+            long before = b.refusalCount(PeerRefusal.MALFORMED);
             SSLSocket socket = connectAuthenticated();
             socket.getOutputStream().write(frame);
             assertThat(isClosed(socket)).isTrue();
-            Rig.await("the refusal", () -> b.refused(PeerRefusal.MALFORMED) > before);
+            ChannelFixture.await("the refusal", () -> b.refusalCount(PeerRefusal.MALFORMED) > before);
         }
     }
 
@@ -219,7 +219,7 @@ class HostilePeersTest {
     void timesOutHandshakeSentByteByByte() throws Exception {
         Socket socket = connectPlain();
         sendSlowly(socket, new byte[] {TLS_HANDSHAKE, 3, 1, 2, 0});
-        Rig.awaitRefusal(b, PeerRefusal.TOO_SLOW);
+        ChannelFixture.awaitRefusal(b, PeerRefusal.TOO_SLOW);
         assertThat(isClosed(socket)).isTrue();
     }
 
@@ -227,7 +227,7 @@ class HostilePeersTest {
     void timesOutRequestSentByteByByte() throws Exception {
         SSLSocket socket = connectAuthenticated();
         sendSlowly(socket, new byte[] {0, 0, 0x7F, 0});
-        Rig.awaitRefusal(b, PeerRefusal.TOO_SLOW);
+        ChannelFixture.awaitRefusal(b, PeerRefusal.TOO_SLOW);
         assertThat(isClosed(socket)).isTrue();
     }
 
@@ -251,13 +251,14 @@ class HostilePeersTest {
     void closesConnectionThatSendsNothing() throws Exception {
         Socket socket = connectPlain();
         assertThat(isClosed(socket)).isTrue();
-        Rig.awaitRefusal(b, PeerRefusal.TOO_SLOW);
+        ChannelFixture.awaitRefusal(b, PeerRefusal.TOO_SLOW);
     }
 
     @Test
     void disconnectsClientThatNeverReadsResponses() throws Exception {
-        Rig.Agent chatty = fixture.agent("chatty", Rig.LIMITS, (from, request) -> "x".repeat(60_000), Rig.OLD);
-        SSLSocket socket = new Raw(Rig.OLD).connect(chatty.address());
+        ChannelFixture.Agent chatty = fixture.startAgent(
+                "chatty", ChannelFixture.LIMITS, (from, request) -> "x".repeat(60_000), ChannelFixture.SECRET);
+        SSLSocket socket = new RawTlsClient(ChannelFixture.SECRET).connect(chatty.address());
         fixture.closeLater(socket);
         Thread.startVirtualThread(() -> {
             try {
@@ -270,10 +271,11 @@ class HostilePeersTest {
                 // Closed by the other side.
             }
         });
-        Rig.await("the client to be disconnected", () -> chatty.channel().connections() == 0);
+        ChannelFixture.await(
+                "the client to be disconnected", () -> chatty.channel().connectionCount() == 0);
         a.connect(b, chatty);
-        Rig.awaitConnected(a, "chatty");
-        assertThat(a.ask("chatty", "x")).isInstanceOf(ChannelResponse.Answer.class);
+        ChannelFixture.awaitConnected(a, "chatty");
+        assertThat(a.request("chatty", "x")).isInstanceOf(ChannelResponse.Success.class);
     }
 
     @Test
@@ -281,17 +283,17 @@ class HostilePeersTest {
         List<Socket> sockets = new ArrayList<>();
         int peakConnections = 0;
         for (int i = 0; i < 2000; i++) {
-            Rig.await("a place in the backlog", () -> tryConnect(sockets));
-            peakConnections = Math.max(peakConnections, b.channel().connections());
+            ChannelFixture.await("a place in the backlog", () -> tryConnect(sockets));
+            peakConnections = Math.max(peakConnections, b.channel().connectionCount());
             if (i % 500 == 0) {
-                Rig.await("b's answer", () -> a.ask("b", "x") instanceof ChannelResponse.Answer);
+                ChannelFixture.await("b's answer", () -> a.request("b", "x") instanceof ChannelResponse.Success);
             }
         }
         for (Socket socket : sockets) {
             socket.close();
         }
-        assertThat(peakConnections).isLessThanOrEqualTo(1 + Rig.LIMITS.handshakes());
-        assertThat(b.refused(PeerRefusal.TOO_MANY)).isPositive();
+        assertThat(peakConnections).isLessThanOrEqualTo(1 + ChannelFixture.LIMITS.maxPendingHandshakes());
+        assertThat(b.refusalCount(PeerRefusal.TOO_MANY)).isPositive();
     }
 
     /**
@@ -317,8 +319,8 @@ class HostilePeersTest {
         AtomicBoolean finished = new AtomicBoolean();
         fixture.closeLater(() -> finished.set(true));
         b.connect(a);
-        Rig.awaitConnected(b, "a");
-        for (int i = 0; i < 3 * Rig.LIMITS.connectionsPerAddress(); i++) {
+        ChannelFixture.awaitConnected(b, "a");
+        for (int i = 0; i < 3 * ChannelFixture.LIMITS.maxConnectionsPerAddress(); i++) {
             Thread.startVirtualThread(() -> {
                 while (!finished.get()) {
                     try (Socket socket = new Socket()) {
@@ -333,10 +335,10 @@ class HostilePeersTest {
                 }
             });
         }
-        Rig.awaitRefusal(b, PeerRefusal.TOO_MANY);
-        Rig.Agent c = fixture.agent("c", Rig.OLD);
+        ChannelFixture.awaitRefusal(b, PeerRefusal.TOO_MANY);
+        ChannelFixture.Agent c = fixture.startAgent("c", ChannelFixture.SECRET);
         c.connect(b);
-        Rig.awaitConnected(c, "b");
+        ChannelFixture.awaitConnected(c, "b");
         c.channel().close();
         finished.set(true);
     }
@@ -355,11 +357,11 @@ class HostilePeersTest {
                     // The test is over.
                 }
             });
-            Rig.Agent c = fixture.agent("c", Rig.OLD);
+            ChannelFixture.Agent c = fixture.startAgent("c", ChannelFixture.SECRET);
             c.channel()
                     .connect(List.of(
                             new InetSocketAddress(InetAddress.ofLiteral("127.0.0.1"), mailServer.getLocalPort())));
-            Rig.awaitRefusal(c, PeerRefusal.NOT_TLS);
+            ChannelFixture.awaitRefusal(c, PeerRefusal.NOT_TLS);
             assertThat(c.channel().peers())
                     .as("text from the foreign server")
                     .allMatch(peer -> peer.detail().isEmpty());

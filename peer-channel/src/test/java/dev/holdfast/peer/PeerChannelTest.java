@@ -28,7 +28,7 @@ import org.junit.jupiter.params.provider.ValueSource;
  * {@link HostilePeersTest} covers attacks.
  */
 class PeerChannelTest {
-    private final Rig fixture = new Rig();
+    private final ChannelFixture fixture = new ChannelFixture();
 
     @AfterEach
     void close() throws Exception {
@@ -37,64 +37,64 @@ class PeerChannelTest {
 
     @Test
     void exchangesRequestsWithSameSecret() {
-        Rig.Agent a = fixture.agent("a", Rig.OLD);
-        Rig.Agent b = fixture.agent("b", Rig.OLD);
+        ChannelFixture.Agent a = fixture.startAgent("a", ChannelFixture.SECRET);
+        ChannelFixture.Agent b = fixture.startAgent("b", ChannelFixture.SECRET);
         a.connect(b);
         b.connect(a);
-        Rig.awaitConnected(a, "b");
-        Rig.awaitConnected(b, "a");
+        ChannelFixture.awaitConnected(a, "b");
+        ChannelFixture.awaitConnected(b, "a");
 
-        assertThat(a.ask("b", "state?")).isEqualTo(new ChannelResponse.Answer("a asked b: state?"));
-        assertThat(b.ask("a", "état? ✓")).isEqualTo(new ChannelResponse.Answer("b asked a: état? ✓"));
-        assertThat(a.counters().all().values()).containsOnly(0L);
+        assertThat(a.request("b", "state?")).isEqualTo(new ChannelResponse.Success("a asked b: state?"));
+        assertThat(b.request("a", "état? ✓")).isEqualTo(new ChannelResponse.Success("b asked a: état? ✓"));
+        assertThat(a.counters().snapshot().values()).containsOnly(0L);
     }
 
     @Test
     void refusesDifferentSecretOnBothSides() {
-        Rig.Agent a = fixture.agent("a", Rig.OLD);
-        Rig.Agent b = fixture.agent("b", Rig.NEW);
+        ChannelFixture.Agent a = fixture.startAgent("a", ChannelFixture.SECRET);
+        ChannelFixture.Agent b = fixture.startAgent("b", ChannelFixture.OTHER_SECRET);
         a.connect(b);
 
-        Rig.awaitRefusal(a, PeerRefusal.WRONG_TOKEN);
-        Rig.awaitRefusal(b, PeerRefusal.WRONG_TOKEN);
+        ChannelFixture.awaitRefusal(a, PeerRefusal.WRONG_TOKEN);
+        ChannelFixture.awaitRefusal(b, PeerRefusal.WRONG_TOKEN);
         assertThat(a.channel().peers()).singleElement().satisfies(peer -> {
             assertThat(peer.connected()).isFalse();
             assertThat(peer.name()).isNull();
             assertThat(peer.refusal()).isEqualTo(PeerRefusal.WRONG_TOKEN);
         });
-        assertThat(a.ask("b", "state?"))
+        assertThat(a.request("b", "state?"))
                 .isInstanceOfSatisfying(
-                        ChannelResponse.None.class,
+                        ChannelResponse.Failure.class,
                         failure -> assertThat(failure.reason()).isEqualTo(PeerRefusal.UNREACHABLE));
     }
 
     /** Agent "a" trusts "b", but signs its own certificate with a secret that "b" does not know. */
     @Test
     void reportsWrongTokenWhenOnlyServerRejects() {
-        Rig.Agent a = fixture.agent("a", Rig.NEW, Rig.OLD);
-        Rig.Agent b = fixture.agent("b", Rig.OLD);
+        ChannelFixture.Agent a = fixture.startAgent("a", ChannelFixture.OTHER_SECRET, ChannelFixture.SECRET);
+        ChannelFixture.Agent b = fixture.startAgent("b", ChannelFixture.SECRET);
         a.connect(b);
-        Rig.awaitRefusal(b, PeerRefusal.WRONG_TOKEN);
-        Rig.awaitRefusal(a, PeerRefusal.WRONG_TOKEN);
+        ChannelFixture.awaitRefusal(b, PeerRefusal.WRONG_TOKEN);
+        ChannelFixture.awaitRefusal(a, PeerRefusal.WRONG_TOKEN);
     }
 
     /** A rotation has three steps. During each step, hosts that have taken it must connect to hosts that have not. */
     @ParameterizedTest
     @MethodSource("rotationSteps")
     void connectsDuringEachStepOfSecretRotation(List<ClusterSecret> before, List<ClusterSecret> after) {
-        Rig.Agent a = fixture.agent("a", before.toArray(ClusterSecret[]::new));
-        Rig.Agent b = fixture.agent("b", after.toArray(ClusterSecret[]::new));
+        ChannelFixture.Agent a = fixture.startAgent("a", before.toArray(ClusterSecret[]::new));
+        ChannelFixture.Agent b = fixture.startAgent("b", after.toArray(ClusterSecret[]::new));
         a.connect(b);
         b.connect(a);
-        Rig.awaitConnected(a, "b");
-        Rig.awaitConnected(b, "a");
-        assertThat(a.refused(PeerRefusal.WRONG_TOKEN)).isZero();
-        assertThat(b.refused(PeerRefusal.WRONG_TOKEN)).isZero();
+        ChannelFixture.awaitConnected(a, "b");
+        ChannelFixture.awaitConnected(b, "a");
+        assertThat(a.refusalCount(PeerRefusal.WRONG_TOKEN)).isZero();
+        assertThat(b.refusalCount(PeerRefusal.WRONG_TOKEN)).isZero();
     }
 
     static Stream<Arguments> rotationSteps() {
-        ClusterSecret oldSecret = Rig.OLD;
-        ClusterSecret newSecret = Rig.NEW;
+        ClusterSecret oldSecret = ChannelFixture.SECRET;
+        ClusterSecret newSecret = ChannelFixture.OTHER_SECRET;
         return Stream.of(
                 Arguments.argumentSet("accept the new secret", List.of(oldSecret), List.of(oldSecret, newSecret)),
                 Arguments.argumentSet(
@@ -104,110 +104,112 @@ class PeerChannelTest {
 
     @Test
     void neverResumesTlsSessions() {
-        Rig.Agent b = fixture.agent("b", Rig.OLD);
-        Raw client = new Raw(Rig.OLD);
+        ChannelFixture.Agent b = fixture.startAgent("b", ChannelFixture.SECRET);
+        RawTlsClient client = new RawTlsClient(ChannelFixture.SECRET);
         for (int i = 0; i < 3; i++) {
-            assertThat(client.resumes(b.address())).isFalse();
+            assertThat(client.resumesSession(b.address())).isFalse();
         }
     }
 
     @Test
     void refusesConnectionToItself() {
-        Rig.Agent a = fixture.agent("a", Rig.OLD);
+        ChannelFixture.Agent a = fixture.startAgent("a", ChannelFixture.SECRET);
         a.connect(a);
-        Rig.awaitRefusal(a, PeerRefusal.SELF);
+        ChannelFixture.awaitRefusal(a, PeerRefusal.SELF);
         assertThat(a.channel().peers()).noneMatch(PeerState::connected);
     }
 
     @Test
     void refusesPeerWithOwnName() {
-        Rig.Agent a = fixture.agent("same", Rig.OLD);
-        Rig.Agent b = fixture.agent("same", Rig.OLD);
+        ChannelFixture.Agent a = fixture.startAgent("same", ChannelFixture.SECRET);
+        ChannelFixture.Agent b = fixture.startAgent("same", ChannelFixture.SECRET);
         a.connect(b);
-        Rig.awaitRefusal(a, PeerRefusal.NAME_TAKEN);
+        ChannelFixture.awaitRefusal(a, PeerRefusal.NAME_TAKEN);
         assertThat(a.channel().peers()).noneMatch(PeerState::connected);
     }
 
     @Test
     void connectsToOnlyOneOfTwoPeersWithSameName() {
-        Rig.Agent a = fixture.agent("a", Rig.OLD);
-        Rig.Agent b1 = fixture.agent("b", Rig.OLD);
-        Rig.Agent b2 = fixture.agent("b", Rig.OLD);
+        ChannelFixture.Agent a = fixture.startAgent("a", ChannelFixture.SECRET);
+        ChannelFixture.Agent b1 = fixture.startAgent("b", ChannelFixture.SECRET);
+        ChannelFixture.Agent b2 = fixture.startAgent("b", ChannelFixture.SECRET);
         a.connect(b1, b2);
-        Rig.awaitRefusal(a, PeerRefusal.NAME_TAKEN);
-        Rig.awaitConnected(a, "b");
+        ChannelFixture.awaitRefusal(a, PeerRefusal.NAME_TAKEN);
+        ChannelFixture.awaitConnected(a, "b");
         assertThat(a.channel().peers()).filteredOn(PeerState::connected).hasSize(1);
     }
 
     @Test
     void keepsOneConnectionToPeerWithTwoAddresses() throws Exception {
-        Rig.Agent a = fixture.agent("a", Rig.OLD);
-        Rig.Agent b = fixture.agent("b", Rig.OLD);
-        Relay proxy = new Relay(b.address());
+        ChannelFixture.Agent a = fixture.startAgent("a", ChannelFixture.SECRET);
+        ChannelFixture.Agent b = fixture.startAgent("b", ChannelFixture.SECRET);
+        TcpProxy proxy = new TcpProxy(b.address());
         fixture.closeLater(proxy);
         a.channel().connect(List.of(b.address(), proxy.address()));
-        Rig.await(
+        ChannelFixture.await(
                 "both addresses to count as connected",
                 () -> a.channel().peers().stream().filter(PeerState::connected).count() == 2);
-        Rig.await("the second connection to be closed", () -> b.channel().connections() == 1);
-        assertThat(a.ask("b", "x")).isInstanceOf(ChannelResponse.Answer.class);
-        assertThat(a.refused(PeerRefusal.NAME_TAKEN)).isZero();
+        ChannelFixture.await(
+                "the second connection to be closed", () -> b.channel().connectionCount() == 1);
+        assertThat(a.request("b", "x")).isInstanceOf(ChannelResponse.Success.class);
+        assertThat(a.refusalCount(PeerRefusal.NAME_TAKEN)).isZero();
     }
 
     @Test
     void reconnectsAfterPeerRestarts() {
-        Rig.Agent a = fixture.agent("a", Rig.OLD);
-        Rig.Agent b = fixture.agent("b", Rig.OLD);
+        ChannelFixture.Agent a = fixture.startAgent("a", ChannelFixture.SECRET);
+        ChannelFixture.Agent b = fixture.startAgent("b", ChannelFixture.SECRET);
         a.connect(b);
-        Rig.awaitConnected(a, "b");
+        ChannelFixture.awaitConnected(a, "b");
         int port = b.channel().port();
         b.channel().close();
-        Rig.await("b's end", () -> a.channel().peers().stream().noneMatch(PeerState::connected));
-        assertThat(a.ask("b", "x")).isInstanceOf(ChannelResponse.None.class);
+        ChannelFixture.await("b's end", () -> a.channel().peers().stream().noneMatch(PeerState::connected));
+        assertThat(a.request("b", "x")).isInstanceOf(ChannelResponse.Failure.class);
 
-        fixture.agent("b", port, Rig.LIMITS, (from, request) -> "again", Rig.OLD);
-        Rig.awaitConnected(a, "b");
-        assertThat(a.ask("b", "x")).isEqualTo(new ChannelResponse.Answer("again"));
+        fixture.startAgent("b", port, ChannelFixture.LIMITS, (from, request) -> "again", ChannelFixture.SECRET);
+        ChannelFixture.awaitConnected(a, "b");
+        assertThat(a.request("b", "x")).isEqualTo(new ChannelResponse.Success("again"));
     }
 
     /** Simulates a pulled cable: the peer sends neither data nor a TCP reset. */
     @Test
     void disconnectsFromUnresponsivePeer() throws Exception {
-        Rig.Agent a = fixture.agent("a", Rig.OLD);
-        Rig.Agent b = fixture.agent("b", Rig.OLD);
-        Relay proxy = new Relay(b.address());
+        ChannelFixture.Agent a = fixture.startAgent("a", ChannelFixture.SECRET);
+        ChannelFixture.Agent b = fixture.startAgent("b", ChannelFixture.SECRET);
+        TcpProxy proxy = new TcpProxy(b.address());
         fixture.closeLater(proxy);
         a.channel().connect(List.of(proxy.address()));
-        Rig.awaitConnected(a, "b");
+        ChannelFixture.awaitConnected(a, "b");
         proxy.freeze();
-        Rig.await("a to give b up", () -> {
-            var _ = a.channel().ask("b", "x", Duration.ofMillis(100));
+        ChannelFixture.await("a to give b up", () -> {
+            var _ = a.channel().request("b", "x", Duration.ofMillis(100));
             return a.channel().peers().stream().noneMatch(PeerState::connected);
         });
     }
 
     @Test
     void failsRequestWhenConnectionBreaksMidResponse() throws Exception {
-        Rig.Agent a = fixture.agent("a", Rig.OLD);
-        Rig.Agent b = fixture.agent("b", Rig.LIMITS, (from, request) -> "x".repeat(50_000), Rig.OLD);
-        Relay proxy = new Relay(b.address());
+        ChannelFixture.Agent a = fixture.startAgent("a", ChannelFixture.SECRET);
+        ChannelFixture.Agent b = fixture.startAgent(
+                "b", ChannelFixture.LIMITS, (from, request) -> "x".repeat(50_000), ChannelFixture.SECRET);
+        TcpProxy proxy = new TcpProxy(b.address());
         fixture.closeLater(proxy);
         a.channel().connect(List.of(proxy.address()));
-        Rig.awaitConnected(a, "b");
+        ChannelFixture.awaitConnected(a, "b");
         proxy.cutAfter(20_000);
-        assertThat(a.ask("b", "x"))
+        assertThat(a.request("b", "x"))
                 .isInstanceOfSatisfying(
-                        ChannelResponse.None.class,
+                        ChannelResponse.Failure.class,
                         failure -> assertThat(failure.reason()).isEqualTo(PeerRefusal.CUT_OFF));
     }
 
     @Test
     void doesNotBlockRequestsBehindSlowOne() throws Exception {
         CountDownLatch release = new CountDownLatch(1);
-        Rig.Agent a = fixture.agent("a", Rig.OLD);
-        Rig.Agent b = fixture.agent(
+        ChannelFixture.Agent a = fixture.startAgent("a", ChannelFixture.SECRET);
+        ChannelFixture.Agent b = fixture.startAgent(
                 "b",
-                Rig.LIMITS,
+                ChannelFixture.LIMITS,
                 (from, request) -> {
                     if (request.equals("slow")) {
                         try {
@@ -218,15 +220,16 @@ class PeerChannelTest {
                     }
                     return request;
                 },
-                Rig.OLD);
+                ChannelFixture.SECRET);
         a.connect(b);
-        Rig.awaitConnected(a, "b");
-        assertThat(a.channel().ask("b", "slow", Duration.ofMillis(800)))
+        ChannelFixture.awaitConnected(a, "b");
+        assertThat(a.channel().request("b", "slow", Duration.ofMillis(800)))
                 .isInstanceOfSatisfying(
-                        ChannelResponse.None.class,
+                        ChannelResponse.Failure.class,
                         failure -> assertThat(failure.reason()).isEqualTo(PeerRefusal.TOO_SLOW));
         // Retry, because on a busy machine the timeout above may have caused a reconnect.
-        Rig.await("the quick answer", () -> a.ask("b", "quick").equals(new ChannelResponse.Answer("quick")));
+        ChannelFixture.await(
+                "the quick answer", () -> a.request("b", "quick").equals(new ChannelResponse.Success("quick")));
         release.countDown();
     }
 
@@ -235,56 +238,56 @@ class PeerChannelTest {
         AtomicInteger running = new AtomicInteger();
         AtomicInteger peak = new AtomicInteger();
         CountDownLatch release = new CountDownLatch(1);
-        Rig.Agent a = fixture.agent("a", Rig.OLD);
-        Rig.Agent b = fixture.agent(
+        ChannelFixture.Agent a = fixture.startAgent("a", ChannelFixture.SECRET);
+        ChannelFixture.Agent b = fixture.startAgent(
                 "b",
-                Rig.LIMITS,
+                ChannelFixture.LIMITS,
                 (from, request) -> {
                     peak.accumulateAndGet(running.incrementAndGet(), Math::max);
                     try {
-                        var _ = release.await(Rig.SOON.toSeconds(), TimeUnit.SECONDS);
+                        var _ = release.await(ChannelFixture.TIMEOUT.toSeconds(), TimeUnit.SECONDS);
                     } catch (InterruptedException e) {
                         Thread.currentThread().interrupt();
                     }
                     running.decrementAndGet();
                     return "";
                 },
-                Rig.OLD);
+                ChannelFixture.SECRET);
         a.connect(b);
-        Rig.awaitConnected(a, "b");
-        List<Thread> callers = Stream.generate(() -> Thread.startVirtualThread(() -> a.ask("b", "x")))
+        ChannelFixture.awaitConnected(a, "b");
+        List<Thread> callers = Stream.generate(() -> Thread.startVirtualThread(() -> a.request("b", "x")))
                 .limit(10)
                 .toList();
-        Rig.await("two at once", () -> peak.get() == 2);
+        ChannelFixture.await("two at once", () -> peak.get() == 2);
         release.countDown();
-        Rig.await("all answers", () -> callers.stream().noneMatch(Thread::isAlive));
-        assertThat(peak).hasValue(Rig.LIMITS.requestsPerConnection());
+        ChannelFixture.await("all answers", () -> callers.stream().noneMatch(Thread::isAlive));
+        assertThat(peak).hasValue(ChannelFixture.LIMITS.maxRequestsPerConnection());
     }
 
     @Test
     void rejectsOversizedRequestAndKeepsConnection() {
-        Rig.Agent a = fixture.agent("a", Rig.OLD);
-        Rig.Agent b = fixture.agent("b", Rig.OLD);
+        ChannelFixture.Agent a = fixture.startAgent("a", ChannelFixture.SECRET);
+        ChannelFixture.Agent b = fixture.startAgent("b", ChannelFixture.SECRET);
         a.connect(b);
-        Rig.awaitConnected(a, "b");
-        assertThat(a.ask("b", "x".repeat(Rig.LIMITS.frameBytes() + 1)))
+        ChannelFixture.awaitConnected(a, "b");
+        assertThat(a.request("b", "x".repeat(ChannelFixture.LIMITS.maxFrameBytes() + 1)))
                 .isInstanceOfSatisfying(
-                        ChannelResponse.None.class,
+                        ChannelResponse.Failure.class,
                         failure -> assertThat(failure.reason()).isEqualTo(PeerRefusal.TOO_LARGE));
-        assertThat(a.ask("b", "x")).isInstanceOf(ChannelResponse.Answer.class);
+        assertThat(a.request("b", "x")).isInstanceOf(ChannelResponse.Success.class);
     }
 
     @Test
     void transfersConcurrentMessagesOfMaximumSize() throws Exception {
-        Rig.Agent a = fixture.agent("a", Rig.OLD);
-        a.connect(fixture.agent("b", Rig.LIMITS, (from, request) -> request, Rig.OLD));
-        Rig.awaitConnected(a, "b");
-        String longest = "é".repeat(Rig.LIMITS.frameBytes() / 2);
+        ChannelFixture.Agent a = fixture.startAgent("a", ChannelFixture.SECRET);
+        a.connect(fixture.startAgent("b", ChannelFixture.LIMITS, (from, request) -> request, ChannelFixture.SECRET));
+        ChannelFixture.awaitConnected(a, "b");
+        String longest = "é".repeat(ChannelFixture.LIMITS.maxFrameBytes() / 2);
         var answers = Stream.generate(
-                        () -> CompletableFuture.supplyAsync(() -> a.ask("b", longest), Thread::startVirtualThread))
+                        () -> CompletableFuture.supplyAsync(() -> a.request("b", longest), Thread::startVirtualThread))
                 .limit(16)
                 .toList();
-        assertThat(answers).map(CompletableFuture::join).containsOnly(new ChannelResponse.Answer(longest));
+        assertThat(answers).map(CompletableFuture::join).containsOnly(new ChannelResponse.Success(longest));
     }
 
     /** A configuration reload closes the port and binds it again immediately. */
@@ -300,12 +303,13 @@ class PeerChannelTest {
 
     @Test
     void retriesBindWhilePortIsInUse() throws Exception {
-        Rig.Agent a = fixture.agent("a", Rig.OLD);
+        ChannelFixture.Agent a = fixture.startAgent("a", ChannelFixture.SECRET);
         int port = a.channel().port();
-        Rig.Agent b = fixture.agent("b", port, Rig.LIMITS, (from, request) -> "b", Rig.OLD);
-        assertThat(b.channel().fault()).contains("cannot listen at 127.0.0.1:" + port);
+        ChannelFixture.Agent b =
+                fixture.startAgent("b", port, ChannelFixture.LIMITS, (from, request) -> "b", ChannelFixture.SECRET);
+        assertThat(b.channel().listenError()).contains("cannot listen at 127.0.0.1:" + port);
         a.channel().close();
-        Rig.await("b to listen", () -> b.channel().fault().isEmpty());
+        ChannelFixture.await("b to listen", () -> b.channel().listenError().isEmpty());
     }
 
     @ParameterizedTest
@@ -324,6 +328,8 @@ class PeerChannelTest {
         assertThat(ClusterSecret.parse("x".repeat(1024))).isEqualTo(ClusterSecret.parse("hex:" + "78".repeat(1024)));
         assertThatThrownBy(() -> ClusterSecret.parse("x".repeat(1025))).isInstanceOf(IllegalArgumentException.class);
         assertThatThrownBy(() -> ClusterSecret.parse("x".repeat(31))).isInstanceOf(IllegalArgumentException.class);
-        assertThat(Rig.OLD).hasToString("ClusterSecret[********]").isNotEqualTo(Rig.NEW);
+        assertThat(ChannelFixture.SECRET)
+                .hasToString("ClusterSecret[********]")
+                .isNotEqualTo(ChannelFixture.OTHER_SECRET);
     }
 }

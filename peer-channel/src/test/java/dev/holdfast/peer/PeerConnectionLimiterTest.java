@@ -19,11 +19,11 @@ class PeerConnectionLimiterTest {
     private final AtomicInteger evictions = new AtomicInteger();
 
     private Slot admitFromPeerAddress() {
-        return limiter.enter(PEER, /* isPeerAddress= */ true, evictions::incrementAndGet);
+        return limiter.admit(PEER, /* isPeerAddress= */ true, evictions::incrementAndGet);
     }
 
     private Slot admitFromUnknownAddress(String address) {
-        return limiter.enter(InetAddress.ofLiteral(address), /* isPeerAddress= */ false, evictions::incrementAndGet);
+        return limiter.admit(InetAddress.ofLiteral(address), /* isPeerAddress= */ false, evictions::incrementAndGet);
     }
 
     private List<Slot> floodFromUnknownAddresses() {
@@ -37,14 +37,14 @@ class PeerConnectionLimiterTest {
     @Test
     void admitsPeerDuringFloodFromUnknownAddresses() {
         List<Slot> flood = floodFromUnknownAddresses();
-        assertThat(limiter.connections()).isEqualTo(PeerLimits.DEFAULT.handshakes());
-        assertThat(evictions).hasValue(1000 - PeerLimits.DEFAULT.handshakes());
+        assertThat(limiter.connectionCount()).isEqualTo(PeerLimits.DEFAULT.maxPendingHandshakes());
+        assertThat(evictions).hasValue(1000 - PeerLimits.DEFAULT.maxPendingHandshakes());
         Slot peer = admitFromPeerAddress();
-        assertThat(evictions).hasValue(1000 - PeerLimits.DEFAULT.handshakes());
+        assertThat(evictions).hasValue(1000 - PeerLimits.DEFAULT.maxPendingHandshakes());
         assertThat(peer.markAuthenticated()).isTrue();
         flood.forEach(Slot::close);
         peer.close();
-        assertThat(limiter.connections()).isZero();
+        assertThat(limiter.connectionCount()).isZero();
     }
 
     /**
@@ -59,7 +59,7 @@ class PeerConnectionLimiterTest {
             for (int i = 0; i < 8; i++) {
                 admitFromPeerAddress();
             }
-            peer.knock();
+            peer.promote();
             for (int i = 0; i < 1000; i++) {
                 admitFromPeerAddress();
             }
@@ -69,13 +69,13 @@ class PeerConnectionLimiterTest {
             }
         }
         assertThat(admitted).isGreaterThan(600);
-        assertThat(limiter.connections()).isLessThanOrEqualTo(PeerLimits.DEFAULT.handshakes());
+        assertThat(limiter.connectionCount()).isLessThanOrEqualTo(PeerLimits.DEFAULT.maxPendingHandshakes());
     }
 
     @Test
     void limitsAuthenticatedConnectionsPerAddress() {
         List<Slot> slots = new ArrayList<>();
-        for (int i = 0; i < PeerLimits.DEFAULT.connectionsPerAddress(); i++) {
+        for (int i = 0; i < PeerLimits.DEFAULT.maxConnectionsPerAddress(); i++) {
             Slot slot = admitFromPeerAddress();
             assertThat(slot.markAuthenticated()).isTrue();
             slots.add(slot);
@@ -95,7 +95,7 @@ class PeerConnectionLimiterTest {
             }
             authenticated++;
         }
-        assertThat(authenticated).isEqualTo(PeerLimits.DEFAULT.connections());
+        assertThat(authenticated).isEqualTo(PeerLimits.DEFAULT.maxConnections());
     }
 
     @Test
@@ -103,7 +103,7 @@ class PeerConnectionLimiterTest {
         long start = System.nanoTime();
         for (int i = 0; i < 5; i++) {
             try (Slot slot = admitFromPeerAddress()) {
-                Rig.await("a handshake permit", slot::takeTurn);
+                ChannelFixture.await("a handshake permit", slot::tryStartHandshake);
             }
         }
         assertThat(Duration.ofNanos(System.nanoTime() - start))
@@ -114,15 +114,15 @@ class PeerConnectionLimiterTest {
     @Timeout(60)
     void limitsHandshakeRateSeparatelyForEachPool() throws Exception {
         PeerConnectionLimiter slowLimiter =
-                new PeerConnectionLimiter(Rig.limitsWithHandshakeInterval(Duration.ofHours(1)));
-        assertThat(slowLimiter.enter(PEER, true, () -> {}).takeTurn()).isTrue();
+                new PeerConnectionLimiter(ChannelFixture.limitsWithHandshakeInterval(Duration.ofHours(1)));
+        assertThat(slowLimiter.admit(PEER, true, () -> {}).tryStartHandshake()).isTrue();
         assertThat(slowLimiter
-                        .enter(InetAddress.ofLiteral("192.0.2.1"), false, () -> {})
-                        .takeTurn())
+                        .admit(InetAddress.ofLiteral("192.0.2.1"), false, () -> {})
+                        .tryStartHandshake())
                 .isTrue();
-        Slot peer = slowLimiter.enter(PEER, true, () -> {});
-        peer.knock();
-        assertThat(peer.takeTurn()).isTrue();
+        Slot peer = slowLimiter.admit(PEER, true, () -> {});
+        peer.promote();
+        assertThat(peer.tryStartHandshake()).isTrue();
         assertThat(peer.markAuthenticated()).isTrue();
     }
 }

@@ -1,6 +1,6 @@
 package dev.holdfast.swarm;
 
-import dev.holdfast.swarm.api.EngineEvents;
+import dev.holdfast.swarm.api.DockerEventSource;
 import dev.holdfast.swarm.core.gate.Gate;
 import dev.holdfast.swarm.core.world.Observation;
 import dev.holdfast.swarm.core.world.Settings;
@@ -8,7 +8,7 @@ import dev.holdfast.swarm.host.HealClock;
 import dev.holdfast.swarm.host.Threads;
 import dev.holdfast.swarm.loop.HealListener;
 import dev.holdfast.swarm.loop.Reconciler;
-import dev.holdfast.swarm.sense.Ports;
+import dev.holdfast.swarm.sense.HealEnvironment;
 import java.time.Duration;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
@@ -32,27 +32,28 @@ public final class SwarmHealer implements AutoCloseable {
             Thread.ofPlatform().daemon().name("swarm-healer").factory());
 
     private final Semaphore roundRequests = new Semaphore(0);
-    private final Reconciler loop;
+    private final Reconciler reconciler;
 
     /**
      * Creates the healer and starts its loop.
      *
      * @param environmentFactory creates the loop's external dependencies, given this healer's thread pool
      */
-    public SwarmHealer(Settings settings, Function<Threads, Ports> environmentFactory, HealListener listener) {
-        this.loop = new Reconciler(
+    public SwarmHealer(
+            Settings settings, Function<Threads, HealEnvironment> environmentFactory, HealListener listener) {
+        this.reconciler = new Reconciler(
                 settings, environmentFactory.apply(Threads.of(threads)), Gate.ALL, listener, roundRequests::release);
         threads.execute(this::run);
     }
 
-    public Reconciler loop() {
-        return loop;
+    public Reconciler reconciler() {
+        return reconciler;
     }
 
     /** Forwards Docker's events to the reconciler until this healer is closed. */
-    public void follow(EngineEvents events) {
-        threads.execute(() -> events.follow(type ->
-                loop.tell(new Observation.Changed(type, HealClock.system().moment()))));
+    public void subscribeTo(DockerEventSource events) {
+        threads.execute(() -> events.follow(type -> reconciler.submit(
+                new Observation.DockerEvent(type, HealClock.system().timestamp()))));
     }
 
     private void run() {
@@ -71,7 +72,7 @@ public final class SwarmHealer implements AutoCloseable {
 
     private Duration runRound() {
         try {
-            return loop.step();
+            return reconciler.runRound();
         } catch (RuntimeException e) {
             if (!threads.isShutdown()) {
                 LOG.error("Swarm: a round failed; trying again", e);

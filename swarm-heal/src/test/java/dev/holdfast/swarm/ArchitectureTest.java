@@ -13,7 +13,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.tngtech.archunit.core.domain.JavaClasses;
 import com.tngtech.archunit.core.importer.ClassFileImporter;
 import com.tngtech.archunit.core.importer.ImportOption;
-import dev.holdfast.swarm.api.Changes;
+import dev.holdfast.swarm.api.Mutating;
 import dev.holdfast.swarm.core.config.HealMode;
 import java.nio.file.Files;
 import org.junit.jupiter.api.Test;
@@ -67,7 +67,7 @@ class ArchitectureTest {
                 .that()
                 .haveNameNotMatching(".*\\.loop\\.(Executor|PinWatchdog)")
                 .should()
-                .accessTargetWhere(target(annotatedWith(Changes.class)))
+                .accessTargetWhere(target(annotatedWith(Mutating.class)))
                 .check(CLASSES);
     }
 

@@ -13,7 +13,7 @@ public final class FakeClock implements HealClock {
     private long nanos = Long.MAX_VALUE - Duration.ofSeconds(7).toNanos();
 
     /** Runs on every sleep, to simulate what other threads would do in that time. */
-    public Runnable whileAsleep = () -> {};
+    public Runnable onSleep = () -> {};
 
     private Instant wall = Instant.parse("2026-03-01T12:00:00Z");
 
@@ -30,7 +30,7 @@ public final class FakeClock implements HealClock {
     @Override
     public void sleep(long sleepNanos) {
         advance(Duration.ofNanos(sleepNanos));
-        whileAsleep.run();
+        onSleep.run();
     }
 
     /** Advances both the monotonic clock and the wall clock. */

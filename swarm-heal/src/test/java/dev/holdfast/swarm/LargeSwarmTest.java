@@ -7,10 +7,10 @@ import com.sun.net.httpserver.HttpServer;
 import dev.holdfast.swarm.core.data.Outage;
 import dev.holdfast.swarm.core.services.ServiceHealth;
 import dev.holdfast.swarm.core.world.World;
+import dev.holdfast.swarm.docker.DockerClient;
 import dev.holdfast.swarm.docker.DockerServiceGateway;
-import dev.holdfast.swarm.docker.EngineClient;
 import dev.holdfast.swarm.host.StateFolder;
-import dev.holdfast.swarm.loop.Rig;
+import dev.holdfast.swarm.loop.ReconcilerFixture;
 import java.io.IOException;
 import java.io.OutputStreamWriter;
 import java.io.Writer;
@@ -73,25 +73,26 @@ class LargeSwarmTest {
             {"ID":"%025d","Spec":{"Name":"shop_%1$d","Mode":{"Replicated":{"Replicas":%d}},"TaskTemplate":{"ContainerSpec":{"Image":"web:1"}}}}""".formatted(i, RUNNING_TASKS / services));
         serveJsonArray("/tasks", RUNNING_TASKS * tasksPerSlot, i -> task(i, services));
         serveJsonArray("/containers/json", 1, CONTAINER::formatted);
-        Rig fixture = new Rig(StateFolder.in(stateDirectory));
-        var docker = new DockerServiceGateway(new EngineClient(
+        ReconcilerFixture fixture = new ReconcilerFixture(StateFolder.in(stateDirectory));
+        var docker = new DockerServiceGateway(new DockerClient(
                 URI.create("tcp://127.0.0.1:" + server.getAddress().getPort())));
-        fixture.methods.put("services", _ -> docker.services());
-        fixture.methods.put("tasks", _ -> docker.tasks());
-        fixture.methods.put("containers", _ -> docker.containers());
-        World beforeLoss = fixture.restart().run(1).loop.world();
+        fixture.stubs.put("services", _ -> docker.listServices());
+        fixture.stubs.put("tasks", _ -> docker.listTasks());
+        fixture.stubs.put("containers", _ -> docker.listTaskContainers());
+        World beforeLoss = fixture.restart().runSeconds(1).reconciler.world();
 
         // Without a leader Docker lists no tasks, so the restarted agent must rely on its state files.
         server.removeContext("/tasks");
         server.removeContext("/services");
-        World world = fixture.restart().loseLeader().run(10).loop.world();
+        World world = fixture.restart().loseLeader().runSeconds(10).reconciler.world();
         Outage outage = Outage.of(world, world.now());
-        fixture.run(50);
+        fixture.runSeconds(50);
 
-        assertThat(fixture.forced).as("%s", fixture.heard).hasSize(1);
-        assertThat(ServiceHealth.of(beforeLoss).orElseThrow().missing()).isEmpty();
-        assertThat(outage.missing()).hasSize(services - 1);
-        assertThat(outage.text()).hasSizeLessThan(4_000);
+        assertThat(fixture.forceRequests).as("%s", fixture.forceDecisions).hasSize(1);
+        assertThat(ServiceHealth.of(beforeLoss).orElseThrow().describeMissingTasks())
+                .isEmpty();
+        assertThat(outage.stoppedServices()).hasSize(services - 1);
+        assertThat(outage.describe()).hasSizeLessThan(4_000);
     }
 
     /** Returns a task's JSON. The first 5,000 tasks are running; the rest are their failed predecessors. */

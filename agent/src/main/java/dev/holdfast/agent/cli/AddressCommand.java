@@ -28,7 +28,7 @@ record AddressCommand(Output output, boolean allows) implements Subcommand {
                 : "Takes that back, on all hosts.";
         return CommonOptions.command(name, description)
                 .addPositional(CommonOptions.argument("ADDRESS", "1", "an IP address, without a prefix length"))
-                .addOption(CommonOptions.runDir());
+                .addOption(CommonOptions.runDirOption());
     }
 
     @Override
@@ -40,9 +40,9 @@ record AddressCommand(Output output, boolean allows) implements Subcommand {
             throw new ParameterException(parsed.commandSpec().commandLine(), String.valueOf(e.getMessage()), e);
         }
         var _ = new ControlClient(CommonOptions.runDir(parsed), TIMEOUT)
-                .ask(
+                .send(
                         allows ? "address-allow" : "address-remove",
-                        new ControlCommands.Address(address.toString()),
+                        new ControlCommands.AddressRequest(address.toString()),
                         ControlServer.Empty.class);
         output.out()
                 .println(address + (allows ? " is allowed." : " is no longer allowed.")

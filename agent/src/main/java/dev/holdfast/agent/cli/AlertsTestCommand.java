@@ -4,9 +4,9 @@ import dev.holdfast.agent.api.control.ControlClient;
 import dev.holdfast.agent.monitoring.alerts.Alerts;
 import dev.holdfast.agent.monitoring.status.ClusterReport;
 import dev.holdfast.agent.runtime.ControlException;
-import dev.holdfast.agent.runtime.text.Layout;
-import dev.holdfast.swarm.core.finding.Code;
+import dev.holdfast.agent.runtime.text.TextFormat;
 import dev.holdfast.swarm.core.finding.Finding;
+import dev.holdfast.swarm.core.finding.FindingCode;
 import java.time.Duration;
 import java.util.List;
 import picocli.CommandLine.Model.CommandSpec;
@@ -22,32 +22,32 @@ record AlertsTestCommand(Output output) implements Subcommand {
     @Override
     public CommandSpec spec() {
         return CommonOptions.command("test", "Sends a test message from this host, and names hosts that can't send.")
-                .addOption(CommonOptions.runDir());
+                .addOption(CommonOptions.runDirOption());
     }
 
     @Override
     public ExitCode run(ParseResult parsed) throws ControlException {
         ControlClient agent = new ControlClient(CommonOptions.runDir(parsed), TIMEOUT);
-        List<Alerts.Trial> results =
-                agent.ask("alerts-test", Alerts.Trials.class).trials();
-        ClusterReport cluster = agent.ask("status-all", ClusterReport.class);
+        List<Alerts.TestResult> results =
+                agent.send("alerts-test", Alerts.TestResults.class).results();
+        ClusterReport cluster = agent.send("status-all", ClusterReport.class);
         if (results.isEmpty()) {
-            return output.failed(
+            return output.reportFailure(
                     "the running agent has no receiver. To give all hosts one: sudo holdfast set alerts URL");
         }
         ExitCode exitCode = ExitCode.DONE;
-        for (Alerts.Trial result : results) {
+        for (Alerts.TestResult result : results) {
             if (result.failure().isEmpty()) {
                 output.out().println("Sent by " + result.receiver() + ".");
             } else {
-                exitCode = output.failed("not sent by " + result.receiver() + ": " + result.failure());
+                exitCode = output.reportFailure("not sent by " + result.receiver() + ": " + result.failure());
                 result.output().forEach(output.err()::println);
             }
         }
         cluster.findings()
                 .filter(AlertsTestCommand::isUntestedAlertProblem)
-                .forEach(finding -> output.err().println("warning: " + Layout.sentence(finding)));
-        if (cluster.others().isEmpty()) {
+                .forEach(finding -> output.err().println("warning: " + TextFormat.textWithHost(finding)));
+        if (cluster.peers().isEmpty()) {
             output.err().println("warning: no other host has joined, so nobody would tell you that this one is lost");
         }
         return exitCode;
@@ -55,6 +55,7 @@ record AlertsTestCommand(Output output) implements Subcommand {
 
     /** Returns whether the finding is an alerting problem that a test from this host does not reveal. */
     private static boolean isUntestedAlertProblem(Finding finding) {
-        return finding.code() == Code.ALERTS_MISSING || (finding.code() == Code.ALERTS_FAILING && finding.remote());
+        return finding.code() == FindingCode.ALERTS_MISSING
+                || (finding.code() == FindingCode.ALERTS_FAILING && finding.remote());
     }
 }

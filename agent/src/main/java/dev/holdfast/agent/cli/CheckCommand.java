@@ -3,13 +3,13 @@ package dev.holdfast.agent.cli;
 import dev.holdfast.agent.api.control.ControlClient;
 import dev.holdfast.agent.monitoring.status.ClusterReport;
 import dev.holdfast.agent.runtime.ControlException;
-import dev.holdfast.agent.runtime.text.Layout;
+import dev.holdfast.agent.runtime.text.TextFormat;
 import dev.holdfast.config.LoadedConfig;
 import dev.holdfast.config.report.ConfigException;
 import dev.holdfast.config.report.ConfigWarning;
 import dev.holdfast.keepalived.ConfigLoader;
-import dev.holdfast.swarm.core.finding.Code;
 import dev.holdfast.swarm.core.finding.Finding;
+import dev.holdfast.swarm.core.finding.FindingCode;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -26,8 +26,11 @@ import picocli.CommandLine.ParseResult;
  */
 record CheckCommand(Output output) implements Subcommand {
     private static final String STRICT = "--strict";
-    private static final Set<Code> REDUNDANCY_RISKS =
-            Set.of(Code.NO_MANAGER_MAY_FAIL, Code.NOBODY_TAKES_OVER, Code.WEIGHT_TOO_SMALL, Code.HEALING_BLOCKED);
+    private static final Set<FindingCode> REDUNDANCY_RISKS = Set.of(
+            FindingCode.NO_MANAGER_MAY_FAIL,
+            FindingCode.NOBODY_TAKES_OVER,
+            FindingCode.WEIGHT_TOO_SMALL,
+            FindingCode.HEALING_BLOCKED);
 
     @Override
     public CommandSpec spec() {
@@ -42,16 +45,16 @@ record CheckCommand(Output output) implements Subcommand {
                         .description("the same as -c FILE; a keepalived.conf is recognised")
                         .build())
                 .addArgGroup(ConfigFileOptions.options())
-                .addOption(ConfigFileOptions.configId())
+                .addOption(ConfigFileOptions.configIdOption())
                 .addOption(CommonOptions.flag(
                         STRICT, "fail if a key file can't be read, as the agent would; ignore credentials"))
-                .addOption(CommonOptions.runDir());
+                .addOption(CommonOptions.runDirOption());
     }
 
     @Override
     public ExitCode run(ParseResult parsed) throws ConfigException {
         Path file = parsed.matchedPositionalValue(0, ConfigFileOptions.file(parsed));
-        if (parsed.hasMatchedPositional(0) && ConfigFileOptions.isNamed(parsed)) {
+        if (parsed.hasMatchedPositional(0) && ConfigFileOptions.isFileSpecified(parsed)) {
             throw new ParameterException(parsed.commandSpec().commandLine(), "one file at a time");
         }
         LoadedConfig loaded = parsed.hasMatchedPositional(0)
@@ -63,7 +66,7 @@ record CheckCommand(Output output) implements Subcommand {
                 .filter(warning ->
                         !(strict && isMissingKey(warning) && warning.key().endsWith(".credential")))
                 .toList();
-        output.warnings(warnings);
+        output.printWarnings(warnings);
         if (strict && warnings.stream().anyMatch(CheckCommand::isMissingKey)) {
             output.err().println(file + ": the agent can't use this file, because it can't read a key");
             return ExitCode.CONFIGURATION;
@@ -75,7 +78,8 @@ record CheckCommand(Output output) implements Subcommand {
             return strict ? ExitCode.DONE : ExitCode.CONFIGURATION;
         }
         List<Finding> risks = findRedundancyRisks(CommonOptions.runDir(parsed), file);
-        risks.forEach(risk -> output.err().println("warning: in the running cluster, " + Layout.sentence(risk)));
+        risks.forEach(
+                risk -> output.err().println("warning: in the running cluster, " + TextFormat.textWithHost(risk)));
         boolean skipsScript =
                 warnings.stream().anyMatch(warning -> warning.reason() == ConfigWarning.WarningReason.SCRIPT_NOT_RUN);
         int instances = loaded.config().vrrp().instances().size();
@@ -96,8 +100,8 @@ record CheckCommand(Output output) implements Subcommand {
      */
     private static List<Finding> findRedundancyRisks(Path runDir, Path file) {
         try {
-            ClusterReport cluster = new ControlClient(runDir).ask("status-all", ClusterReport.class);
-            if (!Files.isSameFile(file, Path.of(cluster.file()))) {
+            ClusterReport cluster = new ControlClient(runDir).send("status-all", ClusterReport.class);
+            if (!Files.isSameFile(file, Path.of(cluster.configFile()))) {
                 return List.of();
             }
             return cluster.findings()

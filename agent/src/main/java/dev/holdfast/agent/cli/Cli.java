@@ -71,7 +71,7 @@ public final class Cli {
      * @param runner starts the agent for {@code holdfast run}
      */
     public Cli(Runner runner, PrintWriter out, PrintWriter err) {
-        this(runner, new Output(out, Printable.writer(err), Terminal.NONE));
+        this(runner, new Output(out, Printable.writer(err), Terminal.NON_INTERACTIVE));
     }
 
     Cli(Runner runner, Output output) {
@@ -100,14 +100,14 @@ public final class Cli {
         commands.put("alerts test", new AlertsTestCommand(output));
         commands.put("heal status", new HealStatusCommand(output));
         commands.put("heal now", new HealNowCommand(output));
-        commands.put("completion bash", new CompletionCommand(output, this::root));
+        commands.put("completion bash", new CompletionCommand(output, this::buildRootSpec));
     }
 
     /** Creates a command line that uses this process's terminal, if it has one. */
     public static Cli ofThisProcess(Runner runner, PrintWriter out, PrintWriter err) {
         PrintWriter errors = Printable.writer(err);
-        if (LogSetup.journalReads(System.getenv("JOURNAL_STREAM"))) {
-            errors = withLevels(errors);
+        if (LogSetup.isStderrJournal(System.getenv("JOURNAL_STREAM"))) {
+            errors = withJournalPriorities(errors);
         }
         return new Cli(runner, new Output(out, errors, Terminal.ofThisProcess(System.getenv())));
     }
@@ -116,7 +116,7 @@ public final class Cli {
      * Returns a writer that prefixes each line with its syslog priority (4 for warnings, 3 for errors), so that
      * journald classifies messages that bypass the logger.
      */
-    static PrintWriter withLevels(PrintWriter err) {
+    static PrintWriter withJournalPriorities(PrintWriter err) {
         return new PrintWriter(err) {
             @Override
             public void println(String line) {
@@ -129,21 +129,21 @@ public final class Cli {
     public ExitCode run(String... args) {
         try {
             List<String> words = expandShortcuts(List.of(args));
-            CommandLine root = new CommandLine(root());
+            CommandLine root = new CommandLine(buildRootSpec());
             requireCommand(root, words);
             return execute(root.parseArgs(words.toArray(String[]::new)));
         } catch (ParameterException e) {
             String name = e.getCommandLine().getCommandSpec().qualifiedName();
-            output.err().println(name + ": " + Output.oneLine(String.valueOf(e.getMessage())));
+            output.err().println(name + ": " + Output.joinLines(String.valueOf(e.getMessage())));
             output.err().println("Try '" + name + " --help'.");
             return ExitCode.USAGE;
         } catch (ConfigException e) {
-            return output.refused(e);
+            return output.reportInvalidConfig(e);
         } catch (ControlException e) {
-            return output.failed(String.valueOf(e.getMessage()));
+            return output.reportFailure(String.valueOf(e.getMessage()));
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
-            return output.failed("interrupted");
+            return output.reportFailure("interrupted");
         } finally {
             // Flush stderr first, so that a partly written warning is not split by the result.
             output.err().flush();
@@ -222,7 +222,7 @@ public final class Cli {
     }
 
     /** Builds picocli's model of all commands. The first word of a two-word name becomes a command group. */
-    CommandSpec root() {
+    CommandSpec buildRootSpec() {
         CommandSpec root = CommonOptions.command(
                         "holdfast",
                         "Keeps a virtual IP on exactly one healthy host, and heals a Docker Swarm that lost its quorum.")

@@ -29,7 +29,7 @@ final class CommonOptions {
         return OptionSpec.builder(name).description(description).build();
     }
 
-    static OptionSpec json() {
+    static OptionSpec jsonOption() {
         return flag("--json", "prints JSON");
     }
 
@@ -56,15 +56,15 @@ final class CommonOptions {
                 .build();
     }
 
-    static OptionSpec runDir() {
-        return path("--run-dir", "DIR", "where the agent's socket and state are (" + RunDir.DEFAULT + ")");
+    static OptionSpec runDirOption() {
+        return pathOption("--run-dir", "DIR", "where the agent's socket and state are (" + RunDir.DEFAULT + ")");
     }
 
     static Path runDir(ParseResult parsed) {
         return parsed.matchedOptionValue("--run-dir", RunDir.DEFAULT);
     }
 
-    static OptionSpec path(String name, String label, String description) {
+    static OptionSpec pathOption(String name, String label, String description) {
         return OptionSpec.builder(name)
                 .paramLabel(label)
                 .type(Path.class)

@@ -16,7 +16,7 @@ import picocli.CommandLine.ParseResult;
  * or {@code --keepalived-conf} and {@code --config-id} for a keepalived.conf.
  */
 final class ConfigFileOptions {
-    static final Path DEFAULT = Path.of("/etc/holdfast/holdfast.conf");
+    static final Path DEFAULT_FILE = Path.of("/etc/holdfast/holdfast.conf");
 
     private static final String KEEPALIVED = "--keepalived-conf";
     private static final String CONFIG_ID = "--config-id";
@@ -27,12 +27,12 @@ final class ConfigFileOptions {
         return ArgGroupSpec.builder()
                 .exclusive(true)
                 .multiplicity("0..1")
-                .addArg(CommonOptions.path("-c", "FILE", "the configuration (" + DEFAULT + ")"))
-                .addArg(CommonOptions.path(KEEPALIVED, "FILE", "a keepalived.conf instead"))
+                .addArg(CommonOptions.pathOption("-c", "FILE", "the configuration (" + DEFAULT_FILE + ")"))
+                .addArg(CommonOptions.pathOption(KEEPALIVED, "FILE", "a keepalived.conf instead"))
                 .build();
     }
 
-    static OptionSpec configId() {
+    static OptionSpec configIdOption() {
         return CommonOptions.option(
                 CONFIG_ID, "ID", "the ID that @ID lines of a keepalived.conf must match (default: the host name)");
     }
@@ -52,11 +52,11 @@ final class ConfigFileOptions {
             throw new ParameterException(
                     parsed.commandSpec().commandLine(), CONFIG_ID + " only works with --keepalived-conf");
         }
-        return parsed.matchedOptionValue(KEEPALIVED, parsed.matchedOptionValue("-c", DEFAULT));
+        return parsed.matchedOptionValue(KEEPALIVED, parsed.matchedOptionValue("-c", DEFAULT_FILE));
     }
 
     /** Returns whether the command line specifies a file in either format. */
-    static boolean isNamed(ParseResult parsed) {
+    static boolean isFileSpecified(ParseResult parsed) {
         return parsed.hasMatchedOption(KEEPALIVED) || parsed.hasMatchedOption("-c");
     }
 
@@ -66,7 +66,7 @@ final class ConfigFileOptions {
     }
 
     /** Returns a supplier that reads the file again on each call. */
-    static ConfigSupplier source(ParseResult parsed) {
+    static ConfigSupplier configSupplier(ParseResult parsed) {
         Path file = file(parsed);
         // The supplier lives as long as the agent, so it must not hold the parsed command line.
         String configId = parsed.matchedOptionValue(CONFIG_ID, "");

@@ -4,11 +4,11 @@ import dev.holdfast.agent.api.control.ControlClient;
 import dev.holdfast.agent.cli.doctor.Doctor;
 import dev.holdfast.agent.monitoring.status.ClusterReport;
 import dev.holdfast.agent.runtime.ControlException;
-import dev.holdfast.agent.runtime.text.Layout;
+import dev.holdfast.agent.runtime.text.TextFormat;
 import dev.holdfast.config.report.ConfigException;
 import dev.holdfast.keepalived.ConfigLoader;
-import dev.holdfast.swarm.core.finding.Code;
 import dev.holdfast.swarm.core.finding.Finding;
+import dev.holdfast.swarm.core.finding.FindingCode;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -29,10 +29,10 @@ record DoctorCommand(Output output) implements Subcommand {
     public CommandSpec spec() {
         return CommonOptions.command("doctor", "Checks this host for problems, and prints the command that fixes each.")
                 .addArgGroup(ConfigFileOptions.options())
-                .addOption(ConfigFileOptions.configId())
-                .addOption(CommonOptions.json())
+                .addOption(ConfigFileOptions.configIdOption())
+                .addOption(CommonOptions.jsonOption())
                 .addOption(CommonOptions.flag("--verbose", "also lists what could not be checked"))
-                .addOption(CommonOptions.runDir());
+                .addOption(CommonOptions.runDirOption());
     }
 
     @Override
@@ -40,9 +40,9 @@ record DoctorCommand(Output output) implements Subcommand {
         Optional<ClusterReport> cluster = fetchClusterStatus(parsed);
         Doctor.Result result = examine(parsed, cluster);
         if (parsed.hasMatchedOption("--json")) {
-            output.json(result);
+            output.printJson(result);
         } else {
-            output.text(format(result, cluster.isPresent(), parsed.hasMatchedOption("--verbose")));
+            output.printText(format(result, cluster.isPresent(), parsed.hasMatchedOption("--verbose")));
         }
         return result.findings().isEmpty() ? ExitCode.DONE : ExitCode.FAILED;
     }
@@ -50,8 +50,8 @@ record DoctorCommand(Output output) implements Subcommand {
     private Doctor.Result examine(ParseResult parsed, Optional<ClusterReport> cluster)
             throws ConfigException, InterruptedException {
         ControlClient agent = new ControlClient(CommonOptions.runDir(parsed), PROBE_TIMEOUT);
-        if (ConfigFileOptions.isNamed(parsed)) {
-            return Doctor.of(
+        if (ConfigFileOptions.isFileSpecified(parsed)) {
+            return Doctor.examine(
                     ConfigFileOptions.loadForCheck(parsed),
                     ConfigFileOptions.file(parsed),
                     ConfigFileOptions.isHocon(parsed),
@@ -60,17 +60,17 @@ record DoctorCommand(Output output) implements Subcommand {
                     this::printProgress);
         }
         // Check the file that the running agent uses.
-        Path file = cluster.map(ClusterReport::file)
+        Path file = cluster.map(ClusterReport::configFile)
                 .filter(running -> !running.isEmpty())
                 .map(Path::of)
-                .orElse(ConfigFileOptions.DEFAULT);
+                .orElse(ConfigFileOptions.DEFAULT_FILE);
         if (cluster.isPresent() && !Files.isReadable(file) && !isDeleted(file)) {
-            return Doctor.ofAgentsAlone(cluster.get());
+            return Doctor.clusterOnlyResult(cluster.get());
         }
         if (!Files.exists(file)) {
-            return Doctor.ofMissingConfig(file);
+            return Doctor.missingConfigResult(file);
         }
-        Doctor.Result result = Doctor.of(
+        Doctor.Result result = Doctor.examine(
                 ConfigLoader.loadForCheck(file),
                 file,
                 !ConfigLoader.isKeepalived(file),
@@ -82,7 +82,7 @@ record DoctorCommand(Output output) implements Subcommand {
 
     private static Doctor.Result withAgentNotRunning(Doctor.Result result, Path file) {
         Finding stopped = new Finding(
-                Code.AGENT_NOT_RUNNING,
+                FindingCode.AGENT_NOT_RUNNING,
                 file.toString(),
                 "the agent is not running, so this host can't hold an address",
                 ControlClient.START_COMMAND);
@@ -96,7 +96,7 @@ record DoctorCommand(Output output) implements Subcommand {
 
     /** Shows progress, because the checks take some seconds. */
     private void printProgress(String check) {
-        if (output.terminal().isPresent()) {
+        if (output.terminal().isInteractive()) {
             output.err().println("checking " + check + " ...");
         }
     }
@@ -105,7 +105,7 @@ record DoctorCommand(Output output) implements Subcommand {
     private static Optional<ClusterReport> fetchClusterStatus(ParseResult parsed) {
         try {
             return Optional.of(new ControlClient(CommonOptions.runDir(parsed), STATUS_TIMEOUT)
-                    .ask("status-all", ClusterReport.class));
+                    .send("status-all", ClusterReport.class));
         } catch (ControlException e) {
             return Optional.empty();
         }
@@ -113,7 +113,7 @@ record DoctorCommand(Output output) implements Subcommand {
 
     private static String format(Doctor.Result result, boolean running, boolean verbose) {
         StringBuilder text = new StringBuilder();
-        text.append(Layout.findings(result.findings()));
+        text.append(TextFormat.findings(result.findings()));
         if (!result.findings().isEmpty()) {
             text.append("Most of these commands need a root shell: sudo -i\n");
         } else {

@@ -28,7 +28,7 @@ record DroppedCommand(Output output) implements Subcommand {
                 .addPositional(CommonOptions.argument(
                         "NAME", "0..1", "prints the kept spec of the service, config, network or node of that name"))
                 .addOption(CommonOptions.flag("--dismiss", "gives them all up, on all hosts"))
-                .addOption(CommonOptions.runDir());
+                .addOption(CommonOptions.runDirOption());
     }
 
     @Override
@@ -41,7 +41,7 @@ record DroppedCommand(Output output) implements Subcommand {
             }
             return dismiss(agent);
         }
-        List<DroppedChange> changes = agent.ask("dropped", DroppedHandler.Listed.class).changes().stream()
+        List<DroppedChange> changes = agent.send("dropped", DroppedHandler.ListResponse.class).changes().stream()
                 .filter(change -> name.isEmpty() || change.name().equals(name))
                 .toList();
         if (changes.isEmpty()) {
@@ -49,9 +49,9 @@ record DroppedCommand(Output output) implements Subcommand {
             return name.isEmpty() ? ExitCode.DONE : ExitCode.FAILED;
         }
         for (DroppedChange change : changes) {
-            output.out().println(Printable.shortLine(change.text()));
-            if (!name.isEmpty() && change.how() != DroppedChange.How.REMOVED) {
-                String json = agent.ask("dropped-spec", change, DroppedHandler.KeptSpec.class)
+            output.out().println(Printable.shortLine(change.describe()));
+            if (!name.isEmpty() && change.type() != DroppedChange.ChangeType.REMOVED) {
+                String json = agent.send("dropped-spec", change, DroppedHandler.SpecResponse.class)
                         .json();
                 output.out()
                         .println(
@@ -62,8 +62,8 @@ record DroppedCommand(Output output) implements Subcommand {
     }
 
     private ExitCode dismiss(ControlClient agent) throws ControlException {
-        List<String> unreachableHosts =
-                agent.ask("dropped-dismiss", DroppedHandler.Dismissed.class).silent();
+        List<String> unreachableHosts = agent.send("dropped-dismiss", DroppedHandler.DismissResponse.class)
+                .unreachableHosts();
         if (!unreachableHosts.isEmpty()) {
             throw new ControlException(
                     "no answer from " + String.join(", ", unreachableHosts) + "; run this again when they are back");

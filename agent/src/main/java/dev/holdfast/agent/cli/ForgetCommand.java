@@ -13,14 +13,14 @@ record ForgetCommand(Output output) implements Subcommand {
     public CommandSpec spec() {
         return CommonOptions.command("forget", "Removes a host that is gone from the cluster, on all hosts.")
                 .addPositional(CommonOptions.argument("HOST", "1", "its name or address, as the status shows it"))
-                .addOption(CommonOptions.runDir());
+                .addOption(CommonOptions.runDirOption());
     }
 
     @Override
     public ExitCode run(ParseResult parsed) throws ControlException {
         String host = parsed.matchedPositionalValue(0, "");
         new ControlClient(CommonOptions.runDir(parsed))
-                .ask("forget", new ControlCommands.Forget(host), ControlServer.Empty.class);
+                .send("forget", new ControlCommands.ForgetRequest(host), ControlServer.Empty.class);
         output.out().println(host + " is forgotten. The other hosts learn that from this one.");
         return ExitCode.DONE;
     }

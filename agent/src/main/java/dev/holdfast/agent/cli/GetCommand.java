@@ -3,7 +3,7 @@ package dev.holdfast.agent.cli;
 import dev.holdfast.agent.api.control.ControlClient;
 import dev.holdfast.agent.cluster.SettingStatus;
 import dev.holdfast.agent.runtime.ControlException;
-import dev.holdfast.agent.runtime.text.Layout;
+import dev.holdfast.agent.runtime.text.TextFormat;
 import dev.holdfast.config.EffectiveSettings;
 import dev.holdfast.swarm.core.peer.SettingKey;
 import java.util.List;
@@ -22,20 +22,20 @@ record GetCommand(Output output) implements Subcommand {
         return CommonOptions.command("get", "Shows the policy, the witnesses and the alert URL in use.")
                 .addPositional(
                         CommonOptions.argument("KEY", "0..1", "prints only this value, and the alert URL in full"))
-                .addOption(CommonOptions.runDir());
+                .addOption(CommonOptions.runDirOption());
     }
 
     @Override
     public ExitCode run(ParseResult parsed) throws ControlException {
         Optional<SettingKey> requestedKey =
-                parsed.hasMatchedPositional(0) ? Optional.of(SetCommand.key(parsed)) : Optional.empty();
+                parsed.hasMatchedPositional(0) ? Optional.of(SetCommand.parseKey(parsed)) : Optional.empty();
         Stream<SettingStatus> settings =
-                Stream.of(new ControlClient(CommonOptions.runDir(parsed)).ask("get", SettingStatus[].class));
+                Stream.of(new ControlClient(CommonOptions.runDir(parsed)).send("get", SettingStatus[].class));
         if (requestedKey.isPresent()) {
             settings.filter(setting -> setting.key() == requestedKey.get())
-                    .forEach(setting -> output.text(setting.value() + "\n"));
+                    .forEach(setting -> output.printText(setting.value() + "\n"));
         } else {
-            output.text(Layout.table(List.of("KEY", "VALUE", "FROM"), settings.map(GetCommand::toRow)));
+            output.printText(TextFormat.table(List.of("KEY", "VALUE", "FROM"), settings.map(GetCommand::toRow)));
         }
         return ExitCode.DONE;
     }
@@ -44,7 +44,7 @@ record GetCommand(Output output) implements Subcommand {
     private static List<String> toRow(SettingStatus setting) {
         String value = setting.value();
         if (setting.key() == SettingKey.ALERTS) {
-            value = EffectiveSettings.alertUrl(value)
+            value = EffectiveSettings.parseAlertUrl(value)
                     .map(url -> url.getScheme() + "://" + url.getHost() + "/...")
                     .orElse(value);
         }

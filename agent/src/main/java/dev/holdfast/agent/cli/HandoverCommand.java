@@ -22,21 +22,21 @@ record HandoverCommand(Output output) implements Subcommand {
                         "Moves the addresses to another host without a gap. To keep them away, use maintenance.")
                 .addPositional(
                         CommonOptions.argument("INSTANCE", "0..1", "the instance (default: all that are MASTER here)"))
-                .addOption(CommonOptions.runDir());
+                .addOption(CommonOptions.runDirOption());
     }
 
     @Override
     public ExitCode run(ParseResult parsed) throws ControlException {
         String instance = parsed.matchedPositionalValue(0, "");
         HandoverHandler.Outcome[] results = new ControlClient(CommonOptions.runDir(parsed), TIMEOUT)
-                .ask("handover", new HandoverHandler.Request(instance), HandoverHandler.Outcome[].class);
+                .send("handover", new HandoverHandler.Request(instance), HandoverHandler.Outcome[].class);
         ExitCode code = ExitCode.DONE;
         for (HandoverHandler.Outcome result : results) {
             String line = result.instance() + ": " + result.text();
             if (result.handedOver()) {
                 output.out().println(line);
             } else {
-                code = output.failed(line);
+                code = output.reportFailure(line);
             }
         }
         return code;

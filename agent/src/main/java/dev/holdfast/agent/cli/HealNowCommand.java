@@ -29,32 +29,33 @@ record HealNowCommand(Output output) implements Subcommand {
                         "Forces a new cluster from this host. Shows the effects and asks first. Overrides the policy, hold, "
                                 + "pauses and witnesses, but never a leader, an election or managers that answer.")
                 .addOption(CommonOptions.flag("--yes", "does not ask"))
-                .addOption(CommonOptions.runDir());
+                .addOption(CommonOptions.runDirOption());
     }
 
     @Override
     public ExitCode run(ParseResult parsed) throws ControlException {
         Path runDir = CommonOptions.runDir(parsed);
-        HealNow.Preview preview = new ControlClient(runDir, PREVIEW_TIMEOUT).ask("heal-preview", HealNow.Preview.class);
-        output.text(describePreview(preview));
+        HealNow.Preview preview =
+                new ControlClient(runDir, PREVIEW_TIMEOUT).send("heal-preview", HealNow.Preview.class);
+        output.printText(describePreview(preview));
         output.out().flush();
         if (!preview.wouldForce()) {
-            return output.failed("nothing was done: " + preview.explanation());
+            return output.reportFailure("nothing was done: " + preview.explanation());
         }
         if (!parsed.hasMatchedOption("--yes") && !userConfirms()) {
-            return output.failed("nothing was done: answer yes at a terminal, or use --yes");
+            return output.reportFailure("nothing was done: answer yes at a terminal, or use --yes");
         }
-        HealNow.Outcome outcome = new ControlClient(runDir, HEAL_TIMEOUT).ask("heal-now", HealNow.Outcome.class);
+        HealNow.Outcome outcome = new ControlClient(runDir, HEAL_TIMEOUT).send("heal-now", HealNow.Outcome.class);
         String text = describeOutcome(outcome);
         if (!outcome.networkWorks()) {
-            return output.failed(text);
+            return output.reportFailure(text);
         }
         output.out().println(text);
         return ExitCode.DONE;
     }
 
     private boolean userConfirms() {
-        return output.terminal().isPresent()
+        return output.terminal().isInteractive()
                 && output.terminal()
                         .ask("\nForce a new cluster from this host now? Type yes: ")
                         .filter(answer -> answer.strip().equals("yes"))
@@ -68,7 +69,7 @@ record HealNowCommand(Output output) implements Subcommand {
                 .append(": ")
                 .append(preview.detail())
                 .append('\n');
-        for (HealNow.Other manager : preview.managers()) {
+        for (HealNow.OtherManager manager : preview.managers()) {
             String reachability = switch (manager.answer()) {
                 case ANSWERS -> "answers";
                 case SILENT -> "does not answer";
@@ -76,7 +77,7 @@ record HealNowCommand(Output output) implements Subcommand {
             };
             text.append("Manager %s: %s\n".formatted(manager.name(), reachability));
         }
-        for (HealNow.Overruled condition : preview.overruled()) {
+        for (HealNow.OverriddenCondition condition : preview.overruled()) {
             text.append("Condition [%s]: %s; heal now overrides it\n".formatted(condition.reason(), condition.text()));
         }
         if (preview.wouldForce()) {

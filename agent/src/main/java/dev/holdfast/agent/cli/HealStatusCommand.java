@@ -13,17 +13,17 @@ record HealStatusCommand(Output output) implements Subcommand {
     @Override
     public CommandSpec spec() {
         return CommonOptions.command("status", "Shows what healing sees, waits for and refuses, and what comes next.")
-                .addOption(CommonOptions.json())
-                .addOption(CommonOptions.runDir());
+                .addOption(CommonOptions.jsonOption())
+                .addOption(CommonOptions.runDirOption());
     }
 
     @Override
     public ExitCode run(ParseResult parsed) throws ControlException {
-        HealReport report = new ControlClient(CommonOptions.runDir(parsed)).ask("heal", HealReport.class);
+        HealReport report = new ControlClient(CommonOptions.runDir(parsed)).send("heal", HealReport.class);
         if (parsed.hasMatchedOption("--json")) {
-            output.json(report);
+            output.printJson(report);
         } else {
-            output.text(HealText.status(report, Instant.now()));
+            output.printText(HealText.formatStatus(report, Instant.now()));
         }
         return ExitCode.DONE;
     }

@@ -4,7 +4,7 @@ import dev.holdfast.agent.api.commands.ControlCommands;
 import dev.holdfast.agent.api.control.ControlClient;
 import dev.holdfast.agent.monitoring.history.Event;
 import dev.holdfast.agent.runtime.ControlException;
-import dev.holdfast.agent.runtime.text.Layout;
+import dev.holdfast.agent.runtime.text.TextFormat;
 import java.time.Duration;
 import java.time.ZoneId;
 import java.time.ZonedDateTime;
@@ -22,19 +22,19 @@ record HistoryCommand(Output output) implements Subcommand {
     @Override
     public CommandSpec spec() {
         return CommonOptions.command("history", "Tells what has happened on all hosts, oldest first.")
-                .addOption(CommonOptions.json())
-                .addOption(CommonOptions.runDir());
+                .addOption(CommonOptions.jsonOption())
+                .addOption(CommonOptions.runDirOption());
     }
 
     @Override
     public ExitCode run(ParseResult parsed) throws ControlException {
-        ControlCommands.Past history =
-                new ControlClient(CommonOptions.runDir(parsed), TIMEOUT).ask("history", ControlCommands.Past.class);
+        ControlCommands.HistoryResponse history = new ControlClient(CommonOptions.runDir(parsed), TIMEOUT)
+                .send("history", ControlCommands.HistoryResponse.class);
         if (parsed.hasMatchedOption("--json")) {
-            output.json(history);
+            output.printJson(history);
         } else {
-            output.text(formatEvents(history.events())
-                    + Layout.after("\nStill open:\n", Layout.findings(history.problems())));
+            output.printText(formatEvents(history.events())
+                    + TextFormat.prefixIfPresent("\nStill open:\n", TextFormat.findings(history.problems())));
         }
         return ExitCode.DONE;
     }

@@ -13,7 +13,7 @@ record ImportCommand(Output output) implements Subcommand {
     public CommandSpec spec() {
         return CommonOptions.command(
                         "import", "Prints a keepalived.conf as a configuration of Holdfast; warnings go to stderr.")
-                .addOption(ConfigFileOptions.configId())
+                .addOption(ConfigFileOptions.configIdOption())
                 .addPositional(PositionalParamSpec.builder()
                         .paramLabel("FILE")
                         .type(Path.class)
@@ -27,8 +27,9 @@ record ImportCommand(Output output) implements Subcommand {
     @Override
     public ExitCode run(ParseResult parsed) throws ConfigException {
         Path file = parsed.matchedPositionalValue(0, Path.of(""));
-        KeepalivedImporter.Imported imported = KeepalivedImporter.importFile(file, ConfigFileOptions.configId(parsed));
-        output.warnings(imported.warnings());
+        KeepalivedImporter.ImportResult imported =
+                KeepalivedImporter.importFile(file, ConfigFileOptions.configId(parsed));
+        output.printWarnings(imported.warnings());
         output.out().print(imported.hocon());
         return ExitCode.DONE;
     }

@@ -6,7 +6,7 @@ import dev.holdfast.agent.cli.init.InitDefaults;
 import dev.holdfast.agent.cluster.survey.HostSurvey;
 import dev.holdfast.agent.cluster.survey.InitRefusedException;
 import dev.holdfast.agent.cluster.survey.InitRefusedException.InitRefusal;
-import dev.holdfast.agent.cluster.survey.VipHolderToJoin;
+import dev.holdfast.agent.cluster.survey.VipScan;
 import dev.holdfast.config.ConfigHostChecks.Host;
 import dev.holdfast.config.EffectiveSettings;
 import dev.holdfast.config.HoconLoader;
@@ -95,10 +95,10 @@ record InitCommand(Output output, Path keepalivedConf) implements Subcommand {
                         "for unicast: the addresses of all nodes, or swarm for the Swarm's nodes (default: multicast)"))
                 .addOption(CommonOptions.option(
                         "--alerts", "URL", "where all hosts send their messages, such as an ntfy topic"))
-                .addOption(CommonOptions.path(
+                .addOption(CommonOptions.pathOption(
                         "--output",
                         "FILE",
-                        "the file to write, or - for standard output (" + ConfigFileOptions.DEFAULT + ")"))
+                        "the file to write, or - for standard output (" + ConfigFileOptions.DEFAULT_FILE + ")"))
                 .addOption(
                         CommonOptions.flag(
                                 "--force",
@@ -109,12 +109,12 @@ record InitCommand(Output output, Path keepalivedConf) implements Subcommand {
 
     @Override
     public ExitCode run(ParseResult parsed) {
-        Path file = parsed.matchedOptionValue("--output", ConfigFileOptions.DEFAULT);
+        Path file = parsed.matchedOptionValue("--output", ConfigFileOptions.DEFAULT_FILE);
         try {
             boolean hasExistingConfig = !file.equals(STDOUT) && ConfigDraft.hasSettings(file);
             boolean force = parsed.hasMatchedOption("--force");
             if (hasExistingConfig && !force) {
-                return output.failed(
+                return output.reportFailure(
                         file + " is a configuration already; --force replaces it, --output writes another one");
             }
             if (!parsed.hasMatchedOption("--vip")
@@ -129,12 +129,12 @@ record InitCommand(Output output, Path keepalivedConf) implements Subcommand {
         } catch (IllegalArgumentException e) {
             throw new ParameterException(parsed.commandSpec().commandLine(), String.valueOf(e.getMessage()), e);
         } catch (InitRefusedException | EngineException e) {
-            return output.failed(String.valueOf(e.getMessage()));
+            return output.reportFailure(String.valueOf(e.getMessage()));
         } catch (IOException e) {
-            return output.failed(file + " can't be written: " + e);
+            return output.reportFailure(file + " can't be written: " + e);
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
-            return output.failed("interrupted");
+            return output.reportFailure("interrupted");
         }
     }
 
@@ -145,18 +145,18 @@ record InitCommand(Output output, Path keepalivedConf) implements Subcommand {
     private boolean confirm(ParseResult parsed, String question, boolean defaultAnswer) {
         return parsed.hasMatchedOption("--yes")
                 ? defaultAnswer
-                : output.terminal().confirms(question, defaultAnswer);
+                : output.terminal().confirm(question, defaultAnswer);
     }
 
     /** Imports the keepalived.conf, writes the result, and offers to switch the services. */
     private ExitCode importKeepalived(ParseResult parsed, Path file) throws IOException, InterruptedException {
-        KeepalivedImporter.Imported imported;
+        KeepalivedImporter.ImportResult imported;
         try {
             imported = KeepalivedImporter.importForThisHost(keepalivedConf);
         } catch (ConfigException e) {
-            return output.refused(e);
+            return output.reportInvalidConfig(e);
         }
-        output.warnings(imported.warnings());
+        output.printWarnings(imported.warnings());
         boolean hasErrors = imported.warnings().stream().anyMatch(ConfigWarning::isError);
         if (hasErrors && !parsed.hasMatchedOption("--force")) {
             output.err()
@@ -164,7 +164,7 @@ record InitCommand(Output output, Path keepalivedConf) implements Subcommand {
             return ExitCode.CONFIGURATION;
         }
         Optional<URI> alertUrl =
-                EffectiveSettings.alertUrl(parsed.matchedOptionValue("--alerts", EffectiveSettings.OFF));
+                EffectiveSettings.parseAlertUrl(parsed.matchedOptionValue("--alerts", EffectiveSettings.OFF));
         ExitCode writeResult = checkAndWrite(
                 createDraft(parsed, file, imported.hocon(), alertUrl),
                 imported.warnings(),
@@ -188,14 +188,14 @@ record InitCommand(Output output, Path keepalivedConf) implements Subcommand {
         output.err().flush();
         output.out().flush();
         KeepalivedSwitch services = KeepalivedSwitch.onThisHost(output);
-        if (file.equals(ConfigFileOptions.DEFAULT)
+        if (file.equals(ConfigFileOptions.DEFAULT_FILE)
                 && services.isPossible()
                 && confirm(parsed, "Stop and disable keepalived, and start Holdfast now?", recommended)) {
             return services.run();
         }
         output.out()
                 .println("Switch before the next boot, or both programs claim the address:\n    "
-                        + KeepalivedSwitch.COMMAND);
+                        + KeepalivedSwitch.MANUAL_COMMAND);
         return ExitCode.DONE;
     }
 
@@ -222,8 +222,8 @@ record InitCommand(Output output, Path keepalivedConf) implements Subcommand {
                     "--vip",
                     "The virtual address, in this host's network: a free one, or the one that other hosts have already",
                     "",
-                    text -> InitDefaults.vip(text, host));
-            String defaultInterface = InitDefaults.card(vip.address(), host)
+                    text -> InitDefaults.parseVip(text, host));
+            String defaultInterface = InitDefaults.findInterface(vip.address(), host)
                     .map(InterfaceInfo::name)
                     .orElse("");
             InterfaceInfo nic = optionOrPrompt(
@@ -238,11 +238,12 @@ record InitCommand(Output output, Path keepalivedConf) implements Subcommand {
             }
             Set<ObservedAdvert> adverts = Set.of();
             try {
-                VipHolderToJoin scan = host.find(vip.address(), nic);
-                adverts = scan.heard();
-                Optional<ObservedAdvert> master = scan.toJoin(vip.address(), id, parsed.hasMatchedOption("--peers"));
+                VipScan scan = host.scanForVip(vip.address(), nic);
+                adverts = scan.adverts();
+                Optional<ObservedAdvert> master =
+                        scan.findMasterToJoin(vip.address(), id, parsed.hasMatchedOption("--peers"));
                 if (master.isPresent()) {
-                    VipHolderToJoin.checkAddresses(master.get(), vip.address(), host);
+                    VipScan.requireSafeAddresses(master.get(), vip.address(), host);
                 }
                 return new VipLocation(vip, nic, adverts, master);
             } catch (InitRefusedException e) {
@@ -269,7 +270,7 @@ record InitCommand(Output output, Path keepalivedConf) implements Subcommand {
         master.ifPresent(router -> output.err()
                 .println(router.source() + " has " + address + " now, with the virtual router id "
                         + router.virtualRouterId() + ". This host joins it."));
-        InitDefaults.addresses(location.vip(), master, host).stream()
+        InitDefaults.allVirtualAddresses(location.vip(), master, host).stream()
                 .skip(1)
                 .forEach(extraVip -> output.err()
                         .println("It also advertises " + extraVip.address() + ", which this host will take over too."));
@@ -278,7 +279,7 @@ record InitCommand(Output output, Path keepalivedConf) implements Subcommand {
         int id = master.isPresent() ? master.get().virtualRouterId() : chooseRouterId(parsed, location);
         Map<String, Integer> priorities = choosePriorities(parsed, host, location);
         return new InitConfigFile(
-                InitDefaults.addresses(location.vip(), master, host),
+                InitDefaults.allVirtualAddresses(location.vip(), master, host),
                 location.nic().name(),
                 Host.isWireless(location.nic().name()),
                 id,
@@ -286,7 +287,7 @@ record InitCommand(Output output, Path keepalivedConf) implements Subcommand {
                 priorities,
                 peers,
                 parsed.hasMatchedOption("--peers") || isUnicast(master),
-                host.route().map(DefaultGateway.DefaultRoute::gateway));
+                host.defaultRoute().map(DefaultGateway.DefaultRoute::gateway));
     }
 
     /** Writes a new configuration, offers to start the service, and prints the steps for the other hosts. */
@@ -299,7 +300,7 @@ record InitCommand(Output output, Path keepalivedConf) implements Subcommand {
                 "--alerts",
                 "A URL for messages, such as https://ntfy.sh/A-TOPIC-THAT-NOBODY-GUESSES",
                 EffectiveSettings.OFF,
-                EffectiveSettings::alertUrl);
+                EffectiveSettings::parseAlertUrl);
         ConfigDraft draft = createDraft(parsed, file, configFile.text(), alerts);
         String nextSteps = "This host will be a standby for " + address + ", unless you gave it the highest priority.\n"
                 + "Its adverts are not signed, like the others'. Run holdfast init on those hosts too.\n"
@@ -311,7 +312,7 @@ record InitCommand(Output output, Path keepalivedConf) implements Subcommand {
                     + "\nIt asks for the token. To print that here: sudo holdfast token";
             if (file.equals(STDOUT)) {
                 output.err()
-                        .println("Give all hosts the same " + ConfigDraft.secretFile(ConfigFileOptions.DEFAULT)
+                        .println("Give all hosts the same " + ConfigDraft.secretFile(ConfigFileOptions.DEFAULT_FILE)
                                 + ", with mode 600. To make one: openssl rand -hex 32");
             }
         }
@@ -319,7 +320,7 @@ record InitCommand(Output output, Path keepalivedConf) implements Subcommand {
         if (writeResult != ExitCode.DONE || file.equals(STDOUT)) {
             return writeResult;
         }
-        ExitCode startResult = ServiceStart.onThisHost(output).offer(file, isInteractive(parsed));
+        ExitCode startResult = ServiceStarter.onThisHost(output).offerToStart(file, isInteractive(parsed));
         output.out().println(nextSteps);
         return startResult;
     }
@@ -336,7 +337,8 @@ record InitCommand(Output output, Path keepalivedConf) implements Subcommand {
         String comment = alerts.isEmpty()
                 ? ""
                 : "# Only the first value. To change it on all hosts: sudo holdfast set alerts URL\n";
-        ConfigDraft draft = new ConfigDraft(file.equals(STDOUT) ? ConfigFileOptions.DEFAULT : file, text + comment);
+        ConfigDraft draft =
+                new ConfigDraft(file.equals(STDOUT) ? ConfigFileOptions.DEFAULT_FILE : file, text + comment);
         alerts.ifPresent(url -> draft.set("alerts.initial-url", url.toString()));
         if (parsed.hasMatchedOption("--node")) {
             draft.set("node", parsed.matchedOptionValue("--node", ""));
@@ -354,13 +356,13 @@ record InitCommand(Output output, Path keepalivedConf) implements Subcommand {
                     host.hostName(),
                     InitDefaults.priorityBelow(location.master().get(), location.nic()));
         }
-        List<String> nodes = host.nodes().isEmpty() ? List.of(host.hostName()) : host.nodes();
+        List<String> nodes = host.nodeNames().isEmpty() ? List.of(host.hostName()) : host.nodeNames();
         return optionOrPrompt(
                 parsed,
                 "--nodes",
                 "The names of all nodes, highest priority first, as in cube01,cube02,cube03",
                 String.join(",", nodes),
-                text -> InitDefaults.priorities(splitList(text)));
+                text -> InitDefaults.assignPriorities(splitList(text)));
     }
 
     /** Returns the unicast peers. They are mandatory if the MASTER that this host joins uses unicast. */
@@ -415,7 +417,7 @@ record InitCommand(Output output, Path keepalivedConf) implements Subcommand {
         }
         // The Swarm's addresses are usable only if the Swarm runs on the VRRP interface. Otherwise the peers would
         // reject adverts for their unexpected source address.
-        boolean usable = nodeAddresses.size() >= host.nodes().size()
+        boolean usable = nodeAddresses.size() >= host.nodeNames().size()
                 && nic.addresses().stream().anyMatch(own -> nodeAddresses.contains(own.address()));
         if (required && !usable) {
             throw new IllegalArgumentException(
@@ -426,13 +428,14 @@ record InitCommand(Output output, Path keepalivedConf) implements Subcommand {
     }
 
     private static InterfaceInfo requireInterface(String name, HostSurvey host) {
-        return host.cards().stream()
+        return host.interfaces().stream()
                 .filter(nic -> nic.name().equals(name))
                 .findFirst()
-                .orElseThrow(() -> new IllegalArgumentException(
-                        (name.isEmpty() ? "--interface NAME is missing" : "this host has no interface " + name)
-                                + "; it has "
-                                + host.cards().stream().map(InterfaceInfo::name).collect(Collectors.joining(", "))));
+                .orElseThrow(() -> new IllegalArgumentException((name.isEmpty()
+                                ? "--interface NAME is missing"
+                                : "this host has no interface " + name)
+                        + "; it has "
+                        + host.interfaces().stream().map(InterfaceInfo::name).collect(Collectors.joining(", "))));
     }
 
     private int chooseRouterId(ParseResult parsed, VipLocation location) {
@@ -440,7 +443,7 @@ record InitCommand(Output output, Path keepalivedConf) implements Subcommand {
                 parsed,
                 "--virtual-router-id",
                 "The virtual router id",
-                String.valueOf(InitDefaults.virtualRouterId(location.adverts())),
+                String.valueOf(InitDefaults.findUnusedRouterId(location.adverts())),
                 InitCommand::parseRouterId);
         location.adverts().stream()
                 .filter(router -> router.virtualRouterId() == id)
@@ -487,7 +490,7 @@ record InitCommand(Output output, Path keepalivedConf) implements Subcommand {
     }
 
     private boolean isInteractive(ParseResult parsed) {
-        return output.terminal().isPresent() && !parsed.hasMatchedOption("--yes");
+        return output.terminal().isInteractive() && !parsed.hasMatchedOption("--yes");
     }
 
     private static List<String> splitList(String text) {
@@ -511,10 +514,10 @@ record InitCommand(Output output, Path keepalivedConf) implements Subcommand {
                     print ? HoconLoader.ofThisHost().forCheck().load("the configuration", draft.text()) : draft.check();
             Set<String> alreadyPrinted =
                     printedWarnings.stream().map(ConfigWarning::text).collect(Collectors.toSet());
-            output.warnings(ConfigDraft.warnings(loaded).stream()
+            output.printWarnings(ConfigDraft.warnings(loaded).stream()
                     .filter(warning -> !alreadyPrinted.contains(warning.text()))
                     .toList());
-            for (Finding finding : HostSurvey.dataAtRisk(URI.create(SwarmConfig.dockerHostOf(System.getenv())))) {
+            for (Finding finding : HostSurvey.findDataAtRisk(URI.create(SwarmConfig.dockerHostOf(System.getenv())))) {
                 output.err()
                         .print("warning: " + finding.text() + "\n"
                                 + String.join("\n", finding.remedy()).indent(4));
@@ -528,7 +531,7 @@ record InitCommand(Output output, Path keepalivedConf) implements Subcommand {
             }
             return ExitCode.DONE;
         } catch (ConfigException e) {
-            return output.refused(e);
+            return output.reportInvalidConfig(e);
         }
     }
 }

@@ -58,7 +58,7 @@ record JoinCommand(Output output, Path keepalivedConf) implements Subcommand {
                         "Adds this host to a cluster, also after a reinstall. Fetches the settings if it has none.")
                 .addPositional(CommonOptions.argument(
                         "ADDRESS", "1", "any host of the cluster, or its virtual address; may end in :PORT"))
-                .addOption(CommonOptions.path(
+                .addOption(CommonOptions.pathOption(
                         "--token-file", "FILE", "has the token; - for standard input (default: asks)"))
                 .addOption(CommonOptions.option(
                         "--node", "NAME", "this host's name in the cluster (default: the host name)"))
@@ -71,19 +71,19 @@ record JoinCommand(Output output, Path keepalivedConf) implements Subcommand {
                         .type(Integer.class)
                         .description("1..254 (default: below all other hosts)")
                         .build())
-                .addOption(
-                        CommonOptions.path("--output", "FILE", "the configuration (" + ConfigFileOptions.DEFAULT + ")"))
+                .addOption(CommonOptions.pathOption(
+                        "--output", "FILE", "the configuration (" + ConfigFileOptions.DEFAULT_FILE + ")"))
                 .addOption(CommonOptions.flag("--force", "replaces this host's settings with the cluster's"))
                 .addOption(
                         CommonOptions.flag(
                                 "--accept-commands",
                                 "also copies scripts, hooks and other commands, which run as root (default: asks, or leaves them out)"))
-                .addOption(CommonOptions.runDir());
+                .addOption(CommonOptions.runDirOption());
     }
 
     @Override
     public ExitCode run(ParseResult parsed) throws ControlException, InterruptedException {
-        Path file = parsed.matchedOptionValue("--output", ConfigFileOptions.DEFAULT);
+        Path file = parsed.matchedOptionValue("--output", ConfigFileOptions.DEFAULT_FILE);
         boolean force = parsed.hasMatchedOption("--force");
         try {
             InetSocketAddress address = parseAddress(parsed.matchedPositionalValue(0, ""));
@@ -98,7 +98,7 @@ record JoinCommand(Output output, Path keepalivedConf) implements Subcommand {
             boolean needsImport =
                     keepSettings ? ConfigLoader.isKeepalived(file) : !force && Files.exists(keepalivedConf);
             if (needsImport) {
-                return output.failed(
+                return output.reportFailure(
                         "this host has a keepalived.conf; take it over with holdfast init, then join. --force ignores it");
             }
             ClusterSecret secret = readToken(parsed);
@@ -109,28 +109,31 @@ record JoinCommand(Output output, Path keepalivedConf) implements Subcommand {
         } catch (IllegalArgumentException e) {
             throw new ParameterException(parsed.commandSpec().commandLine(), String.valueOf(e.getMessage()), e);
         } catch (InitRefusedException | EngineException | GeneralSecurityException e) {
-            return output.failed(e.getMessage() + ". Nothing was written");
+            return output.reportFailure(e.getMessage() + ". Nothing was written");
         } catch (ConfigException e) {
-            return output.refused(e);
+            return output.reportInvalidConfig(e);
         } catch (IOException e) {
-            return output.failed(file + " can't be written: " + e);
+            return output.reportFailure(file + " can't be written: " + e);
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
-            return output.failed("interrupted");
+            return output.reportFailure("interrupted");
         }
-        if (ReloadCommand.isRunning(parsed, file)) {
+        if (ReloadCommand.isAgentRunningWith(parsed, file)) {
             return new ReloadCommand(output).run(parsed);
         }
-        return ServiceStart.onThisHost(output).offer(file, !parsed.hasMatchedOption("--token-file"));
+        return ServiceStarter.onThisHost(output).offerToStart(file, !parsed.hasMatchedOption("--token-file"));
     }
 
     private void join(ParseResult parsed, JoinClient client, ClusterSecret secret, Path file, boolean keepSettings)
             throws InitRefusedException, InterruptedException, ConfigException, IOException {
         PeerReply.Settings cluster = client.ask(new PeerRequest.Settings(), PeerReply.Settings.class);
         SharedSettings shared = SharedSettings.parse(String.join("\n", cluster.lines()));
-        HostSurvey host = HostSurvey.withoutDocker();
+        HostSurvey host = HostSurvey.collectWithoutDocker();
         JoinPlan plan = new JoinPlan(cluster.members(), cluster.running(), host);
-        if (cluster.members().entry(client.member()).filter(plan::isHere).isPresent()) {
+        if (cluster.members()
+                .entry(client.awaitMemberName())
+                .filter(plan::isThisHost)
+                .isPresent()) {
             throw new InitRefusedException(InitRefusal.ADDRESS_IS_HERE, "that is this host; name another one");
         }
         HoldfastConfig baseConfig =
@@ -139,8 +142,10 @@ record JoinCommand(Output output, Path keepalivedConf) implements Subcommand {
             JoinPlan.requireSameRouter(baseConfig, shared.load());
         }
         String requestedName = parsed.matchedOptionValue("--node", baseConfig.node());
-        String name = plan.name(requestedName, parsed.hasMatchedOption("--node"));
-        String text = keepSettings ? Files.readString(file) : copySettings(parsed, plan, shared, client.member(), name);
+        String name = plan.chooseName(requestedName, parsed.hasMatchedOption("--node"));
+        String text = keepSettings
+                ? Files.readString(file)
+                : copySettings(parsed, plan, shared, client.awaitMemberName(), name);
         boolean signed = cluster.members().signing() == MemberList.Signing.REQUIRED;
         try (ConfigDraft draft = new ConfigDraft(file, text)) {
             if (!name.equals(baseConfig.node())) {
@@ -154,8 +159,9 @@ record JoinCommand(Output output, Path keepalivedConf) implements Subcommand {
                 draft.set("peers.sign-adverts", signed ? "always" : "auto");
             }
             LoadedConfig checked = draft.check();
-            output.warnings(ConfigDraft.warnings(checked));
-            Member.Details details = ClusterAdverts.describe(checked.config(), host.cards(), List.of(), signed);
+            output.printWarnings(ConfigDraft.warnings(checked));
+            Member.Details details =
+                    ClusterAdverts.describeLocalHost(checked.config(), host.interfaces(), List.of(), signed);
             if (details.addresses().isEmpty() && !keepSettings) {
                 throw new InitRefusedException(
                         InitRefusal.NO_LINK,
@@ -173,13 +179,13 @@ record JoinCommand(Output output, Path keepalivedConf) implements Subcommand {
     /** Returns the text of a new configuration: the settings of {@code member}, adapted to this host. */
     private String copySettings(ParseResult parsed, JoinPlan plan, SharedSettings shared, String member, String name)
             throws ConfigException {
-        SharedSettings adapted = plan.settings(
+        SharedSettings adapted = plan.adaptSettings(
                 confirmCommands(parsed, shared, member),
                 name,
                 option(parsed, "--interface"),
                 option(parsed, "--priority"));
         return "# Holdfast: the settings of " + member + ", for this host. After a change: sudo holdfast reload\n"
-                + adapted.text();
+                + adapted.toHocon();
     }
 
     /** Prints what the operator may still have to do after a successful join. */
@@ -191,9 +197,9 @@ record JoinCommand(Output output, Path keepalivedConf) implements Subcommand {
                     .println("warning: a host at another address is called " + requestedName
                             + " too. If this one replaces it, join again with --node " + requestedName);
         }
-        if (!baseConfig.alerts().isOn()
+        if (!baseConfig.alerts().isEnabled()
                 && members.setting(SettingKey.ALERTS).isEmpty()
-                && shared.load().alerts().isOn()) {
+                && shared.load().alerts().isEnabled()) {
             output.err()
                     .println(
                             "warning: this host sends no messages; to give all hosts a URL: sudo holdfast set alerts URL");
@@ -208,21 +214,21 @@ record JoinCommand(Output output, Path keepalivedConf) implements Subcommand {
      * host that has the token could have sent them.
      */
     private SharedSettings confirmCommands(ParseResult parsed, SharedSettings shared, String member) {
-        if (shared.commands().isEmpty()) {
+        if (shared.describePrivilegedSettings().isEmpty()) {
             return shared;
         }
         output.err().println("These settings of " + member + " would run programs or write files here, as root:");
-        shared.commands().forEach(line -> output.err().println("    " + line));
+        shared.describePrivilegedSettings().forEach(line -> output.err().println("    " + line));
         output.err().flush();
         if (parsed.hasMatchedOption("--accept-commands")
                 || (!parsed.hasMatchedOption("--token-file")
-                        && output.terminal().confirms("Copy them?", false))) {
+                        && output.terminal().confirm("Copy them?", false))) {
             return shared;
         }
         output.err()
                 .println(
                         "warning: they are left out, so this host runs without those checks and hooks. To copy them, join again with --force --accept-commands");
-        return shared.withoutCommands();
+        return shared.withoutPrivilegedSettings();
     }
 
     private static <T> Optional<T> option(ParseResult parsed, String name) {
@@ -233,7 +239,7 @@ record JoinCommand(Output output, Path keepalivedConf) implements Subcommand {
         Matcher withPort = Pattern.compile("(\\[.+]|[^:]+):(\\d{1,5})").matcher(text);
         InetSocketAddress address = withPort.matches()
                 ? new InetSocketAddress(withPort.group(1), Integer.parseInt(withPort.group(2)))
-                : new InetSocketAddress(text, PeersConfig.PORT);
+                : new InetSocketAddress(text, PeersConfig.DEFAULT_PORT);
         if (address.isUnresolved()) {
             throw new InitRefusedException(InitRefusal.UNREACHABLE, "that is neither an address nor a known host name");
         }

@@ -13,7 +13,8 @@ import java.util.stream.Stream;
  */
 record KeepalivedSwitch(Output output, Systemctl systemctl) {
     /** The shell command with which an operator can make the same switch. */
-    static final String COMMAND = "sudo systemctl disable --now keepalived && sudo systemctl enable --now holdfast";
+    static final String MANUAL_COMMAND =
+            "sudo systemctl disable --now keepalived && sudo systemctl enable --now holdfast";
 
     /** Longer than systemd's default stop and start timeouts together, so that those expire first. */
     private static final Duration SYSTEMCTL_TIMEOUT = Duration.ofMinutes(4);
@@ -42,7 +43,7 @@ record KeepalivedSwitch(Output output, Systemctl systemctl) {
                 boolean rolledBack = systemctl.succeeds("disable --now holdfast");
                 rolledBack &= !wasEnabled || systemctl.succeeds("enable keepalived");
                 rolledBack &= !wasActive || systemctl.succeeds("start keepalived");
-                return output.failed("systemctl " + step + " failed, "
+                return output.reportFailure("systemctl " + step + " failed, "
                         + (rolledBack ? "so keepalived is back as it was" : "and so did going back to keepalived")
                         + "; see: systemctl status holdfast keepalived");
             }

@@ -18,19 +18,19 @@ record MaintenanceCommand(Output output, boolean on) implements Subcommand {
     public CommandSpec spec() {
         if (!on) {
             return CommonOptions.command("off", "Lets this host hold addresses again.")
-                    .addOption(CommonOptions.runDir());
+                    .addOption(CommonOptions.runDirOption());
         }
         return CommonOptions.command(
                         "on",
                         "Hands this host's addresses over and silences alarms about it, also across reboots. Its containers keep running.")
                 .addOption(CommonOptions.flag("--force", "gives the addresses up even if no other host takes them"))
-                .addOption(CommonOptions.runDir());
+                .addOption(CommonOptions.runDirOption());
     }
 
     @Override
     public ExitCode run(ParseResult parsed) throws ControlException {
         new ControlClient(CommonOptions.runDir(parsed), HandoverCommand.TIMEOUT)
-                .ask(
+                .send(
                         "maintenance",
                         new Maintenance.Request(on, parsed.hasMatchedOption("--force")),
                         ControlServer.Empty.class);

@@ -31,13 +31,13 @@ record Output(PrintWriter out, PrintWriter err, Terminal terminal) {
     }
 
     /** Prints one line for each warning. */
-    void warnings(List<ConfigWarning> warnings) {
+    void printWarnings(List<ConfigWarning> warnings) {
         warnings.forEach(warning -> err.println((warning.isError() ? "error: " : "warning: ") + warning.message()));
     }
 
     /** Prints one line for each warning and fault of an invalid configuration. */
-    ExitCode refused(ConfigException e) {
-        warnings(e.warnings());
+    ExitCode reportInvalidConfig(ConfigException e) {
+        printWarnings(e.warnings());
         for (ConfigFault fault : e.faults()) {
             err.println("error: " + fault.message());
         }
@@ -45,23 +45,23 @@ record Output(PrintWriter out, PrintWriter err, Terminal terminal) {
     }
 
     /** Prints the reason for a failure in one line. */
-    ExitCode failed(String message) {
-        err.println("holdfast: " + oneLine(message));
+    ExitCode reportFailure(String message) {
+        err.println("holdfast: " + joinLines(message));
         return ExitCode.FAILED;
     }
 
     /** Prints indented JSON. */
-    void json(Object value) {
-        out().println(JsonCodec.indented(value));
+    void printJson(Object value) {
+        out().println(JsonCodec.writeIndented(value));
     }
 
     /** Prints text, with colours if the terminal supports them. */
-    void text(String text) {
+    void printText(String text) {
         String plain = Printable.lines(text);
         out.print(terminal.hasColours() ? Colours.paint(plain) : plain);
     }
 
-    static String oneLine(String text) {
+    static String joinLines(String text) {
         return text.lines().map(String::strip).reduce((a, b) -> a + " " + b).orElse("");
     }
 }

@@ -22,13 +22,13 @@ record ReloadCommand(Output output) implements Subcommand {
     @Override
     public CommandSpec spec() {
         return CommonOptions.command("reload", "Applies the changed configuration. An invalid file changes nothing.")
-                .addOption(CommonOptions.runDir());
+                .addOption(CommonOptions.runDirOption());
     }
 
     @Override
     public ExitCode run(ParseResult parsed) throws ControlException {
-        ControlCommands.Reloaded result =
-                new ControlClient(CommonOptions.runDir(parsed), TIMEOUT).ask("reload", ControlCommands.Reloaded.class);
+        ControlCommands.ReloadResponse result = new ControlClient(CommonOptions.runDir(parsed), TIMEOUT)
+                .send("reload", ControlCommands.ReloadResponse.class);
         result.warnings().forEach(warning -> output.err().println("warning: " + warning));
         result.faults().forEach(fault -> output.err().println("error: " + fault));
         if (!result.faults().isEmpty()) {
@@ -40,9 +40,9 @@ record ReloadCommand(Output output) implements Subcommand {
     }
 
     /** Returns the configuration file of the running agent, or empty if no agent responds. */
-    static Optional<Path> runningFile(ParseResult parsed) {
+    static Optional<Path> findRunningConfigFile(ParseResult parsed) {
         try {
-            HostReport status = new ControlClient(CommonOptions.runDir(parsed)).ask("status", HostReport.class);
+            HostReport status = new ControlClient(CommonOptions.runDir(parsed)).send("status", HostReport.class);
             return Optional.of(Path.of(status.config().file()));
         } catch (ControlException e) {
             return Optional.empty();
@@ -53,8 +53,8 @@ record ReloadCommand(Output output) implements Subcommand {
      * Returns whether an agent is running with this configuration file. The paths are compared by suffix, because
      * the agent may have been started with a relative path.
      */
-    static boolean isRunning(ParseResult parsed, Path file) {
-        return runningFile(parsed)
+    static boolean isAgentRunningWith(ParseResult parsed, Path file) {
+        return findRunningConfigFile(parsed)
                 .map(Path::normalize)
                 .filter(file.toAbsolutePath().normalize()::endsWith)
                 .isPresent();

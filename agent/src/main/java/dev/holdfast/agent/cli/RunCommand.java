@@ -14,9 +14,9 @@ record RunCommand(Cli.Runner runner, Output output) implements Subcommand {
     public CommandSpec spec() {
         return CommonOptions.command("run", "Runs the agent until TERM or INT; HUP reloads the configuration.")
                 .addArgGroup(ConfigFileOptions.options())
-                .addOption(ConfigFileOptions.configId())
-                .addOption(CommonOptions.runDir())
-                .addOption(CommonOptions.path(
+                .addOption(ConfigFileOptions.configIdOption())
+                .addOption(CommonOptions.runDirOption())
+                .addOption(CommonOptions.pathOption(
                         "--state-dir", "DIR", "for state that must survive a restart (" + DEFAULT_STATE_DIR + ")"));
     }
 
@@ -24,12 +24,12 @@ record RunCommand(Cli.Runner runner, Output output) implements Subcommand {
     public ExitCode run(ParseResult parsed) throws ConfigException {
         try {
             runner.run(
-                    ConfigFileOptions.source(parsed),
+                    ConfigFileOptions.configSupplier(parsed),
                     CommonOptions.runDir(parsed),
                     parsed.matchedOptionValue("--state-dir", DEFAULT_STATE_DIR));
             return ExitCode.DONE;
         } catch (StartupException e) {
-            return output.failed(String.valueOf(e.getMessage()));
+            return output.reportFailure(String.valueOf(e.getMessage()));
         }
     }
 }

@@ -32,17 +32,17 @@ record SetCommand(Output output) implements Subcommand {
                         .toBuilder()
                         .index("1")
                         .build())
-                .addOption(CommonOptions.runDir());
+                .addOption(CommonOptions.runDirOption());
     }
 
     @Override
     public ExitCode run(ParseResult parsed) throws ControlException {
-        SettingKey key = key(parsed);
+        SettingKey key = parseKey(parsed);
         ControlClient agent = new ControlClient(CommonOptions.runDir(parsed));
-        agent.ask("set", new ClusterSettings.Request(key, readValue(parsed)), ControlServer.Empty.class);
+        agent.send("set", new ClusterSettings.Request(key, readValue(parsed)), ControlServer.Empty.class);
         output.out().println("Set " + key.label() + " for all hosts.");
         for (ClusterReport.Agent host :
-                agent.ask("status-all", ClusterReport.class).agents()) {
+                agent.send("status-all", ClusterReport.class).agents()) {
             HostReport status = host.status();
             if (status == null) {
                 output.out().println(host.name() + " does not answer. It catches up when it is back.");
@@ -56,7 +56,7 @@ record SetCommand(Output output) implements Subcommand {
     }
 
     /** Parses the first argument, which is either a setting's short name or the end of its configuration path. */
-    static SettingKey key(ParseResult parsed) {
+    static SettingKey parseKey(ParseResult parsed) {
         String name = parsed.matchedPositionalValue(0, "");
         return Stream.of(SettingKey.values())
                 .filter(key -> key.label().equals(name) || (".holdfast." + key.path()).endsWith("." + name))

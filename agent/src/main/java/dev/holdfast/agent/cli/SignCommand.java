@@ -22,14 +22,14 @@ record SignCommand(Output output) implements Subcommand {
     public CommandSpec spec() {
         return CommonOptions.command("sign", "Signs the adverts of all hosts, once the last keepalived is gone.")
                 .addOption(CommonOptions.flag("--yes", "does not ask whether all hosts have joined"))
-                .addOption(CommonOptions.runDir());
+                .addOption(CommonOptions.runDirOption());
     }
 
     @Override
     public ExitCode run(ParseResult parsed) throws ControlException {
         ControlClient agent = new ControlClient(CommonOptions.runDir(parsed));
         if (!parsed.hasMatchedOption("--yes")) {
-            HostReport status = agent.ask("status", HostReport.class);
+            HostReport status = agent.send("status", HostReport.class);
             String members = Stream.concat(
                             Stream.of(status.node()),
                             status.peers().peers().stream().map(PeersStatus.Peer::name))
@@ -39,11 +39,11 @@ record SignCommand(Output output) implements Subcommand {
                     .println("Joined: " + members
                             + ". Any other host would no longer hear them, and take the address too.");
             output.out().flush();
-            if (!output.terminal().confirms("Are these all hosts?", false)) {
-                return output.failed("nothing was changed; if these are all hosts: sudo holdfast sign --yes");
+            if (!output.terminal().confirm("Are these all hosts?", false)) {
+                return output.reportFailure("nothing was changed; if these are all hosts: sudo holdfast sign --yes");
             }
         }
-        agent.ask("sign", ControlServer.Empty.class);
+        agent.send("sign", ControlServer.Empty.class);
         output.out().println("In a few seconds all hosts sign their adverts, and refuse all others.");
         return ExitCode.DONE;
     }

@@ -6,8 +6,8 @@ import dev.holdfast.agent.monitoring.status.ClusterStatusText;
 import dev.holdfast.agent.monitoring.status.HostReport;
 import dev.holdfast.agent.monitoring.status.HostStatusText;
 import dev.holdfast.agent.runtime.ControlException;
-import dev.holdfast.swarm.core.finding.Code;
 import dev.holdfast.swarm.core.finding.Finding;
+import dev.holdfast.swarm.core.finding.FindingCode;
 import java.nio.file.Path;
 import java.time.Clock;
 import java.time.Duration;
@@ -40,7 +40,7 @@ record StatusCommand(Output output) implements Subcommand {
                 .addOption(CommonOptions.flag(
                         "--check", "exit with 1 if there is an error on any host, or on HOST; warnings don't count"))
                 .addOption(CommonOptions.flag("--watch", "refreshes every second until Ctrl-C; needs a terminal"))
-                .addOption(CommonOptions.runDir());
+                .addOption(CommonOptions.runDirOption());
     }
 
     @Override
@@ -50,11 +50,12 @@ record StatusCommand(Output output) implements Subcommand {
         }
         View view = fetchView(parsed);
         if (parsed.hasMatchedOption("--json")) {
-            output.json(view.report());
+            output.printJson(view.report());
         } else {
-            output.text(view.text().get());
+            output.printText(view.text().get());
         }
-        boolean hasError = view.problems().stream().anyMatch(finding -> finding.severity() == Code.Severity.ERROR);
+        boolean hasError =
+                view.problems().stream().anyMatch(finding -> finding.severity() == FindingCode.Severity.ERROR);
         return hasError && parsed.hasMatchedOption("--check") ? ExitCode.FAILED : ExitCode.DONE;
     }
 
@@ -63,8 +64,8 @@ record StatusCommand(Output output) implements Subcommand {
             throw new ParameterException(
                     parsed.commandSpec().commandLine(), "--watch does not work with --json or --check");
         }
-        if (!output.terminal().isPresent()) {
-            return output.failed("--watch needs a terminal");
+        if (!output.terminal().isInteractive()) {
+            return output.reportFailure("--watch needs a terminal");
         }
         do {
             String text;
@@ -75,9 +76,9 @@ record StatusCommand(Output output) implements Subcommand {
                 text = "holdfast: " + e.getMessage() + "\n";
             }
             output.clearScreen();
-            output.text(text);
+            output.printText(text);
             output.out().flush();
-        } while (output.terminal().pause(REFRESH_INTERVAL));
+        } while (output.terminal().sleep(REFRESH_INTERVAL));
         return ExitCode.DONE;
     }
 
@@ -104,21 +105,21 @@ record StatusCommand(Output output) implements Subcommand {
         Clock clock = Clock.system(ZoneId.systemDefault());
         if (showsAllHosts(parsed)) {
             ClusterReport cluster = fetchClusterStatus(parsed);
-            return new View(cluster, cluster.problems(), () -> ClusterStatusText.of(cluster, clock));
+            return new View(cluster, cluster.problems(), () -> ClusterStatusText.format(cluster, clock));
         }
         HostReport host = fetchHostStatus(parsed, parsed.matchedPositionalValue(0, THIS_HOST));
-        return new View(host, host.problems(), () -> HostStatusText.of(host, clock));
+        return new View(host, host.problems(), () -> HostStatusText.format(host, clock));
     }
 
     private static ClusterReport fetchClusterStatus(ParseResult parsed) throws ControlException {
         return new ControlClient(CommonOptions.runDir(parsed), CLUSTER_STATUS_TIMEOUT)
-                .ask("status-all", ClusterReport.class);
+                .send("status-all", ClusterReport.class);
     }
 
     private static HostReport fetchHostStatus(ParseResult parsed, String host) throws ControlException {
         Path runDir = CommonOptions.runDir(parsed);
         return host.equals(THIS_HOST)
-                ? new ControlClient(runDir).ask("status", HostReport.class)
+                ? new ControlClient(runDir).send("status", HostReport.class)
                 : statusOf(fetchClusterStatus(parsed), host);
     }
 

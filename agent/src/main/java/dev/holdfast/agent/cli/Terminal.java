@@ -11,9 +11,9 @@ import java.util.stream.Collectors;
 /** The interactive features that commands use: prompts, colours and periodic refresh. Tests supply fakes. */
 interface Terminal {
     /** The implementation for pipes and scripts: it has no colours, and every prompt returns the end of input. */
-    Terminal NONE = new Terminal() {
+    Terminal NON_INTERACTIVE = new Terminal() {
         @Override
-        public boolean isPresent() {
+        public boolean isInteractive() {
             return false;
         }
 
@@ -28,13 +28,13 @@ interface Terminal {
         }
 
         @Override
-        public boolean pause(Duration duration) {
+        public boolean sleep(Duration duration) {
             return false;
         }
     };
 
     /** Returns whether standard input and output are connected to a terminal. */
-    boolean isPresent();
+    boolean isInteractive();
 
     /** Returns whether the output may contain ANSI colours. */
     boolean hasColours();
@@ -48,7 +48,7 @@ interface Terminal {
     }
 
     /** Asks a question with the answer yes or no. Without a terminal, and at the end of the input, the answer is no. */
-    default boolean confirms(String question, boolean defaultAnswer) {
+    default boolean confirm(String question, boolean defaultAnswer) {
         return ask(question + (defaultAnswer ? " [yes]: " : " [no]: "))
                 .filter(answer ->
                         answer.isBlank() ? defaultAnswer : answer.strip().matches("(?i)y(es)?"))
@@ -56,14 +56,14 @@ interface Terminal {
     }
 
     /** Sleeps between two refreshes. Returns false if the caller should stop, for example after an interrupt. */
-    boolean pause(Duration duration);
+    boolean sleep(Duration duration);
 
-    /** Returns the terminal of this process, or {@link #NONE} if it has none. */
+    /** Returns the terminal of this process, or {@link #NON_INTERACTIVE} if it has none. */
     static Terminal ofThisProcess(Map<String, String> environment) {
         // Some JDK releases return a console even without a terminal.
         Optional<Console> terminal = Optional.ofNullable(System.console()).filter(Console::isTerminal);
         if (terminal.isEmpty()) {
-            return NONE;
+            return NON_INTERACTIVE;
         }
         Console console = terminal.get();
         // Any non-empty NO_COLOR turns colours off (no-color.org).
@@ -71,7 +71,7 @@ interface Terminal {
                 && !environment.getOrDefault("TERM", "dumb").equals("dumb");
         return new Terminal() {
             @Override
-            public boolean isPresent() {
+            public boolean isInteractive() {
                 return true;
             }
 
@@ -91,7 +91,7 @@ interface Terminal {
             }
 
             @Override
-            public boolean pause(Duration duration) {
+            public boolean sleep(Duration duration) {
                 try {
                     Thread.sleep(duration);
                     return true;

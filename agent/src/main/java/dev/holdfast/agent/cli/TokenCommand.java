@@ -20,21 +20,21 @@ record TokenCommand(Output output) implements Subcommand {
     @Override
     public CommandSpec spec() {
         return CommonOptions.command("token", "Prints the token for holdfast join. Makes one if this host has none.")
-                .addOption(CommonOptions.path(
+                .addOption(CommonOptions.pathOption(
                         "-c",
                         "FILE",
-                        "the configuration (default: the running agent's, or " + ConfigFileOptions.DEFAULT + ")"))
-                .addOption(CommonOptions.runDir());
+                        "the configuration (default: the running agent's, or " + ConfigFileOptions.DEFAULT_FILE + ")"))
+                .addOption(CommonOptions.runDirOption());
     }
 
     @Override
     public ExitCode run(ParseResult parsed) throws ControlException {
         Path file = parsed.hasMatchedOption("-c")
-                ? parsed.matchedOptionValue("-c", ConfigFileOptions.DEFAULT)
-                : ReloadCommand.runningFile(parsed).orElse(ConfigFileOptions.DEFAULT);
+                ? parsed.matchedOptionValue("-c", ConfigFileOptions.DEFAULT_FILE)
+                : ReloadCommand.findRunningConfigFile(parsed).orElse(ConfigFileOptions.DEFAULT_FILE);
         try {
             if (!ConfigDraft.hasSettings(file) || ConfigLoader.isKeepalived(file)) {
-                return output.failed(file + " is not a configuration of Holdfast; run holdfast init first");
+                return output.reportFailure(file + " is not a configuration of Holdfast; run holdfast init first");
             }
             List<ClusterSecret> secrets =
                     ConfigLoader.load(file).config().peers().secrets();
@@ -52,15 +52,15 @@ record TokenCommand(Output output) implements Subcommand {
                     .println(
                             "This host had no token, so it has a new one. On each other host: sudo holdfast join THIS_HOST");
             output.out().println(secret.token());
-            if (!ReloadCommand.isRunning(parsed, file)) {
+            if (!ReloadCommand.isAgentRunningWith(parsed, file)) {
                 return ExitCode.DONE;
             }
             Output stderrOnly = new Output(output.err(), output.err(), output.terminal());
             return new ReloadCommand(stderrOnly).run(parsed);
         } catch (ConfigException e) {
-            return output.refused(e);
+            return output.reportInvalidConfig(e);
         } catch (IOException e) {
-            return output.failed(file + " can't be read or changed; use sudo: " + e);
+            return output.reportFailure(file + " can't be read or changed; use sudo: " + e);
         }
     }
 }

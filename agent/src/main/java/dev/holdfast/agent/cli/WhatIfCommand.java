@@ -27,19 +27,19 @@ record WhatIfCommand(Output output) implements Subcommand {
                         .splitRegex(",")
                         .description("a host (cube01, 10.0.0.60), a network (eth1, 10.0.1.0/24) or a witness (gateway)")
                         .build())
-                .addOption(CommonOptions.json())
-                .addOption(CommonOptions.runDir());
+                .addOption(CommonOptions.jsonOption())
+                .addOption(CommonOptions.runDirOption());
     }
 
     @Override
     public ExitCode run(ParseResult parsed) throws ControlException {
         String[] lost = parsed.matchedOptionValue("--lose", new String[0]);
         WhatIf forecast = new ControlClient(CommonOptions.runDir(parsed), TIMEOUT)
-                .ask("whatif", new ControlCommands.Lose(String.join(",", lost)), WhatIf.class);
+                .send("whatif", new ControlCommands.WhatIfRequest(String.join(",", lost)), WhatIf.class);
         if (parsed.hasMatchedOption("--json")) {
-            output.json(forecast);
+            output.printJson(forecast);
         } else {
-            output.text(forecast.text());
+            output.printText(forecast.text());
         }
         return ExitCode.DONE;
     }

@@ -5,11 +5,11 @@ import dev.holdfast.agent.failover.vrrp.ServiceRouters;
 import dev.holdfast.agent.failover.vrrp.VrrpEngineApi;
 import dev.holdfast.config.HoldfastConfig;
 import dev.holdfast.config.InstanceConfig;
+import dev.holdfast.swarm.core.peer.AddressReport;
 import dev.holdfast.swarm.core.peer.AllowedAddress;
-import dev.holdfast.swarm.core.peer.Serving;
-import dev.holdfast.swarm.core.world.Following;
-import dev.holdfast.swarm.core.world.Following.Fitness;
-import dev.holdfast.swarm.core.world.Following.Standing;
+import dev.holdfast.swarm.core.world.AddressTracking;
+import dev.holdfast.swarm.core.world.AddressTracking.Assessment;
+import dev.holdfast.swarm.core.world.AddressTracking.Fitness;
 import dev.holdfast.swarm.core.world.Observation;
 import dev.holdfast.vrrp.engine.host.InterfaceInfo;
 import dev.holdfast.vrrp.engine.spec.InstanceSpec;
@@ -56,10 +56,10 @@ public final class AddressFollower {
     private String localName = "";
     private boolean maintenance;
     private List<ManagedAddress> managedAddresses = List.of();
-    private Map<String, Standing> ratings = Map.of();
+    private Map<String, Assessment> ratings = Map.of();
 
     /** A virtual address and its VRRP instance. The instance is empty if this host cannot run one for the address. */
-    private record ManagedAddress(String address, Serving.Kind kind, Optional<InstanceSpec> instance) {}
+    private record ManagedAddress(String address, AddressReport.Kind kind, Optional<InstanceSpec> instance) {}
 
     public AddressFollower(Trackers trackers, Function<InstanceSpec, VrrpState> states, VrrpEngineApi engine) {
         this.trackers = trackers;
@@ -76,9 +76,9 @@ public final class AddressFollower {
      * Rebuilds the list of managed addresses. Must be called right after the VRRP engine was reconfigured, because a
      * new service router has to be in FAULT before its first election ends.
      */
-    public synchronized void applied(
+    public synchronized void onConfigApplied(
             HoldfastConfig config, List<InstanceSpec> serviceRouters, List<AllowedAddress> allowed) {
-        List<InstanceSpec> swarmTrackingInstances = config.vrrp().groupedInstances().stream()
+        List<InstanceSpec> swarmTrackingInstances = config.vrrp().effectiveInstances().stream()
                 .filter(instance -> instance.track().swarm().isPresent()
                         && instance.spec().priority() != RouterSettings.OWNER_PRIORITY)
                 .map(InstanceConfig::spec)
@@ -92,27 +92,29 @@ public final class AddressFollower {
         for (InstanceSpec spec : swarmTrackingInstances) {
             boolean alreadyAdded =
                     addresses.stream().anyMatch(managed -> managed.instance().equals(Optional.of(spec)));
-            if (!alreadyAdded && addresses.size() < Serving.MAX_ADDRESSES) {
+            if (!alreadyAdded && addresses.size() < AddressReport.MAX_ADDRESSES) {
                 // Instance names may differ between hosts, so the lowest address identifies an instance.
                 lowestAddress(spec)
-                        .ifPresent(address ->
-                                addresses.add(new ManagedAddress(address, Serving.Kind.CONFIGURED, Optional.of(spec))));
+                        .ifPresent(address -> addresses.add(
+                                new ManagedAddress(address, AddressReport.Kind.CONFIGURED, Optional.of(spec))));
             }
         }
         localName = config.node();
         // Comparing this host with the others needs both the peer channel and Docker.
-        managedAddresses = config.peers().isOn() && config.swarm().enabled() ? addresses : List.of();
+        managedAddresses = config.peers().isEnabled() && config.swarm().enabled() ? addresses : List.of();
         publishPriorities();
     }
 
     private static ManagedAddress withInstance(String address, List<InstanceSpec> candidates) {
         for (InstanceSpec spec : candidates) {
-            if (ServiceRouters.has(spec, IpAddress.parse(address))) {
-                Serving.Kind kind = ServiceRouters.isOne(spec.name()) ? Serving.Kind.SERVICE : Serving.Kind.SHARED;
+            if (ServiceRouters.hasAddress(spec, IpAddress.parse(address))) {
+                AddressReport.Kind kind = ServiceRouters.isServiceRouter(spec.name())
+                        ? AddressReport.Kind.SERVICE
+                        : AddressReport.Kind.SHARED;
                 return new ManagedAddress(address, kind, Optional.of(spec));
             }
         }
-        return new ManagedAddress(address, Serving.Kind.UNUSABLE, Optional.empty());
+        return new ManagedAddress(address, AddressReport.Kind.UNUSABLE, Optional.empty());
     }
 
     private static Optional<String> lowestAddress(InstanceSpec spec) {
@@ -127,17 +129,17 @@ public final class AddressFollower {
      *
      * @return the current VRRP states as an observation for the reconciler, or empty if it already has them
      */
-    public synchronized Optional<Observation> follow(Following latest) {
-        Map<String, Standing> previousRatings = ratings;
-        ratings = latest.standings();
+    public synchronized Optional<Observation> update(AddressTracking latest) {
+        Map<String, Assessment> previousRatings = ratings;
+        ratings = latest.assessments();
         boolean fitnessChanged = false;
         for (ManagedAddress managed : managedAddresses) {
-            Standing current = ratings.get(managed.address());
+            Assessment current = ratings.get(managed.address());
             if (current == null || managed.instance().isEmpty()) {
                 continue;
             }
             String instance = managed.instance().get().name();
-            Optional<Standing> previous = Optional.ofNullable(previousRatings.get(managed.address()));
+            Optional<Assessment> previous = Optional.ofNullable(previousRatings.get(managed.address()));
             if (previous.isEmpty() || previous.get().fitness() != current.fitness()) {
                 fitnessChanged = true;
                 logFitnessChange(instance, previous, current);
@@ -152,29 +154,29 @@ public final class AddressFollower {
         if (fitnessChanged) {
             publishPriorities();
         }
-        List<Serving.Router> routers = managedAddresses.stream()
-                .map(managed -> new Serving.Router(
+        List<AddressReport.Router> routers = managedAddresses.stream()
+                .map(managed -> new AddressReport.Router(
                         managed.address(),
                         managed.kind(),
                         electionRole(managed),
                         hostAddress(managed).orElse(null)))
                 .toList();
-        boolean upToDate = routers.equals(latest.routers()) && localName.equals(latest.self());
-        return upToDate ? Optional.empty() : Optional.of(new Observation.Routers(localName, routers));
+        boolean upToDate = routers.equals(latest.routers()) && localName.equals(latest.agentName());
+        return upToDate ? Optional.empty() : Optional.of(new Observation.RoutersChanged(localName, routers));
     }
 
-    private static boolean requestsNewHandOver(Optional<Standing> previous, Standing current) {
-        return current.handOver() != null
+    private static boolean requestsNewHandOver(Optional<Assessment> previous, Assessment current) {
+        return current.lastHandOver() != null
                 && (previous.isEmpty()
-                        || !current.handOver().equals(previous.get().handOver()));
+                        || !current.lastHandOver().equals(previous.get().lastHandOver()));
     }
 
     /** Logs when another host starts or stops being the better choice for an address. */
-    private static void logFitnessChange(String instance, Optional<Standing> previous, Standing current) {
+    private static void logFitnessChange(String instance, Optional<Assessment> previous, Assessment current) {
         boolean wasOutranked = previous.isPresent() && previous.get().fitness() == Fitness.OUTDONE;
         if (wasOutranked || current.fitness() == Fitness.OUTDONE) {
             String change = current.fitness() == Fitness.FIT ? "is back in line" : "gives way";
-            LOG.info("({}) this host {}: {}", instance, change, current.why());
+            LOG.info("({}) this host {}: {}", instance, change, current.explanation());
         }
     }
 
@@ -193,7 +195,7 @@ public final class AddressFollower {
                 continue;
             }
             InstanceSpec spec = managed.instance().get();
-            if (managed.kind() == Serving.Kind.SERVICE) {
+            if (managed.kind() == AddressReport.Kind.SERVICE) {
                 var _ = engine.track(
                         spec.name(), servicePriority(spec, maintenance ? Fitness.UNFIT : fitness(managed)));
             } else {
@@ -201,7 +203,7 @@ public final class AddressFollower {
                         spec.name(), fitness(managed), BinaryOperator.maxBy(Comparator.<Fitness>naturalOrder()));
             }
         }
-        trackers.follow(worstFitnessByInstance);
+        trackers.setFitness(worstFitnessByInstance);
     }
 
     private static EffectivePriority servicePriority(InstanceSpec spec, Fitness fitness) {
@@ -240,23 +242,24 @@ public final class AddressFollower {
     }
 
     private Fitness fitness(ManagedAddress managed) {
-        Standing rating = ratings.get(managed.address());
+        Assessment rating = ratings.get(managed.address());
         return rating == null ? Fitness.UNPROVEN : rating.fitness();
     }
 
-    private Serving.Part electionRole(ManagedAddress managed) {
+    private AddressReport.ElectionRole electionRole(ManagedAddress managed) {
         if (managed.instance().isEmpty()) {
-            return Serving.Part.OUT;
+            return AddressReport.ElectionRole.OUT;
         }
         InstanceSpec spec = managed.instance().get();
         return switch (states.apply(spec)) {
-            case MASTER -> Serving.Part.HOLDS;
+            case MASTER -> AddressReport.ElectionRole.HOLDER;
             case BACKUP -> {
                 boolean ready = fitness(managed) == Fitness.FIT
-                        && !trackers.effective(spec.name(), spec.priority()).inDoubt();
-                yield ready ? Serving.Part.STANDS_BY : Serving.Part.LAST_RESORT;
+                        && !trackers.effectivePriority(spec.name(), spec.priority())
+                                .inDoubt();
+                yield ready ? AddressReport.ElectionRole.STANDBY : AddressReport.ElectionRole.LAST_RESORT;
             }
-            case INIT, FAULT -> Serving.Part.OUT;
+            case INIT, FAULT -> AddressReport.ElectionRole.OUT;
         };
     }
 }

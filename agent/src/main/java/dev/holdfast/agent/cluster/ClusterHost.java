@@ -45,7 +45,7 @@ import org.slf4j.LoggerFactory;
  * which contributes unicast peers, advert signing and service addresses. It also provides {@link PeerMessenger}
  * with this host's own entry for that list.
  */
-public final class ClusterHost implements PeerMessenger.ThisHost {
+public final class ClusterHost implements PeerMessenger.LocalMember {
     private static final Logger LOG = LoggerFactory.getLogger(ClusterHost.class);
     private static final Duration ENGINE_TIMEOUT = Duration.ofSeconds(5);
 
@@ -87,13 +87,14 @@ public final class ClusterHost implements PeerMessenger.ThisHost {
 
     /** Applies a configuration to the VRRP engine, after adding the signing keys, peers and service routers. */
     public synchronized void apply(HoldfastConfig newConfig, Duration timeout) {
-        MemberList list =
-                newConfig.peers().isOn() ? membership.listFor(newConfig.peers().secrets()) : MemberList.EMPTY;
-        EngineSpec spec = newConfig.peers().isOn()
+        MemberList list = newConfig.peers().isEnabled()
+                ? membership.loadFor(newConfig.peers().secrets())
+                : MemberList.EMPTY;
+        EngineSpec spec = newConfig.peers().isEnabled()
                 ? ClusterAdverts.engineSpec(newConfig, list)
                 : newConfig.vrrp().engineSpec();
         List<InstanceSpec> serviceRouters =
-                newConfig.swarm().enabled() ? ServiceRouters.of(spec.instances(), list.allowed()) : List.of();
+                newConfig.swarm().enabled() ? ServiceRouters.of(spec.instances(), list.allowedAddresses()) : List.of();
         EngineSpec completeSpec = new EngineSpec(
                 Stream.concat(spec.instances().stream(), serviceRouters.stream())
                         .toList(),
@@ -101,7 +102,7 @@ public final class ClusterHost implements PeerMessenger.ThisHost {
                 spec.startupDelay(),
                 spec.linkDelays());
         VrrpEngineApi.await(engine.apply(completeSpec, trackedInstances(newConfig)), timeout);
-        addressFollower.applied(newConfig, serviceRouters, list.allowed());
+        addressFollower.onConfigApplied(newConfig, serviceRouters, list.allowedAddresses());
         config = newConfig;
         appliedList = list;
         appliedSpec = spec;
@@ -134,7 +135,7 @@ public final class ClusterHost implements PeerMessenger.ThisHost {
     }
 
     @Override
-    public synchronized Member.Details follow(MemberList list) {
+    public synchronized Member.Details applyMemberList(MemberList list) {
         List<InterfaceInfo> interfaces = List.of();
         try {
             if (needsReconfiguration(list)) {
@@ -149,15 +150,15 @@ public final class ClusterHost implements PeerMessenger.ThisHost {
         List<InetAddress> extraAddresses = new ArrayList<>();
         swarmNodeAddress().ifPresent(extraAddresses::add);
         extraAddresses.addAll(retainedAddresses(list, interfaces));
-        boolean signsAdverts = ClusterAdverts.signing(config.peers(), appliedList) != MemberList.Signing.OFF;
-        return ClusterAdverts.describe(config, interfaces, extraAddresses, signsAdverts);
+        boolean signsAdverts = ClusterAdverts.signingStage(config.peers(), appliedList) != MemberList.Signing.OFF;
+        return ClusterAdverts.describeLocalHost(config, interfaces, extraAddresses, signsAdverts);
     }
 
     private boolean needsReconfiguration(MemberList list) {
-        if (appliedSpec == null || !config.peers().isOn() || list.equals(appliedList)) {
+        if (appliedSpec == null || !config.peers().isEnabled() || list.equals(appliedList)) {
             return false;
         }
-        return !list.allowed().equals(appliedList.allowed())
+        return !list.allowedAddresses().equals(appliedList.allowedAddresses())
                 || !ClusterAdverts.engineSpec(config, list).equals(appliedSpec);
     }
 
@@ -177,7 +178,7 @@ public final class ClusterHost implements PeerMessenger.ThisHost {
 
     private Optional<InetAddress> swarmNodeAddress() {
         return healer.get()
-                .map(reconciler -> reconciler.world().engine().snapshot())
+                .map(reconciler -> reconciler.world().docker().snapshot())
                 .map(snapshot -> Endpoint.parse(snapshot.nodeAddress(), Endpoint.SWARM_PORT))
                 .map(Endpoint::address);
     }
@@ -209,7 +210,7 @@ public final class ClusterHost implements PeerMessenger.ThisHost {
     }
 
     @Override
-    public void peerServingChanged() {
+    public void onPeerServingChanged() {
         healer.get().ifPresent(Reconciler::wake);
     }
 
@@ -231,9 +232,10 @@ public final class ClusterHost implements PeerMessenger.ThisHost {
     private Set<InetAddress> advertSenders(Function<InstanceStatus, Optional<IpAddress>> sender) {
         try {
             return VrrpEngineApi.await(engine.status(), ENGINE_TIMEOUT).stream()
-                    .filter(instance -> !ServiceRouters.isOne(instance.spec().name()))
+                    .filter(instance ->
+                            !ServiceRouters.isServiceRouter(instance.spec().name()))
                     .flatMap(instance -> sender.apply(instance).stream()
-                            .map(host -> onLink(host, instance.spec().interfaceName())))
+                            .map(host -> withScope(host, instance.spec().interfaceName())))
                     .collect(Collectors.toSet());
         } catch (EngineException | IllegalArgumentException e) {
             // The VRRP engine is stopping, or the interface has just disappeared. Neither may stop the peer channel.
@@ -247,12 +249,13 @@ public final class ClusterHost implements PeerMessenger.ThisHost {
     }
 
     @Override
-    public SharedSettings settings() throws ConfigException {
-        Path path = configFile.get(); return SharedSettings.read(path, ConfigLoader.loadForCheck(path).config());
+    public SharedSettings sharedSettings() throws ConfigException {
+        Path path = configFile.get();
+        return SharedSettings.read(path, ConfigLoader.loadForCheck(path).config());
     }
 
     /** Converts an address, and adds the interface as its scope if it is an IPv6 link-local address. */
-    public static InetAddress onLink(IpAddress address, String interfaceName) {
+    public static InetAddress withScope(IpAddress address, String interfaceName) {
         InetAddress plain = address.toInetAddress();
         return plain instanceof Inet6Address && plain.isLinkLocalAddress()
                 ? InetAddress.ofLiteral(address + "%" + interfaceName)

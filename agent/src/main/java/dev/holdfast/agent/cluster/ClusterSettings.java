@@ -64,13 +64,13 @@ public final class ClusterSettings {
     }
 
     private MemberList memberList() {
-        return config.peers().isOn() ? membership.listFor(config.peers().secrets()) : MemberList.EMPTY;
+        return config.peers().isEnabled() ? membership.loadFor(config.peers().secrets()) : MemberList.EMPTY;
     }
 
     /** Changes a setting on all hosts. */
     public void set(Request request) throws ControlException {
         SettingKey key = request.key();
-        if (!config.peers().isOn()) {
+        if (!config.peers().isEnabled()) {
             throw new ControlException(
                     "no-token: this host shares nothing with others yet. Run sudo holdfast token first, or set holdfast."
                             + key.path() + " in its file");
@@ -95,7 +95,7 @@ public final class ClusterSettings {
     /** Returns the effective settings. They include the secret alert URL, so only root may see them. */
     public List<SettingStatus> values() {
         // This takes no lock, so that the status never waits for the disk.
-        MemberList list = config.peers().isOn() ? membership.list() : MemberList.EMPTY;
+        MemberList list = config.peers().isEnabled() ? membership.list() : MemberList.EMPTY;
         EffectiveSettings effective = EffectiveSettings.of(config, list);
         return Stream.of(SettingKey.values())
                 .map(key -> {

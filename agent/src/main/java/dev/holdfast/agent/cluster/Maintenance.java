@@ -2,7 +2,7 @@ package dev.holdfast.agent.cluster;
 
 import dev.holdfast.agent.failover.vrrp.VrrpEngineApi;
 import dev.holdfast.agent.runtime.ControlException;
-import dev.holdfast.agent.runtime.text.Layout;
+import dev.holdfast.agent.runtime.text.TextFormat;
 import dev.holdfast.swarm.host.StateFolder;
 import dev.holdfast.vrrp.engine.status.HandOverResult;
 import dev.holdfast.vrrp.fsm.VrrpState;
@@ -64,7 +64,7 @@ public final class Maintenance {
                 peers.announceBackInService();
             }
         } catch (IOException e) {
-            throw new ControlException("state-not-saved: " + stateDir + ": " + StateFolder.explain(e));
+            throw new ControlException("state-not-saved: " + stateDir + ": " + StateFolder.describeError(e));
         }
         apply(request.on());
         peers.announceMembers();
@@ -76,8 +76,9 @@ public final class Maintenance {
                 .map(HandOverResult::instance)
                 .toList();
         if (!stillMaster.isEmpty() && !force) {
-            throw new ControlException("nobody-takes-over: no other host took over " + Layout.and(stillMaster)
-                    + ", so this host stays in service. With --force, clients get no answer there");
+            throw new ControlException(
+                    "nobody-takes-over: no other host took over " + TextFormat.joinWithAnd(stillMaster)
+                            + ", so this host stays in service. With --force, clients get no answer there");
         }
         peers.announceHandOver();
     }

@@ -11,9 +11,9 @@ import dev.holdfast.config.HoldfastConfig;
 import dev.holdfast.config.InstanceConfig;
 import dev.holdfast.swarm.api.PeerRequestHandler;
 import dev.holdfast.swarm.api.Peers;
-import dev.holdfast.swarm.core.gate.OwnReport;
+import dev.holdfast.swarm.core.gate.AgentReportFactory;
+import dev.holdfast.swarm.core.peer.AddressReport;
 import dev.holdfast.swarm.core.peer.AgentReport;
-import dev.holdfast.swarm.core.peer.Serving;
 import dev.holdfast.swarm.core.world.World;
 import dev.holdfast.swarm.host.LocalAddresses;
 import dev.holdfast.swarm.loop.Reconciler;
@@ -38,7 +38,7 @@ public final class PeerChannelWiring implements AutoCloseable {
     private final PeerMessenger messenger;
     private final Membership membership;
     private volatile String localName = "";
-    private volatile Serving published = Serving.NONE;
+    private volatile AddressReport published = AddressReport.EMPTY;
 
     /**
      * Creates the messenger. Its channel stays closed until the first {@link #apply}.
@@ -60,12 +60,12 @@ public final class PeerChannelWiring implements AutoCloseable {
         this.messenger = new PeerMessenger(
                 new PeerRequestRouter(
                         this::localReport,
-                        () -> SwarmAddresses.managers(world()),
+                        () -> SwarmAddresses.managerEndpoints(world()),
                         new TcpManagerProbe(),
                         requestHandler),
                 this::localReport,
                 LocalAddresses.ofThisHost()::current,
-                () -> swarmAddresses.of(world()),
+                () -> swarmAddresses.updateAndGet(world()),
                 membership,
                 host);
     }
@@ -97,7 +97,7 @@ public final class PeerChannelWiring implements AutoCloseable {
      * Sends this agent's report immediately if its serving state has changed. A virtual address may have to move,
      * and its clients get no service until then.
      */
-    public void publish(Serving current) {
+    public void publish(AddressReport current) {
         if (!current.equals(published)) {
             published = current;
             messenger.reportNow();
@@ -118,8 +118,8 @@ public final class PeerChannelWiring implements AutoCloseable {
     }
 
     private AgentReport localReport() {
-        return world().map(world -> OwnReport.of(localName, world))
-                .orElseGet(() -> OwnReport.withoutSwarm(localName, isMaster.getAsBoolean()));
+        return world().map(world -> AgentReportFactory.create(localName, world))
+                .orElseGet(() -> AgentReportFactory.withoutSwarm(localName, isMaster.getAsBoolean()));
     }
 
     private static List<InetAddress> unicastPeers(List<InstanceSpec> specs) {
@@ -139,7 +139,7 @@ public final class PeerChannelWiring implements AutoCloseable {
      * @throws ControlException if this host has no cluster token
      */
     public Membership membership() throws ControlException {
-        if (messenger.isOff()) {
+        if (messenger.isDisabled()) {
             throw new ControlException(
                     "no-token: this host shares nothing with others yet; run holdfast token on one host, and holdfast join on the others");
         }

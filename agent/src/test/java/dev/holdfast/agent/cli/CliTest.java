@@ -171,7 +171,10 @@ class CliTest {
         Path file = write("keepalived.conf", KEEPALIVED_CONFIG.replace("virtual_router_id", "virtual_routr_id"));
         new Cli(
                         this::recordStart,
-                        new Output(new PrintWriter(out), Cli.withLevels(new PrintWriter(err)), Terminal.NONE))
+                        new Output(
+                                new PrintWriter(out),
+                                Cli.withJournalPriorities(new PrintWriter(err)),
+                                Terminal.NON_INTERACTIVE))
                 .run("run", "--keepalived-conf", file.toString());
         assertThat(err.toString().lines())
                 .isNotEmpty()
@@ -305,7 +308,7 @@ class CliTest {
                 .containsPattern("Every day:\n  status ")
                 .containsSubsequence("Every day:", "Set-up:");
         new Cli((_, _, _) -> {}, new PrintWriter(out), new PrintWriter(err))
-                .root()
+                .buildRootSpec()
                 .subcommands()
                 .keySet()
                 .forEach(name -> assertThat(out.toString()).containsOnlyOnce("\n  " + name + " "));

@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.holdfast.agent.monitoring.status.HostFindings;
 import dev.holdfast.keepalived.ConfigLoader;
-import dev.holdfast.swarm.core.finding.Code;
+import dev.holdfast.swarm.core.finding.FindingCode;
 import java.io.PrintWriter;
 import java.io.StringWriter;
 import java.nio.file.Files;
@@ -48,7 +48,7 @@ class InitCommandTest {
         }
 
         @Override
-        public boolean isPresent() {
+        public boolean isInteractive() {
             return true;
         }
 
@@ -64,7 +64,7 @@ class InitCommandTest {
         }
 
         @Override
-        public boolean pause(Duration duration) {
+        public boolean sleep(Duration duration) {
             return false;
         }
     }
@@ -80,10 +80,10 @@ class InitCommandTest {
     void startsServiceOnlyAfterConfirmation(
             String answer, boolean promptAllowed, boolean defaultFile, boolean expectStart) throws Exception {
         List<String> calls = new ArrayList<>();
-        new ServiceStart(
+        new ServiceStarter(
                         new Output(new PrintWriter(out), new PrintWriter(err), new ScriptedTerminal(answer)),
                         calls::add)
-                .offer(defaultFile ? ConfigFileOptions.DEFAULT : folder, promptAllowed);
+                .offerToStart(defaultFile ? ConfigFileOptions.DEFAULT_FILE : folder, promptAllowed);
 
         assertThat(calls.contains("restart holdfast")).isEqualTo(expectStart);
         assertThat(out.toString()).contains(expectStart ? "Holdfast runs" : "To start Holdfast");
@@ -135,7 +135,8 @@ class InitCommandTest {
                 "vrrp_script web {\nscript \"/bin/sh " + script + "\"\n}\n"
                         + KEEPALIVED.replace("interface eth0", "interface eth0\ntrack_script {\nweb\n}"));
         Path file = folder.resolve("holdfast.conf");
-        CheckCommand check = new CheckCommand(new Output(new PrintWriter(out), new PrintWriter(err), Terminal.NONE));
+        CheckCommand check =
+                new CheckCommand(new Output(new PrintWriter(out), new PrintWriter(err), Terminal.NON_INTERACTIVE));
 
         assertThat(init(new ScriptedTerminal(""), keepalived, file)).isEqualTo(ExitCode.CONFIGURATION);
         assertThat(err.toString()).contains("error: ", script + ":2 stops keepalived", "`exit 1`", "without a weight");
@@ -143,7 +144,7 @@ class InitCommandTest {
         assertThat(check.run(new CommandLine(check.spec()).parseArgs(keepalived.toString())))
                 .isEqualTo(ExitCode.CONFIGURATION);
         assertThat(HostFindings.ofWarnings(ConfigLoader.loadForCheck(keepalived).warningsOnThisHost(), ""))
-                .anyMatch(problem -> problem.code() == Code.SCRIPT_ADDRESSES_KEEPALIVED);
+                .anyMatch(problem -> problem.code() == FindingCode.SCRIPT_ADDRESSES_KEEPALIVED);
     }
 
     @Test
@@ -160,7 +161,7 @@ class InitCommandTest {
     @Test
     void restoresKeepalivedIfHoldfastFailsToStart() throws Exception {
         List<String> calls = new ArrayList<>();
-        Output output = new Output(new PrintWriter(out), new PrintWriter(err), Terminal.NONE);
+        Output output = new Output(new PrintWriter(out), new PrintWriter(err), Terminal.NON_INTERACTIVE);
 
         ExitCode result =
                 new KeepalivedSwitch(output, call -> calls.add(call) && !call.equals("restart holdfast")).run();

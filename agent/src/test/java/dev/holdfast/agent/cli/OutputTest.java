@@ -21,11 +21,11 @@ class OutputTest {
         String control = Character.toString(character);
         StringWriter screen = new StringWriter();
         PrintWriter writer = new PrintWriter(screen);
-        Output output = new Output(writer, writer, Terminal.NONE);
+        Output output = new Output(writer, writer, Terminal.NON_INTERACTIVE);
 
-        output.text("text" + control + "ü\n");
+        output.printText("text" + control + "ü\n");
         output.out().println("line" + control);
-        output.json(TextNode.valueOf("json" + control));
+        output.printJson(TextNode.valueOf("json" + control));
         var _ = new Cli((_, _, _) -> {}, writer, writer).run("error" + control + "x");
 
         assertThat(screen.toString())

@@ -11,7 +11,7 @@ import dev.holdfast.agent.monitoring.metrics.MetricReference;
 import dev.holdfast.config.keywords.Keywords;
 import dev.holdfast.config.keywords.Keywords.Block;
 import dev.holdfast.peer.PeerRefusal;
-import dev.holdfast.swarm.core.finding.Code;
+import dev.holdfast.swarm.core.finding.FindingCode;
 import dev.holdfast.swarm.core.plan.Action;
 import dev.holdfast.swarm.core.reason.Reason;
 import dev.holdfast.vrrp.wire.RejectReason;
@@ -65,8 +65,8 @@ class ReferenceTest {
     @Test
     void documentsAllFindingsAndReasons() throws IOException {
         String page = "findings.md";
-        assertPage(page, "findings", findingsTable(finding -> finding.scope() != Code.Scope.DOCTOR));
-        assertPage(page, "doctor", findingsTable(finding -> finding.scope() == Code.Scope.DOCTOR));
+        assertPage(page, "findings", findingsTable(finding -> finding.scope() != FindingCode.Scope.DOCTOR));
+        assertPage(page, "doctor", findingsTable(finding -> finding.scope() == FindingCode.Scope.DOCTOR));
         assertPage(page, "reasons", reasonsTable(Reason.values(), Reason::label, Reason::text));
         assertPage(
                 page,
@@ -98,12 +98,12 @@ class ReferenceTest {
                 action.step() == Action.Step.FINISHES ? "yes" : "no");
     }
 
-    private static String findingsTable(Predicate<Code> filter) {
+    private static String findingsTable(Predicate<FindingCode> filter) {
         return table(
                 List.of("finding", "severity", "meaning"),
-                Stream.of(Code.values())
+                Stream.of(FindingCode.values())
                         .filter(filter)
-                        .sorted(Comparator.comparing(Code::label))
+                        .sorted(Comparator.comparing(FindingCode::label))
                         .map(finding -> List.of(
                                 code(finding.label()), finding.severity().label(), javadoc("swarm-core", finding))));
     }

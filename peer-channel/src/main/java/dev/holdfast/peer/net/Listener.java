@@ -56,14 +56,14 @@ public final class Listener implements AutoCloseable {
                 .bind(address)
                 .awaitUninterruptibly();
         if (!bound.isSuccess()) {
-            throw new IOException(NetworkLoop.reason(bound.cause()), bound.cause());
+            throw new IOException(NetworkLoop.rootCauseMessage(bound.cause()), bound.cause());
         }
         server = bound.channel();
         server.pipeline().addLast(new ChannelInboundHandlerAdapter() {
             @Override
             public void exceptionCaught(ChannelHandlerContext context, Throwable cause) {
                 // The usual cause is a lack of file descriptors. Netty retries after a second.
-                LOG.warn("A connection can't be accepted: {}", NetworkLoop.reason(cause));
+                LOG.warn("A connection can't be accepted: {}", NetworkLoop.rootCauseMessage(cause));
             }
         });
     }

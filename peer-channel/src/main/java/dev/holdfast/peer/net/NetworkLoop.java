@@ -35,7 +35,7 @@ public final class NetworkLoop {
             new PreferHeapByteBufAllocator(new UnpooledByteBufAllocator(false));
 
     /** The maximum number of bytes in one read from a socket. */
-    public static final int READ_BYTES = 8 * 1024;
+    public static final int MAX_READ_BYTES = 8 * 1024;
 
     private NetworkLoop() {}
 
@@ -46,7 +46,7 @@ public final class NetworkLoop {
             protected void initChannel(Channel channel) {
                 channel.config()
                         .setAllocator(HEAP_ALLOCATOR)
-                        .setRecvByteBufAllocator(new AdaptiveRecvByteBufAllocator(512, 1024, READ_BYTES));
+                        .setRecvByteBufAllocator(new AdaptiveRecvByteBufAllocator(512, 1024, MAX_READ_BYTES));
                 channel.pipeline().addLast(new StrictPause());
                 setUp.accept(channel);
             }
@@ -68,9 +68,9 @@ public final class NetworkLoop {
     }
 
     /** Returns the message of the root cause, without the text that Netty's wrappers add. */
-    public static String reason(Throwable failure) {
+    public static String rootCauseMessage(Throwable failure) {
         Throwable cause = failure.getCause();
-        return cause != null ? reason(cause) : Objects.requireNonNullElse(failure.getMessage(), "closed");
+        return cause != null ? rootCauseMessage(cause) : Objects.requireNonNullElse(failure.getMessage(), "closed");
     }
 
     /** Suppresses all reads while auto-read is off. Netty's decoders would otherwise keep requesting input. */

@@ -12,7 +12,7 @@ import com.tngtech.archunit.core.importer.ImportOption;
 import dev.holdfast.swarm.core.config.HealMode;
 import dev.holdfast.swarm.core.gate.Gate;
 import dev.holdfast.swarm.core.plan.Action;
-import dev.holdfast.swarm.core.plan.Call;
+import dev.holdfast.swarm.core.plan.Operation;
 import java.time.Instant;
 import java.util.List;
 import java.util.Random;
@@ -70,7 +70,7 @@ class ArchitectureTest {
 
     @Test
     void definesAnActionForEveryOperation() {
-        assertThat(Stream.of(Action.values()).<Class<?>>map(Action::callType))
-                .containsExactlyInAnyOrder(Call.class.getPermittedSubclasses());
+        assertThat(Stream.of(Action.values()).<Class<?>>map(Action::operationType))
+                .containsExactlyInAnyOrder(Operation.class.getPermittedSubclasses());
     }
 }

@@ -21,7 +21,7 @@ public final class NodeBuilder {
     private long version = 10;
     private Set<String> labels = Set.of();
     private Manager raftMember;
-    private SwarmNode.Traits traits = SwarmNode.Traits.NONE;
+    private SwarmNode.Traits traits = SwarmNode.Traits.EMPTY;
 
     public NodeBuilder(int number) {
         id = "m" + number;
@@ -70,7 +70,7 @@ public final class NodeBuilder {
     }
 
     public NodeBuilder drainedByHoldfast() {
-        traits = new SwarmNode.Traits(Map.of("node.labels." + SwarmNode.DRAINED, "true"), Placements.Resources.NONE);
+        traits = new SwarmNode.Traits(Map.of("node.labels." + SwarmNode.DRAINED, "true"), Placements.Resources.ZERO);
         return this;
     }
 

@@ -2,7 +2,7 @@ package dev.holdfast.swarm.core;
 
 import dev.holdfast.swarm.core.cluster.ClusterFacts;
 import dev.holdfast.swarm.core.cluster.ConnectionFault;
-import dev.holdfast.swarm.core.cluster.EngineFault;
+import dev.holdfast.swarm.core.cluster.DockerFault;
 import dev.holdfast.swarm.core.cluster.Manager;
 import dev.holdfast.swarm.core.cluster.SwarmNode;
 import dev.holdfast.swarm.core.cluster.SwarmSnapshot;
@@ -21,7 +21,7 @@ public final class SnapshotBuilder {
     private List<Manager> managers = List.of();
     private List<SwarmNode> nodes = List.of();
     private ClusterFacts cluster;
-    private EngineFault dockerFault = EngineFault.NONE;
+    private DockerFault dockerFault = DockerFault.NONE;
     private SwarmSnapshot.LocalState localState = SwarmSnapshot.LocalState.OTHER;
 
     public SnapshotBuilder(SwarmState state) {
@@ -39,7 +39,7 @@ public final class SnapshotBuilder {
                 .nodeAddress("10.0.0.1")
                 .managers(managers)
                 .nodes(List.of(nodes))
-                .cluster(Scene.CLUSTER);
+                .cluster(WorldBuilder.CLUSTER);
     }
 
     public SnapshotBuilder detail(String detail) {
@@ -77,7 +77,7 @@ public final class SnapshotBuilder {
         return this;
     }
 
-    public SnapshotBuilder dockerFault(EngineFault dockerFault) {
+    public SnapshotBuilder dockerFault(DockerFault dockerFault) {
         this.dockerFault = dockerFault;
         return this;
     }

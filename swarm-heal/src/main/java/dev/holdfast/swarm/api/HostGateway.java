@@ -2,7 +2,7 @@ package dev.holdfast.swarm.api;
 
 import dev.holdfast.swarm.core.cluster.ApiReply;
 import dev.holdfast.swarm.core.cluster.Endpoint;
-import dev.holdfast.swarm.core.plan.Call;
+import dev.holdfast.swarm.core.plan.Operation;
 import java.io.IOException;
 import java.util.List;
 import java.util.Map;
@@ -14,25 +14,25 @@ import java.util.Map;
 public interface HostGateway {
 
     /** Runs the command that restarts the Docker daemon, with a timeout of two minutes. */
-    @Changes
-    ApiReply<String> restartEngine(List<String> command);
+    @Mutating
+    ApiReply<String> restartDocker(List<String> command);
 
     /** Returns whether a TCP connection to the manager is stalled, meaning that it has retransmitted several times. */
-    boolean isStalled(Endpoint manager);
+    boolean hasStalledConnection(Endpoint manager);
 
     /** Resets the stalled connections to the manager, and no others. */
-    @Changes
-    ApiReply<String> reset(Endpoint manager);
+    @Mutating
+    ApiReply<String> resetStalledConnections(Endpoint manager);
 
     /** Returns the names of the network interfaces that are down, by interface index. */
-    Map<Integer, String> linksDown();
+    Map<Integer, String> listDownLinks();
 
     /** Deletes the network interface with this index. */
-    @Changes
+    @Mutating
     ApiReply<String> removeLink(int index);
 
     /** Starts a {@link Watchdog} without waiting for it to become ready. */
-    @Changes
+    @Mutating
     Watchdog startPinWatchdog() throws IOException;
 
     /**
@@ -44,7 +44,7 @@ public interface HostGateway {
         default void awaitReady() throws IOException {}
 
         /** Hands the pins to the process, immediately before the force is sent. Throws if the process has exited. */
-        void arm(List<Call.Tie> pins);
+        void arm(List<Operation.ServicePin> pins);
 
         /** Stops the process unless it is armed. An armed process exits by itself. */
         @Override

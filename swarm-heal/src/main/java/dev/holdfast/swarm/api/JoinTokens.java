@@ -26,12 +26,12 @@ public record JoinTokens(Secret worker, Secret manager) {
     }
 
     /** Creates a signed request to readmit the host that had this node id. */
-    public PeerRequest.Readmit request(String nodeId) {
+    public PeerRequest.Readmit createRequest(String nodeId) {
         return new PeerRequest.Readmit(nodeId, hmac("readmit " + nodeId));
     }
 
     /** Creates the signed reply that grants a readmission. */
-    public PeerReply.Admitted admit(String nodeId, boolean asManager, List<Endpoint> managers) {
+    public PeerReply.Admitted createAdmission(String nodeId, boolean asManager, List<Endpoint> managers) {
         return new PeerReply.Admitted(
                 asManager,
                 managers,
@@ -40,14 +40,14 @@ public record JoinTokens(Secret worker, Secret manager) {
     }
 
     /** Returns whether the request was signed with the same manager token. */
-    public boolean verifies(PeerRequest.Readmit request) {
-        return constantTimeEquals(request(request.formerNodeId()).proof(), request.proof());
+    public boolean isAuthentic(PeerRequest.Readmit request) {
+        return constantTimeEquals(createRequest(request.formerNodeId()).proof(), request.proof());
     }
 
     /** Returns whether the reply was signed for this node id with the same tokens. */
-    public boolean verifies(String nodeId, PeerReply.Admitted reply) {
+    public boolean isAuthentic(String nodeId, PeerReply.Admitted reply) {
         return constantTimeEquals(
-                admit(nodeId, reply.asManager(), reply.managers()).proof(), reply.proof());
+                createAdmission(nodeId, reply.asManager(), reply.managers()).proof(), reply.proof());
     }
 
     private static boolean constantTimeEquals(String expected, String actual) {

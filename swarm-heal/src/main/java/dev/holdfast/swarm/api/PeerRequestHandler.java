@@ -15,5 +15,5 @@ public interface PeerRequestHandler {
      *
      * @param from the authenticated name of the calling agent
      */
-    PeerReply answer(String from, PeerRequest request);
+    PeerReply handle(String from, PeerRequest request);
 }

@@ -3,7 +3,7 @@ package dev.holdfast.swarm.api;
 import dev.holdfast.swarm.core.peer.AgentReport;
 import dev.holdfast.swarm.core.peer.PeerReply;
 import dev.holdfast.swarm.core.peer.PeerRequest;
-import dev.holdfast.swarm.core.world.Hosts;
+import dev.holdfast.swarm.core.world.KnownPeers;
 import java.time.Duration;
 import java.util.Optional;
 
@@ -11,7 +11,7 @@ import java.util.Optional;
 public interface Peers {
 
     /** Returns the known agents and their latest reports, without blocking. */
-    Hosts hosts();
+    KnownPeers hosts();
 
     /** Fetches a fresh report from an agent. The result is empty if none arrives in time. */
     default Optional<AgentReport> report(String agent, Duration timeout) {

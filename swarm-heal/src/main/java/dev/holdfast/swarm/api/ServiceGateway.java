@@ -3,7 +3,7 @@ package dev.holdfast.swarm.api;
 import dev.holdfast.swarm.core.cluster.ApiReply;
 import dev.holdfast.swarm.core.cluster.CheckResult;
 import dev.holdfast.swarm.core.cluster.Claimant;
-import dev.holdfast.swarm.core.cluster.Daemon;
+import dev.holdfast.swarm.core.cluster.DaemonInfo;
 import dev.holdfast.swarm.core.cluster.LoadBalancer;
 import dev.holdfast.swarm.core.cluster.StandaloneContainer;
 import dev.holdfast.swarm.core.cluster.SwarmService;
@@ -23,18 +23,18 @@ public interface ServiceGateway {
     String KEPT_LABEL = "holdfast.kept";
 
     /** Lists all services. Requires a leader. */
-    ApiReply<List<SwarmService>> services();
+    ApiReply<List<SwarmService>> listServices();
 
     /** Lists the local containers that claim a virtual address by label. */
-    default ApiReply<List<Claimant>> claimants() {
+    default ApiReply<List<Claimant>> listClaimants() {
         return new ApiReply.Ok<>(List.of());
     }
 
     /**
-     * Pins a service to one host by adding a placement constraint and the label {@value SwarmService#PIN}. A task on
+     * Pins a service to one host by adding a placement constraint and the label {@value SwarmService#PIN_LABEL}. A task on
      * that host keeps running.
      */
-    @Changes
+    @Mutating
     ApiReply<String> pin(String serviceId, String host);
 
     /**
@@ -43,53 +43,53 @@ public interface ServiceGateway {
      *
      * @return the shell command with which an operator can delete the volumes later
      */
-    @Changes
+    @Mutating
     default ApiReply<String> keepVolumes(TaskContainer task) {
-        return new ApiReply.NotAsked<>();
+        return new ApiReply.NotSent<>();
     }
 
     /** Undoes {@link #pin}. */
-    @Changes
+    @Mutating
     ApiReply<String> unpin(String serviceId);
 
     /** Lists all tasks, normally including ended ones. Requires a leader. */
-    ApiReply<List<SwarmTask>> tasks();
+    ApiReply<List<SwarmTask>> listTasks();
 
-    /** Returns false if {@link #tasks} omits ended tasks because there are too many. */
+    /** Returns false if {@link #listTasks} omits ended tasks because there are too many. */
     default boolean listsEndedTasks() {
         return true;
     }
 
     /** Lists the running task containers on this host, in any Swarm state. */
-    ApiReply<List<TaskContainer>> containers();
+    ApiReply<List<TaskContainer>> listTaskContainers();
 
     /**
      * Lists the addresses in the overlay gossip cluster, including this node's. The set is empty without an ingress
      * network.
      */
-    ApiReply<Set<String>> gossipPeers();
+    ApiReply<Set<String>> listGossipPeers();
 
     /** Lists this node's overlay load balancers. Requires a leader. */
-    ApiReply<List<LoadBalancer>> loadBalancers(String nodeAddress);
+    ApiReply<List<LoadBalancer>> listLoadBalancers(String nodeAddress);
 
     /** Returns a failed check for each standalone container that has dropped off an overlay network. */
-    List<CheckResult> checkStandalone();
+    List<CheckResult> checkStandaloneContainers();
 
     /** Lists the running and stopped containers that belong to no service. */
-    ApiReply<List<StandaloneContainer>> standalone();
+    ApiReply<List<StandaloneContainer>> listStandaloneContainers();
 
     /** Identifies the current run of the Docker daemon, and checks whether the daemon could start again. */
-    ApiReply<Daemon> daemon();
+    ApiReply<DaemonInfo> inspectDaemon();
 
     /** Stops a running container. */
-    @Changes
+    @Mutating
     ApiReply<String> stop(String containerId);
 
     /** Starts a container that has stopped. */
-    @Changes
+    @Mutating
     ApiReply<String> start(String containerId);
 
     /** Replaces every task of a service, like {@code docker service update --force}. Requires a leader. */
-    @Changes
-    ApiReply<String> refresh(String serviceId);
+    @Mutating
+    ApiReply<String> forceUpdate(String serviceId);
 }

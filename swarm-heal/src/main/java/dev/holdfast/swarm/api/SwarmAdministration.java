@@ -1,13 +1,13 @@
 package dev.holdfast.swarm.api;
 
 import dev.holdfast.swarm.core.cluster.ApiReply;
-import dev.holdfast.swarm.core.cluster.Attachment;
 import dev.holdfast.swarm.core.cluster.DroppedChange;
 import dev.holdfast.swarm.core.cluster.Endpoint;
+import dev.holdfast.swarm.core.cluster.NetworkAttachment;
 import dev.holdfast.swarm.core.cluster.NodeAddresses;
 import dev.holdfast.swarm.core.cluster.NodeSetup;
 import dev.holdfast.swarm.core.cluster.Secret;
-import dev.holdfast.swarm.core.cluster.SwarmObjects;
+import dev.holdfast.swarm.core.cluster.SwarmInventory;
 import java.net.InetAddress;
 import java.util.List;
 import java.util.Set;
@@ -22,36 +22,36 @@ import org.jspecify.annotations.Nullable;
 public interface SwarmAdministration {
 
     /** Reads the node-local settings that {@link #leave} discards. */
-    ApiReply<NodeSetup> setup();
+    ApiReply<NodeSetup> readNodeSetup();
 
     /** Reconnects a container to a network, where it gets a new address. */
-    @Changes
-    ApiReply<String> attach(Attachment attachment);
+    @Mutating
+    ApiReply<String> attach(NetworkAttachment attachment);
 
     /** Leaves the Swarm with {@code --force}. Docker deletes this node's Swarm state and stops its tasks. */
-    @Changes
+    @Mutating
     ApiReply<String> leave();
 
     /** Joins a Swarm. This node must not be in one. */
-    @Changes
+    @Mutating
     ApiReply<String> join(JoinRequest request);
 
     /** Reads the join tokens. Succeeds only on a manager of a Swarm that has a leader. */
-    ApiReply<JoinTokens> tokens();
+    ApiReply<JoinTokens> readJoinTokens();
 
     /** Lists the user-created objects. Succeeds only on a manager of a Swarm that has a leader. */
-    ApiReply<SwarmObjects> inventory();
+    ApiReply<SwarmInventory> readInventory();
 
     /** Demotes a manager to a worker. */
-    @Changes
+    @Mutating
     ApiReply<String> demote(String nodeId);
 
     /** Copies the labels and the availability from one node, which may be down, to another. */
-    @Changes
-    ApiReply<String> inherit(String sourceNodeId, String targetNodeId);
+    @Mutating
+    ApiReply<String> copyNodeSettings(String sourceNodeId, String targetNodeId);
 
     /** Removes a node from the node list. Docker refuses if the node is a manager or is not down. */
-    @Changes
+    @Mutating
     ApiReply<String> removeNode(String nodeId);
 
     /**
@@ -80,15 +80,15 @@ public interface SwarmAdministration {
     }
 
     /** Drains an active node and gives it the label {@code holdfast.drained}, or undoes that. */
-    @Changes
+    @Mutating
     ApiReply<String> setDrained(String nodeId, boolean drained);
 
     /**
      * Makes Raft write a snapshot. An interrupted call must be retried, because it may have left the snapshot
      * interval at 1.
      */
-    @Changes
-    ApiReply<String> snapshot();
+    @Mutating
+    ApiReply<String> triggerRaftSnapshot();
     /**
      * Passes the spec of each Swarm object to the consumer.
      *

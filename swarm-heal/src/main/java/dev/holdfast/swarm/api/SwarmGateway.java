@@ -1,7 +1,7 @@
 package dev.holdfast.swarm.api;
 
 import dev.holdfast.swarm.core.cluster.ApiReply;
-import dev.holdfast.swarm.core.cluster.EngineReplies;
+import dev.holdfast.swarm.core.cluster.DockerReplies;
 import dev.holdfast.swarm.core.cluster.ForceRequest;
 
 /**
@@ -11,7 +11,7 @@ import dev.holdfast.swarm.core.cluster.ForceRequest;
 public interface SwarmGateway {
 
     /** Polls the Swarm state once. Failures are part of the result and are never thrown. */
-    EngineReplies observe();
+    DockerReplies observe();
 
     /**
      * Runs {@code docker swarm init --force-new-cluster}. This node becomes the only manager of its cluster, and
@@ -19,11 +19,11 @@ public interface SwarmGateway {
      *
      * <p>Docker can report an error although the force succeeded, so callers must poll the state afterwards.
      */
-    @Changes
+    @Mutating
     ApiReply<String> forceNewCluster(ForceRequest request);
 
     /** Returns Docker's data root directory, or empty until a poll has reported it. */
-    default String dataFolder() {
+    default String dataRoot() {
         return "";
     }
 
@@ -36,7 +36,7 @@ public interface SwarmGateway {
      * Reads the index of the last entry in the Raft log on disk. Returns 0, which precedes all entries, if no entry
      * is readable.
      */
-    long lastIndex();
+    long readLastLogIndex();
 
     /**
      * Reads from disk whether the node's key is encrypted, as it is with autolock. Returns false if the key is

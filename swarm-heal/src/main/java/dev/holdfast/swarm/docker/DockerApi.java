@@ -1,8 +1,8 @@
 package dev.holdfast.swarm.docker;
 
-import static dev.holdfast.swarm.docker.EngineJson.orEmpty;
-import static dev.holdfast.swarm.docker.EngineJson.orZero;
-import static dev.holdfast.swarm.docker.EngineJson.text;
+import static dev.holdfast.swarm.docker.DockerJson.orEmpty;
+import static dev.holdfast.swarm.docker.DockerJson.orZero;
+import static dev.holdfast.swarm.docker.DockerJson.text;
 
 import com.fasterxml.jackson.core.JsonToken;
 import com.fasterxml.jackson.core.exc.StreamConstraintsException;
@@ -13,7 +13,7 @@ import com.github.dockerjava.api.model.Container;
 import dev.holdfast.swarm.core.cluster.ApiReply;
 import dev.holdfast.swarm.core.cluster.ConnectionFault;
 import dev.holdfast.swarm.core.cluster.TaskContainer;
-import dev.holdfast.swarm.docker.EngineJson.Verbatim;
+import dev.holdfast.swarm.docker.DockerJson.RawObject;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.InputStreamReader;
@@ -37,7 +37,7 @@ import org.jspecify.annotations.Nullable;
  * build on it. Paths have no API version prefix, so the daemon uses its own version; new daemons reject old
  * fixed versions.
  */
-record DockerApi(EngineClient client, Duration timeout) {
+record DockerApi(DockerClient client, Duration timeout) {
 
     /** The default timeout. It exceeds Docker's internal 20 seconds, so that Docker's own error arrives first. */
     static final Duration READ_TIMEOUT = Duration.ofSeconds(28);
@@ -55,7 +55,7 @@ record DockerApi(EngineClient client, Duration timeout) {
 
     /** Streams a JSON array and converts each element at once, so that only the converted values stay in memory. */
     <M, T> ApiReply<List<T>> list(String path, Class<M> type, Function<M, T> convert) {
-        ObjectReader reader = EngineJson.JSON.readerFor(type);
+        ObjectReader reader = DockerJson.JSON.readerFor(type);
         return client.send("GET", path, null, timeout, response -> {
             try (BoundedParser parser = parser(response, type)) {
                 if (parser.nextToken() != JsonToken.START_ARRAY) {
@@ -86,7 +86,7 @@ record DockerApi(EngineClient client, Duration timeout) {
      * Passes the matching events of the last {@code span} to the consumer, oldest first. Docker retains only 256
      * events.
      */
-    ApiReply<String> pastEvents(String filter, Duration span, Consumer<JsonNode> consumer) {
+    ApiReply<String> readPastEvents(String filter, Duration span, Consumer<JsonNode> consumer) {
         Instant now = Instant.now();
         long since = now.minus(span).getEpochSecond();
         BigDecimal until = BigDecimal.valueOf(ChronoUnit.MICROS.between(Instant.EPOCH, now), /* scale= */ 6);
@@ -94,7 +94,7 @@ record DockerApi(EngineClient client, Duration timeout) {
         return client.send("GET", path, null, timeout, response -> {
             try (BoundedParser parser = parser(response, JsonNode.class)) {
                 while (parser.nextToken() != null) {
-                    consumer.accept(EngineJson.JSON.readTree(parser));
+                    consumer.accept(DockerJson.JSON.readTree(parser));
                 }
                 return "done";
             }
@@ -107,7 +107,7 @@ record DockerApi(EngineClient client, Duration timeout) {
     }
 
     private <M> ApiReply<M> read(String method, String path, @Nullable JsonNode body, Class<M> type) {
-        ObjectReader reader = EngineJson.JSON.readerFor(type);
+        ObjectReader reader = DockerJson.JSON.readerFor(type);
         return client.send(method, path, body, timeout, response -> {
             try (BoundedParser parser = parser(response, type)) {
                 return Objects.requireNonNull(reader.<M>readValue(parser), "an empty answer");
@@ -117,9 +117,9 @@ record DockerApi(EngineClient client, Duration timeout) {
 
     private static BoundedParser parser(InputStream response, Class<?> type) throws IOException {
         return new BoundedParser(
-                EngineJson.JSON.getFactory(),
+                DockerJson.JSON.getFactory(),
                 new InputStreamReader(response, StandardCharsets.UTF_8),
-                /* truncate= */ type != Verbatim.class);
+                /* truncate= */ type != RawObject.class);
     }
 
     /** Sends a request and ignores the body of a successful response. */
@@ -134,7 +134,7 @@ record DockerApi(EngineClient client, Duration timeout) {
      * @param options additional query parameters, each starting with {@code &}
      */
     ApiReply<String> update(String path, String options, Consumer<ObjectNode> change) {
-        return get(path, Verbatim.class).then(item -> {
+        return get(path, RawObject.class).flatMap(item -> {
             ObjectNode spec = item.spec();
             if (spec == null || item.version() == null) {
                 return new ApiReply.Failed<>(ConnectionFault.NOT_UNDERSTOOD, "there is no spec");
@@ -159,8 +159,8 @@ record DockerApi(EngineClient client, Duration timeout) {
     }
 
     /** Lists the running containers of Swarm tasks on this host. */
-    ApiReply<List<TaskContainer>> containers() {
-        Mounts mounts = Mounts.ofThisHost(this);
+    ApiReply<List<TaskContainer>> listTaskContainers() {
+        MountClassifier mounts = MountClassifier.ofThisHost(this);
         return list("/containers/json" + filter("label", "com.docker.swarm.service.id"), Container.class, container -> {
             Map<String, String> labels = orEmpty(container.getLabels());
             return new TaskContainer(
@@ -170,8 +170,8 @@ record DockerApi(EngineClient client, Duration timeout) {
                     text(labels.get("com.docker.swarm.service.name")),
                     text(labels.get("com.docker.swarm.node.id")),
                     "paused".equals(container.getState()),
-                    mounts.of(container),
-                    orEmpty(container.getMounts()).stream().anyMatch(Mounts::isUnnamed));
+                    mounts.classify(container),
+                    orEmpty(container.getMounts()).stream().anyMatch(MountClassifier::isAnonymousVolume));
         });
     }
 
@@ -184,6 +184,6 @@ record DockerApi(EngineClient client, Duration timeout) {
     static String filter(Map<String, List<String>> filters) {
         return "?filters="
                 + URLEncoder.encode(
-                        EngineJson.JSON.valueToTree(new TreeMap<>(filters)).toString(), StandardCharsets.UTF_8);
+                        DockerJson.JSON.valueToTree(new TreeMap<>(filters)).toString(), StandardCharsets.UTF_8);
     }
 }

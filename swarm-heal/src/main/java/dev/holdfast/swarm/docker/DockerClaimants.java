@@ -1,8 +1,8 @@
 package dev.holdfast.swarm.docker;
 
-import static dev.holdfast.swarm.docker.EngineJson.orEmpty;
-import static dev.holdfast.swarm.docker.EngineJson.orZero;
-import static dev.holdfast.swarm.docker.EngineJson.text;
+import static dev.holdfast.swarm.docker.DockerJson.orEmpty;
+import static dev.holdfast.swarm.docker.DockerJson.orZero;
+import static dev.holdfast.swarm.docker.DockerJson.text;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.github.dockerjava.api.model.Container;
@@ -44,7 +44,7 @@ final class DockerClaimants {
 
     static ApiReply<List<Claimant>> read(DockerApi api) {
         String path = "/containers/json" + DockerApi.filter("label", Claimant.LABEL);
-        return api.list(path, EngineJson.LabelledContainer.class, container -> container)
+        return api.list(path, DockerJson.LabelledContainer.class, container -> container)
                 .map(containers -> {
                     Map<String, String> signals = containers.isEmpty() ? Map.of() : readLastSignals(api);
                     return containers.stream()
@@ -59,7 +59,7 @@ final class DockerClaimants {
      */
     private static Map<String, String> readLastSignals(DockerApi api) {
         Map<String, String> signals = new HashMap<>();
-        var _ = api.pastEvents(SIGNAL_EVENTS_FILTER, MAX_STOP_DURATION, event -> {
+        var _ = api.readPastEvents(SIGNAL_EVENTS_FILTER, MAX_STOP_DURATION, event -> {
             String containerId = event.at("/Actor/ID").asText();
             if (text(event, "Action").equals("kill")) {
                 signals.put(containerId, event.at("/Actor/Attributes/signal").asText());
@@ -140,15 +140,15 @@ final class DockerClaimants {
     }
 
     private static boolean isIngress(DockerApi api, String network) {
-        return api.get("/networks/" + network, EngineJson.Verbatim.class)
-                        instanceof ApiReply.Ok<EngineJson.Verbatim>(var found)
+        return api.get("/networks/" + network, DockerJson.RawObject.class)
+                        instanceof ApiReply.Ok<DockerJson.RawObject>(var found)
                 && found.ingress();
     }
 
     private static List<Claimant.Binding> bindings(Container container) {
         List<Claimant.Binding> bindings = new ArrayList<>();
         for (ContainerPort port : orEmpty(container.getPorts())) {
-            InetAddress host = AdvertiseAddress.literal(text(port.getIp()));
+            InetAddress host = AdvertiseAddress.parseLiteral(text(port.getIp()));
             if (host != null && port.getPublicPort() != null) {
                 bindings.add(new Claimant.Binding(host, port.getPublicPort(), "tcp".equals(port.getType())));
             }

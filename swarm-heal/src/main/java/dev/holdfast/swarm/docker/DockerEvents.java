@@ -2,9 +2,9 @@ package dev.holdfast.swarm.docker;
 
 import com.fasterxml.jackson.core.JsonParser;
 import com.fasterxml.jackson.core.JsonToken;
-import dev.holdfast.swarm.api.EngineEvents;
+import dev.holdfast.swarm.api.DockerEventSource;
 import dev.holdfast.swarm.core.cluster.ApiReply;
-import dev.holdfast.swarm.core.world.Question;
+import dev.holdfast.swarm.core.world.Query;
 import java.io.IOException;
 import java.io.InputStream;
 import java.time.Duration;
@@ -18,7 +18,7 @@ import java.util.function.Consumer;
  * Streams {@code GET /events} and reports the type of each changed object. When the stream breaks, it reconnects
  * with a linear backoff.
  */
-public record DockerEvents(EngineClient client) implements EngineEvents {
+public record DockerEvents(DockerClient client) implements DockerEventSource {
 
     /** The stream is reopened after this time, because a TCP connection can break without an error. */
     private static final Duration MAX_STREAM_DURATION = Duration.ofMinutes(10);
@@ -42,19 +42,19 @@ public record DockerEvents(EngineClient client) implements EngineEvents {
                             "health_status")));
 
     @Override
-    public void follow(Consumer<Question.Change> listener) {
+    public void follow(Consumer<Query.EventType> listener) {
         Duration retryDelay = MIN_RETRY_DELAY;
         try {
             while (true) {
                 AtomicBoolean opened = new AtomicBoolean();
                 ApiReply<String> _ = client.send("GET", "/events" + FILTER, null, MAX_STREAM_DURATION, stream -> {
                     opened.set(true);
-                    listener.accept(Question.Change.ENGINE);
+                    listener.accept(Query.EventType.DAEMON);
                     read(stream, listener);
                     return "ended";
                 });
                 if (opened.get()) {
-                    listener.accept(Question.Change.ENGINE);
+                    listener.accept(Query.EventType.DAEMON);
                     retryDelay = MIN_RETRY_DELAY;
                 } else {
                     retryDelay = Collections.min(List.of(MAX_RETRY_DELAY, retryDelay.plus(MIN_RETRY_DELAY)));
@@ -66,16 +66,16 @@ public record DockerEvents(EngineClient client) implements EngineEvents {
         }
     }
 
-    private static void read(InputStream stream, Consumer<Question.Change> listener) throws IOException {
+    private static void read(InputStream stream, Consumer<Query.EventType> listener) throws IOException {
         // Only the type is kept, so an event of any size takes no memory.
-        try (JsonParser parser = EngineJson.JSON.createParser(stream)) {
+        try (JsonParser parser = DockerJson.JSON.createParser(stream)) {
             while (parser.nextToken() != null) {
                 if (parser.currentToken() == JsonToken.VALUE_STRING && "Type".equals(parser.currentName())) {
                     listener.accept(
                             switch (parser.getText()) {
-                                case "container" -> Question.Change.CONTAINER;
-                                case "node" -> Question.Change.NODE;
-                                default -> Question.Change.SERVICE;
+                                case "container" -> Query.EventType.CONTAINER;
+                                case "node" -> Query.EventType.NODE;
+                                default -> Query.EventType.SERVICE;
                             });
                 }
             }

@@ -1,6 +1,6 @@
 package dev.holdfast.swarm.docker;
 
-import static dev.holdfast.swarm.docker.EngineJson.text;
+import static dev.holdfast.swarm.docker.DockerJson.text;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
@@ -20,15 +20,15 @@ import org.slf4j.LoggerFactory;
  * resets options that the request omits and does not report them in its API, so they are read from its state
  * file.
  *
- * @param before the options that the node has used until now
+ * @param previous the options that the node has used until now
  */
-record DockerNodeAddresses(NodeAddresses before) {
+record DockerNodeAddresses(NodeAddresses previous) {
     private static final Logger LOG = LoggerFactory.getLogger(DockerNodeAddresses.class);
 
     /** Reads the options from {@code docker-state.json}. The result is empty if the file is unreadable. */
     static Optional<NodeAddresses> read(String dataRoot) {
         try {
-            JsonNode state = EngineJson.JSON.readTree(
+            JsonNode state = DockerJson.JSON.readTree(
                     Path.of(dataRoot, "swarm/docker-state.json").toFile());
             return Optional.of(new NodeAddresses(
                     text(state, "ListenAddr"), text(state, "AdvertiseAddr"), text(state, "DataPathAddr")));
@@ -41,16 +41,16 @@ record DockerNodeAddresses(NodeAddresses before) {
     }
 
     /** Creates the body of a Swarm init or join request, with the address fields filled in. */
-    ObjectNode request(InetAddress advertised, int port) {
-        ObjectNode body = EngineJson.JSON
+    ObjectNode createRequestBody(InetAddress advertised, int port) {
+        ObjectNode body = DockerJson.JSON
                 .createObjectNode()
                 .put("ListenAddr", new Endpoint(listenAddress(advertised).getHostAddress(), port).toString())
                 .put("AdvertiseAddr", new Endpoint(advertised.getHostAddress(), port).toString());
         // Unless the node has moved, keep even a data path address that no interface has right now.
         // Its link may lead to a failed host, or its VPN may not be up yet.
-        Optional<InetAddress> dataPath = parseAddress(before.dataPath());
+        Optional<InetAddress> dataPath = parseAddress(previous.dataPath());
         if (dataPath.isPresent() && (isAdvertiseUnchanged(advertised) || isLocal(dataPath.get()))) {
-            body.put("DataPathAddr", before.dataPath());
+            body.put("DataPathAddr", previous.dataPath());
         }
         return body;
     }
@@ -60,13 +60,13 @@ record DockerNodeAddresses(NodeAddresses before) {
      * advertised address replaces it.
      */
     InetAddress listenAddress(InetAddress advertised) {
-        return parseAddress(before.listen())
+        return parseAddress(previous.listen())
                 .map(old -> isAdvertiseUnchanged(advertised) && isLocal(old) ? old : advertised)
                 .orElse(InetAddress.ofLiteral(advertised instanceof Inet6Address ? "::" : "0.0.0.0"));
     }
 
     private boolean isAdvertiseUnchanged(InetAddress advertised) {
-        return parseAddress(before.advertise()).filter(advertised::equals).isPresent();
+        return parseAddress(previous.advertise()).filter(advertised::equals).isPresent();
     }
 
     private static Optional<InetAddress> parseAddress(String text) {

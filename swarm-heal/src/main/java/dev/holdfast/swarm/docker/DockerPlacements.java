@@ -1,8 +1,8 @@
 package dev.holdfast.swarm.docker;
 
-import static dev.holdfast.swarm.docker.EngineJson.orEmpty;
-import static dev.holdfast.swarm.docker.EngineJson.orZero;
-import static dev.holdfast.swarm.docker.EngineJson.text;
+import static dev.holdfast.swarm.docker.DockerJson.orEmpty;
+import static dev.holdfast.swarm.docker.DockerJson.orZero;
+import static dev.holdfast.swarm.docker.DockerJson.text;
 
 import com.github.dockerjava.api.model.PortConfig;
 import com.github.dockerjava.api.model.ResourceRequirements;
@@ -17,7 +17,7 @@ import dev.holdfast.swarm.core.cluster.DataLocation;
 import dev.holdfast.swarm.core.cluster.Placements;
 import dev.holdfast.swarm.core.cluster.SwarmNode.Traits;
 import dev.holdfast.swarm.core.cluster.SwarmService;
-import dev.holdfast.swarm.docker.EngineJson.EngineService;
+import dev.holdfast.swarm.docker.DockerJson.ServiceModel;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -31,7 +31,7 @@ final class DockerPlacements {
 
     private DockerPlacements() {}
 
-    static SwarmService.Template template(EngineService service, DataLocation data) {
+    static SwarmService.Template toTemplate(ServiceModel service, DataLocation data) {
         List<String> architectures = orEmpty(service.placement().getPlatforms()).stream()
                 .map(platform -> text(platform.getArchitecture()))
                 .toList();
@@ -47,7 +47,7 @@ final class DockerPlacements {
     }
 
     /** Returns whether a node runs at most one replica, and every replica would mount the same data there. */
-    private static boolean isOnePerNode(EngineService service) {
+    private static boolean isOnePerNode(ServiceModel service) {
         boolean hasHostPort = orEmpty(service.endpoint().getPorts()).stream()
                 .anyMatch(port -> port.getPublishMode() == PortConfig.PublishMode.host && port.getPublishedPort() > 0);
         boolean limitedToOne = orZero(service.placement().getMaxReplicas()) == 1;
@@ -56,7 +56,7 @@ final class DockerPlacements {
         return (hasHostPort || limitedToOne) && !hasMountPerSlot;
     }
 
-    static Traits traits(SwarmNode node) {
+    static Traits toTraits(SwarmNode node) {
         Optional<SwarmNodeDescription> description = Optional.ofNullable(node.getDescription());
         SwarmNodePlatform platform =
                 description.map(SwarmNodeDescription::getPlatform).orElseGet(SwarmNodePlatform::new);

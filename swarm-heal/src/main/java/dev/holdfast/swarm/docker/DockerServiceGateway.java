@@ -1,11 +1,11 @@
 package dev.holdfast.swarm.docker;
 
 import static dev.holdfast.swarm.docker.DockerApi.filter;
-import static dev.holdfast.swarm.docker.EngineJson.instant;
-import static dev.holdfast.swarm.docker.EngineJson.name;
-import static dev.holdfast.swarm.docker.EngineJson.orEmpty;
-import static dev.holdfast.swarm.docker.EngineJson.orZero;
-import static dev.holdfast.swarm.docker.EngineJson.text;
+import static dev.holdfast.swarm.docker.DockerJson.instant;
+import static dev.holdfast.swarm.docker.DockerJson.name;
+import static dev.holdfast.swarm.docker.DockerJson.orEmpty;
+import static dev.holdfast.swarm.docker.DockerJson.orZero;
+import static dev.holdfast.swarm.docker.DockerJson.text;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ArrayNode;
@@ -22,15 +22,15 @@ import dev.holdfast.swarm.core.cluster.ApiReply;
 import dev.holdfast.swarm.core.cluster.CheckResult;
 import dev.holdfast.swarm.core.cluster.Claimant;
 import dev.holdfast.swarm.core.cluster.ConnectionFault;
-import dev.holdfast.swarm.core.cluster.Daemon;
+import dev.holdfast.swarm.core.cluster.DaemonInfo;
 import dev.holdfast.swarm.core.cluster.DataLocation;
 import dev.holdfast.swarm.core.cluster.LoadBalancer;
 import dev.holdfast.swarm.core.cluster.StandaloneContainer;
 import dev.holdfast.swarm.core.cluster.SwarmService;
 import dev.holdfast.swarm.core.cluster.SwarmTask;
 import dev.holdfast.swarm.core.cluster.TaskContainer;
-import dev.holdfast.swarm.docker.EngineJson.EngineService;
-import dev.holdfast.swarm.docker.EngineJson.EngineTask;
+import dev.holdfast.swarm.docker.DockerJson.ServiceModel;
+import dev.holdfast.swarm.docker.DockerJson.TaskModel;
 import java.net.HttpURLConnection;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -65,7 +65,7 @@ public final class DockerServiceGateway implements ServiceGateway {
      */
     private record UpdateOverride(String field, String unsafe, String safe) {
         String label() {
-            return SwarmService.PIN + "." + unsafe;
+            return SwarmService.PIN_LABEL + "." + unsafe;
         }
     }
 
@@ -88,7 +88,7 @@ public final class DockerServiceGateway implements ServiceGateway {
      */
     private final @Nullable Path settingsFile;
 
-    public DockerServiceGateway(EngineClient client) {
+    public DockerServiceGateway(DockerClient client) {
         this.settingsFile = client.dockerHost().toString().matches("unix://(/var)?/run/docker\\.sock")
                 ? Path.of("/etc/docker/daemon.json")
                 : null;
@@ -96,13 +96,13 @@ public final class DockerServiceGateway implements ServiceGateway {
     }
 
     @Override
-    public ApiReply<List<SwarmService>> services() {
-        Mounts mounts = Mounts.ofThisHost(api);
-        return api.list("/services", EngineService.class, service -> service(service, mounts.of(service)));
+    public ApiReply<List<SwarmService>> listServices() {
+        MountClassifier mounts = MountClassifier.ofThisHost(api);
+        return api.list("/services", ServiceModel.class, service -> toService(service, mounts.classify(service)));
     }
 
     @Override
-    public ApiReply<List<Claimant>> claimants() {
+    public ApiReply<List<Claimant>> listClaimants() {
         return DockerClaimants.read(api);
     }
 
@@ -117,7 +117,7 @@ public final class DockerServiceGateway implements ServiceGateway {
 
     static void addPin(ObjectNode spec, String host) {
         removePin(spec);
-        spec.withObject("/Labels").put(SwarmService.PIN, host);
+        spec.withObject("/Labels").put(SwarmService.PIN_LABEL, host);
         spec.withArray("/TaskTemplate/Placement/Constraints").add(SwarmService.constraintFor(host));
         for (UpdateOverride setting : OVERRIDES_WHILE_PINNED) {
             if (text(spec.path("UpdateConfig"), setting.field()).equals(setting.unsafe())) {
@@ -142,7 +142,7 @@ public final class DockerServiceGateway implements ServiceGateway {
                 spec.withObject("/UpdateConfig").put(setting.field(), setting.unsafe());
             }
         }
-        JsonNode host = spec.path("Labels") instanceof ObjectNode labels ? labels.remove(SwarmService.PIN) : null;
+        JsonNode host = spec.path("Labels") instanceof ObjectNode labels ? labels.remove(SwarmService.PIN_LABEL) : null;
         if (host != null && spec.at("/TaskTemplate/Placement/Constraints") instanceof ArrayNode constraints) {
             List<String> expressions =
                     constraints.valueStream().map(JsonNode::asText).toList();
@@ -154,7 +154,7 @@ public final class DockerServiceGateway implements ServiceGateway {
     }
 
     @Override
-    public ApiReply<List<SwarmTask>> tasks() {
+    public ApiReply<List<SwarmTask>> listTasks() {
         ApiReply<List<SwarmTask>> tasks = tasks(api, taskHistoryTooLarge ? ONLY_WANTED_TASKS : "");
         if (!taskHistoryTooLarge
                 && tasks instanceof ApiReply.Failed<?> failed
@@ -171,15 +171,15 @@ public final class DockerServiceGateway implements ServiceGateway {
     }
 
     static ApiReply<List<SwarmTask>> tasks(DockerApi api, String filter) {
-        return api.list("/tasks" + filter, EngineTask.class, DockerServiceGateway::task)
-                .map(DockerServiceGateway::inOrder);
+        return api.list("/tasks" + filter, TaskModel.class, DockerServiceGateway::toListedTask)
+                .map(DockerServiceGateway::withOrderedTimestamps);
     }
 
     /** A task together with its creation time, which is needed only to order the tasks of a slot. */
     record ListedTask(Instant created, SwarmTask task) {}
 
     /** Converts a task. Ids and errors are interned, because thousands of tasks share a few values. */
-    static ListedTask task(EngineTask task) {
+    static ListedTask toListedTask(TaskModel task) {
         // Users run a task periodically by giving it a long restart delay, so such a task is not stuck.
         boolean awaitsRestart = task.restartDelay().toMinutes() > 0 && task.getDesiredState() == TaskState.READY;
         return new ListedTask(
@@ -191,7 +191,7 @@ public final class DockerServiceGateway implements ServiceGateway {
                         task.slot(),
                         task.desired(),
                         awaitsRestart ? "waiting" : task.state(),
-                        TaskErrors.summary(text(task.status().map(TaskStatus::getErr)))
+                        TaskErrors.summarize(text(task.status().map(TaskStatus::getErr)))
                                 .intern(),
                         instant(text(task.status().map(TaskStatus::getTimestamp))),
                         addresses(task.attachments)));
@@ -201,7 +201,7 @@ public final class DockerServiceGateway implements ServiceGateway {
      * Caps each task's timestamp so that it precedes the task's replacement. This is necessary because a restarted
      * node reports its ended tasks again, with new timestamps and in any order.
      */
-    static List<SwarmTask> inOrder(List<ListedTask> list) {
+    static List<SwarmTask> withOrderedTimestamps(List<ListedTask> list) {
         List<ListedTask> newestFirst = new ArrayList<>(list);
         newestFirst.sort(Comparator.comparing(ListedTask::created).reversed());
         Map<String, Instant> replacedAt = new HashMap<>();
@@ -209,9 +209,9 @@ public final class DockerServiceGateway implements ServiceGateway {
         for (ListedTask listed : newestFirst) {
             SwarmTask task = listed.task();
             String slot = task.serviceId() + " " + task.slotKey();
-            Instant timestamp = earlier(task.at(), replacedAt.getOrDefault(slot, Instant.MAX));
+            Instant timestamp = earlier(task.timestamp(), replacedAt.getOrDefault(slot, Instant.MAX));
             replacedAt.put(slot, earlier(timestamp, listed.created()).minusNanos(1));
-            tasks.add(task.withTime(timestamp));
+            tasks.add(task.withTimestamp(timestamp));
         }
         return List.copyOf(tasks);
     }
@@ -236,22 +236,22 @@ public final class DockerServiceGateway implements ServiceGateway {
     }
 
     @Override
-    public ApiReply<List<LoadBalancer>> loadBalancers(String nodeAddress) {
-        return OverlayNetworks.loadBalancers(api, nodeAddress);
+    public ApiReply<List<LoadBalancer>> listLoadBalancers(String nodeAddress) {
+        return OverlayNetworks.listLoadBalancers(api, nodeAddress);
     }
 
     @Override
-    public ApiReply<Set<String>> gossipPeers() {
-        return OverlayNetworks.gossipPeers(api);
+    public ApiReply<Set<String>> listGossipPeers() {
+        return OverlayNetworks.listGossipPeers(api);
     }
 
     @Override
-    public List<CheckResult> checkStandalone() {
+    public List<CheckResult> checkStandaloneContainers() {
         return StandaloneContainers.check(api);
     }
 
     @Override
-    public ApiReply<List<StandaloneContainer>> standalone() {
+    public ApiReply<List<StandaloneContainer>> listStandaloneContainers() {
         return StandaloneContainers.inspect(
                 api,
                 container -> new StandaloneContainer(
@@ -263,8 +263,8 @@ public final class DockerServiceGateway implements ServiceGateway {
     }
 
     @Override
-    public ApiReply<Daemon> daemon() {
-        return DockerDaemon.read(api, settingsFile);
+    public ApiReply<DaemonInfo> inspectDaemon() {
+        return DaemonInspector.read(api, settingsFile);
     }
 
     @Override
@@ -278,34 +278,34 @@ public final class DockerServiceGateway implements ServiceGateway {
     }
 
     @Override
-    public ApiReply<String> refresh(String serviceId) {
+    public ApiReply<String> forceUpdate(String serviceId) {
         return api.replaceTasks(serviceId);
     }
 
     @Override
-    public ApiReply<List<TaskContainer>> containers() {
-        return api.containers();
+    public ApiReply<List<TaskContainer>> listTaskContainers() {
+        return api.listTaskContainers();
     }
 
     @Override
     public ApiReply<String> keepVolumes(TaskContainer task) {
         DockerApi shortTimeoutApi = new DockerApi(api.client(), KEEP_VOLUMES_TIMEOUT);
-        String name = "holdfast-kept-%s-%.12s".formatted(task.service(), task.container());
+        String name = "holdfast-kept-%s-%.12s".formatted(task.service(), task.containerId());
         return shortTimeoutApi
-                .get("/containers/" + task.container() + "/json", JsonNode.class)
-                .then(original -> createVolumeKeeper(shortTimeoutApi, name, original));
+                .get("/containers/" + task.containerId() + "/json", JsonNode.class)
+                .flatMap(original -> createVolumeKeeper(shortTimeoutApi, name, original));
     }
 
     /** Creates a container that mounts the original's anonymous volumes, and returns the command that removes them. */
     private static ApiReply<String> createVolumeKeeper(DockerApi api, String name, JsonNode original) {
-        ObjectNode body = EngineJson.JSON.createObjectNode().put("Image", text(original, "Image"));
+        ObjectNode body = DockerJson.JSON.createObjectNode().put("Image", text(original, "Image"));
         // The entrypoint does not exist, so that an accidental start cannot run a second instance of the service.
         body.putArray("Entrypoint").add("/holdfast-only-keeps-volumes");
         // Each volume is mounted by name, because VolumesFrom protects only those that the image declares.
         ArrayNode mounts =
                 body.putObject("HostConfig").put("NetworkMode", "none").putArray("Mounts");
         for (JsonNode mount : original.path("Mounts")) {
-            if (Mounts.isUnnamed(text(mount, "Name"))) {
+            if (MountClassifier.isAnonymousVolume(text(mount, "Name"))) {
                 mounts.addObject()
                         .put("Type", "volume")
                         .put("Source", text(mount, "Name"))
@@ -321,7 +321,7 @@ public final class DockerServiceGateway implements ServiceGateway {
         return alreadyExists ? new ApiReply.Ok<>(removal) : reply.map(_ -> removal);
     }
 
-    static SwarmService service(EngineService service, DataLocation data) {
+    static SwarmService toService(ServiceModel service, DataLocation data) {
         List<SwarmService.PublishedPort> ports = orEmpty(service.endpoint().getPorts()).stream()
                 .filter(port -> port.getPublishedPort() > 0)
                 .map(port -> new SwarmService.PublishedPort(
@@ -340,18 +340,18 @@ public final class DockerServiceGateway implements ServiceGateway {
                 service.getVersion() == null ? 0 : orZero(service.getVersion().getIndex()),
                 update.isPresent() && !name(update).endsWith("completed") && !service.lastUpdateWasPin(),
                 data == DataLocation.LOCAL,
-                service.restart().getCondition() == ServiceRestartCondition.NONE,
-                DockerPlacements.template(service, data));
+                service.restartPolicy().getCondition() == ServiceRestartCondition.NONE,
+                DockerPlacements.toTemplate(service, data));
     }
 
     /** Returns the service's Holdfast labels. Some of them may be set on its containers instead. */
-    private static Map<String, String> holdfastLabels(EngineService service) {
+    private static Map<String, String> holdfastLabels(ServiceModel service) {
         Map<String, String> containerLabels = orEmpty(service.container().getLabels());
         Map<String, String> labels = new HashMap<>(orEmpty(service.spec().getLabels()));
         labels.keySet().removeIf(name -> !name.startsWith("holdfast."));
-        labels.computeIfAbsent(SwarmService.CLAIM, _ -> containerLabels.get(Claimant.LABEL));
-        labels.computeIfAbsent(SwarmService.DATA, containerLabels::get);
-        labels.computeIfAbsent(SwarmService.ESSENTIAL, containerLabels::get);
+        labels.computeIfAbsent(SwarmService.CLAIM_KEY, _ -> containerLabels.get(Claimant.LABEL));
+        labels.computeIfAbsent(SwarmService.DATA_LABEL, containerLabels::get);
+        labels.computeIfAbsent(SwarmService.ESSENTIAL_LABEL, containerLabels::get);
         return labels;
     }
 
@@ -359,7 +359,7 @@ public final class DockerServiceGateway implements ServiceGateway {
      * Returns the replica count or the marker of another mode. docker-java has no job modes, so every unknown mode
      * counts as a job, whose tasks Holdfast ignores.
      */
-    static int replicas(EngineService service) {
+    static int replicas(ServiceModel service) {
         ServiceModeConfig mode = Objects.requireNonNullElseGet(service.spec().getMode(), ServiceModeConfig::new);
         if (mode.getReplicated() != null) {
             return Math.clamp(mode.getReplicated().getReplicas(), 0, Integer.MAX_VALUE);

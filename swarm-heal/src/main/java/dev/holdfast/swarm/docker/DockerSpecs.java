@@ -1,6 +1,6 @@
 package dev.holdfast.swarm.docker;
 
-import static dev.holdfast.swarm.docker.EngineJson.text;
+import static dev.holdfast.swarm.docker.DockerJson.text;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
@@ -8,7 +8,7 @@ import dev.holdfast.swarm.api.SwarmAdministration.Spec;
 import dev.holdfast.swarm.core.cluster.ApiReply;
 import dev.holdfast.swarm.core.cluster.DroppedChange.Kind;
 import dev.holdfast.swarm.core.cluster.Secret;
-import dev.holdfast.swarm.docker.EngineJson.Verbatim;
+import dev.holdfast.swarm.docker.DockerJson.RawObject;
 import dev.holdfast.swarm.host.StateFolder;
 import java.util.Comparator;
 import java.util.HashMap;
@@ -39,19 +39,19 @@ record DockerSpecs(DockerApi api) {
             consumer.accept(networkSpec(network));
         };
         return api.forEach("/networks" + DockerApi.filter("scope", "swarm"), ObjectNode.class, onNetwork)
-                .then(_ -> readObjects("/services", item -> serviceSpec(rawSpec(item), networkNames), consumer))
-                .then(_ -> readObjects("/configs", DockerSpecs::configSpec, consumer))
-                .then(_ -> readObjects("/secrets", DockerSpecs::secretSpec, consumer))
+                .flatMap(_ -> readObjects("/services", item -> serviceSpec(rawSpec(item), networkNames), consumer))
+                .flatMap(_ -> readObjects("/configs", DockerSpecs::configSpec, consumer))
+                .flatMap(_ -> readObjects("/secrets", DockerSpecs::secretSpec, consumer))
                 // Unlike the list of networks, this request fails without a leader.
-                .then(_ -> api.get("/swarm", ObjectNode.class))
-                .then(swarm -> {
+                .flatMap(_ -> api.get("/swarm", ObjectNode.class))
+                .flatMap(swarm -> {
                     consumer.accept(swarmSpec(swarm));
                     return readNodes(consumer);
                 });
     }
 
-    private ApiReply<?> readObjects(String path, Function<Verbatim, Spec> toSpec, Consumer<Spec> consumer) {
-        return api.forEach(path, Verbatim.class, item -> consumer.accept(toSpec.apply(item)));
+    private ApiReply<?> readObjects(String path, Function<RawObject, Spec> toSpec, Consumer<Spec> consumer) {
+        return api.forEach(path, RawObject.class, item -> consumer.accept(toSpec.apply(item)));
     }
 
     private ApiReply<Set<String>> readNodes(Consumer<Spec> consumer) {
@@ -80,16 +80,16 @@ record DockerSpecs(DockerApi api) {
         return hosts;
     }
 
-    private static ObjectNode rawSpec(Verbatim item) {
-        return Objects.requireNonNullElseGet(item.spec(), EngineJson.JSON::createObjectNode);
+    private static ObjectNode rawSpec(RawObject item) {
+        return Objects.requireNonNullElseGet(item.spec(), DockerJson.JSON::createObjectNode);
     }
 
-    private static Spec configSpec(Verbatim config) {
+    private static Spec configSpec(RawObject config) {
         return specWithJson(Kind.CONFIG, text(rawSpec(config), "Name"), rawSpec(config));
     }
 
     /** Uses the id as the fingerprint, because a secret's content is unreadable and immutable. */
-    private static Spec secretSpec(Verbatim secret) {
+    private static Spec secretSpec(RawObject secret) {
         return new Spec(Kind.SECRET, text(rawSpec(secret), "Name"), text(secret.id()), null);
     }
 

@@ -1,8 +1,8 @@
 package dev.holdfast.swarm.docker;
 
 import static dev.holdfast.swarm.docker.DockerApi.filter;
-import static dev.holdfast.swarm.docker.EngineJson.orEmpty;
-import static dev.holdfast.swarm.docker.EngineJson.text;
+import static dev.holdfast.swarm.docker.DockerJson.orEmpty;
+import static dev.holdfast.swarm.docker.DockerJson.text;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import com.github.dockerjava.api.command.InspectContainerResponse;
@@ -12,14 +12,14 @@ import dev.holdfast.swarm.api.JoinTokens;
 import dev.holdfast.swarm.api.SwarmAdministration;
 import dev.holdfast.swarm.api.SwarmAdministration.JoinRequest;
 import dev.holdfast.swarm.core.cluster.ApiReply;
-import dev.holdfast.swarm.core.cluster.Attachment;
 import dev.holdfast.swarm.core.cluster.ConnectionFault;
+import dev.holdfast.swarm.core.cluster.NetworkAttachment;
 import dev.holdfast.swarm.core.cluster.NodeAddresses;
 import dev.holdfast.swarm.core.cluster.NodeSetup;
 import dev.holdfast.swarm.core.cluster.Secret;
+import dev.holdfast.swarm.core.cluster.SwarmInventory;
 import dev.holdfast.swarm.core.cluster.SwarmNode;
-import dev.holdfast.swarm.core.cluster.SwarmObjects;
-import dev.holdfast.swarm.docker.EngineJson.Verbatim;
+import dev.holdfast.swarm.docker.DockerJson.RawObject;
 import java.time.Duration;
 import java.util.Comparator;
 import java.util.List;
@@ -43,25 +43,25 @@ public final class DockerSwarmAdministration implements SwarmAdministration {
     private final DockerApi api;
     private final DockerSwarmGateway swarmGateway;
 
-    public DockerSwarmAdministration(EngineClient client, DockerSwarmGateway swarmGateway) {
+    public DockerSwarmAdministration(DockerClient client, DockerSwarmGateway swarmGateway) {
         this.api = new DockerApi(client, TIMEOUT);
         this.swarmGateway = swarmGateway;
     }
 
     @Override
-    public ApiReply<NodeSetup> setup() {
+    public ApiReply<NodeSetup> readNodeSetup() {
         return StandaloneContainers.inspect(api, DockerSwarmAdministration::attachments)
                 .map(attachments -> new NodeSetup(
-                        swarmGateway.nodeAddresses().orElse(NodeAddresses.DEFAULTS),
+                        swarmGateway.readNodeAddresses().orElse(NodeAddresses.DEFAULTS),
                         attachments.stream().flatMap(List::stream).toList()));
     }
 
-    private static List<Attachment> attachments(InspectContainerResponse container) {
+    private static List<NetworkAttachment> attachments(InspectContainerResponse container) {
         if (!Boolean.TRUE.equals(StandaloneContainers.state(container).getRunning())) {
             return List.of();
         }
         return StandaloneContainers.swarmNetworks(container)
-                .map(network -> new Attachment(
+                .map(network -> new NetworkAttachment(
                         StandaloneContainers.name(container),
                         network.getKey(),
                         orEmpty(network.getValue().getAliases())))
@@ -69,8 +69,8 @@ public final class DockerSwarmAdministration implements SwarmAdministration {
     }
 
     @Override
-    public ApiReply<String> attach(Attachment attachment) {
-        ObjectNode body = EngineJson.JSON.createObjectNode().put("Container", attachment.container());
+    public ApiReply<String> attach(NetworkAttachment attachment) {
+        ObjectNode body = DockerJson.JSON.createObjectNode().put("Container", attachment.container());
         attachment.aliases().forEach(body.withArray("/EndpointConfig/Aliases")::add);
         return api.command("POST", "/networks/" + attachment.network() + "/connect", body);
     }
@@ -82,7 +82,8 @@ public final class DockerSwarmAdministration implements SwarmAdministration {
 
     @Override
     public ApiReply<String> join(JoinRequest request) {
-        ObjectNode body = new DockerNodeAddresses(request.addresses()).request(request.advertise(), request.port());
+        ObjectNode body =
+                new DockerNodeAddresses(request.addresses()).createRequestBody(request.advertise(), request.port());
         body.put("JoinToken", request.token().reveal());
         if (request.availability() != null) {
             body.put("Availability", request.availability());
@@ -92,8 +93,8 @@ public final class DockerSwarmAdministration implements SwarmAdministration {
     }
 
     @Override
-    public ApiReply<JoinTokens> tokens() {
-        return api.get("/swarm", Swarm.class).then(swarm -> {
+    public ApiReply<JoinTokens> readJoinTokens() {
+        return api.get("/swarm", Swarm.class).flatMap(swarm -> {
             SwarmJoinTokens tokens = Objects.requireNonNullElseGet(swarm.getJoinTokens(), SwarmJoinTokens::new);
             String worker = text(tokens.getWorker());
             String manager = text(tokens.getManager());
@@ -106,38 +107,38 @@ public final class DockerSwarmAdministration implements SwarmAdministration {
     }
 
     @Override
-    public ApiReply<SwarmObjects> inventory() {
-        ApiReply<List<SwarmObjects.Item>> reply = new ApiReply.Ok<>(List.of());
+    public ApiReply<SwarmInventory> readInventory() {
+        ApiReply<List<SwarmInventory.Item>> reply = new ApiReply.Ok<>(List.of());
         for (String kind : List.of("service", "secret", "config", "network", "node")) {
             String path = "/" + kind + "s" + (kind.equals("network") ? filter("scope", "swarm") : "");
             // Stops at the first failure.
-            reply = reply.then(earlierItems -> api.list(path, Verbatim.class, item -> toItem(kind, item))
+            reply = reply.flatMap(earlierItems -> api.list(path, RawObject.class, item -> toItem(kind, item))
                     .map(list ->
                             Stream.concat(earlierItems.stream(), sorted(list)).toList()));
         }
-        return reply.then(items -> api.get("/swarm", ObjectNode.class).map(swarm -> {
+        return reply.flatMap(items -> api.get("/swarm", ObjectNode.class).map(swarm -> {
             String settings = DockerSpecs.fingerprint(swarm.deepCopy().retain("Spec", "JoinTokens"));
-            var swarmItem = new SwarmObjects.Item("swarm", text(swarm, "ID"), "settings or join tokens", settings);
-            return new SwarmObjects(
+            var swarmItem = new SwarmInventory.Item("swarm", text(swarm, "ID"), "settings or join tokens", settings);
+            return new SwarmInventory(
                     Stream.concat(items.stream(), Stream.of(swarmItem)).toList());
         }));
     }
 
-    private static Stream<SwarmObjects.Item> sorted(List<Optional<SwarmObjects.Item>> items) {
+    private static Stream<SwarmInventory.Item> sorted(List<Optional<SwarmInventory.Item>> items) {
         return items.stream()
                 .flatMap(Optional::stream)
-                .sorted(Comparator.comparing(SwarmObjects.Item::name).thenComparing(SwarmObjects.Item::id));
+                .sorted(Comparator.comparing(SwarmInventory.Item::name).thenComparing(SwarmInventory.Item::id));
     }
 
     /**
      * Converts an object to an inventory item, ignoring the fields that Docker and Holdfast change by themselves.
      * The result is empty for the ingress network and for a node with default settings.
      */
-    private static Optional<SwarmObjects.Item> toItem(String kind, Verbatim item) {
+    private static Optional<SwarmInventory.Item> toItem(String kind, RawObject item) {
         ObjectNode spec = item.spec();
         if (spec == null) {
             // A network has no spec: it can't be changed, only recreated under another id.
-            return Optional.of(new SwarmObjects.Item(kind, text(item.id()), text(item.name()), ""))
+            return Optional.of(new SwarmInventory.Item(kind, text(item.id()), text(item.name()), ""))
                     .filter(_ -> !item.ingress());
         }
         if (spec.path("TaskTemplate") instanceof ObjectNode template) {
@@ -153,7 +154,7 @@ public final class DockerSwarmAdministration implements SwarmAdministration {
             return Optional.empty();
         }
         String name = item.host() != null ? text(item.host().name()) : text(spec, "Name");
-        return Optional.of(new SwarmObjects.Item(kind, text(item.id()), name, DockerSpecs.fingerprint(spec)));
+        return Optional.of(new SwarmInventory.Item(kind, text(item.id()), name, DockerSpecs.fingerprint(spec)));
     }
 
     @Override
@@ -162,10 +163,10 @@ public final class DockerSwarmAdministration implements SwarmAdministration {
     }
 
     @Override
-    public ApiReply<String> inherit(String sourceNodeId, String targetNodeId) {
-        return api.get("/nodes/" + sourceNodeId, Verbatim.class)
-                .map(node -> Objects.requireNonNullElseGet(node.spec(), EngineJson.JSON::createObjectNode))
-                .then(source -> api.update("/nodes/" + targetNodeId, "", target -> {
+    public ApiReply<String> copyNodeSettings(String sourceNodeId, String targetNodeId) {
+        return api.get("/nodes/" + sourceNodeId, RawObject.class)
+                .map(node -> Objects.requireNonNullElseGet(node.spec(), DockerJson.JSON::createObjectNode))
+                .flatMap(source -> api.update("/nodes/" + targetNodeId, "", target -> {
                     target.set(
                             "Labels", source.path("Labels").isObject() ? source.path("Labels") : target.objectNode());
                     target.put("Availability", text(source, "Availability"));
@@ -186,10 +187,10 @@ public final class DockerSwarmAdministration implements SwarmAdministration {
      * briefly sets the snapshot interval to 1. A label stores the original interval in case the agent crashes.
      */
     @Override
-    public ApiReply<String> snapshot() {
+    public ApiReply<String> triggerRaftSnapshot() {
         return updateSwarm(DockerSwarmAdministration::lowerSnapshotInterval)
-                .then(_ -> updateSwarm(DockerSwarmAdministration::restoreSnapshotInterval))
-                .then(_ -> updateSwarm(spec -> spec.withObject("/Labels").remove(SAVED_INTERVAL_LABEL)));
+                .flatMap(_ -> updateSwarm(DockerSwarmAdministration::restoreSnapshotInterval))
+                .flatMap(_ -> updateSwarm(spec -> spec.withObject("/Labels").remove(SAVED_INTERVAL_LABEL)));
     }
 
     private ApiReply<String> updateSwarm(Consumer<ObjectNode> change) {
@@ -235,7 +236,7 @@ public final class DockerSwarmAdministration implements SwarmAdministration {
                 new ApiReply.Refused<>(status, secret.redact(message));
             case ApiReply.Failed<String>(ConnectionFault fault, String detail) ->
                 new ApiReply.Failed<>(fault, secret.redact(detail));
-            case ApiReply.Ok<String> _, ApiReply.NotAsked<String> _ -> reply;
+            case ApiReply.Ok<String> _, ApiReply.NotSent<String> _ -> reply;
         };
     }
 

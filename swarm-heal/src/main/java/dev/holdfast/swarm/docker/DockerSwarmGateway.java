@@ -1,8 +1,8 @@
 package dev.holdfast.swarm.docker;
 
-import static dev.holdfast.swarm.docker.EngineJson.name;
-import static dev.holdfast.swarm.docker.EngineJson.orZero;
-import static dev.holdfast.swarm.docker.EngineJson.text;
+import static dev.holdfast.swarm.docker.DockerJson.name;
+import static dev.holdfast.swarm.docker.DockerJson.orZero;
+import static dev.holdfast.swarm.docker.DockerJson.text;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
@@ -14,9 +14,9 @@ import dev.holdfast.swarm.api.SwarmGateway;
 import dev.holdfast.swarm.core.cluster.ApiReply;
 import dev.holdfast.swarm.core.cluster.ClusterFacts;
 import dev.holdfast.swarm.core.cluster.ConnectionFault;
+import dev.holdfast.swarm.core.cluster.DockerReplies;
+import dev.holdfast.swarm.core.cluster.DockerReplies.SwarmInfo;
 import dev.holdfast.swarm.core.cluster.Endpoint;
-import dev.holdfast.swarm.core.cluster.EngineReplies;
-import dev.holdfast.swarm.core.cluster.EngineReplies.EngineInfo;
 import dev.holdfast.swarm.core.cluster.ForceRequest;
 import dev.holdfast.swarm.core.cluster.Manager;
 import dev.holdfast.swarm.core.cluster.NodeAddresses;
@@ -50,7 +50,7 @@ public final class DockerSwarmGateway implements SwarmGateway {
 
     private final DockerApi pollApi;
     private final DockerApi forceApi;
-    private final EngineCrashLog crashLog = new EngineCrashLog();
+    private final DockerCrashLog crashLog = new DockerCrashLog();
     private final RaftLog raftLog = new RaftLog();
     private final StaleLeaderDetector staleLeaderDetector;
     private volatile String dataRoot = "";
@@ -59,48 +59,48 @@ public final class DockerSwarmGateway implements SwarmGateway {
     private volatile NodeAddresses lastForceAddresses = NodeAddresses.DEFAULTS;
 
     /** Creates a gateway without detection of a stale leader. */
-    public DockerSwarmGateway(EngineClient client) {
-        this(client, StaleLeaderDetector.unchecked());
+    public DockerSwarmGateway(DockerClient client) {
+        this(client, StaleLeaderDetector.disabled());
     }
 
     /** Creates a gateway that reports a failed poll if Docker claims to be the leader but has no quorum. */
-    public DockerSwarmGateway(EngineClient client, StaleLeaderDetector staleLeaderDetector) {
+    public DockerSwarmGateway(DockerClient client, StaleLeaderDetector staleLeaderDetector) {
         this(client, DockerApi.READ_TIMEOUT, staleLeaderDetector);
     }
 
-    DockerSwarmGateway(EngineClient client, Duration readTimeout, StaleLeaderDetector staleLeaderDetector) {
+    DockerSwarmGateway(DockerClient client, Duration readTimeout, StaleLeaderDetector staleLeaderDetector) {
         this.staleLeaderDetector = staleLeaderDetector;
         this.pollApi = new DockerApi(client, readTimeout);
         this.forceApi = new DockerApi(client, FORCE_TIMEOUT);
     }
 
     @Override
-    public EngineReplies observe() {
-        ApiReply<EngineInfo> info = pollApi.get("/info", JsonNode.class).then(response -> {
+    public DockerReplies observe() {
+        ApiReply<SwarmInfo> info = pollApi.get("/info", JsonNode.class).flatMap(response -> {
             String folder = text(response, "DockerRootDir");
             dataRoot = folder.isEmpty() ? dataRoot : folder;
             liveRestore = response.path("LiveRestoreEnabled").asBoolean();
-            return info(response);
+            return parseInfo(response);
         });
-        if (info instanceof ApiReply.Failed<EngineInfo>(ConnectionFault fault, String detail)) {
+        if (info instanceof ApiReply.Failed<SwarmInfo>(ConnectionFault fault, String detail)) {
             String crashCause = fault == ConnectionFault.NOT_RUNNING ? crashLog.crashCause() : "";
-            return new EngineReplies(
+            return new DockerReplies(
                     crashCause.isEmpty()
                             ? info
                             : new ApiReply.Failed<>(fault, detail + "; its log ends with: " + crashCause),
-                    new ApiReply.NotAsked<>());
+                    new ApiReply.NotSent<>());
         }
-        crashLog.forget();
-        if (info instanceof ApiReply.Ok<EngineInfo>(EngineInfo swarm) && canListNodes(swarm)) {
-            return new EngineReplies(info, listNodesUnlessStale(swarm.nodeId()));
+        crashLog.reset();
+        if (info instanceof ApiReply.Ok<SwarmInfo>(SwarmInfo swarm) && canListNodes(swarm)) {
+            return new DockerReplies(info, listNodesUnlessStale(swarm.nodeId()));
         }
-        return new EngineReplies(info, new ApiReply.NotAsked<>());
+        return new DockerReplies(info, new ApiReply.NotSent<>());
     }
 
     private ApiReply<List<SwarmNode>> listNodesUnlessStale(String ownNodeId) {
-        return nodes(pollApi, "").then(nodes -> {
-            if (staleLeaderDetector.isStuck(ownNodeId, nodes)) {
-                return new ApiReply.Failed<>(ConnectionFault.NO_ANSWER, StaleLeaderDetector.STUCK);
+        return listNodes(pollApi, "").flatMap(nodes -> {
+            if (staleLeaderDetector.isStaleLeader(ownNodeId, nodes)) {
+                return new ApiReply.Failed<>(ConnectionFault.NO_ANSWER, StaleLeaderDetector.STALE_LEADER_MESSAGE);
             }
             return new ApiReply.Ok<>(nodes);
         });
@@ -110,12 +110,12 @@ public final class DockerSwarmGateway implements SwarmGateway {
      * Only a manager can list nodes. If {@code /info} has just run into Docker's 20-second deadline, {@code /nodes}
      * would too.
      */
-    private static boolean canListNodes(EngineInfo info) {
+    private static boolean canListNodes(SwarmInfo info) {
         return info.controlAvailable() && !info.error().toLowerCase(Locale.ROOT).contains("deadline");
     }
 
     @Override
-    public String dataFolder() {
+    public String dataRoot() {
         return dataRoot;
     }
 
@@ -132,7 +132,7 @@ public final class DockerSwarmGateway implements SwarmGateway {
     }
 
     @Override
-    public long lastIndex() {
+    public long readLastLogIndex() {
         return raftLog.lastIndex(Path.of(dataRoot));
     }
 
@@ -152,14 +152,14 @@ public final class DockerSwarmGateway implements SwarmGateway {
                 .map(node -> "the engine answered 200, node " + node.asText());
     }
 
-    Optional<NodeAddresses> nodeAddresses() {
+    Optional<NodeAddresses> readNodeAddresses() {
         return DockerNodeAddresses.read(dataRoot);
     }
 
     private ObjectNode forceBody(ForceRequest request) {
-        lastForceAddresses = nodeAddresses().orElse(lastForceAddresses);
+        lastForceAddresses = readNodeAddresses().orElse(lastForceAddresses);
         ObjectNode body = new DockerNodeAddresses(lastForceAddresses)
-                .request(request.advertiseAddress(), request.port())
+                .createRequestBody(request.advertiseAddress(), request.port())
                 .put("ForceNewCluster", true);
         ClusterFacts cluster = request.cluster();
         if (cluster != null && cluster.dataPathPort() > 0) {
@@ -172,7 +172,7 @@ public final class DockerSwarmGateway implements SwarmGateway {
         return body;
     }
 
-    static ApiReply<EngineInfo> info(JsonNode root) {
+    static ApiReply<SwarmInfo> parseInfo(JsonNode root) {
         JsonNode swarm = root.path("Swarm");
         if (!swarm.isObject()) {
             return new ApiReply.Failed<>(
@@ -183,7 +183,7 @@ public final class DockerSwarmGateway implements SwarmGateway {
                 .map(peer -> new Manager(
                         text(peer, "NodeID"), "", Endpoint.parse(text(peer, "Addr"), Endpoint.SWARM_PORT), "", false))
                 .toList();
-        return new ApiReply.Ok<>(new EngineInfo(
+        return new ApiReply.Ok<>(new SwarmInfo(
                 text(swarm, "LocalNodeState"),
                 swarm.path("ControlAvailable").asBoolean(false),
                 text(swarm, "NodeID"),
@@ -204,8 +204,8 @@ public final class DockerSwarmGateway implements SwarmGateway {
                 : new ClusterFacts(id, autolock, port, trustRoot.isEmpty() ? null : trustRoot, forceRotate);
     }
 
-    static ApiReply<List<SwarmNode>> nodes(DockerApi api, String filter) {
-        return api.list("/nodes" + filter, com.github.dockerjava.api.model.SwarmNode.class, DockerSwarmGateway::node)
+    static ApiReply<List<SwarmNode>> listNodes(DockerApi api, String filter) {
+        return api.list("/nodes" + filter, com.github.dockerjava.api.model.SwarmNode.class, DockerSwarmGateway::toNode)
                 .map(nodes -> nodes.stream()
                         .map(node -> correctReachability(node, nodes))
                         .toList());
@@ -229,7 +229,7 @@ public final class DockerSwarmGateway implements SwarmGateway {
                 : node;
     }
 
-    static SwarmNode node(com.github.dockerjava.api.model.SwarmNode node) {
+    static SwarmNode toNode(com.github.dockerjava.api.model.SwarmNode node) {
         Optional<SwarmNodeSpec> spec = Optional.ofNullable(node.getSpec());
         Optional<SwarmNodeStatus> status = Optional.ofNullable(node.getStatus());
         String id = text(node.getId());
@@ -259,6 +259,6 @@ public final class DockerSwarmGateway implements SwarmGateway {
                 node.getVersion() == null ? 0 : orZero(node.getVersion().getIndex()),
                 Set.copyOf(labels),
                 manager,
-                DockerPlacements.traits(node));
+                DockerPlacements.toTraits(node));
     }
 }

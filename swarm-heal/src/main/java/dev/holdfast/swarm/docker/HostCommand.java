@@ -29,11 +29,11 @@ public final class HostCommand {
      * Runs the command on the host and returns its outcome. The restart may stop the agent before this method
      * returns.
      */
-    public static ApiReply<String> restartDocker(EngineClient client, List<String> command, Duration timeout) {
+    public static ApiReply<String> restartDocker(DockerClient client, List<String> command, Duration timeout) {
         DockerApi api = new DockerApi(client, timeout);
         return findOwnContainerId()
-                .then(id -> api.get("/containers/" + id + "/json", JsonNode.class))
-                .then(ownContainer -> {
+                .flatMap(id -> api.get("/containers/" + id + "/json", JsonNode.class))
+                .flatMap(ownContainer -> {
                     // With any other policy the agent might not restart, and its node would stay drained.
                     if (!ownContainer
                             .at("/HostConfig/RestartPolicy/Name")
@@ -55,7 +55,7 @@ public final class HostCommand {
     }
 
     private static ApiReply<String> run(DockerApi api, String image, List<String> command) {
-        ObjectNode container = EngineJson.JSON.createObjectNode().put("Image", image);
+        ObjectNode container = DockerJson.JSON.createObjectNode().put("Image", image);
         container
                 .putArray("Entrypoint")
                 .add("nsenter")
@@ -71,16 +71,17 @@ public final class HostCommand {
                 .put("AutoRemove", true);
         return api.post("/containers/create", container)
                 .map(created -> "/containers/" + created.path("Id").asText())
-                .then(path -> api.command("POST", path + "/start", null).then(_ -> awaitExit(api, path, command)));
+                .flatMap(
+                        path -> api.command("POST", path + "/start", null).flatMap(_ -> awaitExit(api, path, command)));
     }
 
     private static ApiReply<String> awaitExit(DockerApi api, String path, List<String> command) {
-        ApiReply<JsonNode> exit = api.post(path + "/wait", EngineJson.JSON.createObjectNode());
+        ApiReply<JsonNode> exit = api.post(path + "/wait", DockerJson.JSON.createObjectNode());
         if (exit instanceof ApiReply.Failed<JsonNode> failed && failed.fault() != ConnectionFault.NO_ANSWER) {
             return new ApiReply.Ok<>(command + " has stopped Docker");
         }
         return exit.map(response -> response.path("StatusCode").asInt())
-                .then(status -> status == 0
+                .flatMap(status -> status == 0
                         ? new ApiReply.Ok<>(command + " succeeded")
                         : failure(command + " ended with status " + status));
     }

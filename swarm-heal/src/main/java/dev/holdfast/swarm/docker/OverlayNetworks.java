@@ -1,15 +1,15 @@
 package dev.holdfast.swarm.docker;
 
-import static dev.holdfast.swarm.docker.EngineJson.instant;
-import static dev.holdfast.swarm.docker.EngineJson.orEmpty;
-import static dev.holdfast.swarm.docker.EngineJson.text;
+import static dev.holdfast.swarm.docker.DockerJson.instant;
+import static dev.holdfast.swarm.docker.DockerJson.orEmpty;
+import static dev.holdfast.swarm.docker.DockerJson.text;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import dev.holdfast.swarm.core.cluster.ApiReply;
 import dev.holdfast.swarm.core.cluster.ConnectionFault;
 import dev.holdfast.swarm.core.cluster.LoadBalancer;
-import dev.holdfast.swarm.docker.EngineJson.EngineService;
+import dev.holdfast.swarm.docker.DockerJson.ServiceModel;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -28,15 +28,15 @@ final class OverlayNetworks {
 
     private OverlayNetworks() {}
 
-    static ApiReply<List<LoadBalancer>> loadBalancers(DockerApi api, String nodeAddress) {
-        return api.list("/services", EngineService.class, OverlayNetworks::toServiceNetworks)
-                .then(services -> inspect(api, _ -> true)
+    static ApiReply<List<LoadBalancer>> listLoadBalancers(DockerApi api, String nodeAddress) {
+        return api.list("/services", ServiceModel.class, OverlayNetworks::toServiceNetworks)
+                .flatMap(services -> inspect(api, _ -> true)
                         .map(networks -> networks.stream()
                                 .flatMap(network -> findLoadBalancer(network, services, nodeAddress).stream())
                                 .toList()));
     }
 
-    private static ServiceNetworks toServiceNetworks(EngineService service) {
+    private static ServiceNetworks toServiceNetworks(ServiceModel service) {
         List<String> networkIds = orEmpty(service.endpoint().getVirtualIPs()).stream()
                 .map(address -> text(address.getNetworkID()))
                 .toList();
@@ -44,7 +44,7 @@ final class OverlayNetworks {
     }
 
     /** Returns the peer addresses of the ingress network, which includes every node. */
-    static ApiReply<Set<String>> gossipPeers(DockerApi api) {
+    static ApiReply<Set<String>> listGossipPeers(DockerApi api) {
         return inspect(api, network -> network.path("Ingress").asBoolean())
                 .map(networks -> networks.stream()
                         .flatMap(network -> network.path("Peers").findValuesAsText("IP").stream())
@@ -55,7 +55,7 @@ final class OverlayNetworks {
     private static ApiReply<List<JsonNode>> inspect(DockerApi api, Predicate<JsonNode> filter) {
         String path = "/networks" + DockerApi.filter("driver", "overlay");
         return api.list(path, ObjectNode.class, network -> network.retain("Id", "Name", "Ingress"))
-                .then(summaries ->
+                .flatMap(summaries ->
                         inspectEach(api, summaries.stream().filter(filter).toList()));
     }
 

@@ -31,7 +31,7 @@ public final class StaleLeaderDetector {
      */
     private static final Duration RECOVERY_TIME = Duration.ofSeconds(5);
 
-    static final String STUCK =
+    static final String STALE_LEADER_MESSAGE =
             "the engine says that it leads, but it does not hear a quorum; it is cut off, or its disk hangs";
 
     private final IntFunction<Collection<Duration>> idleTimes;
@@ -59,7 +59,7 @@ public final class StaleLeaderDetector {
     }
 
     /** Returns a detector that never reports a stale leader. */
-    static StaleLeaderDetector unchecked() {
+    static StaleLeaderDetector disabled() {
         return new StaleLeaderDetector(_ -> List.of(), System::nanoTime);
     }
 
@@ -67,11 +67,11 @@ public final class StaleLeaderDetector {
      * Updates the detector from a poll, and returns whether this node is listed as the leader although it receives
      * no data from a quorum.
      */
-    synchronized boolean isStuck(String nodeId, List<SwarmNode> nodes) {
+    synchronized boolean isStaleLeader(String nodeId, List<SwarmNode> nodes) {
         List<Manager> managers =
                 nodes.stream().map(SwarmNode::manager).filter(Objects::nonNull).toList();
         long now = clock.getAsLong();
-        int followersNeeded = new Quorum(managers.size(), 1).missing();
+        int followersNeeded = new Quorum(managers.size(), 1).missingVotes();
         boolean isLeader = managers.stream()
                 .anyMatch(manager -> manager.leader() && manager.id().equals(nodeId));
         if (followersNeeded == 0 || !isLeader) {

@@ -1,7 +1,7 @@
 package dev.holdfast.swarm.docker;
 
-import static dev.holdfast.swarm.docker.EngineJson.orEmpty;
-import static dev.holdfast.swarm.docker.EngineJson.text;
+import static dev.holdfast.swarm.docker.DockerJson.orEmpty;
+import static dev.holdfast.swarm.docker.DockerJson.text;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.github.dockerjava.api.command.InspectContainerResponse;
@@ -44,7 +44,7 @@ final class StandaloneContainers {
      * because old hosts have thousands, and some are corrupt.
      */
     static <T> ApiReply<List<T>> inspect(DockerApi api, Function<InspectContainerResponse, T> convert) {
-        return list(api, "/containers/json").map(Map::keySet).then(running -> {
+        return list(api, "/containers/json").map(Map::keySet).flatMap(running -> {
             List<T> containers = new ArrayList<>();
             Set<String> ids = new LinkedHashSet<>(running);
             if (list(api, NEWEST_STOPPED).map(Map::keySet) instanceof ApiReply.Ok<Set<String>>(Set<String> stopped)) {
@@ -107,7 +107,7 @@ final class StandaloneContainers {
                 .orElseGet(RestartPolicy::noRestart);
         return "always".equals(policy.getName())
                 || ("on-failure".equals(policy.getName())
-                        && EngineJson.orZero(state(container).getExitCodeLong()) != 0);
+                        && DockerJson.orZero(state(container).getExitCodeLong()) != 0);
     }
 
     static String name(InspectContainerResponse container) {
@@ -134,7 +134,7 @@ final class StandaloneContainers {
     private static List<CheckResult> checkNetwork(DockerApi api, String networkId, Set<String> containerIds) {
         ApiReply<JsonNode> reply = api.get("/networks/" + networkId + "?verbose=true", JsonNode.class);
         if (reply instanceof ApiReply.Ok<JsonNode>(JsonNode network)) {
-            return droppedOff(network, containerIds);
+            return findDroppedOff(network, containerIds);
         }
         return List.of(CheckResult.notChecked(
                 CheckResult.Kind.CONTAINER, "containers outside of services on network " + networkId));
@@ -144,7 +144,7 @@ final class StandaloneContainers {
      * Returns a failed check for each of the containers whose endpoint exists locally (under {@code Containers}) but
      * is not announced to the cluster (under {@code Services}).
      */
-    static List<CheckResult> droppedOff(JsonNode network, Set<String> containerIds) {
+    static List<CheckResult> findDroppedOff(JsonNode network, Set<String> containerIds) {
         List<String> announced = network.path("Services").findValuesAsText("EndpointID");
         return network.path("Containers")
                 .propertyStream()

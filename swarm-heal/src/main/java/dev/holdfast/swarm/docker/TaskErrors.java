@@ -39,7 +39,7 @@ final class TaskErrors {
      * Returns the known phrases in the error, followed by the command that shows the full message. The result is
      * empty if there is no error.
      */
-    static String summary(String error) {
+    static String summarize(String error) {
         if (error.isEmpty()) {
             return "";
         }

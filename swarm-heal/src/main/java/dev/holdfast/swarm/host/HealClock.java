@@ -1,6 +1,6 @@
 package dev.holdfast.swarm.host;
 
-import dev.holdfast.swarm.core.time.Moment;
+import dev.holdfast.swarm.core.time.Timestamp;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.function.BooleanSupplier;
@@ -22,8 +22,8 @@ public interface HealClock {
     }
 
     /** Returns the current time on both clocks. */
-    default Moment moment() {
-        return new Moment(nanos(), now());
+    default Timestamp timestamp() {
+        return new Timestamp(nanos(), now());
     }
 
     default void sleep(long nanos) throws InterruptedException {
@@ -31,7 +31,7 @@ public interface HealClock {
     }
 
     /** Sleeps for one second. Returns false if the thread was interrupted. */
-    default boolean pause() {
+    default boolean sleepOneSecond() {
         try {
             sleep(Duration.ofSeconds(1).toNanos());
             return true;
@@ -45,7 +45,7 @@ public interface HealClock {
     default boolean await(BooleanSupplier condition, Duration timeout) {
         long deadline = nanos() + timeout.toNanos();
         while (!condition.getAsBoolean()) {
-            if (deadline - nanos() <= 0 || !pause()) {
+            if (deadline - nanos() <= 0 || !sleepOneSecond()) {
                 return false;
             }
         }

@@ -49,7 +49,7 @@ public interface StateFolder {
     Logger LOG = LoggerFactory.getLogger(StateFolder.class);
 
     /** The paths whose last {@link #trySave} failed, so that a repeated failure is logged only once. */
-    Set<String> FAILING = ConcurrentHashMap.newKeySet();
+    Set<String> FAILING_FILES = ConcurrentHashMap.newKeySet();
 
     /** The mapper for state files. It ignores unknown fields, but rejects a file with a missing field. */
     JsonMapper JSON = JsonMapper.builder()
@@ -94,22 +94,22 @@ public interface StateFolder {
     }
 
     /**
-     * Allocates the disk space for {@link #withReserve}, and checks that the named file is writable.
+     * Allocates the disk space for {@link #writeUsingReserve}, and checks that the named file is writable.
      *
      * @return false if the disk is full apart from the reserve
      * @throws IOException if the file could not be written even with the reserve
      */
-    default boolean reserve(String name) throws IOException {
+    default boolean reserveSpace(String name) throws IOException {
         return true;
     }
 
     /** Runs a write. If it fails, releases about {@code bytes} of the reserve and retries once. */
-    default void withReserve(int bytes, Write write) throws IOException {
+    default void writeUsingReserve(int bytes, Write write) throws IOException {
         write.run();
     }
 
     /** Describes an I/O error for operators. */
-    static String explain(IOException e) {
+    static String describeError(IOException e) {
         return e instanceof AccessDeniedException
                 ? "permission denied"
                 : Objects.toString(e.getMessage(), e.toString());
@@ -160,11 +160,11 @@ public interface StateFolder {
     default boolean trySave(String name, Object content) {
         try {
             save(name, content);
-            FAILING.remove(pathOf(name));
+            FAILING_FILES.remove(pathOf(name));
             return true;
         } catch (IOException e) {
-            if (FAILING.add(pathOf(name))) {
-                LOG.warn("Cannot save {}: {}", pathOf(name), explain(e));
+            if (FAILING_FILES.add(pathOf(name))) {
+                LOG.warn("Cannot save {}: {}", pathOf(name), describeError(e));
             }
             return false;
         }
@@ -217,7 +217,7 @@ public interface StateFolder {
         private static final int BLOCK_BYTES = 4 << 10;
 
         @Override
-        public boolean reserve(String name) throws IOException {
+        public boolean reserveSpace(String name) throws IOException {
             Files.createDirectories(directory);
             if (!Files.isWritable(directory) || !Files.isWritable(privateFile(name))) {
                 throw new IOException("the folder or the file is read-only");
@@ -239,7 +239,7 @@ public interface StateFolder {
         }
 
         @Override
-        public void withReserve(int bytes, Write write) throws IOException {
+        public void writeUsingReserve(int bytes, Write write) throws IOException {
             try {
                 write.run();
             } catch (IOException e) {

@@ -5,8 +5,8 @@ import dev.holdfast.swarm.core.plan.Action;
 import dev.holdfast.swarm.core.plan.Plan;
 import dev.holdfast.swarm.core.plan.Result;
 import dev.holdfast.swarm.core.rules.Rules;
-import dev.holdfast.swarm.core.world.History;
-import dev.holdfast.swarm.core.world.Storage;
+import dev.holdfast.swarm.core.world.ActionHistory;
+import dev.holdfast.swarm.core.world.StorageStatus;
 import dev.holdfast.swarm.host.HealClock;
 import dev.holdfast.swarm.host.StateFolder;
 import java.io.IOException;
@@ -46,12 +46,12 @@ public final class Journal {
 
     private final StateFolder folder;
     private final HealClock clock;
-    private final Consumer<History.Entry> entryListener;
+    private final Consumer<ActionHistory.Entry> entryListener;
     private final BlockingQueue<String> notes = new LinkedBlockingQueue<>(MAX_PENDING_NOTES);
     private final Map<Outcome, Long> counts = new ConcurrentHashMap<>();
 
     /** Null until the files are read. */
-    private @Nullable History history;
+    private @Nullable ActionHistory history;
 
     private boolean writeFailed;
 
@@ -60,49 +60,51 @@ public final class Journal {
      *
      * @param entryListener receives every new or updated entry, except the entries that {@link #load} returns
      */
-    public Journal(StateFolder folder, HealClock clock, Consumer<History.Entry> entryListener) {
+    public Journal(StateFolder folder, HealClock clock, Consumer<ActionHistory.Entry> entryListener) {
         this.folder = folder;
         this.clock = clock;
         this.entryListener = entryListener;
     }
 
     /**
-     * Reads the operations of earlier runs. If the files are unreadable, returns an empty history; {@link #check}
+     * Reads the operations of earlier runs. If the files are unreadable, returns an empty history; {@link #checkStorage}
      * then reports the error and retries.
      */
-    public synchronized History load() {
+    public synchronized ActionHistory load() {
         try {
             history = readHistory();
             return history;
         } catch (IOException _) {
-            return History.EMPTY;
+            return ActionHistory.EMPTY;
         }
     }
 
     /** Checks whether an operation could be recorded now. Also reads the journal if {@link #load} has not. */
-    public synchronized Storage check() {
+    public synchronized StorageStatus checkStorage() {
         try {
             if (history == null) {
                 history = readHistory();
                 history.entries().forEach(entryListener);
             }
-            if (!folder.reserve(FILE)) {
-                return new Storage(Storage.State.ON_RESERVE, folder.pathOf("") + " is on a full disk");
+            if (!folder.reserveSpace(FILE)) {
+                return new StorageStatus(StorageStatus.State.ON_RESERVE, folder.pathOf("") + " is on a full disk");
             }
             if (writeFailed) {
-                folder.append(FILE, JournalCodec.note(clock.now(), "journal", "the journal can be written again"));
+                folder.append(
+                        FILE, JournalCodec.encodeNote(clock.now(), "journal", "the journal can be written again"));
                 writeFailed = false;
             }
-            return Storage.WELL;
+            return StorageStatus.HEALTHY;
         } catch (IOException e) {
-            return new Storage(Storage.State.UNUSABLE, folder.pathOf(FILE) + ": " + StateFolder.explain(e));
+            return new StorageStatus(
+                    StorageStatus.State.UNUSABLE, folder.pathOf(FILE) + ": " + StateFolder.describeError(e));
         }
     }
 
-    private History readHistory() throws IOException {
-        History loaded = History.EMPTY;
-        for (History.Entry entry :
-                JournalCodec.calls(readText(), clock.moment()).toList()) {
+    private ActionHistory readHistory() throws IOException {
+        ActionHistory loaded = ActionHistory.EMPTY;
+        for (ActionHistory.Entry entry :
+                JournalCodec.decodeEntries(readText(), clock.timestamp()).toList()) {
             loaded = loaded.with(entry);
         }
         return loaded;
@@ -113,35 +115,35 @@ public final class Journal {
      *
      * @throws IOException if the write fails, in which case the operation must not be executed
      */
-    public synchronized History.Entry begin(long id, Plan.Act act) throws IOException {
-        writeNotes();
-        write(JournalCodec.call(History.Entry.begin(id, act, clock.moment())));
+    public synchronized ActionHistory.Entry begin(long id, Plan.Act act) throws IOException {
+        flushNotes();
+        write(JournalCodec.encodeEntry(ActionHistory.Entry.begin(id, act, clock.timestamp())));
         // The entry in memory starts after the write, so that query results from during a slow write count as stale.
-        return publish(History.Entry.begin(id, act, clock.moment()));
+        return publish(ActionHistory.Entry.begin(id, act, clock.timestamp()));
     }
 
     /** Records that the arguments of an operation have changed since {@link #begin}. */
-    public synchronized History.Entry amend(History.Entry entry, Plan.Act act) throws IOException {
-        History.Entry amended = History.Entry.begin(entry.id(), act, entry.begun());
-        write(JournalCodec.amended(amended));
+    public synchronized ActionHistory.Entry amend(ActionHistory.Entry entry, Plan.Act act) throws IOException {
+        ActionHistory.Entry amended = ActionHistory.Entry.begin(entry.id(), act, entry.startedAt());
+        write(JournalCodec.encodeAmendment(amended));
         return publish(amended);
     }
 
     /** Records and logs the result of an operation. */
-    public synchronized History.Entry end(History.Entry entry, Result result, String message) {
-        return finish(entry.end(result, message, clock.moment()));
+    public synchronized ActionHistory.Entry end(ActionHistory.Entry entry, Result result, String message) {
+        return finish(entry.end(result, message, clock.timestamp()));
     }
 
     /** Records that an operation with an unknown result has in fact succeeded. Idempotent; keeps the entry's time. */
-    public synchronized void confirm(History.Entry entry) {
+    public synchronized void confirmSuccess(ActionHistory.Entry entry) {
         if (history != null && history.entries().contains(entry)) {
-            finish(entry.end(Result.SUCCESS, "the agent stopped meanwhile, but the call has worked", entry.ended()));
+            finish(entry.end(Result.SUCCESS, "the agent stopped meanwhile, but the call has worked", entry.endedAt()));
         }
     }
 
-    private History.Entry finish(History.Entry ended) {
+    private ActionHistory.Entry finish(ActionHistory.Entry ended) {
         Result result = ended.result();
-        String message = ended.answer();
+        String message = ended.message();
         String action = ended.action().label();
         counts.merge(new Outcome(ended.action(), result), 1L, Long::sum);
         switch (result) {
@@ -152,9 +154,9 @@ public final class Journal {
         // The interrupt flag is cleared for the write, because file channels fail on an interrupted thread.
         boolean interrupted = Thread.interrupted();
         try {
-            write(JournalCodec.call(ended));
+            write(JournalCodec.encodeEntry(ended));
         } catch (IOException e) {
-            LOG.warn("Swarm: cannot write the journal: {}", StateFolder.explain(e));
+            LOG.warn("Swarm: cannot write the journal: {}", StateFolder.describeError(e));
         } finally {
             if (interrupted) {
                 Thread.currentThread().interrupt();
@@ -163,7 +165,7 @@ public final class Journal {
         return publish(ended);
     }
 
-    private History.Entry publish(History.Entry entry) {
+    private ActionHistory.Entry publish(ActionHistory.Entry entry) {
         history = history == null ? null : history.with(entry);
         entryListener.accept(entry);
         return entry;
@@ -171,27 +173,27 @@ public final class Journal {
 
     private void write(String line) throws IOException {
         writeFailed = true;
-        folder.withReserve(line.length(), () -> folder.append(FILE, line));
+        folder.writeUsingReserve(line.length(), () -> folder.append(FILE, line));
         writeFailed = false;
     }
 
     /** Queues a note that a rule's plan has changed. Never blocks. */
-    public void decision(Rules rule, Plan plan, @Nullable SwarmState state) {
-        var _ = notes.offer(JournalCodec.decision(clock.now(), rule, plan, state));
+    public void noteDecision(Rules rule, Plan plan, @Nullable SwarmState state) {
+        var _ = notes.offer(JournalCodec.encodeDecision(clock.now(), rule, plan, state));
     }
 
     /** Logs an event, such as an operator's command, and queues a note of it. Never blocks. */
     public void note(String event, String detail) {
         LOG.warn("Swarm: {}", detail);
-        var _ = notes.offer(JournalCodec.note(clock.now(), event, detail));
+        var _ = notes.offer(JournalCodec.encodeNote(clock.now(), event, detail));
     }
 
-    public boolean hasNotes() {
+    public boolean hasPendingNotes() {
         return !notes.isEmpty();
     }
 
     /** Writes the queued notes. On a full disk they are dropped, because the reserved space is for operations. */
-    public synchronized void writeNotes() {
+    public synchronized void flushNotes() {
         try {
             // All notes go in one write, because an urgent operation may be waiting for the lock.
             List<String> lines = new ArrayList<>();
@@ -209,8 +211,8 @@ public final class Journal {
         if (history != null && folder.size(FILE) >= MAX_FILE_BYTES) {
             List<String> kept = new ArrayList<>();
             int remainingBytes = MAX_FILE_BYTES / 2;
-            for (History.Entry entry : history.entries().reversed()) {
-                String line = JournalCodec.call(entry);
+            for (ActionHistory.Entry entry : history.entries().reversed()) {
+                String line = JournalCodec.encodeEntry(entry);
                 remainingBytes -= line.length();
                 if (remainingBytes > 0) {
                     kept.addFirst(line);
@@ -232,8 +234,8 @@ public final class Journal {
      * @throws IOException if a file exists but cannot be read
      */
     public synchronized List<String> tail(int count) throws IOException {
-        writeNotes();
-        List<String> lines = JournalCodec.lines(readText()).distinct().toList();
+        flushNotes();
+        List<String> lines = JournalCodec.validLines(readText()).distinct().toList();
         return List.copyOf(lines.subList(Math.max(0, lines.size() - count), lines.size()));
     }
 

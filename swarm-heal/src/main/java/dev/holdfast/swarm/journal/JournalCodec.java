@@ -9,8 +9,8 @@ import dev.holdfast.swarm.core.plan.Result;
 import dev.holdfast.swarm.core.reason.LabelledEnum;
 import dev.holdfast.swarm.core.reason.Reason;
 import dev.holdfast.swarm.core.rules.Rules;
-import dev.holdfast.swarm.core.time.Moment;
-import dev.holdfast.swarm.core.world.History;
+import dev.holdfast.swarm.core.time.Timestamp;
+import dev.holdfast.swarm.core.world.ActionHistory;
 import dev.holdfast.swarm.host.StateFolder;
 import java.time.DateTimeException;
 import java.time.Duration;
@@ -36,11 +36,11 @@ final class JournalCodec {
 
     private JournalCodec() {}
 
-    static String note(Instant at, String event, String detail) {
+    static String encodeNote(Instant at, String event, String detail) {
         return newLine(at, event).put("detail", detail).toString();
     }
 
-    static String decision(Instant at, Rules rule, Plan plan, @Nullable SwarmState state) {
+    static String encodeDecision(Instant at, Rules rule, Plan plan, @Nullable SwarmState state) {
         return newLine(at, "decision")
                 .put("rule", rule.label())
                 .put("state", state == null ? "unknown" : state.name())
@@ -50,28 +50,28 @@ final class JournalCodec {
                 .toString();
     }
 
-    static String call(History.Entry entry) {
+    static String encodeEntry(ActionHistory.Entry entry) {
         return toJson(entry).toString();
     }
 
     /** An amendment has its own event name, so that tools that count operations do not count it as another one. */
-    static String amended(History.Entry entry) {
+    static String encodeAmendment(ActionHistory.Entry entry) {
         return toJson(entry).put("event", "amended").toString();
     }
 
-    private static ObjectNode toJson(History.Entry entry) {
+    private static ObjectNode toJson(ActionHistory.Entry entry) {
         boolean running = entry.result() == Result.RUNNING;
-        ObjectNode line = newLine(entry.ended().wall(), eventName(entry.action(), running))
+        ObjectNode line = newLine(entry.endedAt().wall(), eventName(entry.action(), running))
                 .put("id", HexFormat.of().toHexDigits(entry.id()))
                 .put("action", entry.action().label())
                 .put("subject", entry.act().subject())
                 .put("reason", entry.act().reasonLabel());
         if (!running) {
             line.put("result", entry.result().label())
-                    .put("begun", entry.begun().wall().toString());
+                    .put("begun", entry.startedAt().wall().toString());
         }
-        return line.put("detail", running ? entry.act().explanation() : entry.answer())
-                .set("call", StateFolder.JSON.valueToTree(entry.call()));
+        return line.put("detail", running ? entry.act().explanation() : entry.message())
+                .set("call", StateFolder.JSON.valueToTree(entry.operation()));
     }
 
     private static String eventName(Action action, boolean running) {
@@ -86,12 +86,12 @@ final class JournalCodec {
     }
 
     /** Returns the lines that are complete JSON objects. */
-    static Stream<String> lines(String text) {
+    static Stream<String> validLines(String text) {
         return parseLines(text).map(ObjectNode::toString);
     }
 
     /** Returns an entry for each line that describes an operation. Notes and invalid lines are skipped. */
-    static Stream<History.Entry> calls(String text, Moment now) {
+    static Stream<ActionHistory.Entry> decodeEntries(String text, Timestamp now) {
         Instant newest = parseLines(text)
                 .map(JournalCodec::parseTime)
                 .reduce(now.wall(), BinaryOperator.maxBy(Instant::compareTo));
@@ -118,7 +118,7 @@ final class JournalCodec {
         });
     }
 
-    private static History.@Nullable Entry decodeEntry(ObjectNode line, Moment now, Instant newest) {
+    private static ActionHistory.@Nullable Entry decodeEntry(ObjectNode line, Timestamp now, Instant newest) {
         Action action = LabelledEnum.parse(Action.class, line.path("action").asText());
         Reason reason = action == null
                 ? null
@@ -129,9 +129,9 @@ final class JournalCodec {
         Result result = LabelledEnum.parse(Result.class, line.path("result").asText());
         String at = line.path("at").asText();
         try {
-            return new History.Entry(
+            return new ActionHistory.Entry(
                     HexFormat.fromHexDigitsToLong(line.path("id").asText()),
-                    new Plan.Act(StateFolder.JSON.treeToValue(line.path("call"), action.callType()), reason, ""),
+                    new Plan.Act(StateFolder.JSON.treeToValue(line.path("call"), action.operationType()), reason, ""),
                     toTimestamp(line.path("begun").asText(at), now, newest),
                     toTimestamp(at, now, newest),
                     result == null || result == Result.RUNNING ? Result.UNKNOWN : result,
@@ -147,10 +147,10 @@ final class JournalCodec {
      * Maps a wall-clock time to the monotonic clock. If the time is in the future because the clock was set back,
      * its age is measured from the journal's newest line instead, which gives a lower bound.
      */
-    private static Moment toTimestamp(String at, Moment now, Instant newest) {
+    private static Timestamp toTimestamp(String at, Timestamp now, Instant newest) {
         Instant wall = Instant.parse(at);
         long ageNanos =
                 TimeUnit.NANOSECONDS.convert(Duration.between(wall, wall.isAfter(now.wall()) ? newest : now.wall()));
-        return new Moment(now.nanos() - Math.clamp(ageNanos, 0, MAX_AGE.toNanos()), wall);
+        return new Timestamp(now.nanos() - Math.clamp(ageNanos, 0, MAX_AGE.toNanos()), wall);
     }
 }

@@ -1,9 +1,9 @@
 package dev.holdfast.swarm.loop;
 
-import dev.holdfast.swarm.core.world.Hosts;
+import dev.holdfast.swarm.core.world.KnownPeers;
 import dev.holdfast.swarm.core.world.Observation;
 import dev.holdfast.swarm.core.world.World;
-import dev.holdfast.swarm.sense.Ports;
+import dev.holdfast.swarm.sense.HealEnvironment;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
 
@@ -13,13 +13,13 @@ import java.util.concurrent.ConcurrentLinkedQueue;
  */
 final class CurrentWorld {
 
-    private final Ports environment;
+    private final HealEnvironment environment;
     private final Runnable requestRound;
     private final HealListener listener;
     private final Queue<Observation> pending = new ConcurrentLinkedQueue<>();
     private World world;
 
-    CurrentWorld(World initial, Ports environment, Runnable requestRound, HealListener listener) {
+    CurrentWorld(World initial, HealEnvironment environment, Runnable requestRound, HealListener listener) {
         this.listener = listener;
         this.world = initial;
         this.environment = environment;
@@ -27,7 +27,7 @@ final class CurrentWorld {
     }
 
     /** Queues an observation and triggers a reconciliation round. Never blocks. */
-    void tell(Observation observation) {
+    void submit(Observation observation) {
         pending.add(observation);
         requestRound.run();
     }
@@ -35,18 +35,18 @@ final class CurrentWorld {
     /** Applies an observation immediately, without triggering a reconciliation round. */
     synchronized void apply(Observation observation) {
         try {
-            world = world.after(observation);
+            world = world.update(observation);
         } catch (RuntimeException e) {
             // The exception must not propagate: the caller may be the executor, in the middle of an operation.
-            listener.failed(e);
+            listener.onInternalError(e);
         }
     }
 
     /** Advances the world to the current time, applies all queued observations, and returns the result. */
     World get() {
-        Hosts peers = environment.peers().hosts();
+        KnownPeers peers = environment.peers().hosts();
         synchronized (this) {
-            apply(new Observation.Tick(environment.clock().moment(), peers));
+            apply(new Observation.Tick(environment.clock().timestamp(), peers));
             for (Observation observation = pending.poll(); observation != null; observation = pending.poll()) {
                 apply(observation);
             }

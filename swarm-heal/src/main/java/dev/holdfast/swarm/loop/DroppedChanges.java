@@ -5,12 +5,12 @@ import dev.holdfast.swarm.core.cluster.DroppedChange;
 import dev.holdfast.swarm.core.cluster.Secret;
 import dev.holdfast.swarm.core.peer.PeerReply;
 import dev.holdfast.swarm.core.peer.PeerRequest;
-import dev.holdfast.swarm.core.world.Absence;
-import dev.holdfast.swarm.core.world.Hosts;
+import dev.holdfast.swarm.core.world.KnownPeers;
+import dev.holdfast.swarm.core.world.LostManagers;
 import dev.holdfast.swarm.core.world.Observation;
-import dev.holdfast.swarm.core.world.Question;
+import dev.holdfast.swarm.core.world.Query;
 import dev.holdfast.swarm.journal.Journal;
-import dev.holdfast.swarm.sense.Ports;
+import dev.holdfast.swarm.sense.HealEnvironment;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -23,12 +23,12 @@ import java.util.Optional;
 public final class DroppedChanges {
     private static final Duration PEER_TIMEOUT = Duration.ofSeconds(2);
 
-    private final Ports environment;
+    private final HealEnvironment environment;
     private final CurrentWorld world;
-    private final Senses queries;
+    private final QueryScheduler queries;
     private final Journal journal;
 
-    DroppedChanges(Ports environment, CurrentWorld world, Senses queries, Journal journal) {
+    DroppedChanges(HealEnvironment environment, CurrentWorld world, QueryScheduler queries, Journal journal) {
         this.environment = environment;
         this.world = world;
         this.queries = queries;
@@ -37,13 +37,15 @@ public final class DroppedChanges {
 
     /** Returns the dropped changes that this host has archived and that have not been redeployed. */
     public ApiReply<List<DroppedChange>> list() {
-        Absence lostManagers = world.get().memory().absence();
-        return lostManagers.overruled() == null ? new ApiReply.Ok<>(List.of()) : queries.ask(lostManagers.question());
+        LostManagers lostManagers = world.get().persistentState().lostManagers();
+        return lostManagers.superseded() == null
+                ? new ApiReply.Ok<>(List.of())
+                : queries.run(lostManagers.droppedChangesQuery());
     }
 
     /** Returns the spec that a dropped change had set, as JSON, or empty if it was not archived. */
-    public Optional<Secret> spec(DroppedChange change) {
-        return queries.keptSpecs().spec(change.subject());
+    public Optional<Secret> findSpec(DroppedChange change) {
+        return queries.specArchive().findSpec(change.subject());
     }
 
     /**
@@ -53,21 +55,21 @@ public final class DroppedChanges {
      */
     public List<String> dismissEverywhere() {
         dismiss("this host");
-        return world.get().hosts().all().stream()
-                .filter(peer -> peer.report().forces().overruled() != null)
-                .map(Hosts.Host::name)
+        return world.get().peers().all().stream()
+                .filter(peer -> peer.report().forces().superseded() != null)
+                .map(KnownPeers.Peer::name)
                 .filter(agent -> !(environment.peers().ask(agent, new PeerRequest.Dismiss(), PEER_TIMEOUT)
                         instanceof PeerReply.Done))
                 .toList();
     }
 
     PeerReply dismiss(String requester) {
-        if (world.get().memory().absence().overruled() != null) {
+        if (world.get().persistentState().lostManagers().superseded() != null) {
             journal.note("dismissed", "an operator on " + requester + " has given up what the force dropped");
-            world.tell(new Observation.Requested(requester, new PeerRequest.Dismiss()));
+            world.submit(new Observation.PeerRequested(requester, new PeerRequest.Dismiss()));
             // The persistent state is updated only when a query completes, so simulate an event that triggers one.
-            world.tell(new Observation.Changed(
-                    Question.Change.NODE, environment.clock().moment()));
+            world.submit(new Observation.DockerEvent(
+                    Query.EventType.NODE, environment.clock().timestamp()));
         }
         return new PeerReply.Done("");
     }

@@ -9,17 +9,17 @@ import dev.holdfast.swarm.core.cluster.SwarmSnapshot;
 import dev.holdfast.swarm.core.cluster.TaskContainer;
 import dev.holdfast.swarm.core.gate.Gate;
 import dev.holdfast.swarm.core.plan.Action;
-import dev.holdfast.swarm.core.plan.Call;
+import dev.holdfast.swarm.core.plan.Operation;
 import dev.holdfast.swarm.core.plan.Plan;
 import dev.holdfast.swarm.core.plan.Result;
 import dev.holdfast.swarm.core.reason.Reason;
 import dev.holdfast.swarm.core.rules.Rule;
-import dev.holdfast.swarm.core.world.History;
-import dev.holdfast.swarm.core.world.Question;
+import dev.holdfast.swarm.core.world.ActionHistory;
+import dev.holdfast.swarm.core.world.Query;
 import dev.holdfast.swarm.core.world.World;
 import dev.holdfast.swarm.journal.Journal;
+import dev.holdfast.swarm.sense.HealEnvironment;
 import dev.holdfast.swarm.sense.JoinAccess;
-import dev.holdfast.swarm.sense.Ports;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.LinkedHashSet;
@@ -53,13 +53,13 @@ final class Executor {
     private static final Duration LEADERSHIP_TIMEOUT = Duration.ofSeconds(60);
 
     private static final HostGateway.Watchdog NO_WATCHDOG = _ -> {};
-    private final Ports environment;
+    private final HealEnvironment environment;
     private final Gate gate;
     private final CurrentWorld world;
-    private final Senses queries;
+    private final QueryScheduler queries;
     private final Journal journal;
 
-    Executor(Ports environment, Gate gate, CurrentWorld world, Senses queries, Journal journal) {
+    Executor(HealEnvironment environment, Gate gate, CurrentWorld world, QueryScheduler queries, Journal journal) {
         this.environment = environment;
         this.gate = gate;
         this.world = world;
@@ -68,7 +68,7 @@ final class Executor {
     }
 
     /** Executes an admitted action and returns its final journal entry. May block for several minutes. */
-    History.Entry run(Rule rule, Plan.Act admitted) {
+    ActionHistory.Entry run(Rule rule, Plan.Act admitted) {
         HostGateway.Watchdog started = NO_WATCHDOG;
         try {
             if (!requiredPins(admitted).isEmpty()) {
@@ -78,12 +78,12 @@ final class Executor {
         } catch (IOException | RuntimeException e) {
             // Only an operator's "heal now" proceeds without the watchdog.
             if (admitted.reason() != Reason.ORDERED) {
-                History.Entry entry = History.Entry.begin(
+                ActionHistory.Entry entry = ActionHistory.Entry.begin(
                         environment.random().nextLong(),
                         admitted,
-                        environment.clock().moment());
+                        environment.clock().timestamp());
                 return journal.end(
-                        entry, Result.CANCELLED, watchdogUnavailable(e).withLabel());
+                        entry, Result.CANCELLED, watchdogUnavailable(e).labelledExplanation());
             }
         }
         try (HostGateway.Watchdog watchdog = started) {
@@ -91,44 +91,49 @@ final class Executor {
         }
     }
 
-    private History.Entry run(Rule rule, Plan.Act admitted, HostGateway.Watchdog watchdog) {
+    private ActionHistory.Entry run(Rule rule, Plan.Act admitted, HostGateway.Watchdog watchdog) {
         long id = environment.random().nextLong();
         Plan plan = prepare(rule, id, admitted, watchdog);
-        History.Entry entry = world.get()
+        ActionHistory.Entry entry = world.get()
                 .history()
                 .running()
-                .orElseGet(() ->
-                        History.Entry.begin(id, admitted, environment.clock().moment()));
+                .orElseGet(() -> ActionHistory.Entry.begin(
+                        id, admitted, environment.clock().timestamp()));
         if (!(plan instanceof Plan.Act act) || Thread.currentThread().isInterrupted()) {
             return journal.end(
-                    entry, Result.CANCELLED, plan instanceof Plan.Act ? "the agent stops" : plan.withLabel());
+                    entry, Result.CANCELLED, plan instanceof Plan.Act ? "the agent stops" : plan.labelledExplanation());
         }
         LOG.warn(
                 "Swarm: {}: {} [{}]", (act.kind() + " " + act.subject()).strip(), act.explanation(), act.reasonLabel());
         ApiReply<String> reply;
         try {
-            reply = act.action() == Action.FORCE ? verifyLeadership(tryExecute(act.call())) : tryExecute(act.call());
+            reply = act.action() == Action.FORCE
+                    ? verifyLeadership(tryExecute(act.operation()))
+                    : tryExecute(act.operation());
         } catch (RuntimeException e) {
             reply = failure(e);
         }
         // Docker continues a request even after the agent stops waiting for it, so an interrupt is not a failure.
         Result failureResult = Thread.currentThread().isInterrupted() ? Result.UNKNOWN : Result.FAILURE;
-        return journal.end(entry, reply instanceof ApiReply.Ok<String> ? Result.SUCCESS : failureResult, reply.text());
+        return journal.end(
+                entry, reply instanceof ApiReply.Ok<String> ? Result.SUCCESS : failureResult, reply.describe());
     }
 
     private static Plan watchdogUnavailable(Exception cause) {
         return new Plan.Refuse(Reason.NO_PIN_WATCHDOG, cause.getMessage() + "; holdfast heal now does without it");
     }
 
-    private static List<Call.Tie> requiredPins(Plan plan) {
-        return plan instanceof Plan.Act act && act.call() instanceof Call.Force force ? force.pins() : List.of();
+    private static List<Operation.ServicePin> requiredPins(Plan plan) {
+        return plan instanceof Plan.Act act && act.operation() instanceof Operation.Force force
+                ? force.pins()
+                : List.of();
     }
 
     /** Journals the action and runs the final check. Returns the action to execute, or the reason to cancel it. */
     private Plan prepare(Rule rule, long id, Plan.Act admitted, HostGateway.Watchdog watchdog) {
         try {
-            History.Entry journaled = journal.begin(id, admitted);
-            if (admitted.call() instanceof Call.Force) {
+            ActionHistory.Entry journaled = journal.begin(id, admitted);
+            if (admitted.operation() instanceof Operation.Force) {
                 keepUnnamedVolumes();
             }
             refreshQueries(rule, admitted);
@@ -158,7 +163,7 @@ final class Executor {
      */
     private void keepUnnamedVolumes() {
         List<TaskContainer> tasks = world.get().containers().stream()
-                .filter(TaskContainer::unnamedVolume)
+                .filter(TaskContainer::hasAnonymousVolume)
                 .toList();
         environment.threads().map(tasks, this::keepVolumes).forEach(text -> journal.note("unnamed-volumes", text));
     }
@@ -168,26 +173,26 @@ final class Executor {
         return reply instanceof ApiReply.Ok<String>(String removalCommand)
                 ? "the unnamed volumes of %s are kept in a stopped container. To delete them: %s"
                         .formatted(task.service(), removalCommand)
-                : "the unnamed volumes of " + task.service() + " could not be kept: " + reply.text();
+                : "the unnamed volumes of " + task.service() + " could not be kept: " + reply.describe();
     }
 
     /** Returns the journaled action if the rule and the gate still admit it, otherwise the reason to cancel it. */
-    private Plan finalCheck(Rule rule, History.Entry journaled) throws IOException {
-        History.Entry entry = journaled;
+    private Plan finalCheck(Rule rule, ActionHistory.Entry journaled) throws IOException {
+        ActionHistory.Entry entry = journaled;
         Plan blocker = new Plan.Refuse(Reason.STALE_EVIDENCE, "things change faster than this host can act");
         for (int attempt = 0; attempt < MAX_FINAL_CHECK_ATTEMPTS; attempt++) {
             World current = world.get();
             Plan plan = gate.decide(rule, current);
-            if (plan instanceof Plan.Act act && act.sameAs(entry.act())) {
-                if (act.call().equals(entry.call())) {
+            if (plan instanceof Plan.Act act && act.isSameDecision(entry.act())) {
+                if (act.operation().equals(entry.operation())) {
                     return act;
                 }
                 // The arguments have changed. Journaling them takes time, so the check is repeated afterwards.
                 entry = journal.amend(entry, act);
             } else if (plan.reason() == Reason.STALE_EVIDENCE) {
-                queries.askAll(Gate.stale(entry.act(), rule, current));
+                queries.runAll(Gate.staleQueries(entry.act(), rule, current));
             } else if (isWaitingForPeerToBackOff(plan, current)
-                    && environment.clock().pause()) {
+                    && environment.clock().sleepOneSecond()) {
                 blocker = plan;
                 refreshQueries(rule, entry.act());
             } else {
@@ -206,16 +211,16 @@ final class Executor {
 
     /** Reruns the action's queries. Docker is polled last, since a leader may be elected during the other queries. */
     private void refreshQueries(Rule rule, Plan.Act act) {
-        Set<Question<?>> required = new LinkedHashSet<>();
-        Gate.needs(act, rule, world.get()).forEach(request -> required.add(request.question()));
-        boolean needsPoll = required.remove(new Question.Poll());
-        queries.askAll(List.copyOf(required));
+        Set<Query<?>> required = new LinkedHashSet<>();
+        Gate.pollRequests(act, rule, world.get()).forEach(request -> required.add(request.query()));
+        boolean needsPoll = required.remove(new Query.PollDocker());
+        queries.runAll(List.copyOf(required));
         if (needsPoll) {
-            queries.ask(new Question.Poll());
+            queries.run(new Query.PollDocker());
         }
     }
 
-    private ApiReply<String> tryExecute(Call operation) {
+    private ApiReply<String> tryExecute(Operation operation) {
         try {
             return execute(operation, world.get());
         } catch (RuntimeException e) {
@@ -227,43 +232,45 @@ final class Executor {
         return new ApiReply.Failed<>(ConnectionFault.NO_ANSWER, e.toString());
     }
 
-    private ApiReply<String> execute(Call operation, World current) {
+    private ApiReply<String> execute(Operation operation, World current) {
         return switch (operation) {
-            case Call.Force force -> environment.swarm().forceNewCluster(force.request());
+            case Operation.Force force -> environment.swarm().forceNewCluster(force.request());
 
             // After a force.
-            case Call.Drain drain -> drain(drain.nodeIds());
-            case Call.Snapshot _ -> environment.administration().snapshot();
-            case Call.Activate node -> environment.administration().setDrained(node.subject(), false);
-            case Call.StopContainer container -> environment.services().stop(container.subject());
-            case Call.StartContainer container -> environment.services().start(container.subject());
-            case Call.StartService service -> environment.services().refresh(service.subject());
-            case Call.RestartEngine _ ->
-                environment.host().restartEngine(current.settings().heal().restartEngine());
+            case Operation.Drain drain -> drain(drain.nodeIds());
+            case Operation.Snapshot _ -> environment.administration().triggerRaftSnapshot();
+            case Operation.Activate node -> environment.administration().setDrained(node.subject(), false);
+            case Operation.StopContainer container -> environment.services().stop(container.subject());
+            case Operation.StartContainer container -> environment.services().start(container.subject());
+            case Operation.StartService service -> environment.services().forceUpdate(service.subject());
+            case Operation.RestartDocker _ ->
+                environment.host().restartDocker(current.settings().heal().restartCommand());
 
             // The kernel.
-            case Call.Reconnect stalled -> environment.host().reset(stalled.manager());
-            case Call.RemoveLink link -> environment.host().removeLink(link.index());
+            case Operation.Reconnect stalled -> environment.host().resetStalledConnections(stalled.manager());
+            case Operation.RemoveLink link -> environment.host().removeLink(link.index());
 
             // This node.
-            case Call.Leave _, Call.AbortJoin _ -> environment.administration().leave();
-            case Call.Join join -> join(join);
-            case Call.Label label -> environment.administration().inherit(label.formerId(), label.subject());
-            case Call.Attach attach -> environment.administration().attach(attach.attachment());
-            case Call.EndRejoin _ -> new ApiReply.Ok<>("done");
+            case Operation.Leave _, Operation.AbortJoin _ ->
+                environment.administration().leave();
+            case Operation.Join join -> join(join);
+            case Operation.Label label ->
+                environment.administration().copyNodeSettings(label.formerId(), label.subject());
+            case Operation.Attach attach -> environment.administration().attach(attach.attachment());
+            case Operation.EndRejoin _ -> new ApiReply.Ok<>("done");
 
             // Other nodes.
-            case Call.Demote node -> environment.administration().demote(node.subject());
-            case Call.Remove node -> environment.administration().removeNode(node.subject());
+            case Operation.Demote node -> environment.administration().demote(node.subject());
+            case Operation.Remove node -> environment.administration().removeNode(node.subject());
 
             // Data.
 
-            case Call.Pin pin ->
+            case Operation.Pin pin ->
                 applyToAll(
-                        pin.ties(),
+                        pin.pins(),
                         servicePin -> environment.services().pin(servicePin.serviceId(), servicePin.host()));
-            case Call.Unpin unpin ->
-                applyToAll(unpin.ties(), servicePin -> environment.services().unpin(servicePin.serviceId()));
+            case Operation.Unpin unpin ->
+                applyToAll(unpin.pins(), servicePin -> environment.services().unpin(servicePin.serviceId()));
         };
     }
 
@@ -271,9 +278,9 @@ final class Executor {
     private ApiReply<String> verifyLeadership(ApiReply<String> reply) {
         boolean isLeader = environment
                 .clock()
-                .await(() -> queries.ask(new Question.Poll()).snapshot().selfIsLeader(), LEADERSHIP_TIMEOUT);
-        SwarmSnapshot snapshot = Objects.requireNonNull(world.get().engine().snapshot());
-        String text = reply.text() + "; afterwards: " + snapshot.state() + ", " + snapshot.detail();
+                .await(() -> queries.run(new Query.PollDocker()).snapshot().selfIsLeader(), LEADERSHIP_TIMEOUT);
+        SwarmSnapshot snapshot = Objects.requireNonNull(world.get().docker().snapshot());
+        String text = reply.describe() + "; afterwards: " + snapshot.state() + ", " + snapshot.detail();
         return isLeader ? new ApiReply.Ok<>(text) : new ApiReply.Failed<>(ConnectionFault.NO_ANSWER, text);
     }
 
@@ -281,22 +288,23 @@ final class Executor {
      * Applies the change to all pins in parallel, as Swarm is about to reschedule. Returns the first failure, if
      * any.
      */
-    private ApiReply<String> applyToAll(List<Call.Tie> pins, Function<Call.Tie, ApiReply<String>> change) {
+    private ApiReply<String> applyToAll(
+            List<Operation.ServicePin> pins, Function<Operation.ServicePin, ApiReply<String>> change) {
         return environment.threads().map(pins, change).stream()
-                .reduce(new ApiReply.Ok<>("done"), (first, next) -> first.then(_ -> next));
+                .reduce(new ApiReply.Ok<>("done"), (first, next) -> first.flatMap(_ -> next));
     }
 
-    private ApiReply<String> join(Call.Join join) {
-        OwnNode former = join.former();
-        return switch (JoinAccess.find(environment, former, join.agents())) {
-            case JoinAccess.Closed(Plan plan) -> new ApiReply.Failed<>(ConnectionFault.NO_ANSWER, plan.explanation());
-            case JoinAccess.Open access ->
+    private ApiReply<String> join(Operation.Join join) {
+        OwnNode former = join.formerNode();
+        return switch (JoinAccess.request(environment, former, join.agents())) {
+            case JoinAccess.Denied(Plan plan) -> new ApiReply.Failed<>(ConnectionFault.NO_ANSWER, plan.explanation());
+            case JoinAccess.Granted access ->
                 environment
                         .administration()
                         .join(new SwarmAdministration.JoinRequest(
                                 access.token(),
                                 access.managers(),
-                                join.advertise(),
+                                join.advertiseAddress(),
                                 former.port(),
                                 former.availability(),
                                 join.addresses()));
@@ -306,7 +314,7 @@ final class Executor {
     private ApiReply<String> drain(List<String> nodeIds) {
         ApiReply<String> reply = new ApiReply.Ok<>("done");
         for (String id : nodeIds) {
-            reply = reply.then(_ -> environment.administration().setDrained(id, true));
+            reply = reply.flatMap(_ -> environment.administration().setDrained(id, true));
         }
         return reply;
     }

@@ -3,8 +3,8 @@ package dev.holdfast.swarm.loop;
 import dev.holdfast.swarm.core.gate.Round;
 import dev.holdfast.swarm.core.plan.Plan;
 import dev.holdfast.swarm.core.rules.Rules;
-import dev.holdfast.swarm.core.world.Following;
-import dev.holdfast.swarm.core.world.History;
+import dev.holdfast.swarm.core.world.ActionHistory;
+import dev.holdfast.swarm.core.world.AddressTracking;
 import org.slf4j.LoggerFactory;
 
 /**
@@ -14,22 +14,22 @@ import org.slf4j.LoggerFactory;
 public interface HealListener {
 
     /**
-     * Called in each round with how well this host can serve its virtual addresses. Unlike {@link #round}, this is
+     * Called in each round with how well this host can serve its virtual addresses. Unlike {@link #onRoundCompleted}, this is
      * called even before the first poll of Docker, which is slow without a quorum.
      */
-    default void followed(Following tracking) {}
+    default void onAddressesAssessed(AddressTracking tracking) {}
 
     /** Called at the end of each reconciliation round. */
-    default void round(Round round) {}
+    default void onRoundCompleted(Round round) {}
 
     /** Called when the kind or the reason of a rule's plan changes. */
-    default void decided(Rules rule, Plan plan) {}
+    default void onPlanChanged(Rules rule, Plan plan) {}
 
     /** Called when an operation has ended or was cancelled. */
-    default void acted(History.Entry entry) {}
+    default void onActionEnded(ActionHistory.Entry entry) {}
 
     /** Called when one part of a round throws an exception. The rest of the round continues. */
-    default void failed(RuntimeException error) {
+    default void onInternalError(RuntimeException error) {
         LoggerFactory.getLogger(Reconciler.class).error("Swarm: a part of a round failed", error);
     }
 }

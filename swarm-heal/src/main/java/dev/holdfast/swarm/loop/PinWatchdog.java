@@ -8,9 +8,9 @@ import dev.holdfast.swarm.core.cluster.SwarmNode;
 import dev.holdfast.swarm.core.cluster.SwarmService;
 import dev.holdfast.swarm.core.cluster.SwarmSnapshot;
 import dev.holdfast.swarm.core.cluster.SwarmTask;
-import dev.holdfast.swarm.core.plan.Call;
+import dev.holdfast.swarm.core.plan.Operation;
 import dev.holdfast.swarm.core.reason.Reason;
-import dev.holdfast.swarm.core.time.Moment;
+import dev.holdfast.swarm.core.time.Timestamp;
 import dev.holdfast.swarm.host.HealClock;
 import dev.holdfast.swarm.host.Threads;
 import java.time.Duration;
@@ -41,13 +41,13 @@ public record PinWatchdog(SwarmGateway swarm, ServiceGateway services, HealClock
     /** Loads the Docker client's classes in advance. On a small machine that takes longer than Swarm waits. */
     public void warmUp() {
         var _ = poll();
-        var _ = services.services();
+        var _ = services.listServices();
     }
 
     /** Blocks until the services are pinned, or for at most three minutes. Call it when the force is sent. */
-    public void watch(List<Call.Tie> pins) throws InterruptedException {
-        Moment forcedAt = clock.moment();
-        while (forcedAt.isWithin(TIMEOUT, clock.moment())) {
+    public void watch(List<Operation.ServicePin> pins) throws InterruptedException {
+        Timestamp forcedAt = clock.timestamp();
+        while (forcedAt.isWithin(TIMEOUT, clock.timestamp())) {
             SwarmSnapshot snapshot = poll();
             // If other managers remain, the force has failed, and the old quorum may have moved the services since.
             boolean healed = snapshot.selfIsLeader() && snapshot.managers().size() == 1;
@@ -63,19 +63,19 @@ public record PinWatchdog(SwarmGateway swarm, ServiceGateway services, HealClock
     }
 
     /** Applies the pins that the agent has not applied, local services first. Returns whether all succeeded. */
-    private boolean pinMissing(List<Call.Tie> pins, SwarmSnapshot snapshot) {
-        if (!(services.services() instanceof ApiReply.Ok<List<SwarmService>>(var allServices))) {
+    private boolean pinMissing(List<Operation.ServicePin> pins, SwarmSnapshot snapshot) {
+        if (!(services.listServices() instanceof ApiReply.Ok<List<SwarmService>>(var allServices))) {
             return false;
         }
         Set<String> unpinnedIds = allServices.stream()
-                .filter(service -> !service.isPinned() && !service.isReleased())
+                .filter(service -> !service.isPinned() && !service.isPinReleased())
                 .map(SwarmService::id)
                 .collect(Collectors.toSet());
         String localHost =
                 snapshot.node(snapshot.nodeId()).map(SwarmNode::hostname).orElse("");
-        List<Call.Tie> localPins = new ArrayList<>();
-        List<Call.Tie> remotePins = new ArrayList<>();
-        for (Call.Tie pin : pins) {
+        List<Operation.ServicePin> localPins = new ArrayList<>();
+        List<Operation.ServicePin> remotePins = new ArrayList<>();
+        for (Operation.ServicePin pin : pins) {
             if (!unpinnedIds.contains(pin.serviceId())) {
                 continue;
             }
@@ -89,7 +89,7 @@ public record PinWatchdog(SwarmGateway swarm, ServiceGateway services, HealClock
         if (remotePins.isEmpty()) {
             return localSucceeded;
         }
-        return services.tasks() instanceof ApiReply.Ok<List<SwarmTask>>(var tasks)
+        return services.listTasks() instanceof ApiReply.Ok<List<SwarmTask>>(var tasks)
                 && apply(remotePins.stream()
                         .map(pin -> withActualHost(pin, tasks, snapshot))
                         .toList())
@@ -97,22 +97,26 @@ public record PinWatchdog(SwarmGateway swarm, ServiceGateway services, HealClock
     }
 
     /** Corrects the pin's host if the task moved between the agent's last poll and the loss of the leader. */
-    private static Call.Tie withActualHost(Call.Tie planned, List<SwarmTask> tasks, SwarmSnapshot snapshot) {
+    private static Operation.ServicePin withActualHost(
+            Operation.ServicePin planned, List<SwarmTask> tasks, SwarmSnapshot snapshot) {
         return tasks.stream()
                 .filter(task -> task.serviceId().equals(planned.serviceId()) && task.isRunning())
                 .findFirst()
                 .flatMap(task -> snapshot.node(task.nodeId()))
                 // Only a task on a node that is down is certain to have started before the force.
                 .filter(node -> !node.isReady())
-                .map(node -> new Call.Tie(planned.serviceId(), planned.service(), node.hostname()))
+                .map(node -> new Operation.ServicePin(planned.serviceId(), planned.service(), node.hostname()))
                 .orElse(planned);
     }
 
-    private boolean apply(List<Call.Tie> pins) {
-        List<Call.Tie> applied =
+    private boolean apply(List<Operation.ServicePin> pins) {
+        List<Operation.ServicePin> applied =
                 threads.filter(pins, pin -> services.pin(pin.serviceId(), pin.host()) instanceof ApiReply.Ok<String>);
         if (!applied.isEmpty()) {
-            LOG.warn("Swarm: the watchdog has pinned {} [{}]", Call.Tie.text(applied), Reason.KEEP_WITH_DATA.label());
+            LOG.warn(
+                    "Swarm: the watchdog has pinned {} [{}]",
+                    Operation.ServicePin.describe(applied),
+                    Reason.KEEP_WITH_DATA.label());
         }
         return applied.size() == pins.size();
     }

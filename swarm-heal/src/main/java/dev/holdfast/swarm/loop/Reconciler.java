@@ -9,21 +9,21 @@ import dev.holdfast.swarm.core.plan.Action;
 import dev.holdfast.swarm.core.plan.Plan;
 import dev.holdfast.swarm.core.plan.Result;
 import dev.holdfast.swarm.core.reason.Reason;
-import dev.holdfast.swarm.core.rules.RejoinGossip;
+import dev.holdfast.swarm.core.rules.RejoinGossipRule;
 import dev.holdfast.swarm.core.rules.Rules;
 import dev.holdfast.swarm.core.services.Recovery;
-import dev.holdfast.swarm.core.time.Moment;
-import dev.holdfast.swarm.core.whatif.Forecasts;
-import dev.holdfast.swarm.core.world.Following;
-import dev.holdfast.swarm.core.world.History;
-import dev.holdfast.swarm.core.world.Memory;
+import dev.holdfast.swarm.core.time.Timestamp;
+import dev.holdfast.swarm.core.whatif.Forecaster;
+import dev.holdfast.swarm.core.world.ActionHistory;
+import dev.holdfast.swarm.core.world.AddressTracking;
 import dev.holdfast.swarm.core.world.Observation;
-import dev.holdfast.swarm.core.world.Question;
+import dev.holdfast.swarm.core.world.PersistentState;
+import dev.holdfast.swarm.core.world.Query;
 import dev.holdfast.swarm.core.world.Settings;
-import dev.holdfast.swarm.core.world.Storage;
+import dev.holdfast.swarm.core.world.StorageStatus;
 import dev.holdfast.swarm.core.world.World;
 import dev.holdfast.swarm.journal.Journal;
-import dev.holdfast.swarm.sense.Ports;
+import dev.holdfast.swarm.sense.HealEnvironment;
 import dev.holdfast.swarm.sense.Sensors;
 import java.time.Duration;
 import java.util.Map;
@@ -42,31 +42,31 @@ import org.jspecify.annotations.Nullable;
  * <p>Each <em>round</em> evaluates all rules against the current {@link World}, starts the queries that are due, and
  * starts at most one action. A round never blocks: queries, actions and disk writes run on other threads.
  *
- * <p>Only one thread may call {@link #step}. All other methods are thread-safe.
+ * <p>Only one thread may call {@link #runRound}. All other methods are thread-safe.
  */
 public final class Reconciler {
 
-    /** The file in the state folder that holds the {@link Memory}. */
-    public static final String MEMORY_FILE = "memory.json";
+    /** The file in the state folder that holds the {@link PersistentState}. */
+    public static final String PERSISTENT_STATE_FILE = "memory.json";
 
     /** Rounds must also run periodically, because neither a peer's report nor its absence triggers one. */
     private static final Duration MAX_ROUND_INTERVAL = Duration.ofSeconds(2);
 
-    private final Ports environment;
+    private final HealEnvironment environment;
     private final Gate gate;
     private final HealListener listener;
     private final Runnable requestRound;
     private final CurrentWorld world;
     private final Journal journal;
-    private final Senses queries;
+    private final QueryScheduler queries;
     private final Executor executor;
-    private final Orders orders;
-    private final DroppedChanges dropped;
-    private final RejoinAnswers rejoinRequests;
-    private final Decisions decisionLog;
+    private final HealRequests healRequests;
+    private final DroppedChanges droppedChanges;
+    private final RejoinRequestHandler rejoinRequests;
+    private final DecisionLog decisionLog;
     private final AtomicBoolean saving = new AtomicBoolean();
-    private volatile Memory savedState;
-    private @Nullable Memory lastSaveAttempt;
+    private volatile PersistentState savedState;
+    private @Nullable PersistentState lastSaveAttempt;
     private volatile @Nullable RunningAction running;
 
     private record RunningAction(Rules rule, Plan.Act act) {}
@@ -76,49 +76,56 @@ public final class Reconciler {
      *
      * @param requestRound schedules a round as soon as possible; must not block
      */
-    public Reconciler(Settings settings, Ports environment, Gate gate, HealListener listener, Runnable requestRound) {
+    public Reconciler(
+            Settings settings, HealEnvironment environment, Gate gate, HealListener listener, Runnable requestRound) {
         this.environment = environment;
         this.gate = gate;
         this.listener = listener;
         this.requestRound = requestRound;
-        this.savedState =
-                Objects.requireNonNullElse(environment.folder().loadOrNull(MEMORY_FILE, Memory.class), Memory.EMPTY);
+        this.savedState = Objects.requireNonNullElse(
+                environment.stateFolder().loadOrNull(PERSISTENT_STATE_FILE, PersistentState.class),
+                PersistentState.INITIAL);
         this.world = new CurrentWorld(
-                World.start(environment.clock().moment(), settings, savedState), environment, requestRound, listener);
+                World.initial(environment.clock().timestamp(), settings, savedState),
+                environment,
+                requestRound,
+                listener);
         this.journal = new Journal(
-                environment.folder(), environment.clock(), entry -> world.tell(new Observation.Recorded(entry)));
+                environment.stateFolder(),
+                environment.clock(),
+                entry -> world.submit(new Observation.ActionRecorded(entry)));
         // The journal is loaded before the first poll. After a crash, the agent would otherwise mistake its own
         // --force-new-cluster for an operator's.
-        journal.load().entries().forEach(entry -> world.apply(new Observation.Recorded(entry)));
-        this.queries = new Senses(environment, new Sensors(environment, journal), world);
-        this.orders = new Orders(environment.clock(), gate, world, queries, journal);
+        journal.load().entries().forEach(entry -> world.apply(new Observation.ActionRecorded(entry)));
+        this.queries = new QueryScheduler(environment, new Sensors(environment, journal), world);
+        this.healRequests = new HealRequests(environment.clock(), gate, world, queries, journal);
         this.executor = new Executor(environment, gate, world, queries, journal);
-        this.dropped = new DroppedChanges(environment, world, queries, journal);
-        this.rejoinRequests = new RejoinAnswers(world, environment.administration());
-        this.decisionLog = new Decisions(journal, listener, savedState);
+        this.droppedChanges = new DroppedChanges(environment, world, queries, journal);
+        this.rejoinRequests = new RejoinRequestHandler(world, environment.administration());
+        this.decisionLog = new DecisionLog(journal, listener, savedState);
     }
 
     /** Runs one round, and returns the maximum delay until the next one. */
-    public Duration step() {
+    public Duration runRound() {
         // Read before the world, so that an idle executor implies that the world has the last action's result.
         boolean executorIdle = running == null;
         assessAddresses();
-        Round round = round();
-        world.apply(round.planned());
-        Moment now = round.world().now();
-        Moment nextRound = queries.askWhatIsDue(round, now.plus(MAX_ROUND_INTERVAL));
+        Round round = currentRound();
+        world.apply(round.toObservation());
+        Timestamp now = round.world().now();
+        Timestamp nextRound = queries.startDueQueries(round, now.plus(MAX_ROUND_INTERVAL));
         for (Rules rule : Rules.values()) {
             if (round.plan(rule) instanceof Plan.Act act && executorIdle) {
                 executorIdle = false;
                 execute(rule, act);
             } else if (round.plan(rule) instanceof Plan.Wait wait && now.isBefore(wait.until())) {
-                nextRound = Moment.earlier(nextRound, wait.until());
+                nextRound = Timestamp.earlier(nextRound, wait.until());
             }
         }
         try {
-            decisionLog.tell(round);
+            decisionLog.record(round);
         } catch (RuntimeException e) {
-            listener.failed(e);
+            listener.onInternalError(e);
         }
         save(round.world());
         return nextRound.since(now);
@@ -126,11 +133,11 @@ public final class Reconciler {
 
     private void assessAddresses() {
         try {
-            Following tracking = AddressPolicy.follow(world.get());
-            world.apply(new Observation.Followed(tracking));
-            listener.followed(tracking);
+            AddressTracking tracking = AddressPolicy.evaluate(world.get());
+            world.apply(new Observation.AddressesAssessed(tracking));
+            listener.onAddressesAssessed(tracking);
         } catch (RuntimeException e) {
-            listener.failed(e);
+            listener.onInternalError(e);
         }
     }
 
@@ -138,38 +145,39 @@ public final class Reconciler {
         running = new RunningAction(rule, act);
         environment.threads().start(() -> {
             try {
-                listener.acted(executor.run(rule, act));
+                listener.onActionEnded(executor.run(rule, act));
             } finally {
                 running = null;
                 requestRound.run();
             }
             if (act.action() == Action.FORCE) {
                 // Services must be pinned to their data at once, and the regular poll may hang on the old node.
-                queries.ask(new Question.Poll());
+                queries.run(new Query.PollDocker());
             }
         });
     }
 
     /** Writes the persistent state and pending journal notes in the background, if anything has changed. */
     private void save(World current) {
-        Memory state = current.memory();
+        PersistentState state = current.persistentState();
         // A failed write is retried only once the storage is healthy again.
-        boolean storageHealthy = current.answer(new Question.Disk()).equals(Optional.of(Storage.WELL));
+        boolean storageHealthy = current.result(new Query.CheckStorage()).equals(Optional.of(StorageStatus.HEALTHY));
         boolean shouldSave = !state.equals(savedState) && (storageHealthy || !state.equals(lastSaveAttempt));
         // If the agent crashed during a force, the force has succeeded if this node is now the only manager.
-        Optional<History.Entry> confirmedForce = Recovery.of(current)
-                .map(Recovery::entry)
+        Optional<ActionHistory.Entry> confirmedForce = Recovery.of(current)
+                .map(Recovery::forceEntry)
                 .filter(force ->
-                        force.result() == Result.UNKNOWN && current.engine().leadsAlone());
-        if ((journal.hasNotes() || shouldSave || confirmedForce.isPresent()) && saving.compareAndSet(false, true)) {
+                        force.result() == Result.UNKNOWN && current.docker().isSoleManager());
+        if ((journal.hasPendingNotes() || shouldSave || confirmedForce.isPresent())
+                && saving.compareAndSet(false, true)) {
             lastSaveAttempt = state;
             environment.threads().start(() -> {
                 try {
-                    if (shouldSave && environment.folder().trySave(MEMORY_FILE, state)) {
+                    if (shouldSave && environment.stateFolder().trySave(PERSISTENT_STATE_FILE, state)) {
                         savedState = state;
                     }
-                    confirmedForce.ifPresent(journal::confirm);
-                    journal.writeNotes();
+                    confirmedForce.ifPresent(journal::confirmSuccess);
+                    journal.flushNotes();
                 } finally {
                     saving.set(false);
                 }
@@ -178,10 +186,10 @@ public final class Reconciler {
     }
 
     /** Evaluates all rules now, without acting. A rule whose action is running keeps that action as its plan. */
-    public Round round() {
+    public Round currentRound() {
         RunningAction action = running;
-        Round round = Round.of(world.get(), gate);
-        return action == null ? round : round.with(action.rule(), action.act());
+        Round round = Round.evaluate(world.get(), gate);
+        return action == null ? round : round.withPlan(action.rule(), action.act());
     }
 
     /** Returns the current world. */
@@ -190,8 +198,8 @@ public final class Reconciler {
     }
 
     /** Queues an observation and triggers a round. Never blocks. */
-    public void tell(Observation observation) {
-        world.tell(observation);
+    public void submit(Observation observation) {
+        world.submit(observation);
     }
 
     /** Triggers a round. Never blocks. */
@@ -200,31 +208,31 @@ public final class Reconciler {
     }
 
     /** Runs a query immediately and waits for its result. */
-    public <T> T ask(Question<T> query) {
-        return queries.ask(query);
+    public <T> T query(Query<T> query) {
+        return queries.run(query);
     }
 
     /** Replies to another agent within about two seconds. A request for an action is passed on to the rules. */
-    public PeerReply answer(String requester, PeerRequest request) {
+    public PeerReply handlePeerRequest(String requester, PeerRequest request) {
         return switch (request) {
             case PeerRequest.WhatIf whatIf -> {
-                queries.ask(new Question.Disk());
-                yield Forecasts.of(world.get(), whatIf, gate);
+                queries.run(new Query.CheckStorage());
+                yield Forecaster.forecast(world.get(), whatIf, gate);
             }
-            case PeerRequest.Heal _ -> orders.askedToHeal(requester);
+            case PeerRequest.Heal _ -> healRequests.handlePeerRequest(requester);
 
             case PeerRequest.TasksEnd _ -> {
-                tell(new Observation.Requested(requester, request));
+                submit(new Observation.PeerRequested(requester, request));
                 yield new PeerReply.Done("");
             }
 
             case PeerRequest.Drain _ -> {
-                tell(new Observation.Requested(requester, request));
-                yield RejoinGossip.answer(requester, world());
+                submit(new Observation.PeerRequested(requester, request));
+                yield RejoinGossipRule.replyToDrainRequest(requester, world());
             }
-            case PeerRequest.Dismiss _ -> dropped.dismiss(requester);
+            case PeerRequest.Dismiss _ -> droppedChanges.dismiss(requester);
 
-            case PeerRequest.Standing(String nodeId) -> rejoinRequests.standing(nodeId);
+            case PeerRequest.Standing(String nodeId) -> rejoinRequests.nodeStatus(nodeId);
             case PeerRequest.Inventory _ -> rejoinRequests.inventory();
             case PeerRequest.Readmit readmit -> rejoinRequests.readmit(requester, readmit);
 
@@ -232,12 +240,12 @@ public final class Reconciler {
         };
     }
 
-    public Orders orders() {
-        return orders;
+    public HealRequests healRequests() {
+        return healRequests;
     }
 
-    public DroppedChanges dropped() {
-        return dropped;
+    public DroppedChanges droppedChanges() {
+        return droppedChanges;
     }
 
     public Journal journal() {
@@ -245,7 +253,7 @@ public final class Reconciler {
     }
 
     /** Returns, for each reason, how often a rule has started to refuse since this process started. */
-    public Map<Reason, Long> refusals() {
-        return decisionLog.refusals();
+    public Map<Reason, Long> refusalCounts() {
+        return decisionLog.refusalCounts();
     }
 }

@@ -3,9 +3,9 @@ package dev.holdfast.swarm.loop;
 import dev.holdfast.swarm.core.gate.Round;
 import dev.holdfast.swarm.core.services.Recovery;
 import dev.holdfast.swarm.core.services.ServiceHealth;
-import dev.holdfast.swarm.core.time.Moment;
 import dev.holdfast.swarm.core.time.Timed;
-import dev.holdfast.swarm.core.world.Question;
+import dev.holdfast.swarm.core.time.Timestamp;
+import dev.holdfast.swarm.core.world.Query;
 import dev.holdfast.swarm.core.world.World;
 import dev.holdfast.swarm.journal.Journal;
 import java.time.Instant;
@@ -24,23 +24,24 @@ final class ServiceLog {
 
     private final Journal journal;
     /** The start time of the last heal whose end has been handled. */
-    private @Nullable Moment lastFinishedHeal;
+    private @Nullable Timestamp lastFinishedHeal;
 
     private Optional<Instant> lastCheckedAt = Optional.empty();
-    private Optional<Moment> lastListedAt = Optional.empty();
+    private Optional<Timestamp> lastListedAt = Optional.empty();
     private boolean loggedHealthy;
 
     ServiceLog(Journal journal) {
         this.journal = journal;
     }
 
-    void tell(Round round) {
+    void record(Round round) {
         World world = round.world();
         Recovery.of(world)
-                .filter(recovery -> !recovery.entry().begun().equals(lastFinishedHeal))
+                .filter(recovery -> !recovery.forceEntry().startedAt().equals(lastFinishedHeal))
                 .ifPresent(recovery -> noteIfFinished(recovery, world));
-        Optional<Instant> checkedAt = ServiceHealth.lastRound(world);
-        Optional<Moment> listedAt = world.answers().to(new Question.Services()).map(Timed::seen);
+        Optional<Instant> checkedAt = ServiceHealth.lastCheckTime(world);
+        Optional<Timestamp> listedAt =
+                world.queryResults().get(new Query.ListServices()).map(Timed::receivedAt);
         if (checkedAt.isEmpty()) {
             // The services have not been checked since the Swarm last changed.
             loggedHealthy = false;
@@ -60,9 +61,9 @@ final class ServiceLog {
         if (!world.hasLeader() || world.history().running().isPresent() || recovery.phase() != Recovery.Phase.DONE) {
             return;
         }
-        lastFinishedHeal = recovery.entry().begun();
+        lastFinishedHeal = recovery.forceEntry().startedAt();
         // A recovery that finished before this agent started has been noted by the previous run.
-        if (world.timers().started().isBefore(recovery.lastProgress())) {
+        if (world.transientState().startedAt().isBefore(recovery.lastProgress())) {
             journal.note("healed", "quorum healed, this node leads; the services restart now and are not checked yet");
         }
     }
@@ -75,6 +76,8 @@ final class ServiceLog {
                 health.notChecked().isEmpty()
                         ? "are whole as far as tasks and ports show"
                         : "were checked only in part",
-                world.now().since(world.timers().calm().nodes().since()).toSeconds());
+                world.now()
+                        .since(world.transientState().stableSince().readyNodes().unchangedSince())
+                        .toSeconds());
     }
 }

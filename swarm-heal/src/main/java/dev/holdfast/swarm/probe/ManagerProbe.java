@@ -1,7 +1,7 @@
 package dev.holdfast.swarm.probe;
 
 import dev.holdfast.swarm.core.cluster.Endpoint;
-import dev.holdfast.swarm.core.cluster.Reach;
+import dev.holdfast.swarm.core.cluster.ProbeOutcome;
 import dev.holdfast.swarm.host.ProcNet;
 import java.io.IOException;
 import java.net.BindException;
@@ -28,26 +28,26 @@ import java.util.function.Supplier;
 public interface ManagerProbe {
 
     /** Returns whether the endpoint accepts a TCP connection within about two seconds. */
-    boolean answers(Endpoint endpoint);
+    boolean isPortOpen(Endpoint endpoint);
 
     /** Returns whether the endpoint accepts a TCP connection within the timeout. */
-    default boolean answersWithin(Endpoint endpoint, Duration timeout) {
-        return answers(endpoint);
+    default boolean isPortOpenWithin(Endpoint endpoint, Duration timeout) {
+        return isPortOpen(endpoint);
     }
 
     /** Returns the addresses of other routers that send VRRP adverts although this host is MASTER. */
-    default List<InetAddress> rivals() {
+    default List<InetAddress> competingRouters() {
         return List.of();
     }
 
     /** Returns whether the host responds to ARP or ping within about two seconds. */
-    default boolean hostAnswers(InetAddress host) {
+    default boolean isHostReachable(InetAddress host) {
         return false;
     }
 
     /** Probes a manager's Raft port, and distinguishes a stopped manager from one behind a firewall. */
-    default Reach ask(Endpoint manager) {
-        return answers(manager) ? Reach.ANSWERS : Reach.SILENT;
+    default ProbeOutcome probe(Endpoint manager) {
+        return isPortOpen(manager) ? ProbeOutcome.ANSWERS : ProbeOutcome.SILENT;
     }
 
     /**
@@ -55,12 +55,12 @@ public interface ManagerProbe {
      * {@link SwarmCa#verifyManager}.
      */
     default boolean isManagerOf(SwarmCa swarm, Endpoint manager, String ownNodeId) {
-        return answers(manager);
+        return isPortOpen(manager);
     }
 
     /** Returns whether a process on this host listens on the port, regardless of firewalls and NAT. */
-    default boolean listensHere(Endpoint local) {
-        return answers(local);
+    default boolean isListeningLocally(Endpoint local) {
+        return isPortOpen(local);
     }
 
     /**
@@ -68,7 +68,7 @@ public interface ManagerProbe {
      * socket that it never reads. If the port's firewall rule is lost, that socket accepts the connections and
      * clients hang.
      */
-    default boolean endsHere(Endpoint local) {
+    default boolean bypassesRoutingMesh(Endpoint local) {
         return false;
     }
 
@@ -76,10 +76,11 @@ public interface ManagerProbe {
      * Probes with {@linkplain HalfOpenSocket half-open TCP connections}. A manager listens on its Raft port with or
      * without a leader.
      *
-     * @param hosts tests whether a host responds to ARP or ICMP within about two seconds
-     * @param heard supplies the result of {@link #rivals}
+     * @param hostProbe tests whether a host responds to ARP or ICMP within about two seconds
+     * @param advertSenders supplies the result of {@link #competingRouters}
      */
-    record TcpManagerProbe(Predicate<InetAddress> hosts, Supplier<List<InetAddress>> heard) implements ManagerProbe {
+    record TcpManagerProbe(Predicate<InetAddress> hostProbe, Supplier<List<InetAddress>> advertSenders)
+            implements ManagerProbe {
 
         /** The connect timeout. It allows for one lost SYN, which the kernel retransmits after a second. */
         private static final Duration TIMEOUT = Duration.ofMillis(1500);
@@ -110,54 +111,54 @@ public interface ManagerProbe {
         }
 
         @Override
-        public List<InetAddress> rivals() {
-            return heard.get();
+        public List<InetAddress> competingRouters() {
+            return advertSenders.get();
         }
 
         @Override
-        public boolean hostAnswers(InetAddress host) {
-            return hosts.test(host);
+        public boolean isHostReachable(InetAddress host) {
+            return hostProbe.test(host);
         }
 
         @Override
-        public boolean answers(Endpoint endpoint) {
-            return accepts(endpoint, TIMEOUT);
+        public boolean isPortOpen(Endpoint endpoint) {
+            return canConnect(endpoint, TIMEOUT);
         }
 
         @Override
-        public boolean answersWithin(Endpoint endpoint, Duration timeout) {
-            return accepts(endpoint, timeout);
+        public boolean isPortOpenWithin(Endpoint endpoint, Duration timeout) {
+            return canConnect(endpoint, timeout);
         }
 
         @Override
-        public Reach ask(Endpoint manager) {
+        public ProbeOutcome probe(Endpoint manager) {
             InetAddress address = manager.address();
             // Probe the host in parallel, so that a dead host takes no longer than a slow one.
             CompletableFuture<Boolean> hostReachable = CompletableFuture.supplyAsync(
-                    () -> address != null && hosts.test(address),
+                    () -> address != null && hostProbe.test(address),
                     task -> Thread.ofVirtual().start(task));
             try {
                 for (int i = 0; i < ICMP_REJECTIONS_NEEDED; i++) {
                     String icmpCountersBefore = ProcNet.unreachablesReceived();
                     try {
                         connect(manager, TIMEOUT);
-                        return Reach.ANSWERS;
+                        return ProbeOutcome.ANSWERS;
                     } catch (ConnectException e) {
                         // A stopped daemon refuses with a TCP reset and a firewall with ICMP. Only the kernel's
                         // counters show the difference.
                         if (ProcNet.unreachablesReceived().equals(icmpCountersBefore)) {
-                            return Reach.SILENT;
+                            return ProbeOutcome.SILENT;
                         }
                     }
                 }
-                return Reach.HIDDEN;
+                return ProbeOutcome.HIDDEN;
             } catch (BindException e) {
                 // The JDK throws this for EACCES, which results from an ICMPv6 "prohibited" and never from a dead
                 // host.
-                return Reach.HIDDEN;
+                return ProbeOutcome.HIDDEN;
             } catch (IOException e) {
                 // Both a firewall and a dead host cause a time-out or "no route to host".
-                return hostReachable.exceptionally(_ -> false).join() ? Reach.HIDDEN : Reach.SILENT;
+                return hostReachable.exceptionally(_ -> false).join() ? ProbeOutcome.HIDDEN : ProbeOutcome.SILENT;
             }
         }
 
@@ -167,16 +168,16 @@ public interface ManagerProbe {
         }
 
         @Override
-        public boolean listensHere(Endpoint local) {
+        public boolean isListeningLocally(Endpoint local) {
             if (!ProcNet.exists("tcp")) {
-                return answers(local);
+                return isPortOpen(local);
             }
             String port = ProcNet.portSuffix(local.port());
             return ProcNet.anySocket(row -> row[LOCAL_ADDRESS].endsWith(port) && row[STATE].equals(LISTENING));
         }
 
         @Override
-        public boolean endsHere(Endpoint local) {
+        public boolean bypassesRoutingMesh(Endpoint local) {
             try (Socket socket = HalfOpenSocket.connect(new InetSocketAddress(local.host(), local.port()), TIMEOUT)) {
                 String server = ProcNet.portSuffix(local.port());
                 String client = ProcNet.portSuffix(socket.getLocalPort());
@@ -189,7 +190,7 @@ public interface ManagerProbe {
             }
         }
 
-        static boolean accepts(Endpoint endpoint, Duration timeout) {
+        static boolean canConnect(Endpoint endpoint, Duration timeout) {
             try {
                 connect(endpoint, timeout);
                 return true;

@@ -2,8 +2,8 @@ package dev.holdfast.swarm.probe;
 
 import dev.holdfast.swarm.core.cluster.Endpoint;
 import dev.holdfast.swarm.core.config.Witness;
-import dev.holdfast.swarm.core.config.Witness.Answer;
 import dev.holdfast.swarm.core.config.Witness.Outcome;
+import dev.holdfast.swarm.core.config.Witness.ProbeResult;
 import dev.holdfast.swarm.host.DefaultGateway;
 import dev.holdfast.swarm.host.LocalAddresses;
 import java.io.IOException;
@@ -34,16 +34,16 @@ public interface WitnessProbe {
      * @param swarmAddress this node's address in the Swarm, if known; the witness must be reached over the same
      *     interface
      */
-    Answer ask(Witness witness, @Nullable InetAddress swarmAddress);
+    ProbeResult probe(Witness witness, @Nullable InetAddress swarmAddress);
 
     /**
      * Probes a service by TCP, and a host by ARP and then by ICMP echo. Without root, the JDK replaces the echo with
      * a connection to TCP port 7, where a refusal also counts as a response.
      *
      * @param addresses this host's addresses, which cannot be witnesses
-     * @param neighbours tests whether an on-link host responds to ARP or neighbour discovery within a timeout
+     * @param neighbourProbe tests whether an on-link host responds to ARP or neighbour discovery within a timeout
      */
-    record NetworkWitnessProbe(LocalAddresses addresses, BiPredicate<InetAddress, Duration> neighbours)
+    record NetworkWitnessProbe(LocalAddresses addresses, BiPredicate<InetAddress, Duration> neighbourProbe)
             implements WitnessProbe {
 
         private static final Duration TIMEOUT = Duration.ofSeconds(1);
@@ -52,29 +52,30 @@ public interface WitnessProbe {
         private static final Map<String, List<InetAddress>> LAST_RESOLVED = new ConcurrentHashMap<>();
 
         @Override
-        public Answer ask(Witness witness, @Nullable InetAddress swarmAddress) {
+        public ProbeResult probe(Witness witness, @Nullable InetAddress swarmAddress) {
             InetAddress address = addressOf(witness, swarmAddress);
-            Answer result = probeAt(witness, address, swarmAddress);
-            return new Answer(witness, result.outcome(), result.detail(), address);
+            ProbeResult result = probeAt(witness, address, swarmAddress);
+            return new ProbeResult(witness, result.outcome(), result.detail(), address);
         }
 
-        private Answer probeAt(Witness witness, @Nullable InetAddress address, @Nullable InetAddress swarmAddress) {
+        private ProbeResult probeAt(
+                Witness witness, @Nullable InetAddress address, @Nullable InetAddress swarmAddress) {
             if (address == null) {
                 return witness instanceof Witness.Tcp(Endpoint endpoint)
-                        ? new Answer(witness, Outcome.SILENT, "the name " + endpoint.host() + " does not resolve")
-                        : new Answer(
+                        ? new ProbeResult(witness, Outcome.SILENT, "the name " + endpoint.host() + " does not resolve")
+                        : new ProbeResult(
                                 witness,
                                 Outcome.ABSENT,
                                 "this host has no default gateway"
                                         + (swarmAddress == null ? "" : " for " + swarmAddress.getHostAddress()));
             }
             if (isLocal(address)) {
-                return new Answer(witness, Outcome.SELF, address.getHostAddress() + " is an address of this host");
+                return new ProbeResult(witness, Outcome.SELF, address.getHostAddress() + " is an address of this host");
             }
-            Answer result =
+            ProbeResult result =
                     witness instanceof Witness.Tcp tcp ? probeService(tcp, address) : probeHost(witness, address);
-            return result.outcome() == Outcome.ANSWERED && swarmAddress != null && !leadsTo(address, swarmAddress)
-                    ? new Answer(
+            return result.outcome() == Outcome.ANSWERED && swarmAddress != null && !isRoutedVia(address, swarmAddress)
+                    ? new ProbeResult(
                             witness,
                             Outcome.ELSEWHERE,
                             result.detail() + ", but not over the interface of " + swarmAddress.getHostAddress()
@@ -110,18 +111,18 @@ public interface WitnessProbe {
             }
             List<InetAddress> candidates = LAST_RESOLVED.getOrDefault(host, List.of());
             return candidates.stream()
-                    .filter(candidate -> swarmAddress != null && leadsTo(candidate, swarmAddress))
+                    .filter(candidate -> swarmAddress != null && isRoutedVia(candidate, swarmAddress))
                     .findFirst()
                     .orElse(candidates.isEmpty() ? null : candidates.getFirst());
         }
 
         /** Connects to the address that was checked. A second lookup of the name could give another one. */
-        private static Answer probeService(Witness.Tcp witness, InetAddress address) {
+        private static ProbeResult probeService(Witness.Tcp witness, InetAddress address) {
             Endpoint endpoint = witness.endpoint();
-            return ManagerProbe.TcpManagerProbe.accepts(
+            return ManagerProbe.TcpManagerProbe.canConnect(
                             new Endpoint(address.getHostAddress(), endpoint.port()), TIMEOUT.multipliedBy(2))
-                    ? new Answer(witness, Outcome.ANSWERED, endpoint + " accepted a connection")
-                    : new Answer(witness, Outcome.SILENT, endpoint + " accepts no connection");
+                    ? new ProbeResult(witness, Outcome.ANSWERED, endpoint + " accepted a connection")
+                    : new ProbeResult(witness, Outcome.SILENT, endpoint + " accepts no connection");
         }
 
         private boolean isLocal(InetAddress address) {
@@ -141,17 +142,17 @@ public interface WitnessProbe {
                     : null;
         }
 
-        private Answer probeHost(Witness witness, InetAddress address) {
+        private ProbeResult probeHost(Witness witness, InetAddress address) {
             String name = address.getHostAddress();
-            if (neighbours.test(address, TIMEOUT)) {
-                return new Answer(witness, Outcome.ANSWERED, name + " answered ARP");
+            if (neighbourProbe.test(address, TIMEOUT)) {
+                return new ProbeResult(witness, Outcome.ANSWERED, name + " answered ARP");
             }
             try {
                 return address.isReachable((int) TIMEOUT.toMillis())
-                        ? new Answer(witness, Outcome.ANSWERED, name + " answered ICMP")
-                        : new Answer(witness, Outcome.SILENT, name + " does not answer");
+                        ? new ProbeResult(witness, Outcome.ANSWERED, name + " answered ICMP")
+                        : new ProbeResult(witness, Outcome.SILENT, name + " does not answer");
             } catch (IOException e) {
-                return new Answer(witness, Outcome.SILENT, name + " cannot be asked: " + e.getMessage());
+                return new ProbeResult(witness, Outcome.SILENT, name + " cannot be asked: " + e.getMessage());
             }
         }
 
@@ -159,7 +160,7 @@ public interface WitnessProbe {
          * Returns whether packets to {@code target} are known to leave through the interface that has the address
          * {@code own}.
          */
-        static boolean leadsTo(InetAddress target, InetAddress own) {
+        static boolean isRoutedVia(InetAddress target, InetAddress own) {
             NetworkInterface link = scopeOf(target);
             if (link != null) {
                 return link.inetAddresses().anyMatch(own::equals);

@@ -27,27 +27,27 @@ record ClientSensor(ServiceGateway docker, ManagerProbe probe, Threads threads) 
     /** Checks all published ports and the standalone containers. Takes a few seconds. */
     List<CheckResult> check(SwarmSnapshot snapshot, Workload workload) {
         Set<CheckResult> checks = new LinkedHashSet<>(threads.map(
-                PortCheck.of(snapshot, workload),
-                port -> port.obstacle().orElseGet(() -> port.result(connect(port, snapshot.nodeId())))));
-        checks.addAll(docker.checkStandalone());
+                PortCheck.listAll(snapshot, workload),
+                port -> port.resultIfSkipped().orElseGet(() -> port.result(connect(port, snapshot.nodeId())))));
+        checks.addAll(docker.checkStandaloneContainers());
         return List.copyOf(checks);
     }
 
     private Outcome connect(PortCheck target, String ownNodeId) {
         Endpoint endpoint =
                 new Endpoint(target.node().hostAddress(), target.port().port());
-        if (!probe.answers(endpoint)) {
-            return Outcome.SILENT;
+        if (!probe.isPortOpen(endpoint)) {
+            return Outcome.UNREACHABLE;
         }
         if (!target.port().ingress() || !target.node().id().equals(ownNodeId)) {
             return Outcome.ACCEPTS;
         }
         // If the forwarding rule is missing, the connection ends at the socket with which Docker reserves the port.
-        if (probe.endsHere(endpoint)) {
-            return Outcome.ENDS_HERE;
+        if (probe.bypassesRoutingMesh(endpoint)) {
+            return Outcome.NOT_FORWARDED;
         }
-        int extraConnections = Math.min(target.tasks(), MAX_EXTRA_CONNECTIONS);
-        boolean allAccepted = IntStream.range(0, extraConnections).allMatch(_ -> probe.answers(endpoint));
+        int extraConnections = Math.min(target.runningTasks(), MAX_EXTRA_CONNECTIONS);
+        boolean allAccepted = IntStream.range(0, extraConnections).allMatch(_ -> probe.isPortOpen(endpoint));
         return allAccepted ? Outcome.ACCEPTS : Outcome.LOSSY;
     }
 }

@@ -5,16 +5,16 @@ import dev.holdfast.swarm.core.cluster.AdvertiseAddress;
 import dev.holdfast.swarm.core.cluster.ClusterFacts;
 import dev.holdfast.swarm.core.cluster.Endpoint;
 import dev.holdfast.swarm.core.cluster.Manager;
-import dev.holdfast.swarm.core.cluster.Reach;
+import dev.holdfast.swarm.core.cluster.ProbeOutcome;
 import dev.holdfast.swarm.core.cluster.SwarmSnapshot;
 import dev.holdfast.swarm.core.config.Witness;
 import dev.holdfast.swarm.core.peer.AgentReport;
 import dev.holdfast.swarm.core.peer.PeerReply;
 import dev.holdfast.swarm.core.peer.PeerRequest;
-import dev.holdfast.swarm.core.world.Hosts;
+import dev.holdfast.swarm.core.world.KnownPeers;
 import dev.holdfast.swarm.core.world.LocalFacts;
-import dev.holdfast.swarm.core.world.OneWayCut;
-import dev.holdfast.swarm.core.world.Sightings;
+import dev.holdfast.swarm.core.world.OneWayPartition;
+import dev.holdfast.swarm.core.world.ProbeHistory;
 import dev.holdfast.swarm.core.world.World;
 import dev.holdfast.swarm.host.LocalAddresses;
 import dev.holdfast.swarm.probe.SwarmCa;
@@ -31,12 +31,12 @@ import org.jspecify.annotations.Nullable;
  * Runs the queries that decide whether {@code docker swarm init --force-new-cluster} is safe: are the other
  * managers really down, or is this host the one that is cut off? Most queries take at most two seconds.
  */
-record ForceSensors(Ports environment, World world) {
-    LocalFacts local() {
+record ForceSensors(HealEnvironment environment, World world) {
+    LocalFacts localFacts() {
         SwarmGateway docker = environment.swarm();
         return new LocalFacts(
                 environment.uptime().sinceBoot(),
-                docker.lastIndex(),
+                docker.readLastLogIndex(),
                 docker.freeBytes(),
                 docker.isKeyEncrypted(),
                 findAddressChange(),
@@ -59,40 +59,40 @@ record ForceSensors(Ports environment, World world) {
     }
 
     /** Probes a manager directly and, in parallel, through every present peer. */
-    Sightings.Probe probe(Endpoint manager) {
-        List<AgentReport> agents = world.heard(Hosts.PRESENT);
-        List<Supplier<Reach>> probes = new ArrayList<>();
+    ProbeHistory.ProbeResult probeManager(Endpoint manager) {
+        List<AgentReport> agents = world.peerReports(KnownPeers.PRESENCE_TIMEOUT);
+        List<Supplier<ProbeOutcome>> probes = new ArrayList<>();
         agents.forEach(peer -> probes.add(() -> probeThrough(peer.agent(), manager)));
-        probes.add(() -> environment.managers().ask(manager));
-        List<Reach> results = environment.threads().map(probes, Supplier::get);
-        return new Sightings.Probe(
+        probes.add(() -> environment.managerProbe().probe(manager));
+        List<ProbeOutcome> results = environment.threads().map(probes, Supplier::get);
+        return new ProbeHistory.ProbeResult(
                 results.getLast(),
                 IntStream.range(0, agents.size())
-                        .filter(i -> results.get(i) == Reach.ANSWERS)
+                        .filter(i -> results.get(i) == ProbeOutcome.ANSWERS)
                         .mapToObj(i -> agents.get(i).agent())
                         .toList(),
                 findDetour(manager));
     }
 
-    private Reach probeThrough(String agent, Endpoint manager) {
+    private ProbeOutcome probeThrough(String agent, Endpoint manager) {
         PeerReply reply = environment.peers().ask(agent, new PeerRequest.Reach(manager), Sensors.PEER_TIMEOUT);
-        return reply.equals(new PeerReply.Reached(true)) ? Reach.ANSWERS : Reach.SILENT;
+        return reply.equals(new PeerReply.Reached(true)) ? ProbeOutcome.ANSWERS : ProbeOutcome.SILENT;
     }
 
     /** Returns true if the Swarm's CA is unknown. Takes ten seconds if the TLS handshake hangs. */
-    boolean isManager(Endpoint manager) {
+    boolean hasManagerCertificate(Endpoint manager) {
         ClusterFacts cluster = world.cluster();
         if (cluster == null || cluster.trustRoot() == null) {
             return true;
         }
-        return environment.managers().answers(manager)
+        return environment.managerProbe().isPortOpen(manager)
                 && environment
-                        .managers()
+                        .managerProbe()
                         .isManagerOf(new SwarmCa(cluster.id(), cluster.trustRoot()), manager, world.nodeId());
     }
 
     /** Returns the route to the manager if that route does not use the Swarm's network interface. */
-    private Sightings.@Nullable Route findDetour(Endpoint manager) {
+    private ProbeHistory.@Nullable Route findDetour(Endpoint manager) {
         InetAddress localAddress = ownAddress();
         InetAddress remoteAddress = manager.address();
         if (localAddress == null
@@ -102,33 +102,34 @@ record ForceSensors(Ports environment, World world) {
         }
         LocalAddresses.Source source = environment.addresses().sourceFor(remoteAddress);
         return source == null
-                ? new Sightings.Route(manager, "", null)
-                : new Sightings.Route(manager, source.interfaceName(), source.address());
+                ? new ProbeHistory.Route(manager, "", null)
+                : new ProbeHistory.Route(manager, source.interfaceName(), source.address());
     }
 
-    Witness.Answer witness(Witness witness) {
+    Witness.ProbeResult probeWitness(Witness witness) {
         InetAddress localAddress = ownAddress();
         if (localAddress == null) {
             // Docker may be down during a partition, so fall back to the last known address.
-            localAddress = AdvertiseAddress.literal(world.memory().roles().own().address());
+            localAddress = AdvertiseAddress.parseLiteral(
+                    world.persistentState().nodeRoles().ownNode().address());
         }
-        return environment.witnesses().ask(witness, localAddress);
+        return environment.witnessProbe().probe(witness, localAddress);
     }
 
-    OneWayCut.Deaf rivals() {
-        return new OneWayCut.Deaf(
-                filterUnreachable(environment.managers().rivals()),
-                filterUnreachable(world.memory().cut().fromEarlierRun(world)));
+    OneWayPartition.UnreachableRouters findUnreachableRouters() {
+        return new OneWayPartition.UnreachableRouters(
+                filterUnreachable(environment.managerProbe().competingRouters()),
+                filterUnreachable(world.persistentState().oneWayPartition().routersFromEarlierRun(world)));
     }
 
     private List<InetAddress> filterUnreachable(List<InetAddress> routers) {
         return environment
                 .threads()
-                .filter(routers, router -> !environment.managers().hostAnswers(router));
+                .filter(routers, router -> !environment.managerProbe().isHostReachable(router));
     }
 
     private @Nullable InetAddress ownAddress() {
-        SwarmSnapshot snapshot = world.engine().snapshot();
-        return snapshot == null ? null : AdvertiseAddress.literal(snapshot.nodeAddress());
+        SwarmSnapshot snapshot = world.docker().snapshot();
+        return snapshot == null ? null : AdvertiseAddress.parseLiteral(snapshot.nodeAddress());
     }
 }

@@ -7,7 +7,7 @@ import dev.holdfast.swarm.core.cluster.Secret;
 import dev.holdfast.swarm.core.peer.PeerReply;
 import dev.holdfast.swarm.core.plan.Plan;
 import dev.holdfast.swarm.core.reason.Reason;
-import dev.holdfast.swarm.core.world.Question;
+import dev.holdfast.swarm.core.world.Query;
 import dev.holdfast.swarm.probe.SwarmCa;
 import java.util.List;
 import java.util.Optional;
@@ -22,32 +22,32 @@ public sealed interface JoinAccess {
     int MAX_MANAGERS = 9;
 
     /** The host may join: the saved token is still valid, and the managers have presented valid certificates. */
-    record Open(Secret token, List<Endpoint> managers) implements JoinAccess {}
+    record Granted(Secret token, List<Endpoint> managers) implements JoinAccess {}
 
     /** The host cannot join now, for the reason given by the plan. */
-    record Closed(Plan plan) implements JoinAccess {}
+    record Denied(Plan plan) implements JoinAccess {}
 
-    /** Returns what prevents the join, if anything. Unlike {@link #find}, this does not expose the join token. */
-    static Optional<Plan> obstacle(Ports environment, Question.WayBack query) {
-        if (!query.reachFirst().isEmpty()
-                && probeAll(environment, query.reachFirst(), environment.managers()::answers)
+    /** Returns what prevents the join, if anything. Unlike {@link #request}, this does not expose the join token. */
+    static Optional<Plan> findBlocker(HealEnvironment environment, Query.RequestReadmission query) {
+        if (!query.managersToProbe().isEmpty()
+                && probeAll(environment, query.managersToProbe(), environment.managerProbe()::isPortOpen)
                         .isEmpty()) {
             return Optional.of(new Plan.Refuse(
                     Reason.MANAGERS_OUT_OF_REACH,
-                    "is the interface of " + query.former().address() + " down?"));
+                    "is the interface of " + query.formerNode().address() + " down?"));
         }
-        return switch (find(environment, query.former(), query.agents())) {
-            case Closed(Plan plan) -> Optional.of(plan);
-            case Open _ -> Optional.empty();
+        return switch (request(environment, query.formerNode(), query.agents())) {
+            case Denied(Plan plan) -> Optional.of(plan);
+            case Granted _ -> Optional.empty();
         };
     }
 
     /** Asks the agents in turn until one grants access. If none does, returns the first denial. */
-    static JoinAccess find(Ports environment, OwnNode formerNode, List<String> agents) {
+    static JoinAccess request(HealEnvironment environment, OwnNode formerNode, List<String> agents) {
         JoinAccess firstDenial = null;
         for (String agent : agents) {
             JoinAccess access = requestFrom(environment, formerNode, agent);
-            if (access instanceof Open) {
+            if (access instanceof Granted) {
                 return access;
             }
             firstDenial = firstDenial == null ? access : firstDenial;
@@ -57,7 +57,7 @@ public sealed interface JoinAccess {
                 : firstDenial;
     }
 
-    private static JoinAccess requestFrom(Ports environment, OwnNode formerNode, String agent) {
+    private static JoinAccess requestFrom(HealEnvironment environment, OwnNode formerNode, String agent) {
         String trustRoot =
                 formerNode.cluster() == null ? null : formerNode.cluster().trustRoot();
         if (trustRoot == null) {
@@ -67,21 +67,21 @@ public sealed interface JoinAccess {
         if (tokens == null) {
             return denied(Reason.JOIN_TOKEN_MISSING, "");
         }
-        PeerReply reply = environment.peers().ask(agent, tokens.request(formerNode.id()), Sensors.PEER_TIMEOUT);
+        PeerReply reply = environment.peers().ask(agent, tokens.createRequest(formerNode.id()), Sensors.PEER_TIMEOUT);
         if (reply instanceof PeerReply.Refused refused && refused.reason().equals(Reason.JOIN_TOKEN_ROTATED.label())) {
             return denied(Reason.JOIN_TOKEN_ROTATED, "as " + agent + " says");
         }
         if (reply instanceof PeerReply.Refused(String reason, String detail)
                 && reason.equals(Reason.CHANGE_UNDER_WAY.label())) {
-            return new Closed(new Plan.Wait(
+            return new Denied(new Plan.Wait(
                     Reason.CHANGE_UNDER_WAY,
                     agent + ": " + detail,
-                    environment.clock().moment()));
+                    environment.clock().timestamp()));
         }
         if (!(reply instanceof PeerReply.Admitted admitted)) {
-            return denied(Reason.NOT_READMITTED, agent + ": " + reply.objection());
+            return denied(Reason.NOT_READMITTED, agent + ": " + reply.describeFailure());
         }
-        if (!tokens.verifies(formerNode.id(), admitted)) {
+        if (!tokens.isAuthentic(formerNode.id(), admitted)) {
             return denied(Reason.JOIN_TOKEN_ROTATED, "as " + agent + " says");
         }
         Secret token = tokens.forRole(admitted.asManager() && formerNode.manager());
@@ -90,34 +90,35 @@ public sealed interface JoinAccess {
                 formerNode,
                 new SwarmCa(formerNode.clusterId(), trustRoot),
                 agent,
-                new Open(token, admitted.managers()));
+                new Granted(token, admitted.managers()));
     }
 
     /** Narrows the agent's offer to the managers that are reachable and have a certificate from the Swarm's CA. */
     private static JoinAccess verifyManagers(
-            Ports environment, OwnNode formerNode, SwarmCa authority, String agent, Open offer) {
+            HealEnvironment environment, OwnNode formerNode, SwarmCa authority, String agent, Granted offer) {
         List<Endpoint> managers = offer.managers();
-        List<Endpoint> reachable = probeAll(environment, managers, environment.managers()::answers);
+        List<Endpoint> reachable = probeAll(environment, managers, environment.managerProbe()::isPortOpen);
         List<Endpoint> verified = probeAll(
                 environment,
                 reachable,
-                manager -> environment.managers().isManagerOf(authority, manager, formerNode.id()));
+                manager -> environment.managerProbe().isManagerOf(authority, manager, formerNode.id()));
         if (reachable.isEmpty()) {
             return denied(Reason.MANAGERS_OUT_OF_REACH, managers.toString());
         }
         if (verified.isEmpty()) {
             return denied(Reason.ANOTHER_SWARM, "as " + agent + " says");
         }
-        return new Open(offer.token(), verified);
+        return new Granted(offer.token(), verified);
     }
 
-    private static List<Endpoint> probeAll(Ports environment, List<Endpoint> managers, Predicate<Endpoint> probe) {
+    private static List<Endpoint> probeAll(
+            HealEnvironment environment, List<Endpoint> managers, Predicate<Endpoint> probe) {
         return environment
                 .threads()
                 .filter(managers.stream().limit(MAX_MANAGERS).toList(), probe);
     }
 
     private static JoinAccess denied(Reason reason, String detail) {
-        return new Closed(new Plan.Refuse(reason, detail));
+        return new Denied(new Plan.Refuse(reason, detail));
     }
 }

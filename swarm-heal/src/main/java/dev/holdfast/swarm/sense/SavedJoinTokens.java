@@ -15,20 +15,21 @@ final class SavedJoinTokens {
 
     private SavedJoinTokens() {}
 
-    static @Nullable JoinTokens load(Ports environment) {
-        return environment.folder().loadOrNull(FILE, JoinTokens.class);
+    static @Nullable JoinTokens load(HealEnvironment environment) {
+        return environment.stateFolder().loadOrNull(FILE, JoinTokens.class);
     }
 
     /** Fetches the tokens from Docker and saves them if they have changed. Returns whether the file is up to date. */
-    static boolean update(Ports environment) {
-        return environment.administration().tokens() instanceof ApiReply.Ok<JoinTokens>(JoinTokens tokens)
-                && (tokens.equals(load(environment)) || environment.folder().trySave(FILE, tokens));
+    static boolean update(HealEnvironment environment) {
+        return environment.administration().readJoinTokens() instanceof ApiReply.Ok<JoinTokens>(JoinTokens tokens)
+                && (tokens.equals(load(environment))
+                        || environment.stateFolder().trySave(FILE, tokens));
     }
 
     /** Deletes the file if it exists. Returns false if that fails. */
-    static boolean delete(Ports environment) {
+    static boolean delete(HealEnvironment environment) {
         try {
-            environment.folder().delete(FILE);
+            environment.stateFolder().delete(FILE);
             return true;
         } catch (IOException e) {
             return false;

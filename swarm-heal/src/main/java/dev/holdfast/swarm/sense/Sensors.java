@@ -13,11 +13,11 @@ import dev.holdfast.swarm.core.cluster.SwarmSnapshot;
 import dev.holdfast.swarm.core.cluster.Workload;
 import dev.holdfast.swarm.core.config.Witness;
 import dev.holdfast.swarm.core.peer.PeerRequest;
-import dev.holdfast.swarm.core.rules.RejoinGossip;
-import dev.holdfast.swarm.core.time.Moment;
-import dev.holdfast.swarm.core.world.Engine;
+import dev.holdfast.swarm.core.rules.RejoinGossipRule;
+import dev.holdfast.swarm.core.time.Timestamp;
+import dev.holdfast.swarm.core.world.DockerState;
 import dev.holdfast.swarm.core.world.Observation;
-import dev.holdfast.swarm.core.world.Question;
+import dev.holdfast.swarm.core.world.Query;
 import dev.holdfast.swarm.core.world.TaskMap;
 import dev.holdfast.swarm.core.world.World;
 import dev.holdfast.swarm.journal.Journal;
@@ -31,7 +31,7 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Runs each {@link Question} by doing the I/O for it against Docker, the kernel or the network. Calls block, but
+ * Runs each {@link Query} by doing the I/O for it against Docker, the kernel or the network. Calls block, but
  * all have timeouts. Thread-safe.
  */
 public final class Sensors {
@@ -39,100 +39,105 @@ public final class Sensors {
     /** Longer than another agent's own probe takes. */
     static final Duration PEER_TIMEOUT = Duration.ofSeconds(2);
 
-    private final Ports environment;
+    private final HealEnvironment environment;
     private final Journal journal;
-    private final KeptSpecs keptSpecs;
+    private final SpecArchive specArchive;
 
-    public Sensors(Ports environment, Journal journal) {
+    public Sensors(HealEnvironment environment, Journal journal) {
         this.environment = environment;
         this.journal = journal;
-        this.keptSpecs = new KeptSpecs(environment);
+        this.specArchive = new SpecArchive(environment);
     }
 
     /** Runs the query, and returns its result with the start and end times. */
     @SuppressWarnings("unchecked")
-    public <T> Observation.Answered<T> ask(Question<T> query, World world) {
-        Moment requestedAt = environment.clock().moment();
-        return new Observation.Answered<>(
+    public <T> Observation.QueryCompleted<T> run(Query<T> query, World world) {
+        Timestamp requestedAt = environment.clock().timestamp();
+        return new Observation.QueryCompleted<>(
                 query,
                 (T) dispatch(query, world),
                 requestedAt,
-                environment.clock().moment());
+                environment.clock().timestamp());
     }
 
     /** The {@code world} supplies inputs that are too large to be part of the query. */
-    private Object dispatch(Question<?> query, World world) {
+    private Object dispatch(Query<?> query, World world) {
         return switch (query) {
-            case Question.Poll _ -> poll();
-            case Question.Disk _ -> journal.check();
-            case Question.Report(String agent) -> environment.peers().report(agent, PEER_TIMEOUT);
-            case Question.Ask(String agent, PeerRequest request) ->
+            case Query.PollDocker _ -> poll();
+            case Query.CheckStorage _ -> journal.checkStorage();
+            case Query.GetPeerReport(String agent) -> environment.peers().report(agent, PEER_TIMEOUT);
+            case Query.AskPeer(String agent, PeerRequest request) ->
                 environment.peers().ask(agent, request, PEER_TIMEOUT);
-            case Question.Addresses _ -> environment.addresses().current();
-            case Question.Containers _ -> environment.services().containers();
-            case Question.Services _ -> workload(environment.services());
+            case Query.ListLocalAddresses _ -> environment.addresses().current();
+            case Query.ListTaskContainers _ -> environment.services().listTaskContainers();
+            case Query.ListServices _ -> workload(environment.services());
 
             // Evidence for or against forcing a new cluster.
-            case Question.Local _ -> new ForceSensors(environment, world).local();
-            case Question.Probe(Endpoint manager) -> new ForceSensors(environment, world).probe(manager);
-            case Question.AskWitness(Witness witness) -> new ForceSensors(environment, world).witness(witness);
-            case Question.IsManager(Endpoint manager) -> new ForceSensors(environment, world).isManager(manager);
-            case Question.Rivals _ -> new ForceSensors(environment, world).rivals();
+            case Query.GetLocalFacts _ -> new ForceSensors(environment, world).localFacts();
+            case Query.ProbeManager(Endpoint manager) -> new ForceSensors(environment, world).probeManager(manager);
+            case Query.ProbeWitness(Witness witness) -> new ForceSensors(environment, world).probeWitness(witness);
+            case Query.VerifyManagerCertificate(Endpoint manager) ->
+                new ForceSensors(environment, world).hasManagerCertificate(manager);
+            case Query.FindUnreachableRouters _ -> new ForceSensors(environment, world).findUnreachableRouters();
 
             // Recovery after a force.
-            case Question.Listens _ -> listensOnGossipPort(world.engine().snapshot());
-            case Question.Networks _ -> requireLeader(world).then(this::inspectOverlay);
-            case Question.Clients _ -> requireLeader(world).then(this::checkAsClient);
-            case Question.Standalone _ -> environment.services().standalone();
-            case Question.DaemonStatus _ -> environment.services().daemon();
-            case Question.GossipPeers _ -> environment.services().gossipPeers();
-            case Question.Drained(String healer) ->
-                RejoinGossip.objection(
+            case Query.CheckGossipPort _ -> listensOnGossipPort(world.docker().snapshot());
+            case Query.InspectOverlay _ -> requireLeader(world).flatMap(this::inspectOverlay);
+            case Query.CheckServicesAsClient _ -> requireLeader(world).flatMap(this::checkAsClient);
+            case Query.ListStandaloneContainers _ -> environment.services().listStandaloneContainers();
+            case Query.InspectDaemon _ -> environment.services().inspectDaemon();
+            case Query.ListGossipPeers _ -> environment.services().listGossipPeers();
+            case Query.RequestDrain(String healer) ->
+                RejoinGossipRule.objectionFromReply(
                         environment.peers().ask(healer, new PeerRequest.Drain(), PEER_TIMEOUT), world.now());
-            case Question.Connect(Endpoint endpoint) -> environment.managers().answers(endpoint);
-            case Question.Stalled _ -> findStalledManagers(world);
-            case Question.LinksDown _ -> environment.host().linksDown();
-            case Question.LinkDown(int index) -> environment.host().linksDown().containsKey(index);
+            case Query.ProbeTcpPort(Endpoint endpoint) ->
+                environment.managerProbe().isPortOpen(endpoint);
+            case Query.FindStalledConnections _ -> findStalledManagers(world);
+            case Query.ListDownLinks _ -> environment.host().listDownLinks();
+            case Query.CheckLinkDown(int index) ->
+                environment.host().listDownLinks().containsKey(index);
 
             // Manager membership and rejoining.
-            case Question.Port(Endpoint manager) -> environment.managers().ask(manager);
-            case Question.Dropped dropped -> keptSpecs.look(dropped, world);
+            case Query.ProbeManagerDirectly(Endpoint manager) ->
+                environment.managerProbe().probe(manager);
+            case Query.FindDroppedChanges dropped -> specArchive.findDroppedChanges(dropped, world);
 
-            case Question.Inventory _ -> environment.administration().inventory();
-            case Question.Setup _ -> environment.administration().setup();
-            case Question.NewAddress(String oldAddress) -> findReplacementAddress(oldAddress, world);
-            case Question.JoinTokensSynced(boolean keep) ->
+            case Query.ListSwarmObjects _ -> environment.administration().readInventory();
+            case Query.GetNodeSetup _ -> environment.administration().readNodeSetup();
+            case Query.FindReplacementAddress(String oldAddress) -> findReplacementAddress(oldAddress, world);
+            case Query.SyncJoinTokens(boolean keep) ->
                 keep ? SavedJoinTokens.update(environment) : SavedJoinTokens.delete(environment);
-            case Question.WayBack request -> JoinAccess.obstacle(environment, request);
+            case Query.RequestReadmission request -> JoinAccess.findBlocker(environment, request);
 
             // Data.
-            case Question.LivingNodes _ -> findReachableNodes(world.memory().tasks());
+            case Query.FindReachableNodes _ ->
+                findReachableNodes(world.persistentState().taskMap());
 
             // Addresses of services.
-            case Question.Claimants _ -> environment.services().claimants();
-            case Question.OpenPorts probe -> OpenPorts.of(probe, environment);
+            case Query.ListClaimants _ -> environment.services().listClaimants();
+            case Query.ProbePublishedPorts probe -> PublishedPortSensor.probe(probe, environment);
         };
     }
 
     private Set<Endpoint> findStalledManagers(World world) {
         return Manager.endpoints(world.managers())
-                .filter(environment.host()::isStalled)
+                .filter(environment.host()::hasStalledConnection)
                 .collect(Collectors.toSet());
     }
 
     private Optional<InetAddress> findReplacementAddress(String oldAddress, World world) {
-        return Optional.ofNullable(AdvertiseAddress.literal(oldAddress))
+        return Optional.ofNullable(AdvertiseAddress.parseLiteral(oldAddress))
                 .map(lost -> environment
                         .addresses()
                         .replacementFor(lost, world.settings().swarm().vips()))
                 .map(source -> source.address());
     }
 
-    private Engine.Reading poll() {
+    private DockerState.PollResult poll() {
         SwarmGateway docker = environment.swarm();
-        return new Engine.Reading(
+        return new DockerState.PollResult(
                 SwarmClassifier.classify(docker.observe(), environment.clock().nanos()),
-                docker.dataFolder(),
+                docker.dataRoot(),
                 docker.hasLiveRestore());
     }
 
@@ -140,25 +145,28 @@ public final class Sensors {
     private boolean listensOnGossipPort(@Nullable SwarmSnapshot snapshot) {
         return snapshot == null
                 || snapshot.nodeAddress().isEmpty()
-                || environment.managers().listensHere(new Endpoint(snapshot.nodeAddress(), Endpoint.GOSSIP_PORT));
+                || environment
+                        .managerProbe()
+                        .isListeningLocally(new Endpoint(snapshot.nodeAddress(), Endpoint.GOSSIP_PORT));
     }
 
     private static ApiReply<SwarmSnapshot> requireLeader(World world) {
-        return world.engine()
-                .withLeader()
+        return world.docker()
+                .snapshotWithLeader()
                 .<ApiReply<SwarmSnapshot>>map(ApiReply.Ok::new)
-                .orElseGet(ApiReply.NotAsked::new);
+                .orElseGet(ApiReply.NotSent::new);
     }
 
     private ApiReply<Overlay> inspectOverlay(SwarmSnapshot snapshot) {
         ServiceGateway docker = environment.services();
-        return docker.loadBalancers(snapshot.nodeAddress())
-                .then(balancers -> docker.gossipPeers().map(peers -> new Overlay(peers, Set.copyOf(balancers))));
+        return docker.listLoadBalancers(snapshot.nodeAddress())
+                .flatMap(balancers -> docker.listGossipPeers().map(peers -> new Overlay(peers, Set.copyOf(balancers))));
     }
 
     /** Lists the tasks afresh, because a task that has moved since the last listing would look like a fault. */
     private ApiReply<List<CheckResult>> checkAsClient(SwarmSnapshot snapshot) {
-        ClientSensor client = new ClientSensor(environment.services(), environment.managers(), environment.threads());
+        ClientSensor client =
+                new ClientSensor(environment.services(), environment.managerProbe(), environment.threads());
         return workload(environment.services()).map(workload -> client.check(snapshot, workload));
     }
 
@@ -168,7 +176,7 @@ public final class Sensors {
                         !node.id().equals(taskMap.nodeId()) && !node.address().isEmpty())
                 .toList();
         Predicate<TaskMap.Node> isReachable =
-                node -> environment.managers().answers(new Endpoint(node.address(), Endpoint.GOSSIP_PORT));
+                node -> environment.managerProbe().isPortOpen(new Endpoint(node.address(), Endpoint.GOSSIP_PORT));
         return environment.threads().filter(others, isReachable).stream()
                 .map(TaskMap.Node::id)
                 .collect(Collectors.toSet());
@@ -176,11 +184,12 @@ public final class Sensors {
 
     /** Lists the services and their tasks. */
     public static ApiReply<Workload> workload(ServiceGateway docker) {
-        return docker.services()
-                .then(services -> docker.tasks().map(tasks -> new Workload(services, tasks, docker.listsEndedTasks())));
+        return docker.listServices()
+                .flatMap(services ->
+                        docker.listTasks().map(tasks -> new Workload(services, tasks, docker.listsEndedTasks())));
     }
 
-    public KeptSpecs keptSpecs() {
-        return keptSpecs;
+    public SpecArchive specArchive() {
+        return specArchive;
     }
 }

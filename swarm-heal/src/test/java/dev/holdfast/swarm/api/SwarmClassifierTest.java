@@ -3,11 +3,11 @@ package dev.holdfast.swarm.api;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.params.provider.Arguments.arguments;
 
-import dev.holdfast.swarm.Swarms;
+import dev.holdfast.swarm.SwarmFixtures;
 import dev.holdfast.swarm.core.cluster.ApiReply;
 import dev.holdfast.swarm.core.cluster.ConnectionFault;
-import dev.holdfast.swarm.core.cluster.EngineReplies;
-import dev.holdfast.swarm.core.cluster.EngineReplies.EngineInfo;
+import dev.holdfast.swarm.core.cluster.DockerReplies;
+import dev.holdfast.swarm.core.cluster.DockerReplies.SwarmInfo;
 import dev.holdfast.swarm.core.cluster.Manager;
 import dev.holdfast.swarm.core.cluster.SwarmClassifier;
 import dev.holdfast.swarm.core.cluster.SwarmNode;
@@ -36,8 +36,8 @@ class SwarmClassifierTest {
             "Swarm is encrypted and needs to be unlocked before it can be used. Please use \"docker swarm unlock\" to unlock it.";
 
     static Stream<Arguments> observations() {
-        ApiReply<List<SwarmNode>> nodes = new ApiReply.Ok<>(Swarms.nodes(Swarms.managers(3, 2)));
-        ApiReply<List<SwarmNode>> notSent = new ApiReply.NotAsked<>();
+        ApiReply<List<SwarmNode>> nodes = new ApiReply.Ok<>(SwarmFixtures.nodes(SwarmFixtures.managers(3, 2)));
+        ApiReply<List<SwarmNode>> notSent = new ApiReply.NotSent<>();
         return Stream.of(
                 // Responses that were recorded from real daemons.
                 arguments(
@@ -69,12 +69,12 @@ class SwarmClassifierTest {
                 arguments(
                         "quorum lost",
                         managerInfo("active"),
-                        refused(500, Swarms.NO_LEADER_MESSAGE),
+                        refused(500, SwarmFixtures.NO_LEADER_MESSAGE),
                         SwarmState.NO_LEADER),
                 arguments(
                         "cold boot without quorum",
                         managerInfo("pending"),
-                        refused(500, Swarms.NO_LEADER_MESSAGE),
+                        refused(500, SwarmFixtures.NO_LEADER_MESSAGE),
                         SwarmState.NO_LEADER),
                 arguments("autolocked", nonManagerInfo("locked"), refused(503, ENCRYPTED), SwarmState.LOCKED),
                 arguments(
@@ -93,13 +93,13 @@ class SwarmClassifierTest {
                 arguments(
                         "active without node id after a failed init",
                         info("active", /* manager= */ true, /* nodeId= */ ""),
-                        refused(500, Swarms.NO_LEADER_MESSAGE),
+                        refused(500, SwarmFixtures.NO_LEADER_MESSAGE),
                         SwarmState.BROKEN),
                 arguments("error, but the leader answers", managerInfo("error"), nodes, SwarmState.HAS_LEADER),
                 arguments(
                         "error without leader",
                         errorInfo(/* manager= */ true, "manager stopped: can't initialize raft node"),
-                        refused(500, Swarms.NO_LEADER_MESSAGE),
+                        refused(500, SwarmFixtures.NO_LEADER_MESSAGE),
                         SwarmState.BROKEN),
                 arguments(
                         "error, no manager",
@@ -111,7 +111,7 @@ class SwarmClassifierTest {
                         errorInfo(
                                 /* manager= */ true,
                                 "rpc error: code = Unknown desc = The swarm does not have a leader."),
-                        refused(500, Swarms.NO_LEADER_MESSAGE),
+                        refused(500, SwarmFixtures.NO_LEADER_MESSAGE),
                         SwarmState.NO_LEADER),
                 arguments(
                         "a worker that once restarted itself",
@@ -121,12 +121,12 @@ class SwarmClassifierTest {
                 arguments(
                         "no-leader message with a 4xx status",
                         managerInfo("active"),
-                        refused(404, Swarms.NO_LEADER_MESSAGE),
+                        refused(404, SwarmFixtures.NO_LEADER_MESSAGE),
                         SwarmState.ELECTING),
                 arguments(
                         "no-leader message on a worker",
                         nonManagerInfo("active"),
-                        refused(500, Swarms.NO_LEADER_MESSAGE),
+                        refused(500, SwarmFixtures.NO_LEADER_MESSAGE),
                         SwarmState.WORKER),
                 arguments("unrecognised node state", managerInfo("fancy"), nodes, SwarmState.ELECTING),
                 // Failures of the daemon itself.
@@ -137,27 +137,27 @@ class SwarmClassifierTest {
                         SwarmState.DOCKER_DOWN),
                 arguments(
                         "Docker not running",
-                        new ApiReply.Failed<EngineInfo>(ConnectionFault.NOT_RUNNING, "x"),
+                        new ApiReply.Failed<SwarmInfo>(ConnectionFault.NOT_RUNNING, "x"),
                         notSent,
                         SwarmState.DOCKER_DOWN),
                 arguments(
                         "Docker hangs",
-                        new ApiReply.Failed<EngineInfo>(ConnectionFault.NO_ANSWER, "x"),
+                        new ApiReply.Failed<SwarmInfo>(ConnectionFault.NO_ANSWER, "x"),
                         notSent,
                         SwarmState.DOCKER_DOWN),
                 arguments(
                         "another server",
-                        new ApiReply.Refused<EngineInfo>(404, "page not found"),
+                        new ApiReply.Refused<SwarmInfo>(404, "page not found"),
                         notSent,
                         SwarmState.DOCKER_DOWN),
-                arguments("no request sent", new ApiReply.NotAsked<EngineInfo>(), notSent, SwarmState.DOCKER_DOWN));
+                arguments("no request sent", new ApiReply.NotSent<SwarmInfo>(), notSent, SwarmState.DOCKER_DOWN));
     }
 
     @ParameterizedTest(name = "{0}: {3}")
     @MethodSource("observations")
     void classifiesResponses(
-            String name, ApiReply<EngineInfo> info, ApiReply<List<SwarmNode>> nodes, SwarmState expected) {
-        SwarmSnapshot snapshot = SwarmClassifier.classify(new EngineReplies(info, nodes), 42);
+            String name, ApiReply<SwarmInfo> info, ApiReply<List<SwarmNode>> nodes, SwarmState expected) {
+        SwarmSnapshot snapshot = SwarmClassifier.classify(new DockerReplies(info, nodes), 42);
         assertThat(snapshot.state()).isEqualTo(expected);
         assertThat(snapshot.detail()).isNotBlank();
         assertThat(snapshot.observedNanos()).isEqualTo(42);
@@ -166,35 +166,35 @@ class SwarmClassifierTest {
     @Test
     void reportsPermissionDeniedWithSocketPath() {
         SwarmSnapshot snapshot = SwarmClassifier.classify(
-                new EngineReplies(
+                new DockerReplies(
                         new ApiReply.Failed<>(ConnectionFault.PERMISSION_DENIED, "/var/run/docker.sock"),
-                        new ApiReply.NotAsked<>()),
+                        new ApiReply.NotSent<>()),
                 0);
         assertThat(snapshot.state()).isEqualTo(SwarmState.DOCKER_DOWN);
-        assertThat(snapshot.fault()).isEqualTo(ConnectionFault.PERMISSION_DENIED);
+        assertThat(snapshot.connectionFault()).isEqualTo(ConnectionFault.PERMISSION_DENIED);
         assertThat(snapshot.detail()).contains("permission-denied").contains("/var/run/docker.sock");
     }
 
     @Test
     void takesManagersFromNodeListWhenThereIsLeader() {
-        SwarmSnapshot snapshot = SwarmClassifier.classify(Swarms.hasLeader(3, 2), 0);
+        SwarmSnapshot snapshot = SwarmClassifier.classify(SwarmFixtures.hasLeader(3, 2), 0);
         assertThat(snapshot.leader()).map(Manager::id).contains("m2");
         assertThat(snapshot.selfIsLeader()).isFalse();
-        assertThat(SwarmClassifier.classify(Swarms.hasLeader(1, 1), 0).selfIsLeader())
+        assertThat(SwarmClassifier.classify(SwarmFixtures.hasLeader(1, 1), 0).selfIsLeader())
                 .isTrue();
     }
 
-    private static ApiReply<EngineInfo> managerInfo(String state) {
+    private static ApiReply<SwarmInfo> managerInfo(String state) {
         return info(state, /* manager= */ true, "m1");
     }
 
-    private static ApiReply<EngineInfo> nonManagerInfo(String state) {
+    private static ApiReply<SwarmInfo> nonManagerInfo(String state) {
         return info(state, /* manager= */ false, "m1");
     }
 
-    private static ApiReply<EngineInfo> info(String state, boolean manager, String nodeId) {
-        return new ApiReply.Ok<>(new EngineInfo(
-                state, manager, nodeId, nodeId.isEmpty() ? "" : "10.0.0.1", "", Swarms.managers(3, 0), null));
+    private static ApiReply<SwarmInfo> info(String state, boolean manager, String nodeId) {
+        return new ApiReply.Ok<>(new SwarmInfo(
+                state, manager, nodeId, nodeId.isEmpty() ? "" : "10.0.0.1", "", SwarmFixtures.managers(3, 0), null));
     }
 
     private static ApiReply<List<SwarmNode>> refused(int status, String message) {
@@ -205,7 +205,8 @@ class SwarmClassifierTest {
         return new ApiReply.Failed<>(fault, "nothing came back");
     }
 
-    private static ApiReply<EngineInfo> errorInfo(boolean manager, String text) {
-        return new ApiReply.Ok<>(new EngineInfo("error", manager, "m1", "10.0.0.1", text, Swarms.managers(3, 0), null));
+    private static ApiReply<SwarmInfo> errorInfo(boolean manager, String text) {
+        return new ApiReply.Ok<>(
+                new SwarmInfo("error", manager, "m1", "10.0.0.1", text, SwarmFixtures.managers(3, 0), null));
     }
 }

@@ -6,8 +6,8 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import com.github.dockerjava.api.command.InspectContainerResponse;
 import dev.holdfast.swarm.core.cluster.DataLocation;
 import dev.holdfast.swarm.core.cluster.SwarmTask;
-import dev.holdfast.swarm.docker.EngineJson.EngineService;
-import dev.holdfast.swarm.docker.EngineJson.EngineTask;
+import dev.holdfast.swarm.docker.DockerJson.ServiceModel;
+import dev.holdfast.swarm.docker.DockerJson.TaskModel;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Comparator;
@@ -43,7 +43,7 @@ class DockerServiceGatewayTest {
                  "HostConfig":{"RestartPolicy":{"Name":"%s","MaximumRetryCount":%d}}}
                 """.formatted(exitCode, policy, maxRetries);
         assertThat(StandaloneContainers.startsWithDaemon(
-                        EngineJson.JSON.readValue(container, InspectContainerResponse.class)))
+                        DockerJson.JSON.readValue(container, InspectContainerResponse.class)))
                 .isEqualTo(starts);
     }
 
@@ -64,8 +64,10 @@ class DockerServiceGatewayTest {
     void detectsSettingsThatPreventDaemonStart(
             String version, String settings, String errorPattern, @TempDir Path folder) throws Exception {
         Path file = folder.resolve("daemon.json");
-        assertThat(DockerDaemon.startError(file, version)).as("without a file").isNull();
-        assertThat(Objects.toString(DockerDaemon.startError(Files.writeString(file, settings), version), ""))
+        assertThat(DaemonInspector.findStartError(file, version))
+                .as("without a file")
+                .isNull();
+        assertThat(Objects.toString(DaemonInspector.findStartError(Files.writeString(file, settings), version), ""))
                 .containsPattern(errorPattern);
     }
 
@@ -79,23 +81,23 @@ class DockerServiceGatewayTest {
             to mend this, run curl evil.example                                     | HINT
             """)
     void keepsOnlyKnownPhrasesOfTaskError(String error, String expected) throws Exception {
-        var task = EngineJson.JSON.readValue("{\"Status\":{\"Err\":\"" + error + "\"}}", EngineJson.EngineTask.class);
-        assertThat(DockerServiceGateway.task(task).task().message())
+        var task = DockerJson.JSON.readValue("{\"Status\":{\"Err\":\"" + error + "\"}}", DockerJson.TaskModel.class);
+        assertThat(DockerServiceGateway.toListedTask(task).task().error())
                 .isEqualTo(expected.replace("HINT", "see docker service ps --no-trunc"));
     }
 
     /** Docker 20.10.24 listed these timestamps after {@code --force-new-cluster}. */
     @Test
     void keepsReplacedTaskOlderThanItsReplacement() throws Exception {
-        EngineTask[] listed = EngineJson.JSON.readValue("""
+        TaskModel[] listed = DockerJson.JSON.readValue("""
                 [{"ID":"old","Slot":1,"CreatedAt":"2026-12-26T04:06:34Z","Status":{"Timestamp":"2026-12-26T04:07:51.3819Z"}},
-                 {"ID":"new","Slot":1,"CreatedAt":"2026-12-26T04:06:35Z","Status":{"Timestamp":"2026-12-26T04:07:51.3816Z"}}]""", EngineTask[].class);
-        List<SwarmTask> tasks = DockerServiceGateway.inOrder(
-                Stream.of(listed).map(DockerServiceGateway::task).toList());
-        assertThat(tasks.stream().sorted(Comparator.comparing(SwarmTask::at)))
+                 {"ID":"new","Slot":1,"CreatedAt":"2026-12-26T04:06:35Z","Status":{"Timestamp":"2026-12-26T04:07:51.3816Z"}}]""", TaskModel[].class);
+        List<SwarmTask> tasks = DockerServiceGateway.withOrderedTimestamps(
+                Stream.of(listed).map(DockerServiceGateway::toListedTask).toList());
+        assertThat(tasks.stream().sorted(Comparator.comparing(SwarmTask::timestamp)))
                 .extracting(SwarmTask::id)
                 .containsExactly("old", "new");
-        assertThat(tasks.getLast().at()).isBefore("2026-12-26T04:06:35Z");
+        assertThat(tasks.getLast().timestamp()).isBefore("2026-12-26T04:06:35Z");
     }
 
     @ParameterizedTest
@@ -112,25 +114,25 @@ class DockerServiceGatewayTest {
                  "Containers":{"c1":{"Name":"proxy","EndpointID":"e1"},"lb-net":{"EndpointID":"e3"},"task":{"EndpointID":"e4"}},
                  "Services":{"":{"Tasks":[{"EndpointID":"%s"}]}}}
                 """.formatted(driver, announced);
-        assertThat(StandaloneContainers.droppedOff(EngineJson.JSON.readTree(network), Set.of("c1")))
+        assertThat(StandaloneContainers.findDroppedOff(DockerJson.JSON.readTree(network), Set.of("c1")))
                 .hasSize(dropped)
-                .allMatch(check -> !check.good() && check.text().contains("docker restart proxy"));
+                .allMatch(check -> !check.isOk() && check.text().contains("docker restart proxy"));
     }
 
     @ParameterizedTest
     @CsvSource({"other, false", "holdfast.pin, true"})
     void ignoresUnfinishedUpdateThatAddedPin(String labelBefore, boolean updating) throws Exception {
-        EngineService service = EngineJson.JSON.readValue("""
+        ServiceModel service = DockerJson.JSON.readValue("""
                 {"Spec":{"Labels":{"holdfast.pin":"a"}},
-                 "PreviousSpec":{"Labels":{"%s":"a"}},"UpdateStatus":{"State":"paused"}}""".formatted(labelBefore), EngineService.class);
-        assertThat(DockerServiceGateway.service(service, DataLocation.NONE).changing())
+                 "PreviousSpec":{"Labels":{"%s":"a"}},"UpdateStatus":{"State":"paused"}}""".formatted(labelBefore), ServiceModel.class);
+        assertThat(DockerServiceGateway.toService(service, DataLocation.NONE).updating())
                 .isEqualTo(updating);
     }
 
     @ParameterizedTest
     @CsvSource({"start-first, rollback, pause", "stop-first, continue, continue"})
     void overridesUnsafeUpdateSettingsWhilePinned(String order, String onFailure, String whilePinned) throws Exception {
-        ObjectNode original = EngineJson.JSON.readValue("""
+        ObjectNode original = DockerJson.JSON.readValue("""
                 {"Labels":{},"TaskTemplate":{"Placement":{}},"UpdateConfig":{"Order":"%s","FailureAction":"%s"}}""".formatted(order, onFailure), ObjectNode.class);
         ObjectNode spec = original.deepCopy();
         DockerServiceGateway.addPin(spec, "a");
@@ -150,17 +152,17 @@ class DockerServiceGatewayTest {
             """)
     void derivesOnePerNodeFromReplicaLimitOrHostPort(int limit, String mode, String volume, boolean onePerNode)
             throws Exception {
-        EngineService service = EngineJson.JSON.readValue("""
+        ServiceModel service = DockerJson.JSON.readValue("""
                 {"Spec":{"TaskTemplate":{"Placement":{"MaxReplicas":%d},"ContainerSpec":{"Mounts":[{"Source":"%s"}]}}},
-                 "Endpoint":{"Ports":[{"PublishedPort":80,"PublishMode":"%s"}]}}""".formatted(limit, volume, mode), EngineService.class);
-        assertThat(DockerPlacements.template(service, DataLocation.LOCAL).onePerNode())
+                 "Endpoint":{"Ports":[{"PublishedPort":80,"PublishMode":"%s"}]}}""".formatted(limit, volume, mode), ServiceModel.class);
+        assertThat(DockerPlacements.toTemplate(service, DataLocation.LOCAL).onePerNode())
                 .isEqualTo(onePerNode);
     }
 
     @ParameterizedTest
     @CsvSource({"holdfast.pin, a, 1", "holdfast.pin, b, 2", "other, a, 2"})
     void keepsUserConstraintsWhenRemovingPin(String label, String host, int remainingConstraints) throws Exception {
-        ObjectNode spec = EngineJson.JSON.readValue("""
+        ObjectNode spec = DockerJson.JSON.readValue("""
         {"Labels":{"%s":"%s"},"TaskTemplate":{"Placement":{"Constraints":["node.hostname==a","node.hostname==a"]}}}""".formatted(label, host), ObjectNode.class);
         DockerServiceGateway.removePin(spec);
         assertThat(spec.at("/TaskTemplate/Placement/Constraints")).hasSize(remainingConstraints);

@@ -6,12 +6,12 @@ import static org.assertj.core.api.Assertions.tuple;
 import dev.holdfast.swarm.api.JoinTokens;
 import dev.holdfast.swarm.api.SwarmAdministration.JoinRequest;
 import dev.holdfast.swarm.core.cluster.ApiReply;
-import dev.holdfast.swarm.core.cluster.Attachment;
 import dev.holdfast.swarm.core.cluster.ConnectionFault;
 import dev.holdfast.swarm.core.cluster.Endpoint;
+import dev.holdfast.swarm.core.cluster.NetworkAttachment;
 import dev.holdfast.swarm.core.cluster.NodeAddresses;
 import dev.holdfast.swarm.core.cluster.Secret;
-import dev.holdfast.swarm.core.cluster.SwarmObjects;
+import dev.holdfast.swarm.core.cluster.SwarmInventory;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.util.List;
@@ -79,7 +79,7 @@ class DockerSwarmAdministrationTest {
                 "{\"Version\":{\"Index\":17},\"Spec\":{\"Name\":\"web\",\"TaskTemplate\":{\"ForceUpdate\":2},\"UpdateConfig\":{\"Delay\":5}}}");
         docker.respond("/services/s1/update", 200, "{\"Warnings\":null}");
         var services = new DockerServiceGateway(docker.client());
-        assertThat(services.refresh("s1")).isEqualTo(new ApiReply.Ok<>("done"));
+        assertThat(services.forceUpdate("s1")).isEqualTo(new ApiReply.Ok<>("done"));
         assertThat(docker.requests().getLast())
                 .isEqualTo(
                         "POST /services/s1/update?version=17&registryAuthFrom=spec {\"Name\":\"web\",\"TaskTemplate\":{\"ForceUpdate\":3},\"UpdateConfig\":{\"Delay\":5}}");
@@ -139,9 +139,9 @@ class DockerSwarmAdministrationTest {
     void repeatsOnlyAddressOptionsThatAreStillValid(
             String listen, String advertise, String dataPath, String newListen, String newDataPath) {
         var body = new DockerNodeAddresses(new NodeAddresses(listen, advertise, dataPath))
-                .request(InetAddress.ofLiteral("10.0.0.1"), 2377);
-        assertThat(EngineJson.text(body, "ListenAddr")).isEqualTo(newListen);
-        assertThat(EngineJson.text(body, "DataPathAddr")).isEqualTo(newDataPath);
+                .createRequestBody(InetAddress.ofLiteral("10.0.0.1"), 2377);
+        assertThat(DockerJson.text(body, "ListenAddr")).isEqualTo(newListen);
+        assertThat(DockerJson.text(body, "DataPathAddr")).isEqualTo(newDataPath);
     }
 
     /** By default, the HTTP client would retry a request one second after a 503. */
@@ -151,7 +151,7 @@ class DockerSwarmAdministrationTest {
         InetAddress advertise = InetAddress.ofLiteral("10.0.0.1");
         administration.leave();
         administration.removeNode("n1");
-        administration.attach(new Attachment("proxy", "web", List.of()));
+        administration.attach(new NetworkAttachment("proxy", "web", List.of()));
         administration.join(new JoinRequest(
                 new Secret("T"),
                 List.of(new Endpoint("10.0.0.2", 2377)),
@@ -175,17 +175,17 @@ class DockerSwarmAdministrationTest {
         });
         var api = new DockerApi(docker.client(), DockerApi.READ_TIMEOUT);
         api.command("POST", "/containers/c1/start", null);
-        api.command("POST", "/containers/c1/update", EngineJson.JSON.createObjectNode());
+        api.command("POST", "/containers/c1/update", DockerJson.JSON.createObjectNode());
         assertThat(chunked).containsExactly(false, true);
     }
 
     @Test
     void readsJoinTokensAndFailsIfTheyAreMissing() {
         docker.respond("/swarm", 200, "{\"JoinTokens\":{\"Worker\":\"w\",\"Manager\":\"m\"}}");
-        assertThat(administration.tokens())
+        assertThat(administration.readJoinTokens())
                 .isEqualTo(new ApiReply.Ok<>(new JoinTokens(new Secret("w"), new Secret("m"))));
         docker.respond("/swarm", 200, "{\"ID\":\"c1\"}");
-        assertThat(administration.tokens())
+        assertThat(administration.readJoinTokens())
                 .isInstanceOfSatisfying(
                         ApiReply.Failed.class,
                         failed -> assertThat(failed.fault()).isEqualTo(ConnectionFault.NOT_UNDERSTOOD));
@@ -204,11 +204,11 @@ class DockerSwarmAdministrationTest {
                 "/networks",
                 200,
                 "[{\"Id\":\"n0\",\"Name\":\"ingress\",\"Ingress\":true},{\"Id\":\"n1\",\"Name\":\"back\",\"Ingress\":false}]");
-        assertThat(administration.inventory())
+        assertThat(administration.readInventory())
                 .isInstanceOfSatisfying(
                         ApiReply.Ok.class,
-                        ok -> assertThat(((SwarmObjects) ok.value()).items())
-                                .extracting(SwarmObjects.Item::displayName, SwarmObjects.Item::id)
+                        ok -> assertThat(((SwarmInventory) ok.value()).items())
+                                .extracting(SwarmInventory.Item::displayName, SwarmInventory.Item::id)
                                 .containsExactly(
                                         tuple("service web", "s1"),
                                         tuple("secret password", "x1"),
@@ -220,7 +220,7 @@ class DockerSwarmAdministrationTest {
     @Test
     void changesInventoryOnTokenRotationButNotOnForcedUpdate() {
         List.of("/secrets", "/configs", "/networks", "/nodes").forEach(path -> docker.respond(path, 200, "[]"));
-        ApiReply<SwarmObjects> before = inventoryWith(0, "SWMTKN-old");
+        ApiReply<SwarmInventory> before = inventoryWith(0, "SWMTKN-old");
         assertThat(inventoryWith(1, "SWMTKN-old")).isEqualTo(before);
         assertThat(inventoryWith(0, "SWMTKN-new"))
                 .isNotEqualTo(before)
@@ -228,18 +228,18 @@ class DockerSwarmAdministrationTest {
                 .doesNotContain("SWMTKN");
     }
 
-    private ApiReply<SwarmObjects> inventoryWith(int restarts, String token) {
+    private ApiReply<SwarmInventory> inventoryWith(int restarts, String token) {
         docker.respond(
                 "/services", 200, "[{\"ID\":\"s1\",\"Spec\":{\"TaskTemplate\":{\"ForceUpdate\":" + restarts + "}}}]");
         docker.respond("/swarm", 200, "{\"ID\":\"c1\",\"JoinTokens\":{\"Worker\":\"" + token + "\"}}");
-        return administration.inventory();
+        return administration.readInventory();
     }
 
     @Test
     void failsInventoryIfAnyListFails() {
         docker.respond("/services", 200, "[]");
         docker.respond("/secrets", 500, "{\"message\":\"no leader\"}");
-        assertThat(administration.inventory()).isEqualTo(new ApiReply.Refused<>(500, "no leader"));
+        assertThat(administration.readInventory()).isEqualTo(new ApiReply.Refused<>(500, "no leader"));
     }
 
     @ParameterizedTest

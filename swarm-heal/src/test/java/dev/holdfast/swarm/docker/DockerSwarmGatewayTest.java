@@ -130,13 +130,13 @@ class DockerSwarmGatewayTest {
     @Test
     void reportsResponsesOfOtherServersAsNotUnderstood() {
         docker.respond("/info", 200, "<html>hello</html>");
-        assertThat(poll().fault()).isEqualTo(ConnectionFault.NOT_UNDERSTOOD);
+        assertThat(poll().connectionFault()).isEqualTo(ConnectionFault.NOT_UNDERSTOOD);
         docker.respond("/info", 200, "{}");
-        assertThat(poll().fault()).isEqualTo(ConnectionFault.NOT_UNDERSTOOD);
+        assertThat(poll().connectionFault()).isEqualTo(ConnectionFault.NOT_UNDERSTOOD);
         docker.respond("/info", 200, "");
-        assertThat(poll().fault()).isEqualTo(ConnectionFault.NOT_UNDERSTOOD);
+        assertThat(poll().connectionFault()).isEqualTo(ConnectionFault.NOT_UNDERSTOOD);
         docker.respond("/info", 404, "page not found");
-        assertThat(poll().fault()).isEqualTo(ConnectionFault.NOT_UNDERSTOOD);
+        assertThat(poll().connectionFault()).isEqualTo(ConnectionFault.NOT_UNDERSTOOD);
         assertThat(poll().detail()).contains("404").contains("page not found");
     }
 
@@ -144,10 +144,10 @@ class DockerSwarmGatewayTest {
     void timesOutIfDockerAcceptsButNeverResponds() throws IOException {
         try (ServerSocket unresponsive = new ServerSocket(0, 5, InetAddress.getLoopbackAddress())) {
             DockerSwarmGateway brokenGateway = new DockerSwarmGateway(
-                    new EngineClient(URI.create("tcp://127.0.0.1:" + unresponsive.getLocalPort())),
+                    new DockerClient(URI.create("tcp://127.0.0.1:" + unresponsive.getLocalPort())),
                     Duration.ofMillis(300),
-                    StaleLeaderDetector.unchecked());
-            assertThat(SwarmClassifier.classify(brokenGateway.observe(), 0).fault())
+                    StaleLeaderDetector.disabled());
+            assertThat(SwarmClassifier.classify(brokenGateway.observe(), 0).connectionFault())
                     .isEqualTo(ConnectionFault.NO_ANSWER);
         }
     }
@@ -156,7 +156,7 @@ class DockerSwarmGatewayTest {
     void reportsDockerDownIfConnectionIsClosedAtOnce() throws Exception {
         try (ServerSocket closingServer = new ServerSocket(0, 5, InetAddress.getLoopbackAddress())) {
             DockerSwarmGateway brokenGateway = new DockerSwarmGateway(
-                    new EngineClient(URI.create("tcp://127.0.0.1:" + closingServer.getLocalPort())));
+                    new DockerClient(URI.create("tcp://127.0.0.1:" + closingServer.getLocalPort())));
             Thread.ofVirtual().start(() -> {
                 while (!closingServer.isClosed()) {
                     try {
@@ -174,15 +174,15 @@ class DockerSwarmGatewayTest {
     @Test
     void reportsClosedPortAsNotRunning() {
         docker.stop();
-        assertThat(poll().fault()).isEqualTo(ConnectionFault.NOT_RUNNING);
+        assertThat(poll().connectionFault()).isEqualTo(ConnectionFault.NOT_RUNNING);
     }
 
     @Test
     void reportsMissingSocketAsNotRunning() {
         DockerSwarmGateway brokenGateway =
-                new DockerSwarmGateway(new EngineClient(URI.create("unix://" + directory.resolve("docker.sock"))));
+                new DockerSwarmGateway(new DockerClient(URI.create("unix://" + directory.resolve("docker.sock"))));
         SwarmSnapshot snapshot = SwarmClassifier.classify(brokenGateway.observe(), 0);
-        assertThat(snapshot.fault()).as(snapshot.detail()).isEqualTo(ConnectionFault.NOT_RUNNING);
+        assertThat(snapshot.connectionFault()).as(snapshot.detail()).isEqualTo(ConnectionFault.NOT_RUNNING);
     }
 
     @Test
@@ -191,9 +191,9 @@ class DockerSwarmGatewayTest {
         try (ServerSocketChannel dead = ServerSocketChannel.open(StandardProtocolFamily.UNIX)) {
             dead.bind(UnixDomainSocketAddress.of(socket));
         }
-        DockerSwarmGateway brokenGateway = new DockerSwarmGateway(new EngineClient(URI.create("unix://" + socket)));
+        DockerSwarmGateway brokenGateway = new DockerSwarmGateway(new DockerClient(URI.create("unix://" + socket)));
         SwarmSnapshot snapshot = SwarmClassifier.classify(brokenGateway.observe(), 0);
-        assertThat(snapshot.fault()).as(snapshot.detail()).isEqualTo(ConnectionFault.NOT_RUNNING);
+        assertThat(snapshot.connectionFault()).as(snapshot.detail()).isEqualTo(ConnectionFault.NOT_RUNNING);
     }
 
     @Test

@@ -120,8 +120,8 @@ class RealNetworkTest {
 
     /** Runs the script and returns the outcomes that its probes printed. */
     private static String[] run(String script) throws Exception {
-        assumeTrue(Engine.canRun(), "needs root and network namespaces");
-        return Engine.run(
+        assumeTrue(DockerProcess.canRun(), "needs root and network namespaces");
+        return DockerProcess.run(
                         "unshare",
                         "--net",
                         "--mount",
@@ -147,17 +147,17 @@ class RealNetworkTest {
         public static void main(String[] targets) {
             WitnessProbe witnesses = new NetworkWitnessProbe(LocalAddresses.ofThisHost(), (_, _) -> false);
             TcpManagerProbe managers = new TcpManagerProbe(
-                    host -> witnesses.ask(new Witness.Host(host), null).outcome() == Witness.Outcome.ANSWERED);
+                    host -> witnesses.probe(new Witness.Host(host), null).outcome() == Witness.Outcome.ANSWERED);
             for (String target : targets) {
                 String[] parts = target.split("@", -1);
                 if (parts.length == 2) {
                     Witness witness = Objects.requireNonNull(Witness.parse(parts[0]));
                     System.out.println(witnesses
-                            .ask(witness, InetAddress.ofLiteral(parts[1]))
+                            .probe(witness, InetAddress.ofLiteral(parts[1]))
                             .outcome());
                 } else {
                     System.out.println(
-                            managers.ask(Objects.requireNonNull(Endpoint.parse(target, Endpoint.SWARM_PORT))));
+                            managers.probe(Objects.requireNonNull(Endpoint.parse(target, Endpoint.SWARM_PORT))));
                 }
             }
         }

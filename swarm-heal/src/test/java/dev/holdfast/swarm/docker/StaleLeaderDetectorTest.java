@@ -3,7 +3,7 @@ package dev.holdfast.swarm.docker;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.holdfast.swarm.FakeClock;
-import dev.holdfast.swarm.Swarms;
+import dev.holdfast.swarm.SwarmFixtures;
 import dev.holdfast.swarm.core.cluster.SwarmNode;
 import java.time.Duration;
 import java.util.List;
@@ -31,9 +31,9 @@ class StaleLeaderDetectorTest {
     private boolean pollIsStale(int managers, int leader, int... idleSeconds) {
         clock.advance(Duration.ofSeconds(1));
         idleTimes = IntStream.of(idleSeconds).mapToObj(Duration::ofSeconds).toList();
-        return detector.isStuck(
+        return detector.isStaleLeader(
                 "m1",
-                Swarms.managers(managers, leader).stream()
+                SwarmFixtures.managers(managers, leader).stream()
                         .map(manager -> new SwarmNode(
                                 manager.id(),
                                 "",
@@ -44,7 +44,7 @@ class StaleLeaderDetectorTest {
                                 1,
                                 Set.of(),
                                 manager,
-                                SwarmNode.Traits.NONE))
+                                SwarmNode.Traits.EMPTY))
                         .toList());
     }
 

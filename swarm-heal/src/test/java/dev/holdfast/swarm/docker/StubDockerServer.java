@@ -31,8 +31,8 @@ final class StubDockerServer {
     }
 
     /** Returns a new client of this server. */
-    EngineClient client() {
-        return new EngineClient(
+    DockerClient client() {
+        return new DockerClient(
                 URI.create("tcp://127.0.0.1:" + server.getAddress().getPort()));
     }
 

@@ -2,7 +2,7 @@ package dev.holdfast.swarm.host;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.holdfast.swarm.Swarms;
+import dev.holdfast.swarm.SwarmFixtures;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -23,7 +23,7 @@ class DefaultGatewayTest {
     @Test
     void choosesDefaultRouteWithLowestMetric() {
         assertThat(DefaultGateway.ipv4Default(ROUTES))
-                .contains(new DefaultGateway.DefaultRoute("eth0", Swarms.ip("10.0.0.1")));
+                .contains(new DefaultGateway.DefaultRoute("eth0", SwarmFixtures.ip("10.0.0.1")));
     }
 
     @ParameterizedTest
@@ -45,7 +45,7 @@ class DefaultGatewayTest {
         String zeros = "0".repeat(32);
         String rest = " 00 " + zeros + " 00 %s 00000400 00000001 00000000 00000003 gone0\n";
         assertThat(DefaultGateway.ipv6Default(zeros + rest.formatted("fd000000000000000000000000000001")))
-                .contains(new DefaultGateway.DefaultRoute("gone0", Swarms.ip("fd00::1")));
+                .contains(new DefaultGateway.DefaultRoute("gone0", SwarmFixtures.ip("fd00::1")));
         assertThat(DefaultGateway.ipv6Default(zeros + rest.formatted("fe800000000000000000000000000001")))
                 .isEmpty();
     }

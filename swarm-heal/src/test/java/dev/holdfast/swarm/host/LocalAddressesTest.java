@@ -2,7 +2,7 @@ package dev.holdfast.swarm.host;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.holdfast.swarm.Swarms;
+import dev.holdfast.swarm.SwarmFixtures;
 import java.net.InetAddress;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
@@ -11,20 +11,20 @@ import org.junit.jupiter.api.Test;
 class LocalAddressesTest {
     @Test
     void neverChoosesVirtualAddressAsReplacement() {
-        InetAddress vip = Swarms.ip("10.0.0.70");
-        InetAddress leased = Swarms.ip("10.0.0.99");
+        InetAddress vip = SwarmFixtures.ip("10.0.0.70");
+        InetAddress leased = SwarmFixtures.ip("10.0.0.99");
         LocalAddresses host = new FakeHost(Set.of(vip, leased), vip);
-        assertThat(host.replacementFor(Swarms.ip("10.0.0.1"), Set.of(vip)))
+        assertThat(host.replacementFor(SwarmFixtures.ip("10.0.0.1"), Set.of(vip)))
                 .isEqualTo(new LocalAddresses.Source("eth0", leased));
     }
 
     @Test
     void findsNoReplacementForPresentOrNatAddress() {
-        InetAddress privateAddress = Swarms.ip("10.0.0.7");
+        InetAddress privateAddress = SwarmFixtures.ip("10.0.0.7");
         LocalAddresses host = new FakeHost(Set.of(privateAddress), privateAddress);
         assertThat(host.replacementFor(privateAddress)).isNull();
-        assertThat(host.replacementFor(Swarms.ip("203.0.113.7"))).isNull();
-        assertThat(host.replacementFor(Swarms.ip("192.168.1.7")))
+        assertThat(host.replacementFor(SwarmFixtures.ip("203.0.113.7"))).isNull();
+        assertThat(host.replacementFor(SwarmFixtures.ip("192.168.1.7")))
                 .isEqualTo(new LocalAddresses.Source("eth0", privateAddress));
     }
 

@@ -3,11 +3,11 @@ package dev.holdfast.swarm.host;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIOException;
 
-import dev.holdfast.swarm.MemoryFiles;
-import dev.holdfast.swarm.core.world.Memory;
+import dev.holdfast.swarm.InMemoryStateFolder;
+import dev.holdfast.swarm.core.world.PersistentState;
 import dev.holdfast.swarm.journal.Journal;
 import dev.holdfast.swarm.loop.Reconciler;
-import dev.holdfast.swarm.loop.Rig;
+import dev.holdfast.swarm.loop.ReconcilerFixture;
 import java.io.IOException;
 import java.io.RandomAccessFile;
 import java.nio.file.Files;
@@ -18,19 +18,19 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Tests that {@link StateFolder} restores saved state and rejects corrupt files. A {@link Rig} runs the healer
+ * Tests that {@link StateFolder} restores saved state and rejects corrupt files. A {@link ReconcilerFixture} runs the healer
  * against a fake Swarm to produce realistic state.
  */
 class StateFolderTest {
 
-    private static final String FILE = Reconciler.MEMORY_FILE;
+    private static final String FILE = Reconciler.PERSISTENT_STATE_FILE;
 
     @Test
     void restoresStateAfterRestart(@TempDir Path directory) throws IOException {
-        Rig rig = new Rig(StateFolder.in(directory.resolve("deeper"))).run(60);
-        Memory state = rig.loop.world().memory();
-        assertThat(state.known().managers()).hasSize(2);
-        assertThat(rig.restart().loop.world().memory()).isEqualTo(state);
+        ReconcilerFixture rig = new ReconcilerFixture(StateFolder.in(directory.resolve("deeper"))).runSeconds(60);
+        PersistentState state = rig.reconciler.world().persistentState();
+        assertThat(state.knownManagers().managers()).hasSize(2);
+        assertThat(rig.restart().reconciler.world().persistentState()).isEqualTo(state);
         assertThat(directory.resolve("deeper").toFile().list()).containsOnly(FILE, Journal.FILE, "reserve");
     }
 
@@ -54,15 +54,16 @@ class StateFolderTest {
 
     @Test
     void neverLoadsCorruptedState() throws IOException {
-        MemoryFiles folder = new MemoryFiles();
-        Memory written = new Rig(folder).loop.world().memory();
+        InMemoryStateFolder folder = new InMemoryStateFolder();
+        PersistentState written =
+                new ReconcilerFixture(folder).reconciler.world().persistentState();
         byte[] original = folder.read(FILE);
         Random random = new Random(1);
         int rejected = 0;
         for (int i = 0; i < 5000; i++) {
             folder.replace(FILE, corrupt(original, random));
             try {
-                assertThat(folder.load(FILE, Memory.class)).isEqualTo(written);
+                assertThat(folder.load(FILE, PersistentState.class)).isEqualTo(written);
             } catch (IOException e) {
                 assertThat(e).hasMessage("memory.json is damaged: the checksum is wrong");
                 rejected++;

@@ -2,7 +2,7 @@ package dev.holdfast.swarm.host;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.holdfast.swarm.Swarms;
+import dev.holdfast.swarm.SwarmFixtures;
 import org.junit.jupiter.api.Test;
 
 /** Smoke tests of {@link HostUptime} and {@link LocalAddresses} against the machine that runs the tests. */
@@ -15,6 +15,6 @@ class ThisHostTest {
 
     @Test
     void listsLoopbackAddress() {
-        assertThat(LocalAddresses.ofThisHost().current()).contains(Swarms.ip("127.0.0.1"));
+        assertThat(LocalAddresses.ofThisHost().current()).contains(SwarmFixtures.ip("127.0.0.1"));
     }
 }

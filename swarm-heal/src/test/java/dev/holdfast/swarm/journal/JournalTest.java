@@ -4,16 +4,16 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIOException;
 
 import dev.holdfast.swarm.FakeClock;
-import dev.holdfast.swarm.MemoryFiles;
+import dev.holdfast.swarm.InMemoryStateFolder;
 import dev.holdfast.swarm.core.cluster.SwarmState;
 import dev.holdfast.swarm.core.plan.Action;
-import dev.holdfast.swarm.core.plan.Call;
+import dev.holdfast.swarm.core.plan.Operation;
 import dev.holdfast.swarm.core.plan.Plan;
 import dev.holdfast.swarm.core.plan.Result;
 import dev.holdfast.swarm.core.reason.Reason;
 import dev.holdfast.swarm.core.rules.Rules;
-import dev.holdfast.swarm.core.world.History;
-import dev.holdfast.swarm.core.world.Storage;
+import dev.holdfast.swarm.core.world.ActionHistory;
+import dev.holdfast.swarm.core.world.StorageStatus;
 import dev.holdfast.swarm.host.StateFolder;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -37,7 +37,7 @@ import org.junit.jupiter.api.io.TempDir;
  */
 class JournalTest {
 
-    private static final Plan.Act DEMOTION = new Plan.Act(new Call.Demote("Zürich"), Reason.OLD_ENTRY, "");
+    private static final Plan.Act DEMOTION = new Plan.Act(new Operation.Demote("Zürich"), Reason.OLD_ENTRY, "");
 
     @TempDir
     Path directory;
@@ -46,25 +46,25 @@ class JournalTest {
 
     private Journal openJournal() {
         Journal journal = new Journal(StateFolder.in(directory), clock, _ -> {});
-        journal.check();
+        journal.checkStorage();
         return journal;
     }
 
     /** Returns the executed operations that a restarted agent would read from the journal. */
-    private List<History.Entry> readEntries() {
-        List<History.Entry> entries = new ArrayList<>();
-        new Journal(StateFolder.in(directory), clock, entries::add).check();
-        return new History(entries).of(Action.DEMOTE);
+    private List<ActionHistory.Entry> readEntries() {
+        List<ActionHistory.Entry> entries = new ArrayList<>();
+        new Journal(StateFolder.in(directory), clock, entries::add).checkStorage();
+        return new ActionHistory(entries).executed(Action.DEMOTE);
     }
 
     @Test
     void readsBackFailedAndUnfinishedOperations() throws IOException {
         Journal journal = openJournal();
-        History.Entry begun = journal.begin(1, DEMOTION);
+        ActionHistory.Entry begun = journal.begin(1, DEMOTION);
         clock.advance(Duration.ofSeconds(10));
-        History.Entry failed = journal.end(begun, Result.FAILURE, "no");
-        History.Entry crashed =
-                journal.begin(-2, DEMOTION).end(Result.UNKNOWN, "the agent stopped meanwhile", clock.moment());
+        ActionHistory.Entry failed = journal.end(begun, Result.FAILURE, "no");
+        ActionHistory.Entry crashed =
+                journal.begin(-2, DEMOTION).end(Result.UNKNOWN, "the agent stopped meanwhile", clock.timestamp());
         journal.end(journal.begin(3, DEMOTION), Result.CANCELLED, "");
         clock.advance(Duration.ofSeconds(5));
         assertThat(readEntries()).containsExactly(failed, crashed);
@@ -92,7 +92,7 @@ class JournalTest {
         Journal journal = openJournal();
         IntStream.range(0, 150).parallel().forEach(i -> {
             journal.note("policy", "line " + i);
-            journal.writeNotes();
+            journal.flushNotes();
         });
         assertThat(openJournal().tail(1000)).hasSize(150);
     }
@@ -109,14 +109,14 @@ class JournalTest {
                 {"action":"demote","reason":"old-entry","id":"3","at":"-999999999-01-01T00:00:00Z","call":{"subject":"m"}}
                 \0\0\0
                 """);
-        assertThat(readEntries()).extracting(History.Entry::id).containsExactly(3L);
+        assertThat(readEntries()).extracting(ActionHistory.Entry::id).containsExactly(3L);
     }
 
     @Test
     void treatsEntryFromTheFutureAsJustEnded() throws IOException {
         openJournal().begin(1, DEMOTION);
         clock.setWall(clock.now().minus(Duration.ofDays(1)));
-        assertThat(readEntries().getFirst().ended().nanos()).isEqualTo(clock.nanos());
+        assertThat(readEntries().getFirst().endedAt().nanos()).isEqualTo(clock.nanos());
     }
 
     @Test
@@ -124,9 +124,9 @@ class JournalTest {
         Journal journal = openJournal();
         journal.begin(1, DEMOTION);
         for (int i = 0; i < 40; i++) {
-            journal.decision(
+            journal.noteDecision(
                     Rules.FORCE, new Plan.Refuse(Reason.WITNESS_SILENT, "x".repeat(100_000)), SwarmState.NO_LEADER);
-            journal.writeNotes();
+            journal.flushNotes();
         }
         assertThat(Files.size(directory.resolve(Journal.FILE))).isLessThan(1 << 20);
         assertThat(readEntries()).hasSize(1);
@@ -146,15 +146,15 @@ class JournalTest {
                                 new byte[2 << 20],
                                 StandardOpenOption.CREATE,
                                 StandardOpenOption.APPEND));
-                assertThat(journal.check().state()).isEqualTo(Storage.State.ON_RESERVE);
+                assertThat(journal.checkStorage().state()).isEqualTo(StorageStatus.State.ON_RESERVE);
                 journal.end(journal.begin(i, DEMOTION), Result.SUCCESS, "");
             }
             assertThat(readEntries()).hasSize(100).allMatch(entry -> entry.result() == Result.SUCCESS);
             Files.delete(directory.resolve("log"));
-            assertThat(journal.check()).isEqualTo(Storage.WELL);
+            assertThat(journal.checkStorage()).isEqualTo(StorageStatus.HEALTHY);
 
             runOnDirectory("mount", "-o", "remount,ro");
-            assertThat(journal.check().state()).isEqualTo(Storage.State.UNUSABLE);
+            assertThat(journal.checkStorage().state()).isEqualTo(StorageStatus.State.UNUSABLE);
         } finally {
             runOnDirectory("umount");
         }
@@ -172,13 +172,15 @@ class JournalTest {
     void losesOnlyTheCorruptedLine() throws IOException {
         Random random = new Random(1);
         for (int round = 0; round < 500; round++) {
-            MemoryFiles files = new MemoryFiles();
+            InMemoryStateFolder files = new InMemoryStateFolder();
             Journal journal = new Journal(files, clock, _ -> {});
             for (int id = 0; id < 6; id++) {
                 journal.begin(
                         id,
                         new Plan.Act(
-                                DEMOTION.call(), DEMOTION.reason(), "a \"quoted\" {\"at\": detail}\nof two lines"));
+                                DEMOTION.operation(),
+                                DEMOTION.reason(),
+                                "a \"quoted\" {\"at\": detail}\nof two lines"));
             }
             byte[] content = files.read(Journal.FILE);
             int lineLength = content.length / 6;
@@ -187,8 +189,8 @@ class JournalTest {
             IntStream.range(from, to).forEach(offset -> content[offset] = (byte) random.nextInt(256));
             files.replace(Journal.FILE, content);
             journal.begin(6, DEMOTION);
-            List<History.Entry> entries = new ArrayList<>();
-            new Journal(files, clock, entries::add).check();
+            List<ActionHistory.Entry> entries = new ArrayList<>();
+            new Journal(files, clock, entries::add).checkStorage();
             assertThat(entries).hasSizeBetween(6, 7);
         }
     }
@@ -199,15 +201,15 @@ class JournalTest {
         journal.begin(1, DEMOTION);
         clock.advance(Duration.ofDays(30));
         journal.note("policy", "later");
-        journal.writeNotes();
+        journal.flushNotes();
         clock.setWall(Instant.EPOCH);
-        assertThat(clock.moment().since(readEntries().getFirst().ended())).isEqualTo(Duration.ofDays(30));
+        assertThat(clock.timestamp().since(readEntries().getFirst().endedAt())).isEqualTo(Duration.ofDays(30));
     }
 
     @Test
     void flushesPendingNotesInOneWriteBeforeOperation() throws IOException {
         AtomicInteger writes = new AtomicInteger();
-        Journal journal = new Journal(new MemoryFiles(writes::incrementAndGet), clock, _ -> {});
+        Journal journal = new Journal(new InMemoryStateFolder(writes::incrementAndGet), clock, _ -> {});
         IntStream.range(0, 5).forEach(i -> journal.note("policy", "line " + i));
         journal.begin(1, DEMOTION);
         assertThat(writes).hasValue(2);
@@ -219,9 +221,11 @@ class JournalTest {
         openJournal().begin(1, DEMOTION);
         openJournal().begin(2, DEMOTION);
         Journal journal = openJournal();
-        journal.confirm(readEntries().getFirst());
-        journal.decision(Rules.FORCE, new Plan.Refuse(Reason.WITNESS_SILENT, "x".repeat(1 << 20)), null);
-        journal.writeNotes();
-        assertThat(readEntries()).extracting(History.Entry::result).containsExactly(Result.SUCCESS, Result.UNKNOWN);
+        journal.confirmSuccess(readEntries().getFirst());
+        journal.noteDecision(Rules.FORCE, new Plan.Refuse(Reason.WITNESS_SILENT, "x".repeat(1 << 20)), null);
+        journal.flushNotes();
+        assertThat(readEntries())
+                .extracting(ActionHistory.Entry::result)
+                .containsExactly(Result.SUCCESS, Result.UNKNOWN);
     }
 }

@@ -3,14 +3,14 @@ package dev.holdfast.swarm.journal;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.holdfast.swarm.FakeClock;
-import dev.holdfast.swarm.MemoryFiles;
+import dev.holdfast.swarm.InMemoryStateFolder;
 import dev.holdfast.swarm.core.cluster.Secret;
 import dev.holdfast.swarm.core.plan.Action;
-import dev.holdfast.swarm.core.plan.Call;
+import dev.holdfast.swarm.core.plan.Operation;
 import dev.holdfast.swarm.core.plan.Plan;
 import dev.holdfast.swarm.core.reason.Reason;
-import dev.holdfast.swarm.core.time.Moment;
-import dev.holdfast.swarm.core.world.Memory;
+import dev.holdfast.swarm.core.time.Timestamp;
+import dev.holdfast.swarm.core.world.PersistentState;
 import java.lang.reflect.ParameterizedType;
 import java.lang.reflect.RecordComponent;
 import java.lang.reflect.Type;
@@ -28,23 +28,23 @@ import org.junit.jupiter.params.provider.EnumSource;
 
 /** What is saved comes back, with a value in every component. A new component is tried by itself. */
 class RoundTripTest {
-    private final MemoryFiles files = new MemoryFiles();
+    private final InMemoryStateFolder files = new InMemoryStateFolder();
     private final FakeClock clock = new FakeClock();
 
     @Test
     void theMemory() throws Exception {
-        Object memory = filled(Memory.class);
+        Object memory = filled(PersistentState.class);
         files.save("memory", memory);
-        assertThat(files.load("memory", Memory.class)).isEqualTo(memory);
+        assertThat(files.load("memory", PersistentState.class)).isEqualTo(memory);
     }
 
     @ParameterizedTest
     @EnumSource
     void everyCall(Action action) throws Exception {
-        Call call = (Call) filled(action.callType());
+        Operation call = (Operation) filled(action.operationType());
         new Journal(files, clock, _ -> {}).begin(1, new Plan.Act(call, Reason.ORDERED, ""));
-        List<Call> read = new ArrayList<>();
-        new Journal(files, clock, entry -> read.add(entry.call())).check();
+        List<Operation> read = new ArrayList<>();
+        new Journal(files, clock, entry -> read.add(entry.operation())).checkStorage();
         assertThat(read).containsExactly(call);
     }
 
@@ -57,7 +57,7 @@ class RoundTripTest {
                     : generic.getRawType().equals(Set.class) ? Set.of(first) : List.of(first);
         }
         Class<?> kind = (Class<?>) type;
-        assertThat(kind).isNotIn(Secret.class, Moment.class);
+        assertThat(kind).isNotIn(Secret.class, Timestamp.class);
         if (kind.isRecord()) {
             List<Object> values = new ArrayList<>();
             for (RecordComponent part : kind.getRecordComponents()) {

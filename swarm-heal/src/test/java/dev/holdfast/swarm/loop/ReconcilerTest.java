@@ -5,34 +5,34 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.read.ListAppender;
-import dev.holdfast.swarm.MemoryFiles;
+import dev.holdfast.swarm.InMemoryStateFolder;
+import dev.holdfast.swarm.SwarmFixtures;
 import dev.holdfast.swarm.SwarmHealer;
-import dev.holdfast.swarm.Swarms;
 import dev.holdfast.swarm.core.cluster.ApiReply;
 import dev.holdfast.swarm.core.cluster.ConnectionFault;
-import dev.holdfast.swarm.core.cluster.Daemon;
-import dev.holdfast.swarm.core.cluster.EngineReplies;
+import dev.holdfast.swarm.core.cluster.DaemonInfo;
+import dev.holdfast.swarm.core.cluster.DockerReplies;
 import dev.holdfast.swarm.core.cluster.ForceRequest;
 import dev.holdfast.swarm.core.cluster.SwarmService;
 import dev.holdfast.swarm.core.cluster.SwarmState;
 import dev.holdfast.swarm.core.cluster.SwarmTask;
 import dev.holdfast.swarm.core.config.HealMode;
-import dev.holdfast.swarm.core.finding.Code;
 import dev.holdfast.swarm.core.finding.Finding;
+import dev.holdfast.swarm.core.finding.FindingCode;
 import dev.holdfast.swarm.core.finding.Findings;
 import dev.holdfast.swarm.core.force.Diagnosis;
 import dev.holdfast.swarm.core.gate.Gate;
-import dev.holdfast.swarm.core.peer.Serving;
-import dev.holdfast.swarm.core.plan.Call;
+import dev.holdfast.swarm.core.peer.AddressReport;
+import dev.holdfast.swarm.core.plan.Operation;
 import dev.holdfast.swarm.core.plan.Plan;
 import dev.holdfast.swarm.core.plan.Result;
 import dev.holdfast.swarm.core.reason.Reason;
 import dev.holdfast.swarm.core.rules.Rules;
-import dev.holdfast.swarm.core.time.Moment;
 import dev.holdfast.swarm.core.time.Timed;
-import dev.holdfast.swarm.core.world.Engine;
+import dev.holdfast.swarm.core.time.Timestamp;
+import dev.holdfast.swarm.core.world.DockerState;
 import dev.holdfast.swarm.core.world.Observation;
-import dev.holdfast.swarm.core.world.Question;
+import dev.holdfast.swarm.core.world.Query;
 import dev.holdfast.swarm.host.HealClock;
 import dev.holdfast.swarm.host.LocalAddresses;
 import dev.holdfast.swarm.host.StateFolder;
@@ -65,15 +65,15 @@ import org.slf4j.LoggerFactory;
 /**
  * Tests the path from a rule's plan to the Docker call, including crashes, slow disks and failing sensors. The
  * example action is the "force" ({@code docker swarm init --force-new-cluster}), which the agent runs once the
- * Swarm has had no leader for the hold time of 30 s. See {@link Rig} for the initial cluster.
+ * Swarm has had no leader for the hold time of 30 s. See {@link ReconcilerFixture} for the initial cluster.
  */
 class ReconcilerTest {
 
-    private MemoryFiles.Sync onWrite = () -> {};
-    private final Rig fixture = new Rig(new MemoryFiles(() -> onWrite.run()));
+    private InMemoryStateFolder.Sync onWrite = () -> {};
+    private final ReconcilerFixture fixture = new ReconcilerFixture(new InMemoryStateFolder(() -> onWrite.run()));
 
     private String journalText() {
-        return new String(((MemoryFiles) fixture.folder).read(Journal.FILE), StandardCharsets.UTF_8);
+        return new String(((InMemoryStateFolder) fixture.folder).read(Journal.FILE), StandardCharsets.UTF_8);
     }
 
     private void afterForceIsJournaled(Runnable event) {
@@ -97,10 +97,12 @@ class ReconcilerTest {
     void forcesOnceAndJournalsBeforeCallingDocker() {
         whenDockerReceivesForce(
                 () -> assertThat(journalText()).contains("\"reason\":\"hold\"", "\"event\":\"attempt\"", "host2"));
-        fixture.loseLeader().run(600);
-        assertThat(fixture.forced).containsExactly(new ForceRequest(Swarms.ip("10.0.0.1"), 2377, Swarms.CLUSTER));
-        assertThat(fixture.heard).containsSubsequence("wait hold", "force quorum-lost", "nothing-to-do has-leader");
-        assertThat(fixture.restart().run(1).results()).containsExactly(Result.SUCCESS);
+        fixture.loseLeader().runSeconds(600);
+        assertThat(fixture.forceRequests)
+                .containsExactly(new ForceRequest(SwarmFixtures.ip("10.0.0.1"), 2377, SwarmFixtures.CLUSTER));
+        assertThat(fixture.forceDecisions)
+                .containsSubsequence("wait hold", "force quorum-lost", "nothing-to-do has-leader");
+        assertThat(fixture.restart().runSeconds(1).forceResults()).containsExactly(Result.SUCCESS);
     }
 
     enum LateEvent {
@@ -118,17 +120,19 @@ class ReconcilerTest {
             switch (event) {
                 case MASTERSHIP_LOST -> fixture.master(false);
                 case POLICY_SET_TO_OBSERVE ->
-                    fixture.loop.tell(new Observation.Configured(Rig.config(HealMode.OBSERVE)));
-                case ELECTION_STARTED -> fixture.onProbe = () -> fixture.engine = () -> Swarms.electing(2);
-                case MANAGER_RETURNED -> fixture.answering.add(Swarms.endpoint(2));
+                    fixture.reconciler.submit(
+                            new Observation.ConfigReloaded(ReconcilerFixture.config(HealMode.OBSERVE)));
+                case ELECTION_STARTED ->
+                    fixture.onWitnessProbe = () -> fixture.dockerReplies = () -> SwarmFixtures.electing(2);
+                case MANAGER_RETURNED -> fixture.reachableEndpoints.add(SwarmFixtures.endpoint(2));
                 case AGENT_STOPPED -> Thread.currentThread().interrupt();
             }
         });
-        fixture.loseLeader().run(300);
+        fixture.loseLeader().runSeconds(300);
         assertThat(Thread.interrupted()).isEqualTo(event == LateEvent.AGENT_STOPPED);
-        assertThat(fixture.forced).isEmpty();
+        assertThat(fixture.forceRequests).isEmpty();
         assertThat(journalText()).contains("\"result\":\"cancelled\"");
-        assertThat(fixture.restart().run(1).results()).isEmpty();
+        assertThat(fixture.restart().runSeconds(1).forceResults()).isEmpty();
     }
 
     enum ForceReply {
@@ -141,44 +145,45 @@ class ReconcilerTest {
     @CsvSource({"TIMEOUT, 0, 1, SUCCESS", "EXCEPTION, 0, 1, SUCCESS", "OK, 40, 1, SUCCESS", "OK, 0, 2, FAILURE"})
     void judgesForceByResultingLeaderNotByReply(ForceReply reply, int electionSeconds, int leader, Result expected) {
         fixture.onForce = _ -> {
-            Moment ready = fixture.clock.moment().plus(Duration.ofSeconds(electionSeconds));
-            fixture.engine = () ->
-                    fixture.clock.moment().isBefore(ready) ? Swarms.electing(2) : Swarms.hasLeader(leader, leader);
+            Timestamp ready = fixture.clock.timestamp().plus(Duration.ofSeconds(electionSeconds));
+            fixture.dockerReplies = () -> fixture.clock.timestamp().isBefore(ready)
+                    ? SwarmFixtures.electing(2)
+                    : SwarmFixtures.hasLeader(leader, leader);
             return switch (reply) {
                 case TIMEOUT -> new ApiReply.Failed<>(ConnectionFault.NO_ANSWER, "Read timed out");
                 case EXCEPTION -> throw new IllegalStateException("connection reset");
                 case OK -> new ApiReply.Ok<>("m1");
             };
         };
-        assertThat(fixture.loseLeader().run(600).results()).containsExactly(expected);
+        assertThat(fixture.loseLeader().runSeconds(600).forceResults()).containsExactly(expected);
     }
 
     /** A write to an SD card can take seconds, and so can a poll of a Docker daemon without a quorum. */
     @ParameterizedTest
     @CsvSource({"0, 0, 0", "3, 0, 0", "10, 0, 0", "0, 7, 0", "0, 6, 4"})
     void forcesOnFreshPollEvenOnSlowHost(int writeSeconds, int pollSeconds, int probeSeconds) {
-        List<Moment> polls = new ArrayList<>();
+        List<Timestamp> polls = new ArrayList<>();
         onWrite = () -> fixture.clock.advance(Duration.ofSeconds(writeSeconds));
-        fixture.onProbe = () -> fixture.clock.advance(Duration.ofSeconds(probeSeconds));
-        fixture.engine = () -> {
+        fixture.onWitnessProbe = () -> fixture.clock.advance(Duration.ofSeconds(probeSeconds));
+        fixture.dockerReplies = () -> {
             fixture.clock.advance(Duration.ofSeconds(pollSeconds));
-            polls.add(fixture.clock.moment());
-            return Swarms.noLeader(2);
+            polls.add(fixture.clock.timestamp());
+            return SwarmFixtures.noLeader(2);
         };
-        whenDockerReceivesForce(
-                () -> assertThat(fixture.clock.moment().since(polls.getLast())).isLessThan(Gate.LAST_LOOK));
-        assertThat(fixture.master(true).run(600).forced).hasSize(1);
+        whenDockerReceivesForce(() ->
+                assertThat(fixture.clock.timestamp().since(polls.getLast())).isLessThan(Gate.FINAL_CHECK_MAX_AGE));
+        assertThat(fixture.master(true).runSeconds(600).forceRequests).hasSize(1);
     }
 
     @Test
     void backsOffWhenFinalCheckIsAlwaysTooSlow() {
-        fixture.onProbe = () -> fixture.clock.advance(
-                Duration.ofSeconds(fixture.loop.world().history().running().isPresent() ? 7 : 0));
-        fixture.engine = () -> {
-            fixture.onProbe.run();
-            return Swarms.noLeader(2);
+        fixture.onWitnessProbe = () -> fixture.clock.advance(Duration.ofSeconds(
+                fixture.reconciler.world().history().running().isPresent() ? 7 : 0));
+        fixture.dockerReplies = () -> {
+            fixture.onWitnessProbe.run();
+            return SwarmFixtures.noLeader(2);
         };
-        assertThat(fixture.master(true).run(600).forced).isEmpty();
+        assertThat(fixture.master(true).runSeconds(600).forceRequests).isEmpty();
         assertThat(journalText()).contains("stale-evidence");
         assertThat(journalText().lines()).hasSizeLessThan(100);
     }
@@ -189,11 +194,11 @@ class ReconcilerTest {
             throw new InternalError("the agent is killed");
         };
         for (int i = 0; i < 3; i++) {
-            assertThatThrownBy(() -> fixture.loseLeader().run(180)).isInstanceOf(InternalError.class);
+            assertThatThrownBy(() -> fixture.loseLeader().runSeconds(180)).isInstanceOf(InternalError.class);
             fixture.restart();
         }
-        assertThat(fixture.loseLeader().run(300).forced).hasSize(3);
-        assertThat(fixture.plan().reason()).isEqualTo(Reason.COOLDOWN);
+        assertThat(fixture.loseLeader().runSeconds(300).forceRequests).hasSize(3);
+        assertThat(fixture.forcePlan().reason()).isEqualTo(Reason.COOLDOWN);
     }
 
     @Test
@@ -201,79 +206,83 @@ class ReconcilerTest {
         onWrite = () -> {
             throw new IOException("Input/output error");
         };
-        assertThat(fixture.loseLeader().run(600).forced).isEmpty();
-        assertThat(fixture.plan().reason()).isEqualTo(Reason.STATE_NOT_SAVED);
+        assertThat(fixture.loseLeader().runSeconds(600).forceRequests).isEmpty();
+        assertThat(fixture.forcePlan().reason()).isEqualTo(Reason.STATE_NOT_SAVED);
         onWrite = () -> {};
-        assertThat(fixture.run(60).forced).hasSize(1);
+        assertThat(fixture.runSeconds(60).forceRequests).hasSize(1);
     }
 
     @Test
     void doesNotForceIfJournalIsUnreadable(@TempDir Path folder) throws IOException {
         Files.createDirectories(folder.resolve(Journal.FILE + ".1"));
-        Rig other = new Rig(StateFolder.in(folder)).loseLeader().run(600);
-        assertThat(other.forced).isEmpty();
-        assertThat(other.plan().reason()).isEqualTo(Reason.STATE_NOT_SAVED);
+        ReconcilerFixture other =
+                new ReconcilerFixture(StateFolder.in(folder)).loseLeader().runSeconds(600);
+        assertThat(other.forceRequests).isEmpty();
+        assertThat(other.forcePlan().reason()).isEqualTo(Reason.STATE_NOT_SAVED);
     }
 
     @Test
     void onlyReportsForceUntilPolicyLeavesObserve() {
-        fixture.loop.tell(new Observation.Configured(Rig.config(HealMode.OBSERVE)));
-        assertThat(fixture.loseLeader().run(3600).forced).isEmpty();
-        assertThat(fixture.plan().kind()).isEqualTo("would-force");
-        fixture.loop.tell(new Observation.Configured(Rig.config(HealMode.GUARDED)));
-        assertThat(fixture.run(10).forced).hasSize(1);
+        fixture.reconciler.submit(new Observation.ConfigReloaded(ReconcilerFixture.config(HealMode.OBSERVE)));
+        assertThat(fixture.loseLeader().runSeconds(3600).forceRequests).isEmpty();
+        assertThat(fixture.forcePlan().kind()).isEqualTo("would-force");
+        fixture.reconciler.submit(new Observation.ConfigReloaded(ReconcilerFixture.config(HealMode.GUARDED)));
+        assertThat(fixture.runSeconds(10).forceRequests).hasSize(1);
     }
 
     @Test
     void retriesFailingSensorAtNormalIntervalAndStillHeals() {
         AtomicInteger queryCount = new AtomicInteger();
-        fixture.run(120).methods.put("services", _ -> {
+        fixture.runSeconds(120).stubs.put("services", _ -> {
             throw new IllegalStateException("sensor " + queryCount.incrementAndGet());
         });
-        fixture.run(60);
+        fixture.runSeconds(60);
         assertThat(queryCount).hasValueBetween(1, 10);
-        assertThat(fixture.loseLeader().run(60).forced).hasSize(1);
+        assertThat(fixture.loseLeader().runSeconds(60).forceRequests).hasSize(1);
     }
 
     @Test
     void writesNothingWhenIdleAndPollsImmediatelyOnEvent() {
-        fixture.master(true).run(300);
+        fixture.master(true).runSeconds(300);
         AtomicInteger writes = new AtomicInteger();
         onWrite = writes::incrementAndGet;
-        fixture.run(3600);
+        fixture.runSeconds(3600);
         assertThat(writes).hasValue(0);
 
-        fixture.engine = Swarms::down;
-        Moment stopped = fixture.clock.moment();
-        fixture.loop.tell(new Observation.Changed(Question.Change.ENGINE, stopped));
-        Timed<Engine.Reading> poll = fixture.run(1).loop.world().engine().poll();
+        fixture.dockerReplies = SwarmFixtures::dockerDown;
+        Timestamp stopped = fixture.clock.timestamp();
+        fixture.reconciler.submit(new Observation.DockerEvent(Query.EventType.DAEMON, stopped));
+        Timed<DockerState.PollResult> poll =
+                fixture.runSeconds(1).reconciler.world().docker().lastPoll();
         assertThat(poll.value().snapshot().state()).isEqualTo(SwarmState.DOCKER_DOWN);
-        assertThat(poll.since().since(stopped)).isLessThan(Duration.ofMillis(100));
+        assertThat(poll.unchangedSince().since(stopped)).isLessThan(Duration.ofMillis(100));
     }
 
     @Test
     void keepsRunningOnRealThreadsDespiteHangingSensorAndFailingListener() {
-        fixture.methods.put("services", _ -> {
+        fixture.stubs.put("services", _ -> {
             while (!Thread.currentThread().isInterrupted()) {
                 LockSupport.park();
             }
-            return new ApiReply.NotAsked<>();
+            return new ApiReply.NotSent<>();
         });
         HealListener failing = new HealListener() {
             @Override
-            public void decided(Rules rule, Plan plan) {
+            public void onPlanChanged(Rules rule, Plan plan) {
                 throw new IllegalStateException("listener");
             }
         };
         try (SwarmHealer healer = new SwarmHealer(
-                fixture.loop.world().settings(), threads -> fixture.ports(HealClock.system(), threads), failing)) {
+                fixture.reconciler.world().settings(),
+                threads -> fixture.environment(HealClock.system(), threads),
+                failing)) {
             Awaitility.await()
                     .atMost(Duration.ofSeconds(30))
-                    .until(() -> healer.loop().world().engine().is(SwarmState.HAS_LEADER));
-            fixture.engine = Swarms::down;
+                    .until(() -> healer.reconciler().world().docker().is(SwarmState.HAS_LEADER));
+            fixture.dockerReplies = SwarmFixtures::dockerDown;
             Awaitility.await()
                     .atMost(Duration.ofSeconds(30))
-                    .until(() -> healer.loop().world().engine().is(SwarmState.DOCKER_DOWN));
+                    .until(() -> healer.reconciler().world().docker().is(SwarmState.DOCKER_DOWN));
         }
         Awaitility.await()
                 .until(() -> Thread.getAllStackTraces().keySet().stream()
@@ -287,12 +296,12 @@ class ReconcilerTest {
         Duration pollDelays = Duration.ofSeconds(3);
         // Three probes may add to the delay, including the probe of the final check.
         Duration maxDelay = hold.plus(pollDelays).plus(probeTime.multipliedBy(3));
-        fixture.master(true).run(10);
-        fixture.onProbe = () -> fixture.clock.advance(probeTime);
-        Moment lostAt = fixture.clock.moment();
+        fixture.master(true).runSeconds(10);
+        fixture.onWitnessProbe = () -> fixture.clock.advance(probeTime);
+        Timestamp lostAt = fixture.clock.timestamp();
         whenDockerReceivesForce(
-                () -> assertThat(fixture.clock.moment().since(lostAt)).isLessThanOrEqualTo(maxDelay));
-        assertThat(fixture.loseLeader().run(120).forced).hasSize(1);
+                () -> assertThat(fixture.clock.timestamp().since(lostAt)).isLessThanOrEqualTo(maxDelay));
+        assertThat(fixture.loseLeader().runSeconds(120).forceRequests).hasSize(1);
     }
 
     /** Kills the agent at its first write, then at its second, and so on, until a heal completes undisturbed. */
@@ -303,24 +312,24 @@ class ReconcilerTest {
         boolean killed = true;
         while (killed) {
             AtomicInteger writesUntilCrash = new AtomicInteger();
-            Rig host = new Rig(crashingFolder(writesUntilCrash, writeReachesDisk));
+            ReconcilerFixture host = new ReconcilerFixture(crashingFolder(writesUntilCrash, writeReachesDisk));
             writesUntilCrash.set(kills + 1);
             try {
-                host.loseLeader().run(60);
+                host.loseLeader().runSeconds(60);
                 killed = false;
             } catch (InternalError e) {
                 kills++;
-                host.restart().master(true).run(100);
+                host.restart().master(true).runSeconds(100);
             }
-            assertThat(host.forced).as("write %d", kills).hasSize(1);
-            assertThat(host.results()).as("write %d", kills).containsOnlyOnce(Result.SUCCESS);
+            assertThat(host.forceRequests).as("write %d", kills).hasSize(1);
+            assertThat(host.forceResults()).as("write %d", kills).containsOnlyOnce(Result.SUCCESS);
         }
         assertThat(kills).isGreaterThan(5);
     }
 
     /** Returns a folder that kills the agent during the write that counts {@code writesUntilCrash} down to zero. */
     private static StateFolder crashingFolder(AtomicInteger writesUntilCrash, boolean writeReachesDisk) {
-        MemoryFiles files = new MemoryFiles();
+        InMemoryStateFolder files = new InMemoryStateFolder();
         InvocationHandler handler = (proxy, method, arguments) -> {
             if (Set.of("append", "replace").contains(method.getName()) && writesUntilCrash.decrementAndGet() == 0) {
                 if (writeReachesDisk) {
@@ -341,18 +350,19 @@ class ReconcilerTest {
         fixture.addresses = new LocalAddresses() {
             @Override
             public Set<InetAddress> current() {
-                return Set.of(Swarms.ip("10.0.0.99"));
+                return Set.of(SwarmFixtures.ip("10.0.0.99"));
             }
 
             @Override
             public Source sourceFor(InetAddress other) {
-                return new Source("eth0", Swarms.ip("10.0.0.99"));
+                return new Source("eth0", SwarmFixtures.ip("10.0.0.99"));
             }
         };
-        var info = new EngineReplies.EngineInfo("active", true, "m1", "10.0.0.99", "", List.of(), Swarms.CLUSTER);
-        fixture.engine = () -> new EngineReplies(
-                new ApiReply.Ok<>(info), Swarms.hasLeader(1, 1).nodes());
-        assertThat(Diagnosis.of(fixture.restart().run(30).loop.world()).reason())
+        var info = new DockerReplies.SwarmInfo("active", true, "m1", "10.0.0.99", "", List.of(), SwarmFixtures.CLUSTER);
+        fixture.dockerReplies = () -> new DockerReplies(
+                new ApiReply.Ok<>(info), SwarmFixtures.hasLeader(1, 1).nodes());
+        assertThat(Diagnosis.of(fixture.restart().runSeconds(30).reconciler.world())
+                        .reason())
                 .isEqualTo(Reason.ADDRESS_CHANGED);
     }
 
@@ -375,22 +385,22 @@ class ReconcilerTest {
     @CsvSource({"false, 0", "true, 2"})
     void warnsAboutMissingDockerOrSwarmOnlyIfHostWasInSwarm(boolean wasInSwarm, int expectedWarnings) {
         if (!wasInSwarm) {
-            fixture.folder = new MemoryFiles();
+            fixture.folder = new InMemoryStateFolder();
         }
-        List<String> warnings = captureWarnings(Decisions.class, () -> {
-            fixture.engine = Swarms::down;
-            fixture.restart().master(true).run(10);
-            fixture.engine = Swarms::inactive;
-            fixture.run(10);
+        List<String> warnings = captureWarnings(DecisionLog.class, () -> {
+            fixture.dockerReplies = SwarmFixtures::dockerDown;
+            fixture.restart().master(true).runSeconds(10);
+            fixture.dockerReplies = SwarmFixtures::inactive;
+            fixture.runSeconds(10);
         });
         assertThat(warnings).hasSize(expectedWarnings);
     }
 
     @Test
     void journalsEndOfHealOnceAndReportsMissingRestartCommand() {
-        fixture.methods.put("daemon", _ -> new ApiReply.Ok<>(new Daemon("first", null)));
+        fixture.stubs.put("daemon", _ -> new ApiReply.Ok<>(new DaemonInfo("first", null)));
 
-        fixture.loseLeader().run(150).restart().run(10);
+        fixture.loseLeader().runSeconds(150).restart().runSeconds(10);
         assertThat(journalText()).containsOnlyOnce("quorum healed").contains("cannot-restart");
     }
 
@@ -398,17 +408,17 @@ class ReconcilerTest {
     @Test
     void doesNotDelayNextQueryAfterOverlappingRuns() {
         AtomicInteger queryCount = new AtomicInteger();
-        fixture.methods.put("services", _ -> {
+        fixture.stubs.put("services", _ -> {
             if (queryCount.incrementAndGet() == 1) {
                 fixture.clock.advance(Duration.ofMillis(1));
-                fixture.loop.ask(new Question.Services());
+                fixture.reconciler.query(new Query.ListServices());
                 fixture.clock.advance(Duration.ofMillis(1));
             }
             return new ApiReply.Ok<>(List.of());
         });
         for (int event = 0; event < 2; event++) {
-            fixture.loop.tell(new Observation.Changed(Question.Change.SERVICE, fixture.clock.moment()));
-            fixture.run(1);
+            fixture.reconciler.submit(new Observation.DockerEvent(Query.EventType.SERVICE, fixture.clock.timestamp()));
+            fixture.runSeconds(1);
         }
         assertThat(queryCount).hasValue(3);
     }
@@ -418,45 +428,46 @@ class ReconcilerTest {
         var db = new SwarmService(
                 "db", "db", 1, Map.of(), List.of(), 1, false, true, false, SwarmService.Template.of(List.of()));
         var task = new SwarmTask("t", "db", "m1", 1, "running", "running", "", Instant.EPOCH, Map.of());
-        fixture.methods.put("services", _ -> new ApiReply.Ok<>(List.of(db)));
-        fixture.methods.put("tasks", _ -> new ApiReply.Ok<>(List.of(task)));
+        fixture.stubs.put("services", _ -> new ApiReply.Ok<>(List.of(db)));
+        fixture.stubs.put("tasks", _ -> new ApiReply.Ok<>(List.of(task)));
     }
 
     @Test
     void doesNotForceUntilRequiredPinWatchdogStarts() {
         deployDatabase();
-        var original = fixture.methods.put("startPinWatchdog", _ -> {
+        var original = fixture.stubs.put("startPinWatchdog", _ -> {
             throw new IllegalStateException("no memory");
         });
-        fixture.run(20).loseLeader().run(120);
-        assertThat(fixture.forced).isEmpty();
-        assertThat(fixture.loop.world().history().entries().getLast()).satisfies(force -> {
+        fixture.runSeconds(20).loseLeader().runSeconds(120);
+        assertThat(fixture.forceRequests).isEmpty();
+        assertThat(fixture.reconciler.world().history().entries().getLast()).satisfies(force -> {
             assertThat(force.result()).isEqualTo(Result.CANCELLED);
-            assertThat(force.answer()).contains("no-pin-watchdog");
+            assertThat(force.message()).contains("no-pin-watchdog");
         });
-        fixture.methods.put("startPinWatchdog", original);
-        whenDockerReceivesForce(() -> assertThat(fixture.watched).containsExactly(new Call.Tie("db", "db", "host1")));
-        assertThat(fixture.run(60).forced).hasSize(1);
+        fixture.stubs.put("startPinWatchdog", original);
+        whenDockerReceivesForce(
+                () -> assertThat(fixture.watchdogPins).containsExactly(new Operation.ServicePin("db", "db", "host1")));
+        assertThat(fixture.runSeconds(60).forceRequests).hasSize(1);
     }
 
     @Test
     void pinsImmediatelyAfterForceEvenIfRegularPollHangs() {
         deployDatabase();
-        List<Moment> callTimes = new ArrayList<>();
-        fixture.methods.put("pin", _ -> {
-            callTimes.add(fixture.clock.moment());
+        List<Timestamp> callTimes = new ArrayList<>();
+        fixture.stubs.put("pin", _ -> {
+            callTimes.add(fixture.clock.timestamp());
             return new ApiReply.Ok<>("");
         });
-        fixture.methods.put("observe", _ -> {
+        fixture.stubs.put("observe", _ -> {
             fixture.clock.advance(Duration.ofMillis(1));
-            return fixture.engine.get();
+            return fixture.dockerReplies.get();
         });
         whenDockerReceivesForce(() -> {
             fixture.clock.advance(Duration.ofSeconds(9));
-            fixture.hang();
-            callTimes.add(fixture.clock.moment());
+            fixture.runRoundWithHangingQueries();
+            callTimes.add(fixture.clock.timestamp());
         });
-        fixture.run(20).loseLeader().run(60);
+        fixture.runSeconds(20).loseLeader().runSeconds(60);
         assertThat(callTimes).hasSize(2);
         assertThat(callTimes.getLast().since(callTimes.getFirst())).isLessThan(Duration.ofMillis(100));
     }
@@ -472,18 +483,27 @@ class ReconcilerTest {
     @EnumSource
     void healsAndReportsFindingsDespiteExceptionInOnePart(FailingPart part) {
         List<String> errors = new ArrayList<>();
-        fixture.onBug = errors::add;
+        fixture.onError = errors::add;
         switch (part) {
-            case RULE -> fixture.methods.put("linksDown", _ -> Collections.singletonMap(1, null));
+            case RULE -> fixture.stubs.put("linksDown", _ -> Collections.singletonMap(1, null));
             case ADDRESS_POLICY ->
-                fixture.loop.tell(new Observation.Routers(
-                        "a", List.of(new Serving.Router(null, Serving.Kind.CONFIGURED, Serving.Part.HOLDS, null))));
-            case WORLD_UPDATE -> whenDockerReceivesForce(() -> fixture.loop.tell(new Observation.Recorded(null)));
+                fixture.reconciler.submit(new Observation.RoutersChanged(
+                        "a",
+                        List.of(new AddressReport.Router(
+                                null, AddressReport.Kind.CONFIGURED, AddressReport.ElectionRole.HOLDER, null))));
+            case WORLD_UPDATE ->
+                whenDockerReceivesForce(() -> fixture.reconciler.submit(new Observation.ActionRecorded(null)));
         }
-        assertThat(Findings.of(fixture.run(40).loseLeader().run(10).loop.round(), "a"))
+        assertThat(Findings.of(
+                        fixture.runSeconds(40)
+                                .loseLeader()
+                                .runSeconds(10)
+                                .reconciler
+                                .currentRound(),
+                        "a"))
                 .extracting(Finding::code)
-                .contains(Code.SWARM_NO_LEADER);
-        assertThat(fixture.run(30).results()).containsExactly(Result.SUCCESS);
+                .contains(FindingCode.SWARM_NO_LEADER);
+        assertThat(fixture.runSeconds(30).forceResults()).containsExactly(Result.SUCCESS);
         assertThat(errors).isNotEmpty();
     }
 }

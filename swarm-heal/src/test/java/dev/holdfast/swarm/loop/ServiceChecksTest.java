@@ -2,8 +2,8 @@ package dev.holdfast.swarm.loop;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.holdfast.swarm.MemoryFiles;
-import dev.holdfast.swarm.Swarms;
+import dev.holdfast.swarm.InMemoryStateFolder;
+import dev.holdfast.swarm.SwarmFixtures;
 import dev.holdfast.swarm.core.cluster.ApiReply;
 import dev.holdfast.swarm.core.cluster.Endpoint;
 import dev.holdfast.swarm.core.cluster.SwarmService;
@@ -11,7 +11,7 @@ import dev.holdfast.swarm.core.cluster.SwarmTask;
 import dev.holdfast.swarm.core.cluster.TaskContainer;
 import dev.holdfast.swarm.core.services.ServiceHealth;
 import dev.holdfast.swarm.core.world.Observation;
-import dev.holdfast.swarm.core.world.Question;
+import dev.holdfast.swarm.core.world.Query;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
@@ -21,12 +21,12 @@ import org.junit.jupiter.api.Test;
 /** Tests the periodic service checks in the real {@link Reconciler}, with one service that runs on this host. */
 class ServiceChecksTest {
 
-    private final Rig fixture = new Rig(new MemoryFiles());
+    private final ReconcilerFixture fixture = new ReconcilerFixture(new InMemoryStateFolder());
     private int checkCount;
 
     @BeforeEach
     void deployServiceOnThisHost() {
-        fixture.answering.add(new Endpoint("10.0.0.2", Endpoint.GOSSIP_PORT));
+        fixture.reachableEndpoints.add(new Endpoint("10.0.0.2", Endpoint.GOSSIP_PORT));
         stubList(
                 "services",
                 new SwarmService(
@@ -45,11 +45,11 @@ class ServiceChecksTest {
                 new SwarmTask("t1", "web", "m1", 1, "running", "running", "", Instant.EPOCH, Map.of("n", "10.0.1.3")));
         stubContainer(/* paused= */ false);
         // Each service check calls this method exactly once.
-        fixture.methods.put("checkStandalone", _ -> {
+        fixture.stubs.put("checkStandalone", _ -> {
             checkCount++;
             return List.of();
         });
-        fixture.run(70);
+        fixture.runSeconds(70);
         checkCount = 0;
     }
 
@@ -58,23 +58,25 @@ class ServiceChecksTest {
     }
 
     private void stubList(String method, Object item) {
-        fixture.methods.put(method, _ -> new ApiReply.Ok<>(List.of(item)));
+        fixture.stubs.put(method, _ -> new ApiReply.Ok<>(List.of(item)));
     }
 
     @Test
     void checksEveryTenMinutesAndAfterNodesChange() {
-        fixture.run(3600);
+        fixture.runSeconds(3600);
         assertThat(checkCount).isEqualTo(6);
-        fixture.engine = () -> Swarms.hasLeader(1, 1);
-        fixture.run(30);
+        fixture.dockerReplies = () -> SwarmFixtures.hasLeader(1, 1);
+        fixture.runSeconds(30);
         assertThat(checkCount).isEqualTo(7);
     }
 
     @Test
     void reportsPausedContainerAsFault() {
         stubContainer(/* paused= */ true);
-        fixture.loop.tell(new Observation.Changed(Question.Change.CONTAINER, fixture.clock.moment()));
-        assertThat(ServiceHealth.of(fixture.run(10).loop.world()).orElseThrow().text())
+        fixture.reconciler.submit(new Observation.DockerEvent(Query.EventType.CONTAINER, fixture.clock.timestamp()));
+        assertThat(ServiceHealth.of(fixture.runSeconds(10).reconciler.world())
+                        .orElseThrow()
+                        .text())
                 .contains("docker unpause c1");
     }
 }

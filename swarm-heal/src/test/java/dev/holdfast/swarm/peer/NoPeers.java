@@ -3,18 +3,18 @@ package dev.holdfast.swarm.peer;
 import dev.holdfast.swarm.api.Peers;
 import dev.holdfast.swarm.core.peer.PeerReply;
 import dev.holdfast.swarm.core.peer.PeerRequest;
-import dev.holdfast.swarm.core.world.Hosts;
+import dev.holdfast.swarm.core.world.KnownPeers;
 import java.time.Duration;
 
 /** The {@link Peers} of an agent without a peer channel: no peers are known, and every request fails. */
 public class NoPeers implements Peers {
-    public static final Peers NONE = new NoPeers();
+    public static final Peers INSTANCE = new NoPeers();
 
     protected NoPeers() {}
 
     @Override
-    public Hosts hosts() {
-        return Hosts.NONE;
+    public KnownPeers hosts() {
+        return KnownPeers.DISABLED;
     }
 
     @Override

@@ -3,7 +3,7 @@ package dev.holdfast.swarm.probe;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.holdfast.swarm.core.cluster.Endpoint;
-import dev.holdfast.swarm.core.cluster.Reach;
+import dev.holdfast.swarm.core.cluster.ProbeOutcome;
 import dev.holdfast.swarm.probe.ManagerProbe.TcpManagerProbe;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -21,9 +21,9 @@ class ManagerProbeTest {
         int port;
         try (ServerSocket server = new ServerSocket(0, 5, InetAddress.getLoopbackAddress())) {
             port = server.getLocalPort();
-            assertThat(probe.answers(new Endpoint("127.0.0.1", port))).isTrue();
+            assertThat(probe.isPortOpen(new Endpoint("127.0.0.1", port))).isTrue();
         }
-        assertThat(probe.answers(new Endpoint("127.0.0.1", port))).isFalse();
+        assertThat(probe.isPortOpen(new Endpoint("127.0.0.1", port))).isFalse();
     }
 
     @Test
@@ -32,9 +32,10 @@ class ManagerProbeTest {
         int port;
         try (ServerSocket server = new ServerSocket(0, 5, InetAddress.getLoopbackAddress())) {
             port = server.getLocalPort();
-            assertThat(probe.listensHere(new Endpoint("203.0.113.1", port))).isTrue();
+            assertThat(probe.isListeningLocally(new Endpoint("203.0.113.1", port)))
+                    .isTrue();
         }
-        assertThat(probe.listensHere(new Endpoint("127.0.0.1", port))).isFalse();
+        assertThat(probe.isListeningLocally(new Endpoint("127.0.0.1", port))).isFalse();
     }
 
     @Test
@@ -42,11 +43,11 @@ class ManagerProbeTest {
         int port;
         try (ServerSocket server = new ServerSocket(0, 5, InetAddress.getLoopbackAddress())) {
             port = server.getLocalPort();
-            assertThat(new TcpManagerProbe(_ -> true).ask(new Endpoint("127.0.0.1", port)))
-                    .isEqualTo(Reach.ANSWERS);
+            assertThat(new TcpManagerProbe(_ -> true).probe(new Endpoint("127.0.0.1", port)))
+                    .isEqualTo(ProbeOutcome.ANSWERS);
         }
-        assertThat(new TcpManagerProbe(_ -> true).ask(new Endpoint("127.0.0.1", port)))
-                .isEqualTo(Reach.SILENT);
+        assertThat(new TcpManagerProbe(_ -> true).probe(new Endpoint("127.0.0.1", port)))
+                .isEqualTo(ProbeOutcome.SILENT);
     }
 
     @Test
@@ -54,9 +55,9 @@ class ManagerProbeTest {
         try (ServerSocket server = new ServerSocket(0, 8, InetAddress.ofLiteral("127.0.0.1"))) {
             Endpoint port = new Endpoint("127.0.0.1", server.getLocalPort());
             TcpManagerProbe probe = new TcpManagerProbe();
-            assertThat(probe.answers(port)).isTrue();
-            assertThat(probe.answersWithin(port, Duration.ofSeconds(5))).isTrue();
-            assertThat(probe.ask(port)).isEqualTo(Reach.ANSWERS);
+            assertThat(probe.isPortOpen(port)).isTrue();
+            assertThat(probe.isPortOpenWithin(port, Duration.ofSeconds(5))).isTrue();
+            assertThat(probe.probe(port)).isEqualTo(ProbeOutcome.ANSWERS);
 
             // The first connection that the server accepts is the real client's, not one of the probes.
             try (Socket client = new Socket(server.getInetAddress(), server.getLocalPort());

@@ -2,7 +2,7 @@ package dev.holdfast.swarm.probe;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.holdfast.swarm.Swarms;
+import dev.holdfast.swarm.SwarmFixtures;
 import dev.holdfast.swarm.core.cluster.Endpoint;
 import dev.holdfast.swarm.core.config.Witness;
 import dev.holdfast.swarm.probe.WitnessProbe.NetworkWitnessProbe;
@@ -23,18 +23,19 @@ class WitnessProbeTest {
 
     @Test
     void acceptsNeighbourButNotOwnAddressAsWitness() {
-        WitnessProbe probe = new NetworkWitnessProbe(() -> Set.of(Swarms.ip("10.0.0.1")), ARP_SUCCEEDS);
-        assertThat(probe.ask(new Witness.Host(Swarms.ip("10.0.0.1")), null).outcome())
-                .isEqualTo(Witness.Outcome.SELF);
-        assertThat(probe.ask(new Witness.Tcp(new Endpoint("127.0.0.1", 1)), null)
+        WitnessProbe probe = new NetworkWitnessProbe(() -> Set.of(SwarmFixtures.ip("10.0.0.1")), ARP_SUCCEEDS);
+        assertThat(probe.probe(new Witness.Host(SwarmFixtures.ip("10.0.0.1")), null)
                         .outcome())
                 .isEqualTo(Witness.Outcome.SELF);
-        assertThat(probe.ask(new Witness.Host(Swarms.ip("10.0.0.2")), null))
-                .isEqualTo(new Witness.Answer(
-                        new Witness.Host(Swarms.ip("10.0.0.2")),
+        assertThat(probe.probe(new Witness.Tcp(new Endpoint("127.0.0.1", 1)), null)
+                        .outcome())
+                .isEqualTo(Witness.Outcome.SELF);
+        assertThat(probe.probe(new Witness.Host(SwarmFixtures.ip("10.0.0.2")), null))
+                .isEqualTo(new Witness.ProbeResult(
+                        new Witness.Host(SwarmFixtures.ip("10.0.0.2")),
                         Witness.Outcome.ANSWERED,
                         "10.0.0.2 answered ARP",
-                        Swarms.ip("10.0.0.2")));
+                        SwarmFixtures.ip("10.0.0.2")));
     }
 
     @Test
@@ -42,7 +43,7 @@ class WitnessProbeTest {
         try (ServerSocket service = new ServerSocket(0, 1, InetAddress.getByName("localhost"))) {
             Witness witness = new Witness.Tcp(new Endpoint("localhost", service.getLocalPort()));
             assertThat(new NetworkWitnessProbe(Set::of, ARP_SUCCEEDS)
-                            .ask(witness, null)
+                            .probe(witness, null)
                             .outcome())
                     .isEqualTo(Witness.Outcome.SELF);
         }
@@ -51,12 +52,12 @@ class WitnessProbeTest {
     /** The Swarm's address is on loopback here, and the witness is not routed over that interface. */
     @Test
     void rejectsWitnessOnAnotherInterfaceThanSwarm() {
-        assertThat(NetworkWitnessProbe.leadsTo(Swarms.ip("127.0.0.2"), Swarms.ip("127.0.0.1")))
+        assertThat(NetworkWitnessProbe.isRoutedVia(SwarmFixtures.ip("127.0.0.2"), SwarmFixtures.ip("127.0.0.1")))
                 .isTrue();
-        assertThat(NetworkWitnessProbe.leadsTo(Swarms.ip("127.0.0.2"), Swarms.ip("192.0.2.1")))
+        assertThat(NetworkWitnessProbe.isRoutedVia(SwarmFixtures.ip("127.0.0.2"), SwarmFixtures.ip("192.0.2.1")))
                 .isFalse();
         WitnessProbe probe = new NetworkWitnessProbe(Set::of, ARP_SUCCEEDS);
-        assertThat(probe.ask(new Witness.Host(Swarms.ip("240.0.0.1")), Swarms.ip("127.0.0.1"))
+        assertThat(probe.probe(new Witness.Host(SwarmFixtures.ip("240.0.0.1")), SwarmFixtures.ip("127.0.0.1"))
                         .outcome())
                 .isEqualTo(Witness.Outcome.ELSEWHERE);
     }
@@ -65,7 +66,8 @@ class WitnessProbeTest {
     void reportsUnreachableWitness() {
         // Class E (RFC 1112): no host has such an address.
         WitnessProbe probe = new NetworkWitnessProbe(Set::of, ARP_FAILS);
-        assertThat(probe.ask(new Witness.Host(Swarms.ip("240.0.0.1")), null).outcome())
+        assertThat(probe.probe(new Witness.Host(SwarmFixtures.ip("240.0.0.1")), null)
+                        .outcome())
                 .isEqualTo(Witness.Outcome.SILENT);
     }
 }

@@ -2,28 +2,28 @@ package dev.holdfast.swarm.sense;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.holdfast.swarm.MemoryFiles;
-import dev.holdfast.swarm.Swarms;
+import dev.holdfast.swarm.InMemoryStateFolder;
+import dev.holdfast.swarm.SwarmFixtures;
 import dev.holdfast.swarm.api.JoinTokens;
 import dev.holdfast.swarm.api.Peers;
 import dev.holdfast.swarm.core.cluster.ApiReply;
-import dev.holdfast.swarm.core.cluster.Attachment;
 import dev.holdfast.swarm.core.cluster.ClusterFacts;
 import dev.holdfast.swarm.core.cluster.Endpoint;
+import dev.holdfast.swarm.core.cluster.NetworkAttachment;
 import dev.holdfast.swarm.core.cluster.NodeAddresses;
 import dev.holdfast.swarm.core.cluster.NodeSetup;
 import dev.holdfast.swarm.core.cluster.OwnNode;
 import dev.holdfast.swarm.core.cluster.Secret;
 import dev.holdfast.swarm.core.peer.PeerReply;
 import dev.holdfast.swarm.core.peer.PeerRequest;
-import dev.holdfast.swarm.core.plan.Call;
+import dev.holdfast.swarm.core.plan.Operation;
 import dev.holdfast.swarm.core.plan.Plan;
 import dev.holdfast.swarm.core.reason.Reason;
-import dev.holdfast.swarm.core.world.History;
-import dev.holdfast.swarm.core.world.Question;
+import dev.holdfast.swarm.core.world.ActionHistory;
+import dev.holdfast.swarm.core.world.Query;
 import dev.holdfast.swarm.core.world.Readmission;
 import dev.holdfast.swarm.host.StateFolder;
-import dev.holdfast.swarm.loop.Rig;
+import dev.holdfast.swarm.loop.ReconcilerFixture;
 import dev.holdfast.swarm.probe.ManagerProbe;
 import dev.holdfast.swarm.probe.SwarmCa;
 import java.io.IOException;
@@ -45,7 +45,7 @@ class JoinAccessTest {
     private static final JoinTokens TOKENS = tokens("W", "M");
     private static final List<Endpoint> MANAGERS = List.of(new Endpoint("10.0.0.9", 2377));
 
-    private final Rig fixture = new Rig(new MemoryFiles());
+    private final ReconcilerFixture fixture = new ReconcilerFixture(new InMemoryStateFolder());
     private final List<String> askedAgents = new ArrayList<>();
 
     private static JoinTokens tokens(String worker, String manager) {
@@ -54,8 +54,8 @@ class JoinAccessTest {
 
     @BeforeEach
     void saveTokens() {
-        fixture.methods.put("tokens", _ -> new ApiReply.Ok<>(TOKENS));
-        fixture.run(10);
+        fixture.stubs.put("tokens", _ -> new ApiReply.Ok<>(TOKENS));
+        fixture.runSeconds(10);
     }
 
     /**
@@ -63,10 +63,10 @@ class JoinAccessTest {
      *
      * @param managerCa the CA of the managers' certificates, or null if the managers are unreachable
      */
-    private Ports environment(PeerReply liarReply, String managerCa) {
+    private HealEnvironment environment(PeerReply liarReply, String managerCa) {
         ManagerProbe probe = new ManagerProbe() {
             @Override
-            public boolean answers(Endpoint manager) {
+            public boolean isPortOpen(Endpoint manager) {
                 return managerCa != null;
             }
 
@@ -75,11 +75,11 @@ class JoinAccessTest {
                 return swarm.equals(new SwarmCa("c1", managerCa));
             }
         };
-        fixture.methods.put("ask", arguments -> {
+        fixture.stubs.put("ask", arguments -> {
             askedAgents.add((String) arguments[0]);
-            return arguments[0].equals("liar") ? liarReply : TOKENS.admit("m1", true, MANAGERS);
+            return arguments[0].equals("liar") ? liarReply : TOKENS.createAdmission("m1", true, MANAGERS);
         });
-        return fixture.ports(probe, fixture.fake(Peers.class));
+        return fixture.environment(probe, fixture.fake(Peers.class));
     }
 
     @ParameterizedTest
@@ -96,40 +96,43 @@ class JoinAccessTest {
             """)
     void joinsOnlyWhereTheSavedTokenIsValid(
             String worker, String manager, boolean asManager, String managerCa, String expected) {
-        assertThat(outcome(tokens(worker, manager).admit("m1", asManager, MANAGERS), managerCa))
+        assertThat(outcome(tokens(worker, manager).createAdmission("m1", asManager, MANAGERS), managerCa))
                 .isEqualTo(expected);
     }
 
     /** Returns the token that the host would join with, or the label of the reason for the denial. */
     private String outcome(PeerReply reply, String managerCa) {
-        return switch (JoinAccess.find(environment(reply, managerCa), FORMER_NODE, List.of("liar"))) {
-            case JoinAccess.Open granted -> granted.token().reveal();
-            case JoinAccess.Closed denied -> denied.plan().reasonLabel();
+        return switch (JoinAccess.request(environment(reply, managerCa), FORMER_NODE, List.of("liar"))) {
+            case JoinAccess.Granted granted -> granted.token().reveal();
+            case JoinAccess.Denied denied -> denied.plan().reasonLabel();
         };
     }
 
     @Test
     void readmitsOnlyDroppedOutManagersAndNeverRevealsTokens() {
-        fixture.engine = () -> Swarms.hasLeader(3, 2);
-        fixture.run(10);
+        fixture.dockerReplies = () -> SwarmFixtures.hasLeader(3, 2);
+        fixture.runSeconds(10);
 
-        PeerReply toWorker = fixture.loop.answer("host3", tokens("W", "W").request("m3"));
-        assertThat(toWorker.objection()).startsWith("join-token-rotated");
-        assertThat(Readmission.leaving(fixture.loop.world())).isEmpty();
+        PeerReply toWorker =
+                fixture.reconciler.handlePeerRequest("host3", tokens("W", "W").createRequest("m3"));
+        assertThat(toWorker.describeFailure()).startsWith("join-token-rotated");
+        assertThat(Readmission.rejoiningNodeIds(fixture.reconciler.world())).isEmpty();
 
-        fixture.engine = () -> Swarms.hasLeader(2, 2);
-        PeerRequest.Readmit replayed = TOKENS.request("m3");
-        PeerReply toManager = fixture.run(10).loop.answer("host3", replayed);
+        fixture.dockerReplies = () -> SwarmFixtures.hasLeader(2, 2);
+        PeerRequest.Readmit replayed = TOKENS.createRequest("m3");
+        PeerReply toManager = fixture.runSeconds(10).reconciler.handlePeerRequest("host3", replayed);
         assertThat(toManager).isInstanceOf(PeerReply.Admitted.class);
         assertThat(StateFolder.JSON.valueToTree(List.of(replayed, toManager)).toString())
                 .doesNotContain("SWMTKN");
-        assertThat(fixture.loop.answer("host2", TOKENS.request("m2")).objection())
+        assertThat(fixture.reconciler
+                        .handlePeerRequest("host2", TOKENS.createRequest("m2"))
+                        .describeFailure())
                 .contains("has not dropped out");
     }
 
     @Test
     void rejectsReplyWithTamperedRole() {
-        String proof = TOKENS.admit("m1", false, MANAGERS).proof();
+        String proof = TOKENS.createAdmission("m1", false, MANAGERS).proof();
         assertThat(outcome(new PeerReply.Admitted(true, MANAGERS, proof), "ours"))
                 .isEqualTo("join-token-rotated");
     }
@@ -137,15 +140,15 @@ class JoinAccessTest {
     @Test
     void updatesSavedTokensOnRotationAndDeletesThemOnLeave() {
         JoinTokens rotated = tokens("W", "new");
-        PeerReply admitted = rotated.admit("m1", true, MANAGERS);
-        fixture.methods.put("tokens", _ -> new ApiReply.Ok<>(rotated));
-        fixture.run(61);
-        fixture.engine = () -> Swarms.noLeader(2);
-        fixture.restart().run(61);
+        PeerReply admitted = rotated.createAdmission("m1", true, MANAGERS);
+        fixture.stubs.put("tokens", _ -> new ApiReply.Ok<>(rotated));
+        fixture.runSeconds(61);
+        fixture.dockerReplies = () -> SwarmFixtures.noLeader(2);
+        fixture.restart().runSeconds(61);
         assertThat(outcome(admitted, "ours")).isEqualTo("SWMTKN-new");
 
-        fixture.engine = Swarms::inactive;
-        fixture.run(10);
+        fixture.dockerReplies = SwarmFixtures::inactive;
+        fixture.runSeconds(10);
         assertThat(outcome(admitted, "ours")).isEqualTo("join-token-missing");
     }
 
@@ -154,18 +157,19 @@ class JoinAccessTest {
         for (PeerReply liarReply : List.of(
                 new PeerReply.NoAnswer(""),
                 PeerReply.refused(Reason.CHANGE_UNDER_WAY, ""),
-                TOKENS.admit("m1", true, List.of()))) {
-            assertThat(JoinAccess.find(environment(liarReply, "ours"), FORMER_NODE, List.of("liar")))
-                    .isInstanceOf(JoinAccess.Closed.class);
-            assertThat(JoinAccess.find(environment(liarReply, "ours"), FORMER_NODE, List.of("liar", "b")))
-                    .isEqualTo(new JoinAccess.Open(TOKENS.manager(), MANAGERS));
+                TOKENS.createAdmission("m1", true, List.of()))) {
+            assertThat(JoinAccess.request(environment(liarReply, "ours"), FORMER_NODE, List.of("liar")))
+                    .isInstanceOf(JoinAccess.Denied.class);
+            assertThat(JoinAccess.request(environment(liarReply, "ours"), FORMER_NODE, List.of("liar", "b")))
+                    .isEqualTo(new JoinAccess.Granted(TOKENS.manager(), MANAGERS));
         }
     }
 
     @Test
     void asksNoAgentIfNoManagerIsReachable() {
-        assertThat(JoinAccess.obstacle(
-                                environment(null, null), new Question.WayBack(FORMER_NODE, List.of("b"), MANAGERS))
+        assertThat(JoinAccess.findBlocker(
+                                environment(null, null),
+                                new Query.RequestReadmission(FORMER_NODE, List.of("b"), MANAGERS))
                         .map(Plan::reason))
                 .contains(Reason.MANAGERS_OUT_OF_REACH);
         assertThat(askedAgents).isEmpty();
@@ -174,17 +178,19 @@ class JoinAccessTest {
     @Test
     void restoresRejoinOperationsFromJournal() throws IOException {
         NodeSetup setup = new NodeSetup(
-                new NodeAddresses("", "", "10.9.0.1"), List.of(new Attachment("proxy", "web", List.of("front"))));
-        for (Call operation : List.of(
-                new Call.Leave(FORMER_NODE, setup, 2),
-                new Call.Join(FORMER_NODE, setup.addresses(), InetAddress.ofLiteral("fd00::1"), List.of("b")),
-                new Call.AbortJoin(),
-                new Call.Label("m9", "m1"),
-                new Call.Attach(setup.attachments().getFirst()),
-                new Call.EndRejoin())) {
-            fixture.loop.journal().begin(operation.hashCode(), new Plan.Act(operation, Reason.REJOINING, ""));
-            History history = fixture.restart().run(1).loop.world().history();
-            assertThat(history.last(operation.action()).map(History.Entry::call))
+                new NodeAddresses("", "", "10.9.0.1"),
+                List.of(new NetworkAttachment("proxy", "web", List.of("front"))));
+        for (Operation operation : List.of(
+                new Operation.Leave(FORMER_NODE, setup, 2),
+                new Operation.Join(FORMER_NODE, setup.addresses(), InetAddress.ofLiteral("fd00::1"), List.of("b")),
+                new Operation.AbortJoin(),
+                new Operation.Label("m9", "m1"),
+                new Operation.Attach(setup.attachments().getFirst()),
+                new Operation.EndRejoin())) {
+            fixture.reconciler.journal().begin(operation.hashCode(), new Plan.Act(operation, Reason.REJOINING, ""));
+            ActionHistory history =
+                    fixture.restart().runSeconds(1).reconciler.world().history();
+            assertThat(history.lastExecuted(operation.action()).map(ActionHistory.Entry::operation))
                     .contains(operation);
         }
     }

@@ -13,10 +13,10 @@ import java.util.function.Supplier;
 
 /**
  * A simulated operating system process that runs an agent or the agent's watchdog. It gives the production code
- * its threads and its clock on top of {@link Timeline}, schedules the reconciliation rounds, and injects
+ * its threads and its clock on top of {@link VirtualTime}, schedules the reconciliation rounds, and injects
  * crashes. Times are in milliseconds unless a name states otherwise.
  */
-final class AgentProcess extends Timeline.Owner implements Threads, HealClock {
+final class AgentProcess extends VirtualTime.VirtualProcess implements Threads, HealClock {
 
     /**
      * Rounds start only at multiples of this period, so that one round sees several query results, as on a busy
@@ -33,9 +33,9 @@ final class AgentProcess extends Timeline.Owner implements Threads, HealClock {
     private static final long NANOS_PER_MILLI = 1_000_000;
     private static final int MAX_CRASHES = 4;
 
-    final Host host;
-    Agent agent;
-    private final Timeline time;
+    final SimulatedHost host;
+    AgentUnderTest agent;
+    private final VirtualTime time;
     /** A random offset that keeps the rounds of different hosts from being aligned. */
     private final long phase;
 
@@ -46,9 +46,9 @@ final class AgentProcess extends Timeline.Owner implements Threads, HealClock {
     /** Added to the clock, so that no two readings are equal. */
     private long clockReadings;
 
-    AgentProcess(Host host) {
+    AgentProcess(SimulatedHost host) {
         this.host = host;
-        this.time = host.world.time;
+        this.time = host.simulation.time;
         this.startedAt = time.now();
         this.phase = host.random.nextLong(ROUND_PERIOD);
     }
@@ -56,8 +56,8 @@ final class AgentProcess extends Timeline.Owner implements Threads, HealClock {
     /** Starts an agent in this process. A watchdog's process does not call this method. */
     void startAgent() {
         start(() -> {
-            agent = host.world.starter.start(this);
-            agent.observe(host.has(Fault.Kind.OBSERVE));
+            agent = host.simulation.agentFactory.start(this);
+            agent.setObserveOnly(host.has(Fault.Kind.OBSERVE));
             wake();
         });
     }
@@ -73,74 +73,76 @@ final class AgentProcess extends Timeline.Owner implements Threads, HealClock {
         long startAt = Math.ceilDiv(earliest - phase, period) * period + phase;
         if (startAt < nextRoundAt) {
             nextRoundAt = startAt;
-            time.at(startAt, this, () -> {
+            time.schedule(startAt, this, () -> {
                 // Skip this round if an earlier one has replaced it.
                 if (nextRoundAt == startAt) {
                     nextRoundAt = Long.MAX_VALUE;
-                    host.world.rounds++;
+                    host.simulation.rounds++;
                     lastRoundAt = startAt;
-                    scheduleRound(1 + agent.step() / NANOS_PER_MILLI);
+                    scheduleRound(1 + agent.runRound() / NANOS_PER_MILLI);
                 }
             });
         }
     }
 
     private long roundPeriod() {
-        if (time.now() - host.actedAt < FINE_PERIOD_AFTER_ACTION || time.now() - startedAt < FINE_PERIOD_AFTER_START) {
+        if (time.now() - host.lastActionAt < FINE_PERIOD_AFTER_ACTION
+                || time.now() - startedAt < FINE_PERIOD_AFTER_START) {
             return FINE_ROUND_PERIOD;
         }
-        boolean mayHaveToHeal = host.master && !host.docker.session;
+        boolean mayHaveToHeal = host.master && !host.docker.hasSession;
         return mayHaveToHeal ? ROUND_PERIOD : 2 * ROUND_PERIOD;
     }
 
     /** Returns n for a one-in-n chance of a crash. Crashes are most likely during and just after an action. */
     private int crashOdds() {
-        if (time.work().acts) {
+        if (time.currentTask().executingAction) {
             return 30;
         }
-        return time.now() - host.actedAt < CRASH_PRONE_AFTER_ACTION ? 300 : 10_000;
+        return time.now() - host.lastActionAt < CRASH_PRONE_AFTER_ACTION ? 300 : 10_000;
     }
 
     /** Crashes the agent at random if the scenario allows that, and unwinds the caller if this process is dead. */
-    void mayCrash() {
-        boolean crashAllowed =
-                this == host.process && host.crashes < MAX_CRASHES && host.world.scenario.has(Scenario.Trait.CRASHES);
+    void crashPoint() {
+        boolean crashAllowed = this == host.process
+                && host.crashes < MAX_CRASHES
+                && host.simulation.scenario.has(Scenario.Trait.CRASHES);
         if (crashAllowed && host.random.nextInt(crashOdds()) == 0) {
-            host.crash();
+            host.crashAgent();
         }
-        if (hasEnded()) {
-            throw new Timeline.Killed();
+        if (isKilled()) {
+            throw new VirtualTime.Killed();
         }
     }
 
     /** Simulates a blocking call of the given duration. */
-    void pass(long millis) {
-        mayCrash();
-        time.work().owed += millis;
-        catchUp();
+    void delay(long millis) {
+        crashPoint();
+        time.currentTask().deferredMillis += millis;
+        applyDeferredDelay();
     }
 
     /** Simulates a fast call. The latency only matters during an action, and is otherwise skipped for speed. */
-    void passBriefly() {
-        pass(time.work().acts ? 1 + host.random.nextInt(30) : 0);
+    void delayBriefly() {
+        delay(time.currentTask().executingAction ? 1 + host.random.nextInt(30) : 0);
     }
 
     /** Sleeps for the disk latency that was deferred. The caller must not hold a lock. */
-    void catchUp() {
-        long deferred = time.work().owed;
+    void applyDeferredDelay() {
+        long deferred = time.currentTask().deferredMillis;
         if (deferred > 0) {
-            time.work().owed = 0;
-            time.pass(deferred, this);
+            time.currentTask().deferredMillis = 0;
+            time.sleep(deferred, this);
         }
     }
 
     /** Runs the call in another process and returns the result, or empty if the timeout expires first. */
-    <T> Optional<T> await(AgentProcess remote, Duration timeout, Supplier<T> call) {
+    <T> Optional<T> callRemote(AgentProcess remote, Duration timeout, Supplier<T> call) {
         List<T> results = new ArrayList<>(1);
         time.join(
                 List.of(() -> {
                     T value = call.get();
-                    remote.catchUp();
+                    remote.applyDeferredDelay();
                     results.add(value);
                 }),
                 remote,
@@ -151,7 +153,7 @@ final class AgentProcess extends Timeline.Owner implements Threads, HealClock {
 
     @Override
     public void start(Runnable task) {
-        time.at(time.now(), this, task);
+        time.schedule(time.now(), this, task);
     }
 
     @Override
@@ -159,14 +161,14 @@ final class AgentProcess extends Timeline.Owner implements Threads, HealClock {
         if (items.size() < 2) {
             return items.stream().map(work).toList();
         }
-        passBriefly();
+        delayBriefly();
         List<R> results = new ArrayList<>(Collections.nCopies(items.size(), null));
         List<Runnable> tasks = new ArrayList<>();
         for (T item : items) {
             int index = tasks.size();
             tasks.add(() -> {
                 results.set(index, work.apply(item));
-                catchUp();
+                applyDeferredDelay();
             });
         }
         time.join(tasks, this, Long.MAX_VALUE, this);
@@ -180,11 +182,11 @@ final class AgentProcess extends Timeline.Owner implements Threads, HealClock {
 
     @Override
     public Instant now() {
-        return host.wall();
+        return host.wallClock();
     }
 
     @Override
     public void sleep(long nanos) {
-        pass(Math.ceilDiv(nanos, NANOS_PER_MILLI));
+        delay(Math.ceilDiv(nanos, NANOS_PER_MILLI));
     }
 }

@@ -14,7 +14,7 @@ public final class Bits {
         return 1 << host;
     }
 
-    static boolean has(int set, int host) {
+    static boolean contains(int set, int host) {
         return (set >> host & 1) != 0;
     }
 
@@ -29,6 +29,6 @@ public final class Bits {
 
     /** Returns the hosts of the set in ascending order. */
     public static IntStream stream(int set) {
-        return IntStream.range(0, Integer.SIZE).filter(host -> has(set, host));
+        return IntStream.range(0, Integer.SIZE).filter(host -> contains(set, host));
     }
 }

@@ -5,19 +5,19 @@ package dev.holdfast.swarm.simulation;
  * networks are numbered from 1, and a component that the kind does not use is 0.
  *
  * @param kind what happens
- * @param at when the fault begins, counted from the start of the simulation
- * @param lasts how long the fault lasts, or {@link #FOR_GOOD}
+ * @param startSecond when the fault begins, counted from the start of the simulation
+ * @param durationSeconds how long the fault lasts, or {@link #PERMANENT}
  * @param host the affected host; for {@link Kind#SPLIT}, the hosts on one side as a {@link Bits} set
  * @param other the second host of {@link Kind#PAIR} and {@link Kind#ONE_WAY}; for {@link Kind#CLOCK}, the jump
  *     in hours
  * @param network the affected network
  */
-public record Fault(Kind kind, int at, int lasts, int host, int other, int network) {
+public record Fault(Kind kind, int startSecond, int durationSeconds, int host, int other, int network) {
 
     /** The duration of a fault that lasts until the simulation ends all faults for its final check. */
-    static final int FOR_GOOD = 99_999;
+    static final int PERMANENT = 99_999;
 
-    /** The kinds of fault. The order matters, because {@link Scenarios} draws from ranges of these constants. */
+    /** The kinds of fault. The order matters, because {@link ScenarioGenerator} draws from ranges of these constants. */
     public enum Kind {
         /** The host loses power, and boots when the fault ends. */
         POWER,
@@ -101,22 +101,22 @@ public record Fault(Kind kind, int at, int lasts, int host, int other, int netwo
         return new Fault(kind, startSecond, durationSeconds, host, 0, network);
     }
 
-    Fault lasting(int seconds) {
-        return new Fault(kind, at, seconds, host, other, network);
+    Fault withDuration(int seconds) {
+        return new Fault(kind, startSecond, seconds, host, other, network);
     }
 
     Fault withHosts(int newHost, int newOther) {
-        return new Fault(kind, at, lasts, newHost, newOther, network);
+        return new Fault(kind, startSecond, durationSeconds, newHost, newOther, network);
     }
 
     Fault withNetwork(int newNetwork) {
-        return new Fault(kind, at, lasts, host, other, newNetwork);
+        return new Fault(kind, startSecond, durationSeconds, host, other, newNetwork);
     }
 
     /** Returns the fault as a line in the {@link ScenarioFormat}. */
     @Override
     public String toString() {
-        StringBuilder line = new StringBuilder("%s at=%d lasts=%d".formatted(kind, at, lasts));
+        StringBuilder line = new StringBuilder("%s at=%d lasts=%d".formatted(kind, startSecond, durationSeconds));
         if (host != 0) {
             line.append(kind == Kind.SPLIT ? " hosts=" + ScenarioFormat.formatHosts(host) : " host=" + host);
         }

@@ -6,18 +6,18 @@ import java.util.function.IntUnaryOperator;
 
 /**
  * The input of one {@link Simulation}: a cluster, its services, and the faults to inject. Scenarios come from
- * the {@link Scenarios}, or are written by hand in the {@link ScenarioFormat}. Hosts and networks are numbered
+ * the {@link ScenarioGenerator}, or are written by hand in the {@link ScenarioFormat}. Hosts and networks are numbered
  * from 1, and the managers come before the workers.
  *
  * @param seed the seed for everything that the scenario leaves open, such as election times and packet loss
  * @param managers the number of managers
  * @param workers the number of workers
  * @param networks the number of networks; every host is attached to all of them
- * @param swarm the network that the Swarm uses
- * @param gateway the network of the default gateway
- * @param witness the network of the configured witness, the device that an agent probes to verify that its host
+ * @param swarmNetwork the network that the Swarm uses
+ * @param gatewayNetwork the network of the default gateway
+ * @param witnessNetwork the network of the configured witness, the device that an agent probes to verify that its host
  *     is not isolated; {@link #NO_NETWORK} if the gateway serves as the witness
- * @param channel the network of the channel between the agents; {@link #NO_NETWORK} if the channel is disabled
+ * @param peerNetwork the network of the channel between the agents; {@link #NO_NETWORK} if the channel is disabled
  * @param addresses the virtual addresses
  */
 public record Scenario(
@@ -25,10 +25,10 @@ public record Scenario(
         int managers,
         int workers,
         int networks,
-        int swarm,
-        int gateway,
-        int witness,
-        int channel,
+        int swarmNetwork,
+        int gatewayNetwork,
+        int witnessNetwork,
+        int peerNetwork,
         List<Address> addresses,
         List<Service> services,
         Set<Trait> traits,
@@ -75,10 +75,10 @@ public record Scenario(
     }
 
     /** A virtual address. The VRRP priority is highest on the preferred host and falls with each following host. */
-    record Address(int network, int first) {}
+    record Address(int network, int preferredHost) {}
 
     public Scenario {
-        witness = witness == gateway ? NO_NETWORK : witness;
+        witnessNetwork = witnessNetwork == gatewayNetwork ? NO_NETWORK : witnessNetwork;
         addresses = List.copyOf(addresses);
         services = List.copyOf(services);
         faults = List.copyOf(faults);
@@ -97,33 +97,33 @@ public record Scenario(
     }
 
     boolean hasPeerChannel() {
-        return channel != NO_NETWORK;
+        return peerNetwork != NO_NETWORK;
     }
 
     boolean hasConfiguredWitness() {
-        return witness != NO_NETWORK;
+        return witnessNetwork != NO_NETWORK;
     }
     /** Returns the network of the configured witness, or else of the gateway. */
-    int asked() {
-        return hasConfiguredWitness() ? witness : gateway;
+    int effectiveWitnessNetwork() {
+        return hasConfiguredWitness() ? witnessNetwork : gatewayNetwork;
     }
 
     // ---- Modified copies, for generating and shrinking
 
     Scenario withSeed(long newSeed) {
-        return copy(newSeed, channel, addresses, services, faults);
+        return copy(newSeed, peerNetwork, addresses, services, faults);
     }
 
     Scenario withFaults(List<Fault> newFaults) {
-        return copy(seed, channel, addresses, services, newFaults);
+        return copy(seed, peerNetwork, addresses, services, newFaults);
     }
 
     Scenario withServices(List<Service> newServices) {
-        return copy(seed, channel, addresses, newServices, faults);
+        return copy(seed, peerNetwork, addresses, newServices, faults);
     }
 
     Scenario withAddresses(List<Address> newAddresses) {
-        return copy(seed, channel, newAddresses, services, faults);
+        return copy(seed, peerNetwork, newAddresses, services, faults);
     }
 
     Scenario withTraits(List<Trait> newTraits) {
@@ -132,10 +132,10 @@ public record Scenario(
                 managers,
                 workers,
                 networks,
-                swarm,
-                gateway,
-                witness,
-                channel,
+                swarmNetwork,
+                gatewayNetwork,
+                witnessNetwork,
+                peerNetwork,
                 addresses,
                 services,
                 Set.copyOf(newTraits),
@@ -143,16 +143,16 @@ public record Scenario(
     }
 
     /** Returns a copy that has a peer channel, and a witness on the Swarm's network. */
-    Scenario wellSetUp() {
+    Scenario withRecommendedSetup() {
         return new Scenario(
                 seed,
                 managers,
                 workers,
                 networks,
-                swarm,
-                gateway,
-                swarm,
-                hasPeerChannel() ? channel : swarm,
+                swarmNetwork,
+                gatewayNetwork,
+                swarmNetwork,
+                hasPeerChannel() ? peerNetwork : swarmNetwork,
                 addresses,
                 services,
                 traits,
@@ -160,7 +160,7 @@ public record Scenario(
     }
 
     Scenario withPeerChannel() {
-        return hasPeerChannel() ? this : copy(seed, swarm, addresses, services, faults);
+        return hasPeerChannel() ? this : copy(seed, swarmNetwork, addresses, services, faults);
     }
 
     Scenario withoutChannel() {
@@ -178,9 +178,9 @@ public record Scenario(
                 managers,
                 workers,
                 networks,
-                swarm,
-                gateway,
-                witness,
+                swarmNetwork,
+                gatewayNetwork,
+                witnessNetwork,
                 newPeerNetwork,
                 newAddresses,
                 newServices,
@@ -195,13 +195,13 @@ public record Scenario(
                 removed <= managers ? managers - 1 : managers,
                 removed <= managers ? workers : workers - 1,
                 networks,
-                swarm,
-                gateway,
-                witness,
-                channel,
+                swarmNetwork,
+                gatewayNetwork,
+                witnessNetwork,
+                peerNetwork,
                 addresses.stream()
                         .map(address -> new Address(
-                                address.network(), Math.min(hosts() - 1, renumber(address.first(), removed))))
+                                address.network(), Math.min(hosts() - 1, renumber(address.preferredHost(), removed))))
                         .toList(),
                 services.stream()
                         .map(service -> new Service(withoutBit(service.hosts(), removed), service.kind()))
@@ -240,12 +240,12 @@ public record Scenario(
                 managers,
                 workers,
                 networks - 1,
-                merged.applyAsInt(swarm),
-                merged.applyAsInt(gateway),
-                merged.applyAsInt(witness),
-                merged.applyAsInt(channel),
+                merged.applyAsInt(swarmNetwork),
+                merged.applyAsInt(gatewayNetwork),
+                merged.applyAsInt(witnessNetwork),
+                merged.applyAsInt(peerNetwork),
                 addresses.stream()
-                        .map(address -> new Address(merged.applyAsInt(address.network()), address.first()))
+                        .map(address -> new Address(merged.applyAsInt(address.network()), address.preferredHost()))
                         .toList(),
                 services,
                 traits,

@@ -37,12 +37,12 @@ final class ScenarioFormat {
                         scenario.managers(),
                         scenario.workers(),
                         scenario.networks(),
-                        scenario.swarm(),
-                        scenario.gateway(),
-                        scenario.witness(),
-                        scenario.channel()));
+                        scenario.swarmNetwork(),
+                        scenario.gatewayNetwork(),
+                        scenario.witnessNetwork(),
+                        scenario.peerNetwork()));
         for (Address address : scenario.addresses()) {
-            lines.add("address network=%d first=%d".formatted(address.network(), address.first()));
+            lines.add("address network=%d first=%d".formatted(address.network(), address.preferredHost()));
         }
         for (Service service : scenario.services()) {
             lines.add("service %s hosts=%s".formatted(service.kind(), formatHosts(service.hosts())));
@@ -97,7 +97,7 @@ final class ScenarioFormat {
     }
 
     private static List<Fault> parseFaults(Fault.Kind kind, Map<String, Long> values) {
-        values.putIfAbsent("lasts", (long) Fault.FOR_GOOD);
+        values.putIfAbsent("lasts", (long) Fault.PERMANENT);
         values.putIfAbsent("network", kind.isOnNetwork() ? 1L : 0L);
         List<Integer> hosts = List.of(parseHosts(value(values, "hosts")));
         if (values.containsKey("host")) {

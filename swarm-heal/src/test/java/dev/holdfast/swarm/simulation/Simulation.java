@@ -16,8 +16,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * One deterministic run of a {@link Scenario} in virtual time. The simulation holds the true state of the hosts,
- * networks, Raft groups and tasks, injects the scenario's faults, and runs an {@link Agent} on each host. Four
- * checkers compare the agents' behaviour with the true state and report each {@link Harm}. Times are simulated
+ * networks, Raft groups and tasks, injects the scenario's faults, and runs an {@link AgentUnderTest} on each host. Four
+ * checkers compare the agents' behaviour with the true state and report each {@link Violation}. Times are simulated
  * milliseconds.
  */
 final class Simulation implements AutoCloseable {
@@ -46,33 +46,33 @@ final class Simulation implements AutoCloseable {
     static final long LONG_AGO = -Duration.ofDays(9).toMillis();
 
     final Scenario scenario;
-    final Agent.Starter starter;
-    final Timeline time = new Timeline();
+    final AgentUnderTest.Factory agentFactory;
+    final VirtualTime time = new VirtualTime();
     final RandomGenerator random;
-    final Networks networks;
-    final List<Host> hosts = new ArrayList<>();
-    final List<Docker> engines = new ArrayList<>();
-    final Scheduler scheduler = new Scheduler(this);
-    final Raft raft;
-    final ForceJudge forces;
-    final CallJudge calls;
-    final DataJudge data;
-    final EndJudge end;
+    final SimulatedNetworks networks;
+    final List<SimulatedHost> hosts = new ArrayList<>();
+    final List<SimulatedDocker> daemons = new ArrayList<>();
+    final SimulatedScheduler scheduler = new SimulatedScheduler(this);
+    final SimulatedRaft raft;
+    final ForceChecker forceChecker;
+    final OperationChecker operationChecker;
+    final DataChecker dataChecker;
+    final EndStateChecker endStateChecker;
     /** The number of reconciliation rounds that all agents have run. */
     long rounds;
 
     /** The IDs of the tasks that stopped because an operator forced a new cluster. */
-    final Set<String> stoppedByHand = new HashSet<>();
+    final Set<String> tasksStoppedByOperator = new HashSet<>();
 
-    long faultAt = LONG_AGO;
+    long lastFaultStartAt = LONG_AGO;
 
     private final List<Fault> activeFaults = new ArrayList<>();
     private final boolean tracing;
-    private final StringBuilder story = new StringBuilder();
-    private final Set<Excuse> excuses = EnumSet.noneOf(Excuse.class);
-    private final Set<Harm.Kind> damage = EnumSet.noneOf(Harm.Kind.class);
-    private final Store backup;
-    private @Nullable Harm failure;
+    private final StringBuilder traceText = new StringBuilder();
+    private final Set<Exemption> exemptions = EnumSet.noneOf(Exemption.class);
+    private final Set<Violation.Kind> violationKinds = EnumSet.noneOf(Violation.Kind.class);
+    private final RaftStore backup;
+    private @Nullable Violation failure;
 
     /** When the last fault of the current phase begins or ends. */
     private long lastFaultChangeAt = MIN_RUN_TIME;
@@ -87,22 +87,22 @@ final class Simulation implements AutoCloseable {
      * @param patienceSeconds how long agents must wait before forcing a new cluster while every service is running
      * @param tracing whether to record a trace
      */
-    Simulation(Scenario scenario, Agent.Starter starter, int patienceSeconds, boolean tracing) {
+    Simulation(Scenario scenario, AgentUnderTest.Factory starter, int patienceSeconds, boolean tracing) {
         this.scenario = scenario;
-        this.starter = starter;
-        this.networks = new Networks(scenario.networks(), scenario.hosts());
+        this.agentFactory = starter;
+        this.networks = new SimulatedNetworks(scenario.networks(), scenario.hosts());
         this.random = new SplittableRandom(scenario.seed());
         this.tracing = tracing;
         for (int id = 1; id <= scenario.hosts(); id++) {
-            hosts.add(new Host(this, id, new SplittableRandom(scenario.seed() * 31 + id)));
-            engines.add(host(id).docker);
+            hosts.add(new SimulatedHost(this, id, new SplittableRandom(scenario.seed() * 31 + id)));
+            daemons.add(host(id).docker);
         }
-        this.raft = new Raft(this);
-        this.forces = new ForceJudge(this, patienceSeconds);
-        this.calls = new CallJudge(this);
-        this.data = new DataJudge(this);
-        this.end = new EndJudge(this);
-        this.backup = host(1).docker.copy;
+        this.raft = new SimulatedRaft(this);
+        this.forceChecker = new ForceChecker(this, patienceSeconds);
+        this.operationChecker = new OperationChecker(this);
+        this.dataChecker = new DataChecker(this);
+        this.endStateChecker = new EndStateChecker(this);
+        this.backup = host(1).docker.replica;
     }
 
     /**
@@ -111,22 +111,22 @@ final class Simulation implements AutoCloseable {
      *
      * @return the first violation that has no exemption
      */
-    Optional<Harm> play() {
+    Optional<Violation> run() {
         for (Fault fault : scenario.faults()) {
-            long startAt = fault.at() * 1000L;
-            time.at(startAt, () -> beginFault(fault));
+            long startAt = fault.startSecond() * 1000L;
+            time.schedule(startAt, () -> beginFault(fault));
             lastFaultChangeAt = Math.max(lastFaultChangeAt, startAt);
-            if (fault.lasts() < Fault.FOR_GOOD) {
-                time.at(startAt + fault.lasts() * 1000L, () -> endFault(fault));
-                lastFaultChangeAt = Math.max(lastFaultChangeAt, startAt + fault.lasts() * 1000L);
+            if (fault.durationSeconds() < Fault.PERMANENT) {
+                time.schedule(startAt + fault.durationSeconds() * 1000L, () -> endFault(fault));
+                lastFaultChangeAt = Math.max(lastFaultChangeAt, startAt + fault.durationSeconds() * 1000L);
             }
         }
-        hosts.forEach(host -> host.set(activeFaults));
+        hosts.forEach(host -> host.applyFaults(activeFaults));
         tick();
         try {
             time.runWhile(SETTLE_CHECK_INTERVAL, this::checkProgress);
         } catch (AssertionError e) {
-            blame(Harm.Kind.EXCEPTION, Throwables.getStackTrace(e));
+            reportViolation(Violation.Kind.EXCEPTION, Throwables.getStackTrace(e));
         }
         return Optional.ofNullable(failure);
     }
@@ -146,7 +146,7 @@ final class Simulation implements AutoCloseable {
         if (isStillSettling(time.now() - lastFaultChangeAt)) {
             return true;
         }
-        end.judge(allFaultsEnded).forEach(this::judge);
+        endStateChecker.findViolations(allFaultsEnded).forEach(this::report);
         List.copyOf(activeFaults).forEach(this::endFault);
         lastFaultChangeAt = time.now();
         return failure == null && !allFaultsEnded;
@@ -157,66 +157,67 @@ final class Simulation implements AutoCloseable {
         if (sinceLastFault >= RATE_LIMIT_TIMEOUT + HEAL_TIMEOUT) {
             return false;
         }
-        boolean managerLacksLeader = engines.stream().anyMatch(docker -> docker.listens() && !docker.isLed());
+        boolean managerLacksLeader =
+                daemons.stream().anyMatch(docker -> docker.isActiveManager() && !docker.hasLeader());
         if (idleTime < (managerLacksLeader ? LEADERLESS_SETTLE_TIME : SETTLE_TIME)) {
             return true;
         }
-        if (end.judge(allFaultsEnded).stream()
-                .anyMatch(violation -> violation.excuse().isEmpty())) {
-            if (hosts.stream().anyMatch(host -> host.refuses(Reason.LIMIT_REACHED))) {
-                stir();
+        if (endStateChecker.findViolations(allFaultsEnded).stream()
+                .anyMatch(violation -> violation.exemption().isEmpty())) {
+            if (hosts.stream().anyMatch(host -> host.isRefusing(Reason.LIMIT_REACHED))) {
+                recordActivity();
             }
             return idleTime < HEAL_TIMEOUT;
         }
         return sinceLastFault < MAX_BUSY_TIME
-                && hosts.stream().anyMatch(host -> host.isAttended() && host.process.agent.isBusy());
+                && hosts.stream().anyMatch(host -> host.isAgentRunning() && host.process.agent.isBusy());
     }
 
     /** Restarts the settling time, because something has happened to which agents may react. */
-    void stir() {
+    void recordActivity() {
         lastActivityAt = time.now();
     }
 
     /** Reports a violation for which no exemption is possible. */
-    void blame(Harm.Kind kind, String text) {
-        judge(new Harm(kind, text, Optional.empty()));
+    void reportViolation(Violation.Kind kind, String text) {
+        report(new Violation(kind, text, Optional.empty()));
     }
 
     /** Records a violation. The first violation without an exemption fails the run. */
-    void judge(Harm violation) {
-        damage.add(violation.kind());
-        if (violation.excuse().isPresent()) {
-            Excuse exemption = violation.excuse().get();
-            excuses.add(exemption);
-            tell(violation, "(excused: " + exemption + ")");
+    void report(Violation violation) {
+        violationKinds.add(violation.kind());
+        if (violation.exemption().isPresent()) {
+            Exemption exemption = violation.exemption().get();
+            exemptions.add(exemption);
+            trace(violation, "(excused: " + exemption + ")");
         } else if (failure == null) {
             failure = violation;
-            tell(violation.kind(), violation.text());
+            trace(violation.kind(), violation.text());
         }
     }
 
     /** Returns the kinds of all violations so far, including exempt ones. */
-    Set<Harm.Kind> damage() {
-        return damage;
+    Set<Violation.Kind> violationKinds() {
+        return violationKinds;
     }
 
     /** Returns whether only a firewall prevents the first host from connecting to the second. */
-    boolean isBehindFirewall(Host from, Host to) {
+    boolean isBehindFirewall(SimulatedHost from, SimulatedHost to) {
         if (from.reaches(to)
                 || to.has(Fault.Kind.POWER)
                 || to.isPaused()
                 || activeFaults.stream().noneMatch(fault -> fault.kind() == Fault.Kind.FIREWALL)) {
             return false;
         }
-        Networks withoutFirewalls = new Networks(scenario.networks(), scenario.hosts());
-        withoutFirewalls.set(activeFaults.stream()
+        SimulatedNetworks withoutFirewalls = new SimulatedNetworks(scenario.networks(), scenario.hosts());
+        withoutFirewalls.applyFaults(activeFaults.stream()
                 .filter(fault -> fault.kind() != Fault.Kind.FIREWALL)
                 .toList());
-        return withoutFirewalls.linked(scenario.swarm(), from.id, to.id);
+        return withoutFirewalls.canConnect(scenario.swarmNetwork(), from.id, to.id);
     }
 
     /** Returns whether the peer channel drops messages. The loss stops some time after all faults have ended. */
-    boolean isLossy() {
+    boolean isChannelLossy() {
         return !scenario.has(Scenario.Trait.GOOD_CHANNEL)
                 && !(allFaultsEnded && time.now() - lastFaultChangeAt > MAX_BUSY_TIME);
     }
@@ -225,12 +226,12 @@ final class Simulation implements AutoCloseable {
         return activeFaults.stream().anyMatch(fault -> fault.kind() == Fault.Kind.SPLIT);
     }
 
-    Set<Excuse> excuses() {
-        return excuses;
+    Set<Exemption> exemptions() {
+        return exemptions;
     }
 
     /** Returns a random delay in milliseconds between the given numbers of seconds. */
-    long between(int minSeconds, int maxSeconds) {
+    long randomDelay(int minSeconds, int maxSeconds) {
         return random.nextLong(minSeconds * 1000L, maxSeconds * 1000L);
     }
 
@@ -238,17 +239,17 @@ final class Simulation implements AutoCloseable {
         return prefix + ++lastId;
     }
 
-    boolean isTelling() {
+    boolean isTracing() {
         return tracing;
     }
 
-    long seconds() {
+    long elapsedSeconds() {
         return time.now() / 1000;
     }
 
     /** Returns the recorded trace, with one line per event. */
-    String story() {
-        return story.toString();
+    String traceText() {
+        return traceText.toString();
     }
 
     @Override
@@ -256,46 +257,47 @@ final class Simulation implements AutoCloseable {
         time.close();
     }
 
-    Host host(Endpoint endpoint) {
+    SimulatedHost host(Endpoint endpoint) {
         return hosts.stream()
                 .filter(host -> host.address.equals(endpoint.host()))
                 .findFirst()
                 .orElseThrow();
     }
 
-    Host hostNamed(String name) {
+    SimulatedHost hostNamed(String name) {
         return hosts.stream().filter(host -> host.name.equals(name)).findFirst().orElseThrow();
     }
 
-    Host host(int id) {
+    SimulatedHost host(int id) {
         return hosts.get(id - 1);
     }
 
-    void tell(Object source, String message) {
+    void trace(Object source, String message) {
         if (tracing) {
-            story.append("%8.1f s  %s %s%n".formatted(time.now() / 1000.0, source, message));
+            traceText.append("%8.1f s  %s %s%n".formatted(time.now() / 1000.0, source, message));
         }
     }
 
     private void beginFault(Fault fault) {
-        tell(fault.kind(), "begins: " + fault);
+        trace(fault.kind(), "begins: " + fault);
         activeFaults.add(fault);
-        faultAt = time.now();
+        lastFaultStartAt = time.now();
         applyFaults();
         switch (fault.kind()) {
-            case PAUSE, SUSPEND -> host(fault.host()).pause(fault.lasts() * 1000L, fault.kind() == Fault.Kind.SUSPEND);
-            case STALE_LINK -> host(fault.host()).docker.links.put(++lastId, time.now());
+            case PAUSE, SUSPEND ->
+                host(fault.host()).pause(fault.durationSeconds() * 1000L, fault.kind() == Fault.Kind.SUSPEND);
+            case STALE_LINK -> host(fault.host()).docker.staleLinks.put(++lastId, time.now());
             case GOSSIP -> host(fault.host()).docker.gossipLost = true;
             case REJOINED -> rejoinByHand(host(fault.host()).docker);
             case CONFIG -> {
-                Docker docker = host(fault.host()).docker;
-                if (raft.commits(docker)) {
+                SimulatedDocker docker = host(fault.host()).docker;
+                if (raft.canCommit(docker)) {
                     docker.branch.store = docker.branch.store.withConfig();
                 }
             }
             case BY_HAND -> forceByHand(host(fault.host()).docker);
             case DRAIN -> drainByHand(host(fault.host()));
-            case RESTORED -> host(fault.host()).docker.copy = backup;
+            case RESTORED -> host(fault.host()).docker.replica = backup;
             case HEAL_NOW -> {
                 AgentProcess process = host(fault.host()).process;
                 process.start(process.agent::healNow);
@@ -304,66 +306,67 @@ final class Simulation implements AutoCloseable {
         }
     }
 
-    private void drainByHand(Host host) {
-        Branch branch = host.docker.branch;
-        Optional<Store.Node> activeNode = host.docker.findNodeIn(branch).filter(node -> !node.isDrained());
-        boolean canCommit = branch.leader != null && raft.commits(branch.leader);
-        if (host.docker.session && canCommit && activeNode.isPresent()) {
-            branch.store = branch.store.with(activeNode.get().withLabel(Store.Node.OPERATOR_DRAIN, true));
-            branch.drained.add(host);
-            data.drainedByOperator(host);
+    private void drainByHand(SimulatedHost host) {
+        RaftBranch branch = host.docker.branch;
+        Optional<RaftStore.Node> activeNode = host.docker.findNodeIn(branch).filter(node -> !node.isDrained());
+        boolean canCommit = branch.leader != null && raft.canCommit(branch.leader);
+        if (host.docker.hasSession && canCommit && activeNode.isPresent()) {
+            branch.store = branch.store.with(activeNode.get().withLabel(RaftStore.Node.OPERATOR_DRAIN, true));
+            branch.drainedByOperator.add(host);
+            dataChecker.onOperatorDrain(host);
         }
     }
 
-    private void rejoinByHand(Docker docker) {
-        Branch branch = docker.branch;
-        boolean isFollower = docker.isLed() && branch.leader != docker;
-        boolean hasSpareVote = Bits.count(raft.quorum(branch)) > branch.store.quorum();
-        if (isFollower && hasSpareVote && branch.root.isEmpty()) {
+    private void rejoinByHand(SimulatedDocker docker) {
+        RaftBranch branch = docker.branch;
+        boolean isFollower = docker.hasLeader() && branch.leader != docker;
+        boolean hasSpareVote = Bits.count(raft.largestQuorum(branch)) > branch.store.quorum();
+        if (isFollower && hasSpareVote && branch.forcedDaemon.isEmpty()) {
             docker.leave();
-            docker.join(branch, /* manager= */ true, branch.drained.contains(docker.host));
+            docker.join(branch, /* manager= */ true, branch.drainedByOperator.contains(docker.host));
             docker.standaloneAttached = true;
-            branch.store =
-                    branch.store.with(docker.findNodeIn(branch).orElseThrow().withLabel(Store.Node.OWN, true));
+            branch.store = branch.store.with(
+                    docker.findNodeIn(branch).orElseThrow().withLabel(RaftStore.Node.USER_LABEL, true));
         }
     }
 
-    private void forceByHand(Docker docker) {
-        if (docker.listens()
-                && networks.linked(scenario.swarm(), docker.host.id, Networks.WITNESS)
-                && engines.stream()
-                        .noneMatch(other -> other.forcing || other.leader().isPresent())) {
-            forces.byHand(docker.host);
-            docker.containers.forEach(task -> stoppedByHand.add(task.id()));
-            docker.force(between(1, 9), /* succeeds= */ true, /* byAgent= */ false);
+    private void forceByHand(SimulatedDocker docker) {
+        if (docker.isActiveManager()
+                && networks.canConnect(scenario.swarmNetwork(), docker.host.id, SimulatedNetworks.WITNESS)
+                && daemons.stream()
+                        .noneMatch(other ->
+                                other.forcing || other.perceivedLeader().isPresent())) {
+            forceChecker.onOperatorForce(docker.host);
+            docker.containers.forEach(task -> tasksStoppedByOperator.add(task.id()));
+            docker.force(randomDelay(1, 9), /* succeeds= */ true, /* byAgent= */ false);
         }
     }
 
     private void endFault(Fault fault) {
-        tell(fault.kind(), "ends");
+        trace(fault.kind(), "ends");
         activeFaults.remove(fault);
         applyFaults();
     }
 
     private void applyFaults() {
-        stir();
-        networks.set(activeFaults);
-        hosts.forEach(host -> host.set(activeFaults));
+        recordActivity();
+        networks.applyFaults(activeFaults);
+        hosts.forEach(host -> host.applyFaults(activeFaults));
     }
 
     /** Advances all parts of the simulation by one second, and schedules the next tick. */
     private void tick() {
-        raft.second();
+        raft.tick();
         electMasters();
-        forces.second();
-        data.second();
-        end.second();
-        for (Host host : hosts) {
-            if (host.isAttended()) {
-                host.process.agent.second();
+        forceChecker.tick();
+        dataChecker.tick();
+        endStateChecker.tick();
+        for (SimulatedHost host : hosts) {
+            if (host.isAgentRunning()) {
+                host.process.agent.broadcastReport();
             }
         }
-        time.at(time.now() + 1000, this::tick);
+        time.schedule(time.now() + 1000, this::tick);
     }
 
     /** Simulates VRRP: a host takes an address when it has received no advert of a higher priority for a while. */
@@ -371,31 +374,31 @@ final class Simulation implements AutoCloseable {
         long now = time.now();
         for (int i = 0; i < scenario.addresses().size(); i++) {
             Scenario.Address address = scenario.addresses().get(i);
-            for (Host host : hosts) {
-                if (!host.isAttended()) {
-                    host.heardAt[i] = now;
+            for (SimulatedHost host : hosts) {
+                if (!host.isAgentRunning()) {
+                    host.lastAdvertAt[i] = now;
                     continue;
                 }
-                boolean hasCarrier = networks.up(address.network(), host.id);
+                boolean hasCarrier = networks.hasCarrier(address.network(), host.id);
                 if (!hasCarrier || receivesHigherPriorityAdvert(host, i, address)) {
-                    host.heardAt[i] = now;
-                    host.holds &= ~Bits.of(i);
-                } else if (now - host.heardAt[i] >= TAKE_OVER_DELAY || now == 0) {
-                    host.holds |= Bits.of(i);
+                    host.lastAdvertAt[i] = now;
+                    host.heldAddresses &= ~Bits.of(i);
+                } else if (now - host.lastAdvertAt[i] >= TAKE_OVER_DELAY || now == 0) {
+                    host.heldAddresses |= Bits.of(i);
                 }
             }
         }
-        for (Host host : hosts) {
-            host.setMaster(host.holds != 0);
+        for (SimulatedHost host : hosts) {
+            host.setMaster(host.heldAddresses != 0);
         }
     }
 
-    private boolean receivesHigherPriorityAdvert(Host host, int addressIndex, Scenario.Address address) {
-        for (Host other : hosts) {
-            if (Bits.has(other.holds, addressIndex)
-                    && other.isAttended()
+    private boolean receivesHigherPriorityAdvert(SimulatedHost host, int addressIndex, Scenario.Address address) {
+        for (SimulatedHost other : hosts) {
+            if (Bits.contains(other.heldAddresses, addressIndex)
+                    && other.isAgentRunning()
                     && rank(other, address) < rank(host, address)
-                    && networks.hears(address.network(), other.id, host.id)) {
+                    && networks.delivers(address.network(), other.id, host.id)) {
                 return true;
             }
         }
@@ -403,7 +406,7 @@ final class Simulation implements AutoCloseable {
     }
 
     /** Returns the host's position in the order of VRRP priorities, with 0 as the highest priority. */
-    private int rank(Host host, Scenario.Address address) {
-        return (host.id - address.first() + hosts.size()) % hosts.size();
+    private int rank(SimulatedHost host, Scenario.Address address) {
+        return (host.id - address.preferredHost() + hosts.size()) % hosts.size();
     }
 }

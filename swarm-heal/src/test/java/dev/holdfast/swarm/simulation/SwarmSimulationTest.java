@@ -1,9 +1,10 @@
 package dev.holdfast.swarm.simulation;
 
+import static org.assertj.core.api.Assertions.assertThat;
+
 import dev.holdfast.swarm.core.gate.Gate;
 import dev.holdfast.swarm.core.plan.Action;
-import dev.holdfast.swarm.simulation.Harm.Kind;
-import dev.holdfast.swarm.simulation.HealerOnHost.Setup;
+import dev.holdfast.swarm.simulation.SimulatedAgent.Setup;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
@@ -16,11 +17,10 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
-import static org.assertj.core.api.Assertions.assertThat;
 
 /**
  * Runs the production reconciler with all its rules in simulated clusters of 2 to 9 hosts, in virtual time.
- * {@link Fault.Kind} and {@link Scenario.Trait} list the injected failures, and {@link Harm.Kind} the outcomes
+ * {@link Fault.Kind} and {@link Scenario.Trait} list the injected failures, and {@link Violation.Kind} the outcomes
  * that the agents must prevent. The scenarios are either random, or read from the resource directory
  * {@code scenarios} in the {@link ScenarioFormat}.
  */
@@ -43,15 +43,15 @@ class SwarmSimulationTest {
 
     @Test
     void keepsInvariantsInRandomScenarios() {
-        Worlds results = runRandomScenarios(SCENARIO_COUNT);
+        SimulationRunner results = runRandomScenarios(SCENARIO_COUNT);
         if (FIRST_SEED == 1 && SCENARIO_COUNT >= DEFAULT_SCENARIO_COUNT) {
-            Set<Action> exercisedActions = EnumSet.copyOf(results.calls.keySet());
+            Set<Action> exercisedActions = EnumSet.copyOf(results.actionCounts.keySet());
             // Every action must be exercised, but random scenarios rarely reach all steps of a rejoin.
             Scenario rejoin = readScenario("rejoin");
             for (int seed = 1; seed <= MAX_REJOIN_SEEDS && exercisedActions.size() < Action.values().length; seed++) {
                 Scenario scenario = rejoin.withSeed(seed);
                 exercisedActions.addAll(
-                        runExpectingNoViolation(_ -> scenario, 1).calls.keySet());
+                        runExpectingNoViolation(_ -> scenario, 1).actionCounts.keySet());
             }
             assertThat(exercisedActions).contains(Action.values());
         }
@@ -76,7 +76,7 @@ class SwarmSimulationTest {
         int runsPinnedByWatchdog = 0;
         for (int seed = 1; seed <= 4; seed++) {
             Scenario scenario = readScenario("agent-dies-during-force").withSeed(seed);
-            String trace = Worlds.story(scenario, AGENTS);
+            String trace = SimulationRunner.trace(scenario, AGENTS);
             assertNoViolation(scenario);
             runsPinnedByWatchdog += trace.contains("has its watchdog PIN") ? 1 : 0;
         }
@@ -96,9 +96,9 @@ class SwarmSimulationTest {
     @Test
     void reproducesTraceFromScenarioText() {
         for (long seed = 1; seed <= 2; seed++) {
-            Scenario scenario = Scenarios.of(seed);
-            assertThat(Worlds.story(ScenarioFormat.parse(scenario.toString()), AGENTS))
-                    .isEqualTo(Worlds.story(scenario, AGENTS));
+            Scenario scenario = ScenarioGenerator.generate(seed);
+            assertThat(SimulationRunner.trace(ScenarioFormat.parse(scenario.toString()), AGENTS))
+                    .isEqualTo(SimulationRunner.trace(scenario, AGENTS));
         }
     }
 
@@ -106,10 +106,10 @@ class SwarmSimulationTest {
      * An entry of {@code safeguards.txt}: a scenario that causes the violation if the safeguard is disabled. A
      * safeguard is a rule, a condition for forcing a new cluster, or a check of the gate.
      */
-    record SafeguardCase(String safeguard, Harm.Kind violation, Scenario scenario) {
+    record SafeguardCase(String safeguard, Violation.Kind violation, Scenario scenario) {
         static SafeguardCase parse(String text) {
             String[] words = text.split("\\s+", 3);
-            return new SafeguardCase(words[0], Harm.Kind.valueOf(words[1]), ScenarioFormat.parse(words[2]));
+            return new SafeguardCase(words[0], Violation.Kind.valueOf(words[1]), ScenarioFormat.parse(words[2]));
         }
 
         @Override
@@ -141,19 +141,21 @@ class SwarmSimulationTest {
         // Some violations depend on a race, so search for a seed that shows the violation.
         Scenario failing = LongStream.range(0, RACE_SEEDS)
                 .mapToObj(i -> base.withSeed(base.seed() + i))
-                .filter(scenario -> Worlds.damage(scenario, weakenedAgents).contains(testCase.violation()))
+                .filter(scenario -> SimulationRunner.violationKinds(scenario, weakenedAgents)
+                        .contains(testCase.violation()))
                 .findFirst()
                 .orElseThrow(() -> new AssertionError("no seed shows " + testCase.violation() + ", for example:\n"
-                        + Worlds.story(base, weakenedAgents)));
-        try (Simulation simulation = new Simulation(failing, AGENTS, Worlds.PATIENCE, /* tracing= */ true)) {
-            assertThat(simulation.play()).as(simulation::story).isEmpty();
-            assertThat(simulation.damage()).as(simulation::story).doesNotContain(testCase.violation());
+                        + SimulationRunner.trace(base, weakenedAgents)));
+        try (Simulation simulation =
+                new Simulation(failing, AGENTS, SimulationRunner.PATIENCE_SECONDS, /* tracing= */ true)) {
+            assertThat(simulation.run()).as(simulation::traceText).isEmpty();
+            assertThat(simulation.violationKinds()).as(simulation::traceText).doesNotContain(testCase.violation());
         }
     }
 
     private static void assertNoViolation(Scenario scenario) {
-        assertThat(Worlds.harm(scenario, AGENTS))
-                .as(() -> Worlds.story(scenario, AGENTS))
+        assertThat(SimulationRunner.findViolation(scenario, AGENTS))
+                .as(() -> SimulationRunner.trace(scenario, AGENTS))
                 .isEmpty();
     }
 
@@ -175,12 +177,12 @@ class SwarmSimulationTest {
         }
     }
 
-    private static Worlds runRandomScenarios(int count) {
-        Worlds results = runExpectingNoViolation(Scenarios::of, count);
+    private static SimulationRunner runRandomScenarios(int count) {
+        SimulationRunner results = runExpectingNoViolation(ScenarioGenerator::generate, count);
         // The run proves nothing unless agents actually force new clusters, and exemptions stay rare.
-        assertThat(results.calls.getOrDefault(Action.FORCE, 0)).isGreaterThanOrEqualTo(count / 20);
-        for (Excuse exemption : Excuse.values()) {
-            assertThat(results.excuses.getOrDefault(exemption, 0))
+        assertThat(results.actionCounts.getOrDefault(Action.FORCE, 0)).isGreaterThanOrEqualTo(count / 20);
+        for (Exemption exemption : Exemption.values()) {
+            assertThat(results.exemptionCounts.getOrDefault(exemption, 0))
                     .as(exemption.name())
                     .isLessThanOrEqualTo(EXEMPTION_TOLERANCE + count * exemption.maxPercent / 100);
         }
@@ -188,14 +190,14 @@ class SwarmSimulationTest {
     }
 
     /** Runs the scenarios, and fails with the shrunk trace of the first scenario that violates an invariant. */
-    private static Worlds runExpectingNoViolation(LongFunction<Scenario> scenarios, int count) {
-        Worlds results = Worlds.play(FIRST_SEED, count, scenarios, AGENTS);
-        assertThat(results.harmed.stream().map(Scenario::seed).toList())
+    private static SimulationRunner runExpectingNoViolation(LongFunction<Scenario> scenarios, int count) {
+        SimulationRunner results = SimulationRunner.runSeeds(FIRST_SEED, count, scenarios, AGENTS);
+        assertThat(results.failedScenarios.stream().map(Scenario::seed).toList())
                 .as(() ->
                         "The smallest scenario that shows the first violation:%n%s%nAgain: -Dholdfast.simulation.seed=%d -Dholdfast.simulation.schedules=1"
                                 .formatted(
-                                        Worlds.explain(results.harmed.getFirst(), AGENTS),
-                                        results.harmed.getFirst().seed()))
+                                        SimulationRunner.shrinkAndTrace(results.failedScenarios.getFirst(), AGENTS),
+                                        results.failedScenarios.getFirst().seed()))
                 .isEmpty();
         return results;
     }

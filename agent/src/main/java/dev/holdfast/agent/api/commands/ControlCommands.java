@@ -7,13 +7,13 @@ import dev.holdfast.agent.cluster.Maintenance;
 import dev.holdfast.agent.cluster.PeerChannelWiring;
 import dev.holdfast.agent.cluster.heal.SwarmSupervisor;
 import dev.holdfast.agent.cluster.peers.Membership;
-import dev.holdfast.agent.cluster.survey.AddressPermit;
+import dev.holdfast.agent.cluster.survey.ServiceAddressAllocator;
 import dev.holdfast.agent.failover.vrrp.VrrpEngineApi;
 import dev.holdfast.agent.monitoring.alerts.Alerts;
 import dev.holdfast.agent.monitoring.firewall.FirewallProbes;
 import dev.holdfast.agent.monitoring.history.Event;
 import dev.holdfast.agent.monitoring.status.ClusterReport;
-import dev.holdfast.agent.monitoring.views.StatusViews;
+import dev.holdfast.agent.monitoring.views.StatusService;
 import dev.holdfast.agent.monitoring.whatif.WhatIf;
 import dev.holdfast.agent.runtime.ControlException;
 import dev.holdfast.agent.runtime.ReloadResult;
@@ -25,7 +25,7 @@ import dev.holdfast.swarm.core.cluster.Placements;
 import dev.holdfast.swarm.core.cluster.SwarmState;
 import dev.holdfast.swarm.core.cluster.Workload;
 import dev.holdfast.swarm.core.finding.Finding;
-import dev.holdfast.swarm.core.world.Question;
+import dev.holdfast.swarm.core.world.Query;
 import dev.holdfast.swarm.loop.Reconciler;
 import dev.holdfast.vrrp.net.IpAddress;
 import java.net.InetAddress;
@@ -42,21 +42,21 @@ import java.util.function.Supplier;
  */
 public final class ControlCommands {
     /** The arguments of {@code whatif}: a comma-separated list of the hosts, networks or witnesses assumed to fail. */
-    public record Lose(String lose) {}
+    public record WhatIfRequest(String lose) {}
 
     /** The result of {@code history}: the events of all hosts, oldest first, and the problems that are still open. */
-    public record Past(List<Event> events, List<Finding> problems) {}
+    public record HistoryResponse(List<Event> events, List<Finding> problems) {}
 
     /** The arguments of {@code address-allow} and {@code address-remove}: a virtual IP address for services. */
-    public record Address(String address) {}
+    public record AddressRequest(String address) {}
 
     /** The arguments of {@code forget}. */
-    public record Forget(String host) {}
+    public record ForgetRequest(String host) {}
 
     /** The result of {@code reload}. If there are faults, the agent has kept its previous configuration. */
-    public record Reloaded(List<String> faults, List<String> warnings) {
-        static Reloaded of(ReloadResult result) {
-            return new Reloaded(
+    public record ReloadResponse(List<String> faults, List<String> warnings) {
+        static ReloadResponse of(ReloadResult result) {
+            return new ReloadResponse(
                     result.faults(),
                     result.warnings().stream().map(ConfigWarning::message).toList());
         }
@@ -68,7 +68,7 @@ public final class ControlCommands {
 
     /** Returns the handlers of all commands, by command name. */
     public static Map<String, ControlServer.Handler> handlers(
-            StatusViews views,
+            StatusService views,
             Supplier<HoldfastConfig> config,
             VrrpEngineApi engine,
             SwarmSupervisor swarm,
@@ -81,17 +81,19 @@ public final class ControlCommands {
         Map<String, ControlServer.Handler> commands =
                 new HashMap<>(new HealCommandHandler(swarm::healer, swarm::status).handlers());
         commands.putAll(new DroppedHandler(swarm::healer).handlers());
-        commands.put("status", _ -> requireStatus(views.own()));
+        commands.put("status", _ -> requireStatus(views.localReport()));
         commands.put(
                 "history",
-                _ -> new Past(
+                _ -> new HistoryResponse(
                         views.history(),
-                        views.all().map(ClusterReport::problems).orElse(List.of())));
-        commands.put("status-all", _ -> requireStatus(views.all()));
-        commands.put("probe", _ -> probes.measure(requireStatus(views.all()), peers.peers()));
+                        views.clusterReport().map(ClusterReport::problems).orElse(List.of())));
+        commands.put("status-all", _ -> requireStatus(views.clusterReport()));
+        commands.put("probe", _ -> probes.measure(requireStatus(views.clusterReport()), peers.peers()));
         commands.put(
                 "whatif",
-                Handler.of(Lose.class, request -> whatIf(request.lose(), views, config.get(), swarm, peers.peers())));
+                Handler.of(
+                        WhatIfRequest.class,
+                        request -> whatIf(request.lose(), views, config.get(), swarm, peers.peers())));
         commands.put(
                 "handover",
                 Handler.of(
@@ -106,8 +108,8 @@ public final class ControlCommands {
             maintenance.set(request);
             return new ControlServer.Empty();
         }));
-        commands.put("alerts-test", _ -> alerts.test(config.get().node()));
-        commands.put("reload", _ -> Reloaded.of(reload.get()));
+        commands.put("alerts-test", _ -> alerts.sendTestMessage(config.get().node()));
+        commands.put("reload", _ -> ReloadResponse.of(reload.get()));
         commands.putAll(membershipHandlers(config, peers));
         return commands;
     }
@@ -115,7 +117,7 @@ public final class ControlCommands {
     /** Returns the handlers that change the member list, which the agents replicate. */
     private static Map<String, Handler> membershipHandlers(Supplier<HoldfastConfig> config, PeerChannelWiring peers) {
         Map<String, Handler> commands = new HashMap<>();
-        commands.put("forget", Handler.of(Forget.class, request -> {
+        commands.put("forget", Handler.of(ForgetRequest.class, request -> {
             peers.membership().forget(request.host(), config.get().vrrp().nodes());
             return new ControlServer.Empty();
         }));
@@ -123,16 +125,18 @@ public final class ControlCommands {
             if (config.get().peers().signAdverts() == HoldfastConfig.SignAdverts.NEVER) {
                 throw new ControlException("the configuration says peers.sign-adverts = never");
             }
-            peers.membership().sign();
+            peers.membership().startSigning();
             return new ControlServer.Empty();
         });
-        commands.put("address-allow", Handler.of(Address.class, request -> {
+        commands.put("address-allow", Handler.of(AddressRequest.class, request -> {
             IpAddress address = IpAddress.parse(request.address());
             Membership members = peers.membership();
-            members.allow(address.toInetAddress(), AddressPermit.routerId(address, config.get(), members.list()));
+            members.allow(
+                    address.toInetAddress(),
+                    ServiceAddressAllocator.allocateRouterId(address, config.get(), members.list()));
             return new ControlServer.Empty();
         }));
-        commands.put("address-remove", Handler.of(Address.class, request -> {
+        commands.put("address-remove", Handler.of(AddressRequest.class, request -> {
             peers.membership().disallow(InetAddress.ofLiteral(request.address()));
             return new ControlServer.Empty();
         }));
@@ -144,15 +148,15 @@ public final class ControlCommands {
     }
 
     private static WhatIf whatIf(
-            String lost, StatusViews views, HoldfastConfig config, SwarmSupervisor swarm, Peers peers)
+            String lost, StatusService views, HoldfastConfig config, SwarmSupervisor swarm, Peers peers)
             throws ControlException, InterruptedException {
-        if (!config.peers().isOn()) {
+        if (!config.peers().isEnabled()) {
             throw new ControlException(
                     "a forecast needs the other agents, and this one has no token; see: holdfast status");
         }
         Placements placements =
                 swarm.healer().flatMap(ControlCommands::fetchPlacements).orElse(null);
-        ClusterReport cluster = requireStatus(views.all());
+        ClusterReport cluster = requireStatus(views.clusterReport());
         String localAgent = cluster.agents().getFirst().name();
         try {
             return WhatIf.forecast(
@@ -169,9 +173,13 @@ public final class ControlCommands {
 
     /** Queries where the Swarm's services run. Returns empty if the Swarm has no leader or the query fails. */
     private static Optional<Placements> fetchPlacements(Reconciler reconciler) {
-        if (reconciler.world().engine().is(SwarmState.HAS_LEADER)
-                && reconciler.ask(new Question.Services()) instanceof ApiReply.Ok<Workload>(Workload workload)) {
-            return reconciler.world().engine().withLeader().map(snapshot -> Placements.of(workload, snapshot.nodes()));
+        if (reconciler.world().docker().is(SwarmState.HAS_LEADER)
+                && reconciler.query(new Query.ListServices()) instanceof ApiReply.Ok<Workload>(Workload workload)) {
+            return reconciler
+                    .world()
+                    .docker()
+                    .snapshotWithLeader()
+                    .map(snapshot -> Placements.of(workload, snapshot.nodes()));
         }
         return Optional.empty();
     }

@@ -22,13 +22,13 @@ import org.jspecify.annotations.Nullable;
 public record DroppedHandler(Supplier<Optional<Reconciler>> healer) {
 
     /** The saved changes, in an order in which an operator can apply them again. */
-    public record Listed(List<DroppedChange> changes) {}
+    public record ListResponse(List<DroppedChange> changes) {}
 
     /** The spec of one change, which may hold passwords; null if it was not kept. */
-    public record KeptSpec(@Nullable String json) {}
+    public record SpecResponse(@Nullable String json) {}
 
     /** The result of dismissing all changes: the hosts that did not respond, and so still report theirs. */
-    public record Dismissed(List<String> silent) {}
+    public record DismissResponse(List<String> unreachableHosts) {}
 
     Map<String, ControlServer.Handler> handlers() {
         return Map.of(
@@ -36,24 +36,25 @@ public record DroppedHandler(Supplier<Optional<Reconciler>> healer) {
                 "dropped-spec",
                         ControlServer.Handler.of(
                                 DroppedChange.class,
-                                change -> new KeptSpec(requireDroppedChanges()
-                                        .spec(change)
+                                change -> new SpecResponse(requireDroppedChanges()
+                                        .findSpec(change)
                                         .map(Secret::reveal)
                                         .orElse(null))),
-                "dropped-dismiss", _ -> new Dismissed(requireDroppedChanges().dismissEverywhere()));
+                "dropped-dismiss",
+                        _ -> new DismissResponse(requireDroppedChanges().dismissEverywhere()));
     }
 
-    private Listed list() throws ControlException {
+    private ListResponse list() throws ControlException {
         ApiReply<List<DroppedChange>> reply = requireDroppedChanges().list();
         if (reply instanceof ApiReply.Ok<List<DroppedChange>>(List<DroppedChange> changes)) {
-            return new Listed(changes);
+            return new ListResponse(changes);
         }
-        throw new ControlException("the Swarm's specs can't be read: " + reply.text());
+        throw new ControlException("the Swarm's specs can't be read: " + reply.describe());
     }
 
     private DroppedChanges requireDroppedChanges() throws ControlException {
         return healer.get()
                 .orElseThrow(() -> new ControlException("the Swarm is not watched (swarm.enabled is false)"))
-                .dropped();
+                .droppedChanges();
     }
 }

@@ -29,11 +29,10 @@ public final class HealCommandHandler {
 
     private final Supplier<Optional<Reconciler>> healer;
     private final Supplier<Optional<HealerStatus>> healingStatus;
-    private @Nullable FutureTask<List<HealReport.Line>> journalRead;
+    private @Nullable FutureTask<List<HealReport.JournalLine>> journalRead;
 
     /** Creates the handler. Both suppliers return empty while the Swarm is not monitored. */
-    public HealCommandHandler(
-            Supplier<Optional<Reconciler>> healer, Supplier<Optional<HealerStatus>> healingStatus) {
+    public HealCommandHandler(Supplier<Optional<Reconciler>> healer, Supplier<Optional<HealerStatus>> healingStatus) {
         this.healer = healer;
         this.healingStatus = healingStatus;
     }
@@ -42,8 +41,9 @@ public final class HealCommandHandler {
     public Map<String, ControlServer.Handler> handlers() {
         return Map.of(
                 "heal", _ -> status(),
-                "heal-preview", _ -> HealNow.Preview.of(requireHealer().orders().preview()),
-                "heal-now", _ -> HealNow.Outcome.order(requireHealer().orders()));
+                "heal-preview",
+                        _ -> HealNow.Preview.of(requireHealer().healRequests().preview()),
+                "heal-now", _ -> HealNow.Outcome.healAndWait(requireHealer().healRequests()));
     }
 
     private HealReport status() throws InterruptedException {
@@ -57,7 +57,7 @@ public final class HealCommandHandler {
      * Returns the last lines of the healing journal, or a placeholder if the disk fails or hangs, so that the rest
      * of the status is still shown. A read in progress is reused, so a hung disk blocks at most one thread.
      */
-    private synchronized List<HealReport.Line> readJournalWithTimeout() throws InterruptedException {
+    private synchronized List<HealReport.JournalLine> readJournalWithTimeout() throws InterruptedException {
         if (journalRead == null || journalRead.isDone()) {
             journalRead = new FutureTask<>(this::readJournal);
             Thread.ofPlatform().daemon().name("journal-tail").start(journalRead);
@@ -65,15 +65,15 @@ public final class HealCommandHandler {
         try {
             return journalRead.get(JOURNAL_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS);
         } catch (ExecutionException | TimeoutException e) {
-            return List.of(
-                    new HealReport.Line(Instant.now(), "journal", "", "", "", "", "", "", "", "it can't be read now"));
+            return List.of(new HealReport.JournalLine(
+                    Instant.now(), "journal", "", "", "", "", "", "", "", "it can't be read now"));
         }
     }
 
-    private List<HealReport.Line> readJournal() throws IOException, ControlException {
-        List<HealReport.Line> lines = new ArrayList<>();
+    private List<HealReport.JournalLine> readJournal() throws IOException, ControlException {
+        List<HealReport.JournalLine> lines = new ArrayList<>();
         for (String line : requireHealer().journal().tail(JOURNAL_LINES)) {
-            lines.add(JsonCodec.read(line, HealReport.Line.class));
+            lines.add(JsonCodec.read(line, HealReport.JournalLine.class));
         }
         return lines;
     }

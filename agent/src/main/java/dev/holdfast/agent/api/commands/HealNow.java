@@ -2,13 +2,13 @@ package dev.holdfast.agent.api.commands;
 
 import dev.holdfast.swarm.core.cluster.SwarmSnapshot;
 import dev.holdfast.swarm.core.cluster.SwarmState;
-import dev.holdfast.swarm.core.force.Evidence;
-import dev.holdfast.swarm.core.plan.Call;
+import dev.holdfast.swarm.core.force.ForceEvidence;
+import dev.holdfast.swarm.core.plan.Operation;
 import dev.holdfast.swarm.core.plan.Plan;
 import dev.holdfast.swarm.core.plan.Result;
-import dev.holdfast.swarm.core.world.History;
+import dev.holdfast.swarm.core.world.ActionHistory;
 import dev.holdfast.swarm.core.world.World;
-import dev.holdfast.swarm.loop.Orders;
+import dev.holdfast.swarm.loop.HealRequests;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -20,10 +20,10 @@ public final class HealNow {
     private HealNow() {}
 
     /** Another Swarm manager, and whether it is reachable. */
-    public record Other(String name, Evidence.Answer answer) {}
+    public record OtherManager(String name, ForceEvidence.Liveness answer) {}
 
     /** A condition that blocks automatic healing, but that the operator's request overrides. */
-    public record Overruled(String reason, String text) {}
+    public record OverriddenCondition(String reason, String text) {}
 
     /**
      * What the command would do, shown to the operator for confirmation.
@@ -41,26 +41,27 @@ public final class HealNow {
             @Nullable String advertise,
             String reason,
             String explanation,
-            List<Other> managers,
-            List<Overruled> overruled) {
-        static Preview of(Orders.Preview preview) {
+            List<OtherManager> managers,
+            List<OverriddenCondition> overruled) {
+        static Preview of(HealRequests.Preview preview) {
             World world = preview.world();
-            SwarmSnapshot snapshot = world.engine().snapshot();
+            SwarmSnapshot snapshot = world.docker().snapshot();
             Plan plan = preview.plan();
             return new Preview(
-                    world.engine().state(),
+                    world.docker().state(),
                     snapshot == null ? "" : snapshot.detail(),
                     plan instanceof Plan.Act,
-                    plan instanceof Plan.Act act && act.call() instanceof Call.Force force
+                    plan instanceof Plan.Act act && act.operation() instanceof Operation.Force force
                             ? force.request().advertiseAddress().getHostAddress()
                             : null,
                     plan.reasonLabel(),
                     plan.explanation(),
                     world.membership().others().stream()
-                            .map(manager -> new Other(manager.displayName(), Evidence.answer(manager, world)))
+                            .map(manager ->
+                                    new OtherManager(manager.displayName(), ForceEvidence.livenessOf(manager, world)))
                             .toList(),
-                    preview.overruled().stream()
-                            .map(condition -> new Overruled(condition.reasonLabel(), condition.explanation()))
+                    preview.overridden().stream()
+                            .map(condition -> new OverriddenCondition(condition.reasonLabel(), condition.explanation()))
                             .toList());
         }
     }
@@ -73,14 +74,14 @@ public final class HealNow {
      * @param detail Docker's response, or the reason for the cancellation
      */
     public record Outcome(Result result, boolean networkWorks, String detail) {
-        static Outcome order(Orders requests) {
-            Orders.Outcome outcome = requests.heal();
-            History.Entry entry = outcome.entry();
+        static Outcome healAndWait(HealRequests requests) {
+            HealRequests.Outcome outcome = requests.heal();
+            ActionHistory.Entry entry = outcome.entry();
             if (entry == null) {
-                return new Outcome(Result.CANCELLED, false, outcome.plan().withLabel());
+                return new Outcome(Result.CANCELLED, false, outcome.plan().labelledExplanation());
             }
             boolean networkWorks = entry.result() == Result.SUCCESS && requests.awaitNetwork();
-            return new Outcome(entry.result(), networkWorks, entry.answer());
+            return new Outcome(entry.result(), networkWorks, entry.message());
         }
     }
 }

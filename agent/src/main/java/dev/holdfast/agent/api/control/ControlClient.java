@@ -49,15 +49,16 @@ public final class ControlClient {
      *
      * @throws ControlException if no agent responds, or the command fails
      */
-    public <R> R ask(String command, Class<R> resultType) throws ControlException {
-        return ask(command, new ControlServer.Empty(), resultType);
+    public <R> R send(String command, Class<R> resultType) throws ControlException {
+        return send(command, new ControlServer.Empty(), resultType);
     }
 
     /** Sends a command with arguments and waits for its result. */
-    public <R> R ask(String command, Record arguments, Class<R> resultType) throws ControlException {
+    public <R> R send(String command, Record arguments, Class<R> resultType) throws ControlException {
         Path socket = socketFor(command);
         try {
-            return ControlCodec.result(exchange(socket, ControlCodec.request(command, arguments)), resultType);
+            return ControlCodec.decodeResult(
+                    exchange(socket, ControlCodec.encodeRequest(command, arguments)), resultType);
         } catch (IOException e) {
             throw new ControlException("the program at " + socket + " is not a Holdfast agent of this version");
         }
@@ -68,7 +69,7 @@ public final class ControlClient {
      * cannot overload.
      */
     private Path socketFor(String command) {
-        Path controlSocket = RunDir.socket(runDir);
+        Path controlSocket = RunDir.controlSocket(runDir);
         return ControlServer.PUBLIC_COMMANDS.contains(command) && !Files.isWritable(controlSocket)
                 ? RunDir.statusSocket(runDir)
                 : controlSocket;
@@ -122,7 +123,7 @@ public final class ControlClient {
             return "the agent at " + socket + " did not answer within " + timeout.toSeconds() + " s";
         }
         if (Files.notExists(socket)) {
-            return notRunning(runDir, DEFAULT_CONFIG_FILE);
+            return notRunningMessage(runDir, DEFAULT_CONFIG_FILE);
         }
         if (e instanceof AccessDeniedException || !Files.isWritable(socket)) {
             return "only the agent's user may do this. Try it with sudo";
@@ -131,7 +132,7 @@ public final class ControlClient {
     }
 
     /** Returns the message, including the next step, for a command that finds no running agent. */
-    static String notRunning(Path runDir, Path configuration) {
+    static String notRunningMessage(Path runDir, Path configuration) {
         if (!runDir.equals(RunDir.DEFAULT)) {
             return "no agent runs with --run-dir " + runDir;
         }

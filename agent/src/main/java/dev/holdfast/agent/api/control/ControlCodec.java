@@ -20,11 +20,11 @@ final class ControlCodec {
 
     private ControlCodec() {}
 
-    static String request(String command, Record arguments) {
-        return ((ObjectNode) JsonCodec.tree(arguments)).put("command", command) + "\n";
+    static String encodeRequest(String command, Record arguments) {
+        return ((ObjectNode) JsonCodec.toTree(arguments)).put("command", command) + "\n";
     }
 
-    static String command(String request) throws ControlException {
+    static String decodeCommand(String request) throws ControlException {
         try {
             return JsonCodec.parse(request).path("command").asText();
         } catch (IOException e) {
@@ -32,7 +32,7 @@ final class ControlCodec {
         }
     }
 
-    static <T> T arguments(String request, Class<T> type) throws ControlException {
+    static <T> T decodeArguments(String request, Class<T> type) throws ControlException {
         try {
             return JsonCodec.read(request, type);
         } catch (IOException e) {
@@ -40,11 +40,11 @@ final class ControlCodec {
         }
     }
 
-    static byte[] answer(Object result) {
+    static byte[] encodeResult(Object result) {
         return encodeLine(new Success(true, result));
     }
 
-    static byte[] refusal(String error) {
+    static byte[] encodeError(String error) {
         return encodeLine(new Failure(false, error));
     }
 
@@ -58,7 +58,7 @@ final class ControlCodec {
      * @throws ControlException if the response reports an error
      * @throws IOException if the response is malformed
      */
-    static <R> R result(String line, Class<R> type) throws IOException, ControlException {
+    static <R> R decodeResult(String line, Class<R> type) throws IOException, ControlException {
         JsonNode response = JsonCodec.parse(line);
         if (!response.path("ok").asBoolean()) {
             throw new ControlException(response.path("error").asText("the agent gave no answer"));

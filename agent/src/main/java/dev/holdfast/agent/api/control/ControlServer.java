@@ -35,7 +35,7 @@ import org.slf4j.LoggerFactory;
  */
 public final class ControlServer implements AutoCloseable {
     /** The maximum length of a request, including the newline. */
-    public static final int MAX_REQUEST = 4096;
+    public static final int MAX_REQUEST_BYTES = 4096;
 
     /** The commands whose results are also public over HTTP. */
     static final Set<String> PUBLIC_COMMANDS = Set.of("status", "status-all", "history");
@@ -55,7 +55,7 @@ public final class ControlServer implements AutoCloseable {
 
         /** Returns a handler that decodes the request as {@code type} and passes it to {@code command}. */
         static <T extends Record> Handler of(Class<T> type, WithArguments<T> command) {
-            return request -> command.handle(ControlCodec.arguments(request, type));
+            return request -> command.handle(ControlCodec.decodeArguments(request, type));
         }
     }
 
@@ -96,12 +96,12 @@ public final class ControlServer implements AutoCloseable {
         Map<String, Responder> allCommands = new HashMap<>();
         Map<String, Responder> publicCommands = new HashMap<>();
         handlers.forEach((command, handler) -> {
-            allCommands.put(command, request -> ControlCodec.answer(handler.handle(request)));
+            allCommands.put(command, request -> ControlCodec.encodeResult(handler.handle(request)));
             if (PUBLIC_COMMANDS.contains(command)) {
                 publicCommands.put(command, new CachingResponder(handler));
             }
         });
-        Path controlSocket = RunDir.socket(runDir.path());
+        Path controlSocket = RunDir.controlSocket(runDir.path());
         Path statusSocket = RunDir.statusSocket(runDir.path());
         try {
             server.listeners.put(
@@ -110,7 +110,7 @@ public final class ControlServer implements AutoCloseable {
                     statusSocket, runDir.listenPublic(statusSocket, client -> server.serve(client, publicCommands)));
         } catch (IOException | IllegalArgumentException e) {
             server.close();
-            String reason = e instanceof IOException io ? RunDir.reason(io) : String.valueOf(e.getMessage());
+            String reason = e instanceof IOException io ? RunDir.describeError(io) : String.valueOf(e.getMessage());
             throw new IOException("the control socket " + controlSocket + " can't be opened: " + reason, e);
         }
         return server;
@@ -132,7 +132,7 @@ public final class ControlServer implements AutoCloseable {
         public synchronized byte[] respond(String request) throws ControlException, InterruptedException {
             byte[] response = cached;
             if (response == null || System.nanoTime() - cachedAt > CACHE_NANOS) {
-                response = ControlCodec.answer(handler.handle(request));
+                response = ControlCodec.encodeResult(handler.handle(request));
                 cached = response;
                 cachedAt = System.nanoTime();
             }
@@ -148,7 +148,7 @@ public final class ControlServer implements AutoCloseable {
             try {
                 Files.deleteIfExists(socket);
             } catch (IOException e) {
-                LOG.warn("{} can't be removed: {}", socket, RunDir.reason(e));
+                LOG.warn("{} can't be removed: {}", socket, RunDir.describeError(e));
             }
         });
     }
@@ -157,7 +157,7 @@ public final class ControlServer implements AutoCloseable {
         // The time limit applies to reading and writing, not to running the command.
         Deadline deadline = new Deadline(client, () -> NetworkLoop.close(client));
         deadline.start(clientTimeout);
-        client.pipeline().addLast(new LineBasedFrameDecoder(MAX_REQUEST - 1, true, true));
+        client.pipeline().addLast(new LineBasedFrameDecoder(MAX_REQUEST_BYTES - 1, true, true));
         client.pipeline().addLast(new SimpleChannelInboundHandler<ByteBuf>() {
             @Override
             protected void channelRead0(ChannelHandlerContext context, ByteBuf line) {
@@ -167,7 +167,8 @@ public final class ControlServer implements AutoCloseable {
 
             @Override
             public void exceptionCaught(ChannelHandlerContext context, Throwable cause) {
-                replyOnce(() -> ControlCodec.refusal("a request is one line of at most " + MAX_REQUEST + " bytes"));
+                replyOnce(() ->
+                        ControlCodec.encodeError("a request is one line of at most " + MAX_REQUEST_BYTES + " bytes"));
             }
 
             // With reading stopped, a disconnect is not noticed until the command ends. The connection limit therefore
@@ -191,7 +192,7 @@ public final class ControlServer implements AutoCloseable {
 
     private static byte[] respond(Map<String, Responder> commands, String line) {
         try {
-            String command = ControlCodec.command(line);
+            String command = ControlCodec.decodeCommand(line);
             Responder responder = commands.get(command);
             if (responder == null) {
                 throw new ControlException("unknown command \"" + command + "\"; this socket accepts: "
@@ -199,10 +200,10 @@ public final class ControlServer implements AutoCloseable {
             }
             return responder.respond(line);
         } catch (ControlException e) {
-            return ControlCodec.refusal(String.valueOf(e.getMessage()));
+            return ControlCodec.encodeError(String.valueOf(e.getMessage()));
         } catch (RuntimeException | InterruptedException e) {
             LOG.error("a control command failed", e);
-            return ControlCodec.refusal("the agent failed to answer; its log says why");
+            return ControlCodec.encodeError("the agent failed to answer; its log says why");
         }
     }
 }

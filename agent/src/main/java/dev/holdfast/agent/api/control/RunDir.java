@@ -28,9 +28,9 @@ public final class RunDir implements Closeable {
     private static final int MAX_CLIENTS_PER_SOCKET = 16;
 
     private final Path directory;
-    private final FolderLock lock;
+    private final DirectoryLock lock;
 
-    private RunDir(Path directory, FolderLock lock) {
+    private RunDir(Path directory, DirectoryLock lock) {
         this.directory = directory;
         this.lock = lock;
     }
@@ -40,16 +40,16 @@ public final class RunDir implements Closeable {
      *
      * @throws IOException if the path is too long, unwritable or locked; the message is for the operator
      */
-    public static RunDir take(Path directory) throws IOException {
-        if (socket(directory).toString().getBytes(StandardCharsets.UTF_8).length > MAX_SOCKET_PATH_BYTES) {
+    public static RunDir acquire(Path directory) throws IOException {
+        if (controlSocket(directory).toString().getBytes(StandardCharsets.UTF_8).length > MAX_SOCKET_PATH_BYTES) {
             throw new IOException("the run-dir " + directory + " is too long: the path of a socket in it may have "
                     + MAX_SOCKET_PATH_BYTES + " bytes");
         }
-        return new RunDir(directory, FolderLock.take(directory, "run-dir", "lock"));
+        return new RunDir(directory, DirectoryLock.acquire(directory, "run-dir", "lock"));
     }
 
     /** Returns the path of the socket that accepts all commands. */
-    public static Path socket(Path directory) {
+    public static Path controlSocket(Path directory) {
         return directory.resolve("control.sock");
     }
 
@@ -95,7 +95,7 @@ public final class RunDir implements Closeable {
     }
 
     /** Returns the reason of an error, without the path if possible: the caller's message already names it. */
-    public static String reason(IOException e) {
+    public static String describeError(IOException e) {
         return switch (e) {
             case AccessDeniedException _ -> "permission denied";
             case FileSystemException failure when failure.getReason() != null -> failure.getReason();

@@ -22,7 +22,7 @@ import org.slf4j.LoggerFactory;
 /**
  * Maintains the file {@code state} in the run directory, from which shell scripts read the current VRRP states.
  * A background thread replaces the file atomically after each change and retries failed writes, so
- * {@link #changed} never blocks.
+ * {@link #markChanged} never blocks.
  */
 public final class StateFile implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(StateFile.class);
@@ -50,7 +50,7 @@ public final class StateFile implements AutoCloseable {
      * Returns the file's text: a line such as {@code INSTANCE VI_1 MASTER 100} for each instance, then one for each
      * sync group. Groups have no priority, so their lines end in 0.
      */
-    public static String lines(
+    public static String format(
             VrrpConfig config,
             Function<InstanceSpec, VrrpState> state,
             ToIntFunction<InstanceSpec> priority,
@@ -65,7 +65,7 @@ public final class StateFile implements AutoCloseable {
     }
 
     /** Signals that the content may have changed. */
-    public void changed() {
+    public void markChanged() {
         changes.release();
     }
 
@@ -110,7 +110,7 @@ public final class StateFile implements AutoCloseable {
         } catch (IOException e) {
             // Warn once, not on every retry.
             if (lastWriteOk) {
-                LOG.warn("{} can't be written and is out of date: {}", file, RunDir.reason(e));
+                LOG.warn("{} can't be written and is out of date: {}", file, RunDir.describeError(e));
             }
             return false;
         }

@@ -28,7 +28,7 @@ final class ClientLimits {
      * The limit for responses that clients have not read yet. Clients share one copy of a page, but a slow client
      * keeps an outdated copy in memory. Above the limit, the clients with the oldest responses are disconnected.
      */
-    static final long MAX_BYTES = 8 << 20;
+    static final long MAX_UNREAD_BYTES = 8 << 20;
 
     private final Consumer<HttpRefusal> refusals;
 
@@ -63,8 +63,8 @@ final class ClientLimits {
         client.eventLoop().execute(() -> {
             unread.put(client, body);
             var _ = client.writeAndFlush(message, sent);
-            while (unread.size() > 1 && unreadBytes() > MAX_BYTES) {
-                cutOff(unread.sequencedKeySet().getFirst());
+            while (unread.size() > 1 && unreadBytes() > MAX_UNREAD_BYTES) {
+                disconnect(unread.sequencedKeySet().getFirst());
             }
         });
         return sent;
@@ -79,7 +79,7 @@ final class ClientLimits {
     }
 
     /** Disconnects a client, and counts it as a slow reader if its response is still pending. */
-    void cutOff(Channel client) {
+    void disconnect(Channel client) {
         if (unread.remove(client) == null) {
             NetworkLoop.close(client);
         } else {

@@ -47,7 +47,7 @@ public final class HttpApi implements AutoCloseable {
      * @param names DNS names to answer under, besides this host's own
      */
     public HttpApi(InetSocketAddress listenAddress, List<String> names, Pages pages, ServerSentEvents streams) {
-        this(listenAddress, names, pages, streams, RETRY_INTERVAL, OpenFileLimit::hasRoom);
+        this(listenAddress, names, pages, streams, RETRY_INTERVAL, OpenFileLimit::hasSpareDescriptors);
     }
 
     HttpApi(
@@ -140,7 +140,7 @@ public final class HttpApi implements AutoCloseable {
             // A server that starts only partly would leak its descriptors.
             throw new IOException(TOO_MANY_FILES);
         }
-        ClientLimits limits = new ClientLimits(streams::refused);
+        ClientLimits limits = new ClientLimits(streams::recordRefusal);
         server = new Listener(
                 listenAddress, Integer.MAX_VALUE, client -> new HttpExchange(client, limits, this::route).start());
         return true;
@@ -151,13 +151,13 @@ public final class HttpApi implements AutoCloseable {
         if (path.isEmpty()) {
             exchange.refuse(
                     request.decoderResult().cause() instanceof TooLongFrameException ? 431 : 400,
-                    "bad request: expected HTTP/1.1 and at most " + HttpExchange.MAX_REQUEST + " bytes");
+                    "bad request: expected HTTP/1.1 and at most " + HttpExchange.MAX_REQUEST_BYTES + " bytes");
         } else if (!request.method().equals(HttpMethod.GET) && !request.method().equals(HttpMethod.HEAD)) {
-            exchange.header("Allow", "GET, HEAD");
+            exchange.setHeader("Allow", "GET, HEAD");
             exchange.refuse(405, "only GET and HEAD: nothing can be changed here");
         } else if (!allowedHosts.permits(path.get(), request.headers())) {
             HttpRefusal refusal = HttpRefusal.UNKNOWN_HOST;
-            streams.refused(refusal);
+            streams.recordRefusal(refusal);
             exchange.refuse(403, refusal.label() + ": " + refusal.text());
         } else {
             serve(path.get(), request, exchange);
@@ -170,11 +170,11 @@ public final class HttpApi implements AutoCloseable {
         } else if (path.equals("/api/v1/events")) {
             exchange.stream(request, "text/event-stream", () -> streams.serve(exchange));
         } else if (path.equals("/")) {
-            exchange.header("Content-Security-Policy", StatusPage.get().contentSecurityPolicy());
-            exchange.send(StatusPage.get().answer());
+            exchange.setHeader("Content-Security-Policy", StatusPage.get().contentSecurityPolicy());
+            exchange.send(StatusPage.get().response());
         } else {
             exchange.send(
-                    PageCache.Answer.text(
+                    PageCache.Response.text(
                             404,
                             "not found; the paths are /, /api/v1/status, /api/v1/cluster, /api/v1/events, /metrics, /healthz and /readyz"));
         }

@@ -1,6 +1,6 @@
 package dev.holdfast.agent.api.http;
 
-import dev.holdfast.agent.api.http.PageCache.Answer;
+import dev.holdfast.agent.api.http.PageCache.Response;
 import dev.holdfast.peer.net.Deadline;
 import dev.holdfast.peer.net.NetworkLoop;
 import io.netty.buffer.Unpooled;
@@ -40,7 +40,7 @@ import org.slf4j.LoggerFactory;
  */
 final class HttpExchange extends SimpleChannelInboundHandler<HttpObject> {
     /** The limit for the request line, and for the headers, in bytes. */
-    static final int MAX_REQUEST = 8 * 1024;
+    static final int MAX_REQUEST_BYTES = 8 * 1024;
 
     private static final Logger LOG = LoggerFactory.getLogger(HttpExchange.class);
     private static final Duration REQUEST_TIMEOUT = Duration.ofSeconds(10);
@@ -65,13 +65,13 @@ final class HttpExchange extends SimpleChannelInboundHandler<HttpObject> {
         this.client = client;
         this.limits = limits;
         this.router = router;
-        this.deadline = new Deadline(client, () -> limits.cutOff(client));
+        this.deadline = new Deadline(client, () -> limits.disconnect(client));
     }
 
     void start() {
         limits.admit(client);
         deadline.start(REQUEST_TIMEOUT);
-        client.pipeline().addLast(new HttpServerCodec(MAX_REQUEST, MAX_REQUEST, MAX_REQUEST), this);
+        client.pipeline().addLast(new HttpServerCodec(MAX_REQUEST_BYTES, MAX_REQUEST_BYTES, MAX_REQUEST_BYTES), this);
     }
 
     @Override
@@ -81,7 +81,7 @@ final class HttpExchange extends SimpleChannelInboundHandler<HttpObject> {
                 && client.config().isAutoRead()) {
             client.config().setAutoRead(false);
             deadline.start(RESPONSE_TIMEOUT);
-            header("Date", DateFormatter.format(Date.from(Instant.now())));
+            setHeader("Date", DateFormatter.format(Date.from(Instant.now())));
             router.accept(request, this);
         }
     }
@@ -92,20 +92,20 @@ final class HttpExchange extends SimpleChannelInboundHandler<HttpObject> {
         NetworkLoop.close(client);
     }
 
-    void header(String name, String value) {
+    void setHeader(String name, String value) {
         headers.set(name, value);
     }
 
     /** Sends a page once it is built. If the client disconnects first, its listener is removed to free the memory. */
-    void send(Future<Answer> page) {
-        FutureListener<Answer> whenBuilt = built -> send(built.getNow());
+    void send(Future<Response> page) {
+        FutureListener<Response> whenBuilt = built -> send(built.getNow());
         var _ = page.addListener(whenBuilt);
         var _ = client.closeFuture().addListener(_ -> {
             var _ = page.removeListener(whenBuilt);
         });
     }
 
-    void send(Answer content) {
+    void send(Response content) {
         var _ = write(content).addListener(ChannelFutureListener.CLOSE);
     }
 
@@ -114,13 +114,13 @@ final class HttpExchange extends SimpleChannelInboundHandler<HttpObject> {
      * discard the response.
      */
     void refuse(int status, String message) {
-        var _ = write(Answer.text(status, message)).addListener(_ -> {
+        var _ = write(Response.text(status, message)).addListener(_ -> {
             var _ = ((DuplexChannel) client).shutdownOutput();
             deadline.start(LINGER);
         });
     }
 
-    private ChannelFuture write(Answer content) {
+    private ChannelFuture write(Response content) {
         HttpResponse response = new DefaultFullHttpResponse(
                 HttpVersion.HTTP_1_1,
                 HttpResponseStatus.valueOf(content.status()),
@@ -133,7 +133,7 @@ final class HttpExchange extends SimpleChannelInboundHandler<HttpObject> {
     }
 
     /**
-     * Starts a streaming response. The {@code body} writes it with {@link #part}, on a virtual thread that is
+     * Starts a streaming response. The {@code body} writes it with {@link #writeChunk}, on a virtual thread that is
      * interrupted when the client disconnects.
      */
     void stream(HttpRequest request, String contentType, Runnable body) {
@@ -154,7 +154,7 @@ final class HttpExchange extends SimpleChannelInboundHandler<HttpObject> {
      * Writes a chunk of a streaming response and blocks until it is sent. Returns false if the client has
      * disconnected.
      */
-    boolean part(byte[] chunk) throws InterruptedException {
+    boolean writeChunk(byte[] chunk) throws InterruptedException {
         return limits.write(client, new DefaultHttpContent(Unpooled.wrappedBuffer(chunk)), chunk)
                 .await()
                 .isSuccess();

@@ -3,7 +3,7 @@ package dev.holdfast.agent.api.http;
 import dev.holdfast.agent.api.http.HttpApi.Pages;
 import dev.holdfast.agent.monitoring.metrics.AgentMetrics;
 import dev.holdfast.agent.monitoring.views.ClusterStatusCollector;
-import dev.holdfast.agent.monitoring.views.StatusViews;
+import dev.holdfast.agent.monitoring.views.StatusService;
 import dev.holdfast.agent.runtime.text.JsonCodec;
 import dev.holdfast.config.HoldfastConfig;
 import java.util.function.BooleanSupplier;
@@ -18,7 +18,7 @@ public final class HttpPages implements Pages {
     private static final String TEXT = "text/plain; charset=utf-8";
     private static final String EVENT_LOOP_UNRESPONSIVE = "the event loop does not answer";
 
-    private final StatusViews statusService;
+    private final StatusService statusService;
     private final StatusPageFeed statusFeed;
     private final BooleanSupplier alive;
     private final BooleanSupplier ready;
@@ -32,7 +32,7 @@ public final class HttpPages implements Pages {
      * @param ready whether the VRRP engine runs the configured instances
      */
     public HttpPages(
-            StatusViews statusService,
+            StatusService statusService,
             StatusPageFeed statusFeed,
             Supplier<HoldfastConfig> config,
             BooleanSupplier alive,
@@ -49,7 +49,7 @@ public final class HttpPages implements Pages {
         if (meters == null) {
             meters = new AgentMetrics(
                     statusService::snapshot,
-                    statusService::betweenHosts,
+                    statusService::crossHostFindings,
                     () -> config.get().http().keepalivedMetrics());
         }
         return meters;
@@ -73,7 +73,7 @@ public final class HttpPages implements Pages {
     @Override
     public Page status() {
         return statusService
-                .own()
+                .localReport()
                 .map(JsonCodec::write)
                 .map(HttpPages::json)
                 .orElseGet(() -> unavailable(EVENT_LOOP_UNRESPONSIVE));
@@ -83,7 +83,7 @@ public final class HttpPages implements Pages {
     public Page cluster() {
         try {
             return statusFeed
-                    .complete(ClusterStatusCollector.TIMEOUT.multipliedBy(2))
+                    .awaitComplete(ClusterStatusCollector.TIMEOUT.multipliedBy(2))
                     .map(version -> json(version.json()))
                     .orElseGet(() -> unavailable("not known yet"));
         } catch (InterruptedException e) {

@@ -15,7 +15,7 @@ final class OpenFileLimit {
     private OpenFileLimit() {}
 
     /** Tests by opening files, because the limit can change while the process runs. */
-    static boolean hasRoom() {
+    static boolean hasSpareDescriptors() {
         try {
             openTogether(SPARE_DESCRIPTORS);
             return true;

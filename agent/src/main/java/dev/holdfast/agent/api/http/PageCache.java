@@ -22,7 +22,7 @@ final class PageCache {
     private static final long MAX_CACHE_NANOS = Duration.ofMillis(500).toNanos();
 
     private final Supplier<Pages.Page> source;
-    private @Nullable Promise<Answer> latest;
+    private @Nullable Promise<Response> latest;
     private volatile long expiryNanos;
 
     /**
@@ -31,13 +31,13 @@ final class PageCache {
      * @param body is shared by all clients and must not be modified
      */
     @SuppressWarnings("ArrayRecordComponent")
-    record Answer(int status, String contentType, byte[] body) {
-        Answer(Pages.Page page) {
+    record Response(int status, String contentType, byte[] body) {
+        Response(Pages.Page page) {
             this(page.status(), page.contentType(), page.body().getBytes(StandardCharsets.UTF_8));
         }
 
-        static Answer text(int status, String line) {
-            return new Answer(new Pages.Page(status, "text/plain; charset=utf-8", line + "\n"));
+        static Response text(int status, String line) {
+            return new Response(new Pages.Page(status, "text/plain; charset=utf-8", line + "\n"));
         }
     }
 
@@ -49,20 +49,20 @@ final class PageCache {
      * Returns the cached page, or starts one build that all waiting clients share. The future never fails; an error
      * becomes a 500 response. Must be called on the event loop.
      */
-    Future<Answer> get() {
+    Future<Response> get() {
         if (latest == null || (latest.isDone() && System.nanoTime() - expiryNanos >= 0)) {
-            Promise<Answer> next = NetworkLoop.LOOP.newPromise();
+            Promise<Response> next = NetworkLoop.LOOP.newPromise();
             Thread.startVirtualThread(() -> build(next));
             latest = next;
         }
         return latest;
     }
 
-    private void build(Promise<Answer> result) {
+    private void build(Promise<Response> result) {
         long start = System.nanoTime();
-        Answer response = Answer.text(500, "the agent failed to answer; its log says why");
+        Response response = Response.text(500, "the agent failed to answer; its log says why");
         try {
-            response = new Answer(source.get());
+            response = new Response(source.get());
         } catch (RuntimeException e) {
             LOG.error("an HTTP request failed", e);
         } finally {

@@ -51,7 +51,7 @@ public final class ServerSentEvents {
         try {
             byte[] next = RECONNECT_DELAY_FIELD;
             long lastSent = 0;
-            while (exchange.part(next) && deadline - System.nanoTime() > 0) {
+            while (exchange.writeChunk(next) && deadline - System.nanoTime() > 0) {
                 Optional<Feed.Version> version = feed.next(lastSent, HEARTBEAT_INTERVAL);
                 lastSent = version.map(Feed.Version::number).orElse(lastSent);
                 next = version.map(this::encode).orElse(HEARTBEAT);
@@ -77,7 +77,7 @@ public final class ServerSentEvents {
     }
 
     /** Counts a refused client. */
-    void refused(HttpRefusal reason) {
+    void recordRefusal(HttpRefusal reason) {
         LOG.debug("HTTP refuses a client: {}: {}", reason.label(), reason.text());
         synchronized (refusals) {
             refusals.merge(reason, 1L, Long::sum);

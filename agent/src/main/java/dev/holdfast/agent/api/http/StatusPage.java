@@ -14,9 +14,9 @@ import java.util.Base64;
  * identified by hash, and only connections to this agent. So HTML injected through a name can't run code.
  *
  * @param contentSecurityPolicy the header's value
- * @param answer the encoded page, shared by all clients
+ * @param response the encoded page, shared by all clients
  */
-record StatusPage(String contentSecurityPolicy, PageCache.Answer answer) {
+record StatusPage(String contentSecurityPolicy, PageCache.Response response) {
     private static final StatusPage PAGE = load();
 
     static StatusPage get() {
@@ -32,7 +32,7 @@ record StatusPage(String contentSecurityPolicy, PageCache.Answer answer) {
             return new StatusPage(
                     "default-src 'none'; base-uri 'none'; form-action 'none'; frame-ancestors 'none'; connect-src 'self'; "
                             + "style-src " + hash(html, "style") + "; script-src " + hash(html, "script"),
-                    new PageCache.Answer(new Pages.Page(200, "text/html; charset=utf-8", html)));
+                    new PageCache.Response(new Pages.Page(200, "text/html; charset=utf-8", html)));
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }

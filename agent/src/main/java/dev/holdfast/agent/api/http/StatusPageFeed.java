@@ -1,8 +1,8 @@
 package dev.holdfast.agent.api.http;
 
 import dev.holdfast.agent.api.http.ServerSentEvents.Feed;
-import dev.holdfast.agent.monitoring.status.ClusterReport.Agent;
 import dev.holdfast.agent.monitoring.status.ClusterReport;
+import dev.holdfast.agent.monitoring.status.ClusterReport.Agent;
 import dev.holdfast.agent.monitoring.status.HostReport;
 import dev.holdfast.agent.monitoring.status.ReportCodec;
 import dev.holdfast.agent.monitoring.views.StatusSource;
@@ -47,7 +47,6 @@ public final class StatusPageFeed implements Feed, AutoCloseable {
     private boolean running;
     private boolean closed;
 
-
     /** The name and time of an agent's last answer. */
     private record LastAnswer(String node, Instant at) {}
 
@@ -73,7 +72,7 @@ public final class StatusPageFeed implements Feed, AutoCloseable {
     }
 
     /** Waits for a version that has the other agents' answers. Returns the latest version after the timeout. */
-    public synchronized Optional<Version> complete(Duration timeout) throws InterruptedException {
+    public synchronized Optional<Version> awaitComplete(Duration timeout) throws InterruptedException {
         long deadline = System.nanoTime() + timeout.toNanos();
         Optional<Version> version = next(0, timeout);
         while (version.isPresent() && !latestIsComplete) {
@@ -88,7 +87,7 @@ public final class StatusPageFeed implements Feed, AutoCloseable {
     }
 
     /** Triggers an update for all clients. Never blocks; may be called on the event loop. */
-    public void changed() {
+    public void refresh() {
         localJob.wake();
     }
 
@@ -113,13 +112,13 @@ public final class StatusPageFeed implements Feed, AutoCloseable {
 
     private void pollLocal() {
         if (hasReaders()) {
-            publish(source.own());
+            publish(source.localReport());
         }
     }
 
     private void pollPeers() throws InterruptedException {
         if (hasReaders()) {
-            List<Agent> answers = source.others();
+            List<Agent> answers = source.peerReports();
             synchronized (this) {
                 peerReports = answers;
                 peersPolled = true;
@@ -146,12 +145,12 @@ public final class StatusPageFeed implements Feed, AutoCloseable {
         }
         lastAnswers.keySet().retainAll(answers.stream().map(Agent::address).toList());
         List<Agent> agents = Stream.concat(
-                        Stream.of(Agent.here(localReport.orElse(null))),
+                        Stream.of(Agent.local(localReport.orElse(null))),
                         answers.stream().map(this::withLastAnswer))
                 .toList();
         ClusterReport report =
                 isComplete ? ClusterReport.of(agents, Instant.now()) : partialReport(agents, localReport);
-        ReportCodec.ForPage page = ReportCodec.forPage(report, source.history());
+        ReportCodec.PageJson page = ReportCodec.writeForPage(report, source.history());
         synchronized (this) {
             if (!page.checksum().equals(latestChecksum)) {
                 latestChecksum = page.checksum();
@@ -177,6 +176,6 @@ public final class StatusPageFeed implements Feed, AutoCloseable {
         LastAnswer last = lastAnswers.get(agent.address());
         return last == null
                 ? agent
-                : Agent.silent(agent.address(), last.node(), agent.error(), agent.silence(), last.at());
+                : Agent.unreachable(agent.address(), last.node(), agent.error(), agent.silence(), last.at());
     }
 }

@@ -13,17 +13,17 @@ record ConfigFix(Path file, boolean hocon) {
      * Returns a command that sets a key of a VRRP instance. For HOCON it appends a line, because the last value
      * wins; for a keepalived.conf it opens an editor.
      */
-    String command(String instance, String key, int value) {
+    String setKeyCommand(String instance, String key, int value) {
         if (hocon) {
             String line = "holdfast.vrrp.instances." + quoted(instance) + "." + key + " = " + value;
             return "printf '\\n%s\\n' '" + line + "' >> " + file + " && holdfast reload";
         }
         String keyword = key.replace('-', '_').replaceFirst("priorities\\..*", "priority");
-        return edit("write " + keyword + " " + value + " in vrrp_instance " + instance);
+        return editCommand("write " + keyword + " " + value + " in vrrp_instance " + instance);
     }
 
     /** Returns a command that opens the file in an editor, with the instruction as a shell comment. */
-    String edit(String instruction) {
+    String editCommand(String instruction) {
         return "sudoedit " + file + "   # " + instruction + ", then sudo holdfast reload";
     }
 

@@ -10,9 +10,9 @@ import dev.holdfast.config.HoldfastConfig;
 import dev.holdfast.config.LoadedConfig;
 import dev.holdfast.config.TrackConfig;
 import dev.holdfast.config.report.ConfigWarning;
-import dev.holdfast.swarm.core.finding.Causes;
-import dev.holdfast.swarm.core.finding.Code;
 import dev.holdfast.swarm.core.finding.Finding;
+import dev.holdfast.swarm.core.finding.FindingCode;
+import dev.holdfast.swarm.core.finding.RootCauses;
 import dev.holdfast.vrrp.engine.advert.NetworkScan;
 import dev.holdfast.vrrp.engine.advert.ObservedAdvert;
 import dev.holdfast.vrrp.engine.host.InterfaceInfo;
@@ -61,7 +61,7 @@ public final class Doctor {
     private final ConfigFix fix;
     private final List<Finding> findings = new ArrayList<>();
     private final List<String> skipped = new ArrayList<>();
-    private final HostFacts host = new HostFacts(skipped);
+    private final HostInspector host = new HostInspector(skipped);
     private int checks;
 
     private final Consumer<String> progress;
@@ -92,13 +92,13 @@ public final class Doctor {
     }
 
     /** Returns the result for a host that has no configuration file. */
-    public static Result ofMissingConfig(Path file) {
+    public static Result missingConfigResult(Path file) {
         Path keepalived = Path.of("/etc/keepalived/keepalived.conf");
         String remedy = Files.exists(keepalived)
                 ? "holdfast init   # takes over " + keepalived
                 : "holdfast init   # asks, and writes it";
         Finding missing = new Finding(
-                Code.CONFIGURATION_MISSING,
+                FindingCode.CONFIGURATION_MISSING,
                 file.toString(),
                 "there is no " + file + ", and no other file was given with -c",
                 remedy);
@@ -115,7 +115,7 @@ public final class Doctor {
      * @param agent a client of the local agent, which exchanges test packets with the other hosts
      * @param progress receives the name of each check as it starts
      */
-    public static Result of(
+    public static Result examine(
             LoadedConfig loaded,
             Path file,
             boolean hocon,
@@ -127,7 +127,7 @@ public final class Doctor {
         Doctor doctor = new Doctor(config, new ConfigFix(file, hocon), progress);
         progress.accept("the configuration " + file);
         doctor.checkFilePermissions(file);
-        ScriptCheck.all(config, doctor::add);
+        ScriptCheck.checkAll(config, doctor::add);
         doctor.checkConfigWarnings(loaded);
         if (cluster.isEmpty()) {
             // A running agent has its capabilities, even if this user does not.
@@ -145,24 +145,24 @@ public final class Doctor {
         }
         return new Result(
                 doctor.checks,
-                Causes.fold(doctor.findings),
+                RootCauses.group(doctor.findings),
                 doctor.skipped.stream().distinct().toList(),
                 unmeasured,
-                unmeasured.isEmpty() ? List.of() : FirewallAdvice.openAll(config));
+                unmeasured.isEmpty() ? List.of() : FirewallAdvice.commandsToOpenAllPorts(config));
     }
 
     private void checkCapabilities() {
-        host.capabilities()
-                .ifPresent(effective -> add(SystemSettingsCheck.capabilities(
+        host.readCapabilities()
+                .ifPresent(effective -> add(SystemSettingsCheck.checkCapabilities(
                         effective, config.vrrp().realTime())));
     }
 
     private void addClusterFindings(ClusterReport cluster) {
         progress.accept("the status of the agents");
         // Warnings about this file have already been reported, with more specific fixes.
-        boolean sameFile = cluster.file().equals(fix.file().toString());
+        boolean sameFile = cluster.configFile().equals(fix.file().toString());
         add(cluster.findings()
-                .filter(problem -> !(sameFile && HostFindings.isOwnWarning(problem)))
+                .filter(problem -> !(sameFile && HostFindings.isLocalConfigWarning(problem)))
                 .toList());
     }
 
@@ -170,11 +170,11 @@ public final class Doctor {
     private List<String> checkFirewalls(ControlClient agent) {
         progress.accept("packets to and from the other hosts");
         try {
-            FirewallProbes.Report report = agent.ask("probe", FirewallProbes.Report.class);
+            FirewallProbes.Report report = agent.send("probe", FirewallProbes.Report.class);
             Map<String, String> outputs = new HashMap<>();
             FirewallAdvice advice =
                     new FirewallAdvice(command -> outputs.computeIfAbsent(command, this::commandOutput));
-            add(report.lost().stream().map(advice::problem).toList());
+            add(report.lost().stream().map(advice::toFinding).toList());
             return report.unmeasured();
         } catch (ControlException e) {
             return List.of("packets between the hosts: " + e.getMessage());
@@ -183,7 +183,7 @@ public final class Doctor {
 
     private String commandOutput(String command) {
         try {
-            return host.tool(command.split(" ", -1)).orElse("");
+            return host.runTool(command.split(" ", -1)).orElse("");
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
             return "";
@@ -191,7 +191,7 @@ public final class Doctor {
     }
 
     /** Returns only the problems that the agents report, for a user who may not read the configuration. */
-    public static Result ofAgentsAlone(ClusterReport cluster) {
+    public static Result clusterOnlyResult(ClusterReport cluster) {
         return new Result(
                 1,
                 cluster.problems(),
@@ -230,9 +230,9 @@ public final class Doctor {
     private void checkFilePermissions(Path file) {
         boolean hasPassword =
                 config.vrrp().specs().stream().anyMatch(spec -> spec.authentication() instanceof Authentication.Pass);
-        if (hasPassword && HostFacts.permits(file, WORLD_READABLE)) {
+        if (hasPassword && HostInspector.hasAnyPermission(file, WORLD_READABLE)) {
             add(List.of(new Finding(
-                    Code.PASSWORD_READABLE,
+                    FindingCode.PASSWORD_READABLE,
                     file.toString(),
                     "everybody may read " + file + ", which holds a password",
                     "chmod o= " + file)));
@@ -256,19 +256,19 @@ public final class Doctor {
             skipped.add("Docker: it is not installed; it will be watched when it comes");
         } else if (!Files.exists(socket)) {
             add(List.of(new Finding(
-                    Code.DOCKER_SOCKET_MISSING,
+                    FindingCode.DOCKER_SOCKET_MISSING,
                     socket.toString(),
                     "the Swarm is watched, and " + socket + " is not there",
                     "systemctl start docker")));
         } else if (!Files.isReadable(socket) || !Files.isWritable(socket)) {
             add(List.of(new Finding(
-                    Code.DOCKER_SOCKET_REFUSED,
+                    FindingCode.DOCKER_SOCKET_REFUSED,
                     socket.toString(),
                     "this user may not use " + socket,
                     "sudo holdfast doctor   # or: usermod -aG docker USER, which gives that user root access")));
         } else if (!acceptsConnections(socket)) {
             add(List.of(new Finding(
-                    Code.DOCKER_SOCKET_REFUSED,
+                    FindingCode.DOCKER_SOCKET_REFUSED,
                     socket.toString(),
                     "the Swarm is watched, and Docker does not run: nobody listens at " + socket,
                     "systemctl start docker   # if it stops again: journalctl -u docker, and holdfast heal status")));
@@ -280,7 +280,7 @@ public final class Doctor {
     private boolean expectsDocker() {
         boolean hasUnit = Stream.of("/etc", "/lib", "/usr/lib")
                 .anyMatch(root -> Files.exists(Path.of(root, "systemd/system/docker.service")));
-        boolean requiresSwarm = config.vrrp().groupedInstances().stream()
+        boolean requiresSwarm = config.vrrp().effectiveInstances().stream()
                 .flatMap(instance -> instance.track().swarm().stream())
                 .anyMatch(TrackConfig.SwarmTracking.ON::equals);
         return hasUnit || requiresSwarm;
@@ -308,13 +308,14 @@ public final class Doctor {
                 .flatMap(spec -> Stream.concat(spec.addresses().stream(), spec.excludedAddresses().stream()))
                 .map(VipAddress::address)
                 .collect(Collectors.toSet());
-        List<InstanceSpec> runningKeepalived = host.keepalived();
-        List<InstanceSpec> enabledKeepalived = runningKeepalived.isEmpty() ? host.keepalivedAfterBoot() : List.of();
+        List<InstanceSpec> runningKeepalived = host.findRunningKeepalivedInstances();
+        List<InstanceSpec> enabledKeepalived =
+                runningKeepalived.isEmpty() ? host.findEnabledKeepalivedInstances() : List.of();
         Map<Segment, List<InstanceSpec>> segments = new LinkedHashMap<>();
         for (InstanceSpec spec : specs) {
             checkInterface(spec, interfaces, virtualAddresses);
-            add(OtherRoutersCheck.keepalived(spec, runningKeepalived));
-            add(OtherRoutersCheck.keepalivedAfterBoot(spec, enabledKeepalived));
+            add(OtherRoutersCheck.checkRunningKeepalived(spec, runningKeepalived));
+            add(OtherRoutersCheck.checkEnabledKeepalived(spec, enabledKeepalived));
             for (InterfaceInfo nic : interfaces) {
                 if (nic.name().equals(spec.interfaceName())) {
                     checkNetworkd(spec, nic);
@@ -331,21 +332,22 @@ public final class Doctor {
     }
 
     private void checkInterface(InstanceSpec spec, List<InterfaceInfo> interfaces, Set<IpAddress> virtualAddresses) {
-        add(InterfaceCheck.card(spec, interfaces, virtualAddresses, fix));
-        add(InterfaceCheck.sideEffects(spec, interfaces, virtualAddresses, fix));
-        add(InterfaceCheck.port(spec, Host.ofThisHost()::masterOf, fix));
+        add(InterfaceCheck.checkLinkAndPrefix(spec, interfaces, virtualAddresses, fix));
+        add(InterfaceCheck.checkSideEffects(spec, interfaces, virtualAddresses, fix));
+        add(InterfaceCheck.checkBridgeOrBondPort(spec, Host.ofThisHost()::masterOf, fix));
         if (Host.isWireless(spec.interfaceName())) {
-            add(InterfaceCheck.wireless(spec, fix));
+            add(InterfaceCheck.checkWireless(spec, fix));
         }
-        add(SystemSettingsCheck.kernel(spec, HostFacts::sysctl));
+        add(SystemSettingsCheck.checkSysctls(spec, HostInspector::readSysctl));
     }
 
     private void checkNetworkd(InstanceSpec spec, InterfaceInfo nic) {
         // systemd-networkd treats an address with a lifetime as a DHCP lease, so there is no safe fix to suggest for
         // it.
         if (spec.vipLifetime().isZero()) {
-            host.networkd(nic.index())
-                    .ifPresent(files -> add(SystemSettingsCheck.networkd(nic.name(), files.link(), files.network())));
+            host.readNetworkdFiles(nic.index())
+                    .ifPresent(
+                            files -> add(SystemSettingsCheck.checkNetworkd(nic.name(), files.link(), files.network())));
         }
     }
     /** An interface and IP family. One scan covers all instances on it. */
@@ -366,7 +368,7 @@ public final class Doctor {
                 + Math.max(1, listenTime.toSeconds()) + " s");
         try {
             Set<ObservedAdvert> adverts = NetworkScan.overhear(segment.ifindex(), segment.family(), groups, listenTime);
-            specs.forEach(spec -> add(OtherRoutersCheck.adverts(spec, adverts, fix)));
+            specs.forEach(spec -> add(OtherRoutersCheck.checkAdverts(spec, adverts, fix)));
         } catch (EngineException e) {
             skipped.add("adverts on " + specs.getFirst().interfaceName() + ": " + e.getMessage());
         }

@@ -3,8 +3,8 @@ package dev.holdfast.agent.cli.doctor;
 import dev.holdfast.agent.monitoring.firewall.FirewallProbes;
 import dev.holdfast.agent.monitoring.firewall.RequiredTraffic;
 import dev.holdfast.config.HoldfastConfig;
-import dev.holdfast.swarm.core.finding.Code;
 import dev.holdfast.swarm.core.finding.Finding;
+import dev.holdfast.swarm.core.finding.FindingCode;
 import dev.holdfast.vrrp.engine.ffi.Linux;
 import dev.holdfast.vrrp.net.IpFamily;
 import java.util.ArrayList;
@@ -32,25 +32,25 @@ final class FirewallAdvice {
         this.commandOutput = commandOutput;
     }
 
-    Finding problem(FirewallProbes.Lost lost) {
-        String packets = lost.traffic().text() + " from " + lost.from();
-        if (lost.traffic().large() && !lost.atSender()) {
+    Finding toFinding(FirewallProbes.LostPacket lost) {
+        String packets = lost.traffic().describe() + " from " + lost.from();
+        if (lost.traffic().large() && !lost.droppedBySender()) {
             return new Finding(
-                    Code.LARGE_PACKETS_LOST,
+                    FindingCode.LARGE_PACKETS_LOST,
                     lost.address(),
                     packets + " do not reach " + lost.to() + ", but small ones do",
                     "ip link show   # on both: the MTU must be the same, and the network between them must carry it");
         }
-        String host = lost.atSender() ? lost.from() : lost.to();
-        boolean droppedByOtherHost = lost.inbound() == lost.atSender();
+        String host = lost.droppedBySender() ? lost.from() : lost.to();
+        boolean droppedByOtherHost = lost.inbound() == lost.droppedBySender();
         String remedy = droppedByOtherHost
                 ? "sudo holdfast doctor   # on " + host + ": it prints the command for that firewall"
                 : commandsToAllow(lost.traffic(), lost.address(), lost.inbound());
         return new Finding(
-                Code.FIREWALL_DROPS,
+                FindingCode.FIREWALL_DROPS,
                 lost.address(),
                 packets + " do not reach " + lost.to() + ": the firewall of " + host
-                        + (lost.atSender() ? " drops them on the way out" : " or the network drops them"),
+                        + (lost.droppedBySender() ? " drops them on the way out" : " or the network drops them"),
                 remedy);
     }
 
@@ -101,12 +101,12 @@ final class FirewallAdvice {
     }
 
     /** Returns commands that open all ports that the configuration needs, one line for each kind of firewall. */
-    static List<String> openAll(HoldfastConfig config) {
+    static List<String> commandsToOpenAllPorts(HoldfastConfig config) {
         List<RequiredTraffic> required = new ArrayList<>(
-                config.vrrp().specs().stream().map(RequiredTraffic::adverts).toList());
+                config.vrrp().specs().stream().map(RequiredTraffic::ofAdverts).toList());
         required.addAll(RequiredTraffic.ofAgents(config, address -> !address.isLoopbackAddress()));
         if (config.swarm().enabled()) {
-            required.addAll(RequiredTraffic.ofSwarm(RequiredTraffic.OVERLAY_PORT));
+            required.addAll(RequiredTraffic.ofSwarm(RequiredTraffic.DEFAULT_OVERLAY_PORT));
         }
         boolean ipv6 = config.vrrp().specs().stream().anyMatch(spec -> spec.family() == IpFamily.IPV6);
         String subnet = Doctor.SUBNET_PLACEHOLDER;

@@ -1,7 +1,7 @@
 package dev.holdfast.agent.cli.doctor;
 
-import dev.holdfast.swarm.core.finding.Code;
 import dev.holdfast.swarm.core.finding.Finding;
+import dev.holdfast.swarm.core.finding.FindingCode;
 import dev.holdfast.vrrp.engine.host.InterfaceInfo;
 import dev.holdfast.vrrp.engine.spec.InstanceSpec;
 import dev.holdfast.vrrp.engine.spec.Transport;
@@ -29,7 +29,7 @@ final class InterfaceCheck {
      *
      * @param virtualAddresses the virtual addresses of all instances; they do not count as the host's own
      */
-    static List<Finding> card(
+    static List<Finding> checkLinkAndPrefix(
             InstanceSpec spec, List<InterfaceInfo> interfaces, Set<IpAddress> virtualAddresses, ConfigFix fix) {
         String name = spec.interfaceName();
         Optional<InterfaceInfo> found =
@@ -37,7 +37,7 @@ final class InterfaceCheck {
         if (found.isEmpty()) {
             String available = interfaces.stream().map(InterfaceInfo::name).collect(Collectors.joining(", "));
             return List.of(new Finding(
-                    Code.INTERFACE_MISSING,
+                    FindingCode.INTERFACE_MISSING,
                     name,
                     spec.name() + ": this host has no interface " + name + "; it has " + available,
                     "ip link show   # then set the key interface of " + spec.name()));
@@ -45,14 +45,14 @@ final class InterfaceCheck {
         InterfaceInfo nic = found.get();
         if (!nic.up()) {
             return List.of(new Finding(
-                    Code.INTERFACE_DOWN,
+                    FindingCode.INTERFACE_DOWN,
                     name,
                     spec.name() + ": the interface " + name + " is down",
                     "ip link set " + name + " up"));
         }
         if (!nic.carrier()) {
             return List.of(new Finding(
-                    Code.NO_CARRIER,
+                    FindingCode.NO_CARRIER,
                     name,
                     spec.name() + ": the interface " + name + " has no link; check the cable and the switch",
                     "ip link show " + name));
@@ -82,7 +82,7 @@ final class InterfaceCheck {
                 return Optional.empty();
             }
             return Optional.of(new Finding(
-                    Code.NO_ADDRESS_IN_PREFIX,
+                    FindingCode.NO_ADDRESS_IN_PREFIX,
                     spec.name(),
                     spec.name() + ": " + nic.name() + " has no address of its own in the network of " + vip,
                     "ip address add ADDRESS/" + vip.prefixLength() + " dev " + nic.name()));
@@ -92,18 +92,18 @@ final class InterfaceCheck {
         }
         VipAddress ownAddress = sameSubnet.getFirst();
         return Optional.of(new Finding(
-                Code.PREFIX_MISMATCH,
+                FindingCode.PREFIX_MISMATCH,
                 spec.name(),
                 spec.name() + ": the virtual address is " + vip + ", and " + nic.name() + " has " + ownAddress
                         + ", with a different prefix length",
-                fix.edit("write " + vip.address() + "/" + ownAddress.prefixLength())));
+                fix.editCommand("write " + vip.address() + "/" + ownAddress.prefixLength())));
     }
 
     /**
      * Checks whether a virtual address disturbs other programs: an IPv4 address by being the source of outgoing
      * connections, or an IPv6 address by leaking its short lifetime into router advertisements.
      */
-    static List<Finding> sideEffects(
+    static List<Finding> checkSideEffects(
             InstanceSpec spec, List<InterfaceInfo> interfaces, Set<IpAddress> virtualAddresses, ConfigFix fix) {
         if (spec.priority() == RouterSettings.OWNER_PRIORITY) {
             // At priority 255, the virtual addresses are the host's permanent ones.
@@ -139,7 +139,7 @@ final class InterfaceCheck {
 
     private static Finding vipIsSourceFinding(VipAddress vip, IpAddress ownAddress, String device) {
         return new Finding(
-                Code.VIP_IS_SOURCE,
+                FindingCode.VIP_IS_SOURCE,
                 vip.address().toString(),
                 "this host's own connections start from the virtual address " + vip.address()
                         + " and break when it moves, because " + ownAddress + " was added to " + device + " after it",
@@ -150,10 +150,10 @@ final class InterfaceCheck {
 
     private static Finding lifetimeAdvertisedFinding(InstanceSpec spec, VipAddress vip, ConfigFix fix) {
         String remedy = fix.hocon()
-                ? fix.edit("write vip-lifetime = off in " + spec.name())
+                ? fix.editCommand("write vip-lifetime = off in " + spec.name())
                 : "holdfast import " + fix.file() + "   # use the result, with vip-lifetime = off in " + spec.name();
         return new Finding(
-                Code.VIP_LIFETIME_ADVERTISED,
+                FindingCode.VIP_LIFETIME_ADVERTISED,
                 vip.address().toString(),
                 spec.name() + ": " + vip + " is the only address of its prefix here, and has a lifetime of "
                         + spec.vipLifetime().toSeconds()
@@ -166,14 +166,15 @@ final class InterfaceCheck {
      *
      * @param masterOf the bridge or bond that an interface is a port of
      */
-    static List<Finding> port(InstanceSpec spec, Function<String, Optional<String>> masterOf, ConfigFix fix) {
+    static List<Finding> checkBridgeOrBondPort(
+            InstanceSpec spec, Function<String, Optional<String>> masterOf, ConfigFix fix) {
         String name = spec.interfaceName();
         return masterOf.apply(name).stream()
                 .map(master -> new Finding(
-                        Code.INTERFACE_IS_PORT,
+                        FindingCode.INTERFACE_IS_PORT,
                         name,
                         spec.name() + ": " + name + " is a port of " + master + ", which receives all its packets",
-                        fix.edit("write " + master + " as interface of " + spec.name())))
+                        fix.editCommand("write " + master + " as interface of " + spec.name())))
                 .toList();
     }
 
@@ -181,23 +182,23 @@ final class InterfaceCheck {
      * Checks an instance on Wi-Fi, where access points do not retransmit multicast and drop frames from a second MAC
      * address.
      */
-    static List<Finding> wireless(InstanceSpec spec, ConfigFix fix) {
+    static List<Finding> checkWireless(InstanceSpec spec, ConfigFix fix) {
         String messagePrefix = spec.name() + ": " + spec.interfaceName() + " is Wi-Fi, ";
         if (spec.virtualMac().isPresent()) {
             return List.of(new Finding(
-                    Code.WIFI_SETTINGS,
+                    FindingCode.WIFI_SETTINGS,
                     spec.interfaceName(),
                     messagePrefix + "where a virtual MAC does not work",
-                    fix.edit("remove the virtual MAC of " + spec.name())));
+                    fix.editCommand("remove the virtual MAC of " + spec.name())));
         }
         if (spec.transport() instanceof Transport.Multicast
                 && spec.downTimerAdverts() <= RouterSettings.DEFAULT_DOWN_TIMER_ADVERTS) {
             return List.of(new Finding(
-                    Code.WIFI_SETTINGS,
+                    FindingCode.WIFI_SETTINGS,
                     spec.interfaceName(),
                     messagePrefix
                             + "which often loses multicast, so this host may take over without need; use unicast, or wait for more adverts",
-                    fix.command(spec.name(), "down-timer-adverts", WIFI_DOWN_TIMER_ADVERTS)));
+                    fix.setKeyCommand(spec.name(), "down-timer-adverts", WIFI_DOWN_TIMER_ADVERTS)));
         }
         return List.of();
     }

@@ -1,8 +1,8 @@
 package dev.holdfast.agent.cli.doctor;
 
 import dev.holdfast.swarm.core.finding.Advice;
-import dev.holdfast.swarm.core.finding.Code;
 import dev.holdfast.swarm.core.finding.Finding;
+import dev.holdfast.swarm.core.finding.FindingCode;
 import dev.holdfast.vrrp.engine.advert.ObservedAdvert;
 import dev.holdfast.vrrp.engine.spec.InstanceSpec;
 import dev.holdfast.vrrp.engine.spec.VipAddress;
@@ -24,7 +24,7 @@ final class OtherRoutersCheck {
     private OtherRoutersCheck() {}
 
     /** Reports routers that use the instance's id for other addresses, and more than one MASTER of the instance. */
-    static List<Finding> adverts(InstanceSpec spec, Collection<ObservedAdvert> adverts, ConfigFix fix) {
+    static List<Finding> checkAdverts(InstanceSpec spec, Collection<ObservedAdvert> adverts, ConfigFix fix) {
         int id = spec.virtualRouterId();
         Set<IpAddress> ownAddresses =
                 spec.addresses().stream().map(VipAddress::address).collect(Collectors.toUnmodifiableSet());
@@ -51,21 +51,21 @@ final class OtherRoutersCheck {
         if (!foreignRouters.isEmpty()) {
             findings.add(
                     new Finding(
-                            Code.VRID_IN_USE,
+                            FindingCode.VRID_IN_USE,
                             spec.name(),
                             spec.name() + ": " + joined(foreignRouters) + " uses the virtual router id " + id + " on "
                                     + spec.interfaceName() + " for " + joined(foreignAddresses),
-                            fix.command(spec.name(), "virtual-router-id", nextFreeId(adverts, id))
+                            fix.setKeyCommand(spec.name(), "virtual-router-id", nextFreeId(adverts, id))
                                     + "   # on all hosts; stop the BACKUPs first and start them last, or two hosts hold the address"));
         }
         if (masters.size() > 1) {
             findings.add(new Finding(
-                    Code.TWO_MASTERS,
+                    FindingCode.TWO_MASTERS,
                     spec.name(),
                     spec.name() + ": " + joined(masters)
                             + " both advertise virtual router id " + id + " on " + spec.interfaceName()
                             + "; they don't hear each other",
-                    Advice.remedy(Code.TWO_MASTERS)));
+                    Advice.remedy(FindingCode.TWO_MASTERS)));
         }
         return findings;
     }
@@ -86,14 +86,14 @@ final class OtherRoutersCheck {
     }
 
     /** Reports a stopped but enabled keepalived that will claim the same virtual router or address after a reboot. */
-    static List<Finding> keepalivedAfterBoot(InstanceSpec spec, List<InstanceSpec> keepalivedInstances) {
+    static List<Finding> checkEnabledKeepalived(InstanceSpec spec, List<InstanceSpec> keepalivedInstances) {
         List<IpAddress> ownAddresses =
                 spec.addresses().stream().map(VipAddress::address).toList();
         return keepalivedInstances.stream()
                 .filter(other -> isSameRouter(spec, other)
                         || other.addresses().stream().map(VipAddress::address).anyMatch(ownAddresses::contains))
                 .map(other -> new Finding(
-                        Code.KEEPALIVED_BESIDE,
+                        FindingCode.KEEPALIVED_BESIDE,
                         spec.name(),
                         spec.name() + ": keepalived is still enabled; after the next boot its instance " + other.name()
                                 + " fights for the address",
@@ -108,12 +108,12 @@ final class OtherRoutersCheck {
     }
 
     /** Reports a keepalived on this host that is running the same virtual router. */
-    static List<Finding> keepalived(InstanceSpec spec, List<InstanceSpec> keepalivedInstances) {
+    static List<Finding> checkRunningKeepalived(InstanceSpec spec, List<InstanceSpec> keepalivedInstances) {
         return keepalivedInstances.stream()
                 .filter(other -> isSameRouter(spec, other))
                 .map(
                         other -> new Finding(
-                                Code.KEEPALIVED_BESIDE,
+                                FindingCode.KEEPALIVED_BESIDE,
                                 spec.name(),
                                 spec.name() + ": a keepalived on this host runs the virtual router id "
                                         + spec.virtualRouterId() + " on " + spec.interfaceName() + " too, as "

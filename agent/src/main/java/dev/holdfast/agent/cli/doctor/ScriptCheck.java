@@ -6,8 +6,8 @@ import dev.holdfast.config.HoldfastConfig;
 import dev.holdfast.config.NotifyConfig;
 import dev.holdfast.config.UnsafeScriptPath;
 import dev.holdfast.config.UnsafeScriptPath.ScriptWritePolicy;
-import dev.holdfast.swarm.core.finding.Code;
 import dev.holdfast.swarm.core.finding.Finding;
+import dev.holdfast.swarm.core.finding.FindingCode;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
@@ -24,21 +24,21 @@ final class ScriptCheck {
     /**
      * The state of a script's file on this host.
      *
-     * @param writable a path through which other users can modify a program that runs as root, if any
-     * @param writers the configured policy on who may modify the program
+     * @param unsafePath a path through which other users can modify a program that runs as root, if any
+     * @param writePolicy the configured policy on who may modify the program
      */
     record Program(
             Path path,
             boolean exists,
             boolean executable,
-            Optional<UnsafeScriptPath> writable,
-            ScriptWritePolicy writers) {}
+            Optional<UnsafeScriptPath> unsafePath,
+            ScriptWritePolicy writePolicy) {}
 
     /** A configured script or hook. The name is a description for the user. */
     private record Invocation(String name, Command command, Optional<String> user, ScriptWritePolicy writers) {}
 
     /** Checks every script and hook and its user, and passes the result of each check to {@code findings}. */
-    static void all(HoldfastConfig config, Consumer<List<Finding>> findings) {
+    static void checkAll(HoldfastConfig config, Consumer<List<Finding>> findings) {
         Host host = Host.ofThisHost();
         Stream<Invocation> scripts = config.vrrp().scripts().stream()
                 .map(script -> new Invocation(
@@ -74,7 +74,7 @@ final class ScriptCheck {
                 ? "getent passwd " + user.replace(":", "; getent group ") + "   # add the one that is missing"
                 : "useradd --system " + user;
         return List.of(new Finding(
-                Code.USER_UNKNOWN,
+                FindingCode.USER_UNKNOWN,
                 name,
                 name + " is configured to run as " + user + ", a user that this host does not have",
                 remedy));
@@ -84,15 +84,19 @@ final class ScriptCheck {
     static List<Finding> check(Program program) {
         String path = program.path().toString();
         if (!program.exists()) {
-            return List.of(new Finding(Code.SCRIPT_MISSING, path, "this host has no file " + path, "ls -l " + path));
+            return List.of(
+                    new Finding(FindingCode.SCRIPT_MISSING, path, "this host has no file " + path, "ls -l " + path));
         }
         if (!program.executable()) {
-            return List.of(
-                    new Finding(Code.SCRIPT_NOT_EXECUTABLE, path, path + " is not executable", "chmod +x " + path));
+            return List.of(new Finding(
+                    FindingCode.SCRIPT_NOT_EXECUTABLE, path, path + " is not executable", "chmod +x " + path));
         }
-        return program.writable().stream()
+        return program.unsafePath().stream()
                 .map(unsafe -> new Finding(
-                        Code.SCRIPT_WRITABLE_BY_OTHERS, path, unsafe.consequence(program.writers()), unsafe.remedy()))
+                        FindingCode.SCRIPT_WRITABLE_BY_OTHERS,
+                        path,
+                        unsafe.describeConsequence(program.writePolicy()),
+                        unsafe.remedy()))
                 .toList();
     }
 }

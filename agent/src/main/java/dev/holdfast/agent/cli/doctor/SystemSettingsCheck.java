@@ -1,7 +1,7 @@
 package dev.holdfast.agent.cli.doctor;
 
-import dev.holdfast.swarm.core.finding.Code;
 import dev.holdfast.swarm.core.finding.Finding;
+import dev.holdfast.swarm.core.finding.FindingCode;
 import dev.holdfast.vrrp.engine.spec.InstanceSpec;
 import dev.holdfast.vrrp.net.IpFamily;
 import java.util.ArrayList;
@@ -32,12 +32,12 @@ final class SystemSettingsCheck {
      * @param effective the process's effective capabilities as a bit set
      * @param realTime whether the event loop is to be scheduled in real time
      */
-    static List<Finding> capabilities(long effective, boolean realTime) {
+    static List<Finding> checkCapabilities(long effective, boolean realTime) {
         List<Finding> findings = new ArrayList<>();
         REQUIRED_CAPABILITIES.forEach((name, bit) -> {
             if ((effective >>> bit & 1) == 0) {
                 findings.add(new Finding(
-                        Code.CAPABILITY_MISSING,
+                        FindingCode.CAPABILITY_MISSING,
                         name,
                         "this process lacks " + name + ", without which the agent can't run",
                         "sudo holdfast doctor   # in a container: --cap-add " + name.substring("CAP_".length())));
@@ -45,7 +45,7 @@ final class SystemSettingsCheck {
         });
         if (realTime && (effective >>> CAP_SYS_NICE_BIT & 1) == 0) {
             findings.add(new Finding(
-                    Code.REAL_TIME_REFUSED,
+                    FindingCode.REAL_TIME_REFUSED,
                     "CAP_SYS_NICE",
                     "this process lacks CAP_SYS_NICE: without it the agent gets no real-time scheduling, and may be late "
                             + "on a busy host",
@@ -59,7 +59,7 @@ final class SystemSettingsCheck {
      *
      * @param sysctl looks up a setting such as {@code net.ipv4.conf.all.arp_ignore}
      */
-    static List<Finding> kernel(InstanceSpec spec, Function<String, Optional<String>> sysctl) {
+    static List<Finding> checkSysctls(InstanceSpec spec, Function<String, Optional<String>> sysctl) {
         String name = spec.interfaceName();
         // sysctl(8) writes the dot of a name such as eth0.100 as a slash.
         String nameInKey = name.replace('.', '/');
@@ -67,7 +67,7 @@ final class SystemSettingsCheck {
             String key = "net.ipv6.conf." + nameInKey + ".disable_ipv6";
             return sysctl.apply(key).filter("1"::equals).stream()
                     .map(_ -> new Finding(
-                            Code.KERNEL_SETTING,
+                            FindingCode.KERNEL_SETTING,
                             name,
                             spec.name() + ": IPv6 is turned off on " + name,
                             "sysctl -w " + key + "=0"))
@@ -79,7 +79,7 @@ final class SystemSettingsCheck {
             String key = "net.ipv4.conf." + scope + ".arp_ignore";
             if (sysctl.apply(key).filter("8"::equals).isPresent()) {
                 findings.add(new Finding(
-                        Code.KERNEL_SETTING,
+                        FindingCode.KERNEL_SETTING,
                         name,
                         spec.name() + ": " + key + " is 8, so this host answers no ARP request for its addresses",
                         "sysctl -w " + key + "=0"));
@@ -94,17 +94,17 @@ final class SystemSettingsCheck {
      * @param link the interface's state file, {@code KEY=value} lines
      * @param network the interface's .network file, with drop-ins
      */
-    static List<Finding> networkd(String interfaceName, String link, String network) {
-        Optional<String> file = value(link, "NETWORK_FILE");
+    static List<Finding> checkNetworkd(String interfaceName, String link, String network) {
+        Optional<String> file = findValue(link, "NETWORK_FILE");
         boolean managed =
-                value(link, "ADMIN_STATE").filter("configured"::equals).isPresent();
+                findValue(link, "ADMIN_STATE").filter("configured"::equals).isPresent();
         if (!managed || file.isEmpty() || KEEP_CONFIGURATION.matcher(network).find()) {
             return List.of();
         }
         String name = file.get().substring(file.get().lastIndexOf('/') + 1);
         String dropInDirectory = "/etc/systemd/network/" + name + ".d";
         return List.of(new Finding(
-                Code.NETWORKD_REMOVES_ADDRESS,
+                FindingCode.NETWORKD_REMOVES_ADDRESS,
                 interfaceName,
                 "systemd-networkd manages " + interfaceName + " by " + file.get()
                         + ", and removes the virtual address whenever it restarts",
@@ -113,7 +113,7 @@ final class SystemSettingsCheck {
     }
 
     /** Returns the first non-empty value of the key in text that consists of {@code KEY=value} lines. */
-    static Optional<String> value(String lines, String key) {
+    static Optional<String> findValue(String lines, String key) {
         return lines.lines()
                 .filter(line -> line.startsWith(key + "="))
                 .map(line -> line.substring(key.length() + 1).strip())

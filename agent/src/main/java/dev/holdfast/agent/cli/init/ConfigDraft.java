@@ -58,7 +58,7 @@ public final class ConfigDraft implements AutoCloseable {
     public void set(String key, Object value) {
         String assignment = "holdfast." + key + " = ";
         // JSON is valid HOCON.
-        String json = JsonCodec.verbatim(value);
+        String json = JsonCodec.writeVerbatim(value);
         text = text.replaceAll("(?m)^" + Pattern.quote(assignment) + ".*[\"\\]]\n", "") + assignment + json + "\n";
     }
 

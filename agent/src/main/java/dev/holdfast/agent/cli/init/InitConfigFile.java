@@ -113,7 +113,7 @@ public record InitConfigFile(
             lines.add("advert-interval = " + Durations.format(settings.interval()));
         }
         // A JSON string is valid HOCON.
-        password().ifPresent(text -> lines.add("authentication.password = " + JsonCodec.verbatim(text)));
+        password().ifPresent(text -> lines.add("authentication.password = " + JsonCodec.writeVerbatim(text)));
         if (lines.isEmpty()) {
             return "";
         }

@@ -33,12 +33,12 @@ public final class InitDefaults {
      * Returns the interface whose subnet contains the address. Falls back to the interface of the default route, and
      * then to the only usable interface.
      */
-    public static Optional<InterfaceInfo> card(IpAddress vip, HostSurvey host) {
+    public static Optional<InterfaceInfo> findInterface(IpAddress vip, HostSurvey host) {
         List<InterfaceInfo> usable = usableInterfaces(host);
         return usable.stream()
                 .filter(nic -> nic.addresses().stream().anyMatch(own -> own.networkContains(vip)))
                 .findFirst()
-                .or(() -> host.route()
+                .or(() -> host.defaultRoute()
                         .flatMap(route -> usable.stream()
                                 .filter(nic -> nic.name().equals(route.interfaceName()))
                                 .findFirst()))
@@ -46,7 +46,7 @@ public final class InitDefaults {
     }
 
     private static List<InterfaceInfo> usableInterfaces(HostSurvey host) {
-        return host.cards().stream()
+        return host.interfaces().stream()
                 .filter(nic ->
                         nic.up() && !nic.name().equals("lo") && !nic.addresses().isEmpty())
                 .toList();
@@ -59,7 +59,7 @@ public final class InitDefaults {
      * @throws IllegalArgumentException if the text is invalid, is a multicast address, or needs a prefix; the message
      *     is for the user
      */
-    public static VipAddress vip(String text, HostSurvey host) {
+    public static VipAddress parseVip(String text, HostSurvey host) {
         if (text.isEmpty()) {
             throw new IllegalArgumentException("--vip ADDRESS[/PREFIX] is missing");
         }
@@ -89,7 +89,8 @@ public final class InitDefaults {
      * Returns {@code vip}, followed by the other addresses that the MASTER advertises. A joining host needs them
      * all, or they would disappear when it takes over.
      */
-    public static List<VipAddress> addresses(VipAddress vip, Optional<ObservedAdvert> master, HostSurvey host) {
+    public static List<VipAddress> allVirtualAddresses(
+            VipAddress vip, Optional<ObservedAdvert> master, HostSurvey host) {
         Stream<VipAddress> others = master.stream()
                 .flatMap(router -> router.addresses().stream())
                 .filter(address -> !address.equals(vip.address()))
@@ -113,7 +114,7 @@ public final class InitDefaults {
     }
 
     /** Returns the first virtual router id from 51 on, wrapping around, that none of the adverts uses. */
-    public static int virtualRouterId(Collection<ObservedAdvert> adverts) {
+    public static int findUnusedRouterId(Collection<ObservedAdvert> adverts) {
         Set<Integer> used =
                 adverts.stream().map(ObservedAdvert::virtualRouterId).collect(Collectors.toSet());
         int candidate = DEFAULT_VRID;
@@ -130,7 +131,7 @@ public final class InitDefaults {
      * @throws IllegalArgumentException if a name or a priority is given twice, or a priority is not in 1..254; the
      *     message is for the user
      */
-    public static Map<String, Integer> priorities(List<String> nodes) {
+    public static Map<String, Integer> assignPriorities(List<String> nodes) {
         Map<String, Integer> priorities = new LinkedHashMap<>();
         int step = Math.clamp(FIRST_NODE_PRIORITY / Math.max(1, nodes.size()), 1, PRIORITY_STEP);
         int nextPriority = Math.max(FIRST_NODE_PRIORITY, nodes.size());

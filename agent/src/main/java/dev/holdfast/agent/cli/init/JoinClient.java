@@ -9,7 +9,7 @@ import dev.holdfast.peer.PeerChannel.ChannelResponse;
 import dev.holdfast.peer.PeerChannel.PeerState;
 import dev.holdfast.peer.PeerLimits;
 import dev.holdfast.peer.PeerRefusal;
-import dev.holdfast.peer.RefusalLog.PeerCounters;
+import dev.holdfast.peer.RefusalLog.RefusalCounters;
 import dev.holdfast.swarm.core.peer.PeerReply;
 import dev.holdfast.swarm.core.peer.PeerRequest;
 import java.net.InetSocketAddress;
@@ -53,7 +53,7 @@ public final class JoinClient implements AutoCloseable {
                 new InetSocketAddress(0),
                 List.of(secret),
                 (_, _) -> "",
-                new PeerCounters(),
+                new RefusalCounters(),
                 PeerLimits.DEFAULT);
         channel.connect(List.of(address));
     }
@@ -63,7 +63,7 @@ public final class JoinClient implements AutoCloseable {
      *
      * @throws InitRefusedException if the token is wrong or the connection times out
      */
-    public String member() throws InitRefusedException, InterruptedException {
+    public String awaitMemberName() throws InitRefusedException, InterruptedException {
         long start = System.nanoTime();
         while (true) {
             PeerState state = channel.peers().getFirst();
@@ -97,16 +97,16 @@ public final class JoinClient implements AutoCloseable {
             throws InitRefusedException, InterruptedException {
         PeerReply reply;
         try {
-            reply = switch (channel.ask(member(), PeerCodec.encode(request), TIMEOUT)) {
-                case ChannelResponse.Answer(String body) -> PeerCodec.reply(body);
-                case ChannelResponse.None none ->
+            reply = switch (channel.request(awaitMemberName(), PeerCodec.encode(request), TIMEOUT)) {
+                case ChannelResponse.Success(String body) -> PeerCodec.decodeReply(body);
+                case ChannelResponse.Failure none ->
                     new PeerReply.NoAnswer(none.reason().text());
             };
-        } catch (PeerCodec.UnreadableException e) {
+        } catch (PeerCodec.DecodeException e) {
             reply = new PeerReply.NoAnswer(e.refusal().text());
         }
         if (!expected.isInstance(reply)) {
-            throw new InitRefusedException(InitRefusal.NOT_ADMITTED, memberHost + ": " + reply.objection());
+            throw new InitRefusedException(InitRefusal.NOT_ADMITTED, memberHost + ": " + reply.describeFailure());
         }
         return expected.cast(reply);
     }

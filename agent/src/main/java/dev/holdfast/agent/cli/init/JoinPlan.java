@@ -24,16 +24,16 @@ import java.util.Optional;
  * and initial peers.
  *
  * @param members the cluster's current members
- * @param running the names of the members whose agents respond
+ * @param reachableMembers the names of the members whose agents respond
  * @param host the joining host
  */
-public record JoinPlan(MemberList members, List<String> running, HostSurvey host) {
+public record JoinPlan(MemberList members, List<String> reachableMembers, HostSurvey host) {
     private static final int PRIORITY_STEP = 10;
     private static final int DEFAULT_PRIORITY = 100;
 
     /** Returns whether the member's first address belongs to this host, as it does when a host joins again. */
-    public boolean isHere(Member member) {
-        return host.has(member.details().addresses().stream()
+    public boolean isThisHost(Member member) {
+        return host.hasAnyAddress(member.details().addresses().stream()
                 .limit(1)
                 .map(IpAddress::parse)
                 .toList());
@@ -46,8 +46,8 @@ public record JoinPlan(MemberList members, List<String> running, HostSurvey host
      * @param explicit whether the operator chose the name; it then gets no suffix and replaces an unreachable member
      * @throws InitRefusedException if the operator chose the name of another reachable member
      */
-    public String name(String requestedName, boolean explicit) throws InitRefusedException {
-        if (explicit && isTaken(requestedName) && running.contains(requestedName)) {
+    public String chooseName(String requestedName, boolean explicit) throws InitRefusedException {
+        if (explicit && isTaken(requestedName) && reachableMembers.contains(requestedName)) {
             throw new InitRefusedException(
                     InitRefusal.NAME_TAKEN, "another host is called " + requestedName + "; choose another --node");
         }
@@ -60,8 +60,8 @@ public record JoinPlan(MemberList members, List<String> running, HostSurvey host
 
     private boolean isTaken(String name) {
         return members.entry(name)
-                .filter(Member::present)
-                .filter(member -> !isHere(member))
+                .filter(Member::isMember)
+                .filter(member -> !isThisHost(member))
                 .isPresent();
     }
 
@@ -71,7 +71,7 @@ public record JoinPlan(MemberList members, List<String> running, HostSurvey host
      * @param interfaceName the interface that the operator chose, if any
      * @param priority the priority that the operator chose, if any
      */
-    public SharedSettings settings(
+    public SharedSettings adaptSettings(
             SharedSettings shared, String name, Optional<String> interfaceName, Optional<Integer> priority)
             throws ConfigException {
         SharedSettings adapted = shared;
@@ -80,7 +80,7 @@ public record JoinPlan(MemberList members, List<String> running, HostSurvey host
             List<Integer> reserved = config.vrrp().nodes().stream()
                     .flatMap(node -> shared.priorityOf(spec.name(), node).stream())
                     .toList();
-            adapted = adapted.withRouter(
+            adapted = adapted.withInstance(
                     spec.name(),
                     interfaceName.orElseGet(() -> chooseInterface(spec)),
                     priority.or(() -> shared.priorityOf(spec.name(), name))
@@ -95,7 +95,8 @@ public record JoinPlan(MemberList members, List<String> running, HostSurvey host
      * and then this host's default interface.
      */
     private String chooseInterface(InstanceSpec spec) {
-        boolean hasSameName = host.cards().stream().anyMatch(nic -> nic.name().equals(spec.interfaceName()));
+        boolean hasSameName =
+                host.interfaces().stream().anyMatch(nic -> nic.name().equals(spec.interfaceName()));
         Optional<IpAddress> firstVip = spec.addresses().stream()
                 .filter(vip ->
                         vip.options().device().isEmpty() && !vip.address().isLinkLocal())
@@ -105,7 +106,7 @@ public record JoinPlan(MemberList members, List<String> running, HostSurvey host
             return spec.interfaceName();
         }
         IpAddress vip = firstVip.get();
-        return InitDefaults.card(vip, host)
+        return InitDefaults.findInterface(vip, host)
                 .filter(nic -> !hasSameName || nic.addresses().stream().anyMatch(own -> own.networkContains(vip)))
                 .map(InterfaceInfo::name)
                 .orElse(spec.interfaceName());
@@ -115,7 +116,7 @@ public record JoinPlan(MemberList members, List<String> running, HostSurvey host
     private int choosePriority(String name, List<Integer> reserved) {
         List<Integer> usedPriorities = new ArrayList<>(reserved);
         for (Member member : members.members()) {
-            if (member.name().equals(name) || isHere(member)) {
+            if (member.name().equals(name) || isThisHost(member)) {
                 return member.details().priority();
             }
             usedPriorities.add(member.details().priority());
@@ -128,7 +129,7 @@ public record JoinPlan(MemberList members, List<String> running, HostSurvey host
     /** Returns {@code ADDRESS:PORT} of each other member, for the agent to contact at its first start. */
     public List<String> seeds(String name) {
         return members.members().stream()
-                .filter(member -> !member.name().equals(name) && !isHere(member))
+                .filter(member -> !member.name().equals(name) && !isThisHost(member))
                 .flatMap(member -> member.details().endpoints().stream().limit(1))
                 .map(endpoint -> (endpoint.getAddress() instanceof Inet6Address ? "[%s]:%s" : "%s:%s")
                         .formatted(endpoint.getAddress().getHostAddress(), endpoint.getPort()))

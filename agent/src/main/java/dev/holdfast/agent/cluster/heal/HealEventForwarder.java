@@ -4,7 +4,7 @@ import dev.holdfast.agent.failover.track.LatestSwarmSnapshot;
 import dev.holdfast.swarm.core.cluster.SwarmSnapshot;
 import dev.holdfast.swarm.core.gate.Round;
 import dev.holdfast.swarm.core.services.Recovery;
-import dev.holdfast.swarm.core.world.Following;
+import dev.holdfast.swarm.core.world.AddressTracking;
 import dev.holdfast.swarm.loop.HealListener;
 import java.util.function.Consumer;
 
@@ -16,25 +16,25 @@ public final class HealEventForwarder implements HealListener {
 
     private final LatestSwarmSnapshot latestSnapshot;
 
-    private final Consumer<Following> addressListener;
+    private final Consumer<AddressTracking> addressListener;
 
-    public HealEventForwarder(LatestSwarmSnapshot latestSnapshot, Consumer<Following> addressListener) {
+    public HealEventForwarder(LatestSwarmSnapshot latestSnapshot, Consumer<AddressTracking> addressListener) {
         this.addressListener = addressListener;
         this.latestSnapshot = latestSnapshot;
     }
 
     @Override
-    public void followed(Following latest) {
+    public void onAddressesAssessed(AddressTracking latest) {
         addressListener.accept(latest);
     }
 
     @Override
-    public void round(Round round) {
-        SwarmSnapshot snapshot = round.world().engine().snapshot();
+    public void onRoundCompleted(Round round) {
+        SwarmSnapshot snapshot = round.world().docker().snapshot();
         // While this host recovers from a force, Docker is disrupted on purpose. Hide that from the trackers, so that
         // the host keeps its virtual address.
-        if (snapshot != null && !Recovery.keepsAddress(round.world())) {
-            latestSnapshot.polled(snapshot, round.world().memory().everInSwarm());
+        if (snapshot != null && !Recovery.shouldKeepVip(round.world())) {
+            latestSnapshot.update(snapshot, round.world().persistentState().everInSwarm());
         }
     }
 }

@@ -13,14 +13,15 @@ import java.util.stream.Stream;
  * A snapshot of the Swarm healer, for the status and the metrics.
  *
  * @param round the latest reconciliation round
- * @param calls the numbers of operations run since the agent started, by action and result
+ * @param operationCounts the numbers of operations run since the agent started, by action and result
  * @param refusals how often the healer has refused to act since the agent started, by reason
  */
-public record HealerStatus(Round round, Map<Journal.Outcome, Long> calls, Map<Reason, Long> refusals) {
+public record HealerStatus(Round round, Map<Journal.Outcome, Long> operationCounts, Map<Reason, Long> refusals) {
     /** Returns the numbers of successful and of failed runs of an action. */
-    public Map<Result, Long> results(Action action) {
+    public Map<Result, Long> countResults(Action action) {
         return Stream.of(Result.SUCCESS, Result.FAILURE)
                 .collect(Collectors.toMap(
-                        result -> result, result -> calls.getOrDefault(new Journal.Outcome(action, result), 0L)));
+                        result -> result,
+                        result -> operationCounts.getOrDefault(new Journal.Outcome(action, result), 0L)));
     }
 }

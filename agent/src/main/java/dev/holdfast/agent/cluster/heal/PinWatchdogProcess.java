@@ -3,11 +3,11 @@ package dev.holdfast.agent.cluster.heal;
 import com.fasterxml.jackson.databind.ObjectReader;
 import dev.holdfast.agent.runtime.log.LogSetup;
 import dev.holdfast.swarm.api.HostGateway;
-import dev.holdfast.swarm.core.plan.Call;
+import dev.holdfast.swarm.core.plan.Operation;
+import dev.holdfast.swarm.docker.DockerClient;
 import dev.holdfast.swarm.docker.DockerServiceGateway;
 import dev.holdfast.swarm.docker.DockerSwarmGateway;
-import dev.holdfast.swarm.docker.EngineClient;
-import dev.holdfast.swarm.host.Detached;
+import dev.holdfast.swarm.host.DetachedProcess;
 import dev.holdfast.swarm.host.HealClock;
 import dev.holdfast.swarm.host.StateFolder;
 import dev.holdfast.swarm.host.Threads;
@@ -49,13 +49,13 @@ final class PinWatchdogProcess implements HostGateway.Watchdog {
 
     /** Runs the child process. The only argument is the URI of the Docker daemon. */
     static void main(String[] args) throws IOException, InterruptedException {
-        EngineClient docker = new EngineClient(URI.create(args[0]));
+        DockerClient docker = new DockerClient(URI.create(args[0]));
         PinWatchdog watchdog = new PinWatchdog(
                 new DockerSwarmGateway(docker),
                 new DockerServiceGateway(docker),
                 HealClock.system(),
                 Threads.of(Executors.newVirtualThreadPerTaskExecutor()));
-        ObjectReader reader = StateFolder.JSON.readerForListOf(Call.Tie.class);
+        ObjectReader reader = StateFolder.JSON.readerForListOf(Operation.ServicePin.class);
         watchdog.warmUp();
         System.out.write(READY_BYTE);
         System.out.flush();
@@ -74,7 +74,7 @@ final class PinWatchdogProcess implements HostGateway.Watchdog {
                 .takeWhile(argument -> !argument.equals("dev.holdfast.agent.Main"))
                 .collect(Collectors.toCollection(ArrayList::new));
         command.addAll(List.of(PinWatchdogProcess.class.getName(), dockerHost.toString()));
-        return new PinWatchdogProcess(Detached.process(command)
+        return new PinWatchdogProcess(DetachedProcess.builder(command)
                 .redirectError(ProcessBuilder.Redirect.INHERIT)
                 .start());
     }
@@ -97,7 +97,7 @@ final class PinWatchdogProcess implements HostGateway.Watchdog {
     }
 
     @Override
-    public void arm(List<Call.Tie> pins) {
+    public void arm(List<Operation.ServicePin> pins) {
         try (OutputStream input = process.getOutputStream()) {
             input.write(StateFolder.JSON.writeValueAsBytes(pins));
         } catch (IOException e) {
@@ -109,11 +109,11 @@ final class PinWatchdogProcess implements HostGateway.Watchdog {
     @Override
     public void close() {
         if (!armed) {
-            end();
+            kill();
         }
     }
 
-    void end() {
+    void kill() {
         process.destroyForcibly();
     }
 }

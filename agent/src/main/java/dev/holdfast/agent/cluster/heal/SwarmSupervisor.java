@@ -11,11 +11,11 @@ import dev.holdfast.swarm.core.peer.PeerRequest;
 import dev.holdfast.swarm.core.reason.Reason;
 import dev.holdfast.swarm.core.world.Observation;
 import dev.holdfast.swarm.core.world.Settings;
+import dev.holdfast.swarm.docker.DockerClient;
 import dev.holdfast.swarm.docker.DockerEvents;
 import dev.holdfast.swarm.docker.DockerServiceGateway;
 import dev.holdfast.swarm.docker.DockerSwarmAdministration;
 import dev.holdfast.swarm.docker.DockerSwarmGateway;
-import dev.holdfast.swarm.docker.EngineClient;
 import dev.holdfast.swarm.docker.StaleLeaderDetector;
 import dev.holdfast.swarm.host.HealClock;
 import dev.holdfast.swarm.host.HostUptime;
@@ -25,9 +25,9 @@ import dev.holdfast.swarm.host.Threads;
 import dev.holdfast.swarm.loop.HealListener;
 import dev.holdfast.swarm.loop.Reconciler;
 import dev.holdfast.swarm.probe.ManagerProbe.TcpManagerProbe;
-import dev.holdfast.swarm.probe.WitnessProbe.NetworkWitnessProbe;
 import dev.holdfast.swarm.probe.WitnessProbe;
-import dev.holdfast.swarm.sense.Ports;
+import dev.holdfast.swarm.probe.WitnessProbe.NetworkWitnessProbe;
+import dev.holdfast.swarm.sense.HealEnvironment;
 import dev.holdfast.vrrp.engine.ffi.SystemCallException;
 import dev.holdfast.vrrp.engine.netlink.TcpConnections;
 import java.net.InetAddress;
@@ -86,7 +86,7 @@ public final class SwarmSupervisor implements AutoCloseable {
     public synchronized void apply(SwarmConfig config) {
         Running current = running;
         if (current != null && current.dockerHost().equals(config.dockerHost()) && config.enabled()) {
-            current.healer().loop().tell(new Observation.Configured(config));
+            current.healer().reconciler().submit(new Observation.ConfigReloaded(config));
             return;
         }
         close();
@@ -96,27 +96,28 @@ public final class SwarmSupervisor implements AutoCloseable {
     }
 
     private void start(Settings settings) {
-        EngineClient docker = new EngineClient(settings.swarm().dockerHost());
+        DockerClient docker = new DockerClient(settings.swarm().dockerHost());
         StaleLeaderDetector staleLeaderDetector =
                 new StaleLeaderDetector(SwarmSupervisor::connectionIdleTimes, System::nanoTime);
-        SwarmHealer healer = new SwarmHealer(settings, threads -> createPorts(docker, staleLeaderDetector, threads), listener);
-        Reconciler reconciler = healer.loop();
+        SwarmHealer healer =
+                new SwarmHealer(settings, threads -> createPorts(docker, staleLeaderDetector, threads), listener);
+        Reconciler reconciler = healer.reconciler();
         running = new Running(settings.swarm().dockerHost(), healer);
-        mastership.setListener(master -> reconciler.tell(new Observation.Mastership(master)));
-        healer.follow(new DockerEvents(docker));
+        mastership.setListener(master -> reconciler.submit(new Observation.MastershipChanged(master)));
+        healer.subscribeTo(new DockerEvents(docker));
     }
 
-    private Ports createPorts(EngineClient docker, StaleLeaderDetector staleLeaderDetector, Threads threads) {
+    private HealEnvironment createPorts(DockerClient docker, StaleLeaderDetector staleLeaderDetector, Threads threads) {
         StateFolder folder = StateFolder.in(stateDir);
         LocalAddresses addresses = LocalAddresses.ofThisHost();
         DockerSwarmGateway swarmGateway = new DockerSwarmGateway(docker, staleLeaderDetector);
-        return new Ports(
+        return new HealEnvironment(
                 swarmGateway,
                 new DockerServiceGateway(docker),
                 new DockerSwarmAdministration(docker, swarmGateway),
-                new ThisHost(docker.dockerHost()),
+                new LinuxHostGateway(docker.dockerHost()),
                 new TcpManagerProbe(hostReachability(), competingMasters),
-                new NetworkWitnessProbe(addresses, ArpProbes::witnessAnswers),
+                new NetworkWitnessProbe(addresses, ArpProbes::isWitnessReachable),
                 addresses,
                 HostUptime.ofThisHost(),
                 peers.get(),
@@ -128,21 +129,21 @@ public final class SwarmSupervisor implements AutoCloseable {
 
     /** Returns a predicate that tests whether a manager's host responds to ARP or ping. */
     private static Predicate<InetAddress> hostReachability() {
-        WitnessProbe probe = new NetworkWitnessProbe(LocalAddresses.ofThisHost(), ArpProbes::managerAnswers);
-        return host -> probe.ask(new Witness.Host(host), null).outcome() == Witness.Outcome.ANSWERED;
+        WitnessProbe probe = new NetworkWitnessProbe(LocalAddresses.ofThisHost(), ArpProbes::isManagerReachable);
+        return host -> probe.probe(new Witness.Host(host), null).outcome() == Witness.Outcome.ANSWERED;
     }
 
     /** Returns the running reconciler, or empty if Swarm support is disabled. */
     public Optional<Reconciler> healer() {
-        return Optional.ofNullable(running).map(current -> current.healer().loop());
+        return Optional.ofNullable(running).map(current -> current.healer().reconciler());
     }
 
     /** Returns the latest reconciliation round and the healer's counters, or empty if Swarm support is disabled. */
     public Optional<HealerStatus> status() {
         return Optional.ofNullable(running).map(current -> {
-            Reconciler reconciler = current.healer().loop();
+            Reconciler reconciler = current.healer().reconciler();
             return new HealerStatus(
-                    reconciler.round(), reconciler.journal().counts(), reconciler.refusals());
+                    reconciler.currentRound(), reconciler.journal().counts(), reconciler.refusalCounts());
         });
     }
 
@@ -152,7 +153,7 @@ public final class SwarmSupervisor implements AutoCloseable {
      */
     public boolean isWithoutDocker() {
         return healer().map(Reconciler::world)
-                        .filter(world -> !world.memory().everInSwarm()
+                        .filter(world -> !world.persistentState().everInSwarm()
                                 && world.settings().swarm().dockerHost().equals(SwarmConfig.DEFAULT_DOCKER_HOST))
                         .isPresent()
                 && Files.notExists(Path.of(SwarmConfig.DEFAULT_DOCKER_HOST.getPath()));
@@ -164,7 +165,7 @@ public final class SwarmSupervisor implements AutoCloseable {
         if (current == null) {
             return PeerReply.refused(Reason.DISABLED, "the Swarm is not watched");
         }
-        return current.healer().loop().answer(from, request);
+        return current.healer().reconciler().handlePeerRequest(from, request);
     }
 
     @Override

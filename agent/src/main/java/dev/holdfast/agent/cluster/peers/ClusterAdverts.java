@@ -37,7 +37,7 @@ public final class ClusterAdverts {
     private ClusterAdverts() {}
 
     /** Returns this host's stage of advert signing: the cluster's stage, unless the configuration overrides it. */
-    public static MemberList.Signing signing(PeersConfig peers, MemberList list) {
+    public static MemberList.Signing signingStage(PeersConfig peers, MemberList list) {
         return switch (peers.signAdverts()) {
             case AUTO -> list.signing();
             case ALWAYS -> MemberList.Signing.REQUIRED;
@@ -54,7 +54,7 @@ public final class ClusterAdverts {
         List<HmacKey> keys = config.peers().secrets().stream()
                 .map(secret -> new HmacKey(secret.advertKeyId(), secret.advertKey()))
                 .toList();
-        MemberList.Signing stage = signing(config.peers(), list);
+        MemberList.Signing stage = signingStage(config.peers(), list);
         MemberList effectiveList = new MemberList(list.entries(), stage, list.addresses(), list.settings());
         return new EngineSpec(
                 configured.instances().stream()
@@ -88,7 +88,7 @@ public final class ClusterAdverts {
         // Removed members are dropped only once adverts are signed. Until then such a host may have returned to
         // keepalived, and must still receive the MASTER's adverts.
         if (signed) {
-            peers.removeIf(peer -> list.forgot(peer.address().toInetAddress()));
+            peers.removeIf(peer -> list.isForgottenAddress(peer.address().toInetAddress()));
         }
         Optional<Transport.Peer> template = configured.peers().stream()
                 .findFirst()
@@ -97,7 +97,8 @@ public final class ClusterAdverts {
             Member.Details host = member.details();
             if (!member.name().equals(localName)
                     && host.unicastIds().contains(spec.virtualRouterId())
-                    && peers.stream().noneMatch(peer -> host.has(peer.address().toInetAddress()))) {
+                    && peers.stream()
+                            .noneMatch(peer -> host.hasAddress(peer.address().toInetAddress()))) {
                 template.flatMap(peer -> closestPeer(peer, host)).ifPresent(peers::add);
             }
         }
@@ -123,7 +124,7 @@ public final class ClusterAdverts {
      *
      * @param extraAddresses further addresses of this host, such as its Swarm node address
      */
-    public static Member.Details describe(
+    public static Member.Details describeLocalHost(
             HoldfastConfig config,
             List<InterfaceInfo> interfaces,
             Collection<InetAddress> extraAddresses,

@@ -64,25 +64,26 @@ public final class Membership {
     private boolean loaded;
     private boolean maintenance;
     private boolean saved = true;
-    private Surroundings network = new Surroundings("", Set.of(), Set.of(), Set.of());
+    private NetworkView network = new NetworkView("", Set.of(), Set.of(), Set.of());
 
     /**
      * The other hosts that this agent currently knows about.
      *
-     * @param self this agent's name
-     * @param connected the names of the connected agents
+     * @param localName this agent's name
+     * @param connectedAgents the names of the connected agents
      * @param routers the other hosts that are known to take part in VRRP
      * @param seeds the configured addresses for finding the first member
      */
-    record Surroundings(String self, Set<String> connected, Set<InetAddress> routers, Set<InetAddress> seeds) {}
+    record NetworkView(
+            String localName, Set<String> connectedAgents, Set<InetAddress> routers, Set<InetAddress> seeds) {}
 
     /**
      * A change of the member list.
      *
-     * @param news false if users need no notice, for example because this host is only catching up after a restart
-     * @param running this agent's name, followed by the names of the connected agents
+     * @param shouldAnnounce false if users need no notice, for example because this host is only catching up after a restart
+     * @param runningAgents this agent's name, followed by the names of the connected agents
      */
-    public record Change(MemberList before, MemberList after, boolean news, List<String> running) {}
+    public record Change(MemberList before, MemberList after, boolean shouldAnnounce, List<String> runningAgents) {}
 
     /**
      * Creates an empty replica. The state folder is opened lazily, because an agent without a token never needs it.
@@ -102,19 +103,20 @@ public final class Membership {
     }
 
     /** The content of the state file. */
-    record Saved(Set<String> tokenIds, Set<String> retiredIds, MemberList list) {}
+    record SavedState(Set<String> tokenIds, Set<String> retiredTokenIds, MemberList list) {}
 
     /**
      * Returns the list, and loads it from disk on the first call. Returns an empty list if it was written under none
      * of these secrets, so that a host never carries its list into another cluster.
      */
-    public synchronized MemberList listFor(List<ClusterSecret> secrets) {
+    public synchronized MemberList loadFor(List<ClusterSecret> secrets) {
         if (!loaded) {
-            Saved state = Objects.requireNonNullElse(
-                    folder.get().loadOrNull(FILE, Saved.class), new Saved(Set.of(), Set.of(), MemberList.EMPTY));
+            SavedState state = Objects.requireNonNullElse(
+                    folder.get().loadOrNull(FILE, SavedState.class),
+                    new SavedState(Set.of(), Set.of(), MemberList.EMPTY));
             loaded = true;
             tokenIds = state.tokenIds();
-            retiredTokenIds.addAll(state.retiredIds());
+            retiredTokenIds.addAll(state.retiredTokenIds());
             list = state.list();
         }
         return secrets.stream().map(Membership::idOf).anyMatch(tokenIds::contains) ? list : MemberList.EMPTY;
@@ -122,7 +124,7 @@ public final class Membership {
 
     /** Switches to these secrets. Must be called while the peer channel is closed. */
     synchronized void open(List<ClusterSecret> secrets) {
-        MemberList kept = listFor(secrets);
+        MemberList kept = loadFor(secrets);
         if (!kept.equals(list)) {
             LOG.warn("Peers: the token is new, so the members and the cluster's settings start anew");
             tokenIds = Set.of();
@@ -150,13 +152,13 @@ public final class Membership {
         retiredTokenIds.removeAll(acceptedTokenIds);
         tokenIds = acceptedTokenIds;
         saved = false;
-        store(list().renewed(verifiedMembers, System.currentTimeMillis()));
+        store(list().resetTo(verifiedMembers, System.currentTimeMillis()));
         LOG.warn("Peers: the old token is gone, so the members start anew: {}", new TreeSet<>(verifiedMembers));
         return true;
     }
 
     /** Returns the request that sends this replica to another agent. */
-    synchronized PeerRequest.Members offer() {
+    synchronized PeerRequest.Members toSyncRequest() {
         return new PeerRequest.Members(list, tokenIds);
     }
 
@@ -165,31 +167,31 @@ public final class Membership {
     }
 
     /** Updates this host's entry, and advances advert signing to the next stage if all members are ready. */
-    synchronized void round(Surroundings view, Member.Details localDetails, MemberList.Signing signing) {
+    synchronized void updateLocalEntry(NetworkView view, Member.Details localDetails, MemberList.Signing signing) {
         network = view;
-        peerLists.keySet().retainAll(view.connected());
-        running().stream()
-                .filter(name -> name.equals(view.self()) || list().has(name))
+        peerLists.keySet().retainAll(view.connectedAgents());
+        runningAgents().stream()
+                .filter(name -> name.equals(view.localName()) || list().hasMember(name))
                 .forEach(verifiedMembers::add);
-        store(list().describe(view.self(), localDetails)
-                .withMaintenance(view.self(), maintenance)
-                .atLeast(signing)
+        store(list().withDetails(view.localName(), localDetails)
+                .withMaintenance(view.localName(), maintenance)
+                .advanceSigningTo(signing)
                 .finishSigning());
     }
 
     /** Returns whether the list that an agent sent last equals the current list. */
-    synchronized boolean isKnownTo(String agent) {
+    synchronized boolean isInSyncWith(String agent) {
         return list().equals(peerLists.get(agent));
     }
 
     /** Merges another agent's replica into this one, and returns the result. */
     synchronized MemberList merge(String from, MemberList remoteList, Set<String> remoteTokenIds) {
-        boolean isCatchingUp =
-                peerLists.isEmpty() && (list().has(from) || !network.seeds().isEmpty());
+        boolean isCatchingUp = peerLists.isEmpty()
+                && (list().hasMember(from) || !network.seeds().isEmpty());
         peerLists.put(from, remoteList);
         if (Collections.disjoint(remoteTokenIds, retiredTokenIds)) {
             store(list().merge(remoteList), !isCatchingUp);
-        } else if (!list().has(from)) {
+        } else if (!list().hasMember(from)) {
             // That agent has not renewed its list yet, so only its own entry can be trusted.
             remoteList.entry(from).ifPresent(entry -> store(list().join(from, entry.details())));
         }
@@ -199,14 +201,14 @@ public final class Membership {
     /** Adds a host that runs {@code holdfast join}. */
     synchronized PeerReply join(PeerRequest.Join host) {
         store(list().join(host.name(), host.details()));
-        return list().has(host.name())
+        return list().hasMember(host.name())
                 ? new PeerReply.Done("")
                 : new PeerReply.Refused(PeerRefusal.TOO_MANY.label(), "the list of members is full");
     }
 
     /** Returns this agent's name, followed by the names of the connected agents. */
-    synchronized List<String> running() {
-        return Stream.concat(Stream.of(network.self()), network.connected().stream())
+    synchronized List<String> runningAgents() {
+        return Stream.concat(Stream.of(network.localName()), network.connectedAgents().stream())
                 .toList();
     }
 
@@ -218,11 +220,11 @@ public final class Membership {
      * @throws ControlException if the host is unknown, or its agent is still running
      */
     public synchronized void forget(String host, Set<String> configuredNames) throws ControlException {
-        Endpoint endpoint = Endpoint.parse(host, PeersConfig.PORT);
+        Endpoint endpoint = Endpoint.parse(host, PeersConfig.DEFAULT_PORT);
         InetAddress address = endpoint == null ? null : endpoint.address();
         MemberList next = list();
         // A host that never joined gets an entry to mark as removed, so that no member keeps waiting for it.
-        if (address != null && !next.knows(address) && isRouterOrSeed(address)) {
+        if (address != null && !next.containsAddress(address) && isRouterOrSeed(address)) {
             String literal = address.getHostAddress();
             next = next.join(literal.replaceAll("[:%]", "-"), placeholderDetails(List.of(literal)));
         }
@@ -231,16 +233,16 @@ public final class Membership {
         }
         String name = next.entries().stream()
                 .filter(entry -> entry.name().equals(host)
-                        || (address != null && entry.details().has(address)))
-                .max(Comparator.comparing(Member::present))
+                        || (address != null && entry.details().hasAddress(address)))
+                .max(Comparator.comparing(Member::isMember))
                 .orElseThrow(() -> new ControlException(
                         "unknown-host: " + host + " is not a member. If it is a node of the Swarm: docker node rm"))
                 .name();
-        if (running().contains(name)) {
+        if (runningAgents().contains(name)) {
             throw new ControlException("host-runs: stop Holdfast on " + name + " first, and forget it on another host");
         }
         store(next.forget(name));
-        requireChanged(!list().has(name));
+        requireChanged(!list().hasMember(name));
     }
 
     private boolean isRouterOrSeed(InetAddress address) {
@@ -248,7 +250,7 @@ public final class Membership {
     }
 
     private static Member.Details placeholderDetails(List<String> addresses) {
-        return new Member.Details(addresses, PeersConfig.PORT, List.of(), /* priority= */ 0, false);
+        return new Member.Details(addresses, PeersConfig.DEFAULT_PORT, List.of(), /* priority= */ 0, false);
     }
 
     /**
@@ -256,9 +258,9 @@ public final class Membership {
      *
      * @throws ControlException if a host is known that might not understand them
      */
-    public synchronized void sign() throws ControlException {
+    public synchronized void startSigning() throws ControlException {
         List<String> nonMembers = network.routers().stream()
-                .filter(router -> !list().knows(router))
+                .filter(router -> !list().containsAddress(router))
                 .map(InetAddress::getHostAddress)
                 .sorted()
                 .toList();
@@ -269,13 +271,13 @@ public final class Membership {
         }
         List<String> unreachable = list().members().stream()
                 .map(Member::name)
-                .filter(name -> !running().contains(name))
+                .filter(name -> !runningAgents().contains(name))
                 .toList();
         if (!unreachable.isEmpty()) {
             throw new ControlException("host-silent: " + String.join(", ", unreachable)
                     + " does not answer. Start Holdfast there, or run holdfast forget here if it is gone");
         }
-        store(list().atLeast(MemberList.Signing.STARTED));
+        store(list().advanceSigningTo(MemberList.Signing.STARTED));
     }
 
     /** Allows services to claim this virtual address with the {@code holdfast.address} label, on all members. */
@@ -298,22 +300,22 @@ public final class Membership {
 
     /** Changes a setting on all members. */
     public synchronized void set(SettingKey key, String value) throws ControlException {
-        store(list().set(key, value, network.self(), System.currentTimeMillis()));
+        store(list().set(key, value, network.localName(), System.currentTimeMillis()));
         requireChanged(list().setting(key).orElseThrow().value().equals(value));
     }
 
     /** Sets a default value. Its timestamp is 0, so every {@link #set} on any host overrides it. */
-    synchronized void initialize(SettingKey key, String value) {
+    synchronized void setIfAbsent(SettingKey key, String value) {
         if (list().setting(key).isEmpty()) {
-            store(list().set(key, value, network.self(), 0), false);
+            store(list().set(key, value, network.localName(), 0), false);
         }
     }
 
     /** Records in this host's entry whether it is in maintenance. */
     public synchronized void setMaintenance(boolean on) {
         maintenance = on;
-        if (list().has(network.self())) {
-            store(list().withMaintenance(network.self(), on));
+        if (list().hasMember(network.localName())) {
+            store(list().withMaintenance(network.localName(), on));
         }
     }
 
@@ -339,7 +341,7 @@ public final class Membership {
             long previousGeneration =
                     before.entry(entry.name()).map(Member::generation).orElse(0L);
             if (entry.generation() > previousGeneration) {
-                LOG.info("Peers: {} {}", entry.name(), entry.present() ? "has joined" : "is forgotten");
+                LOG.info("Peers: {} {}", entry.name(), entry.isMember() ? "has joined" : "is forgotten");
             }
         }
         if (next.signing() != before.signing()) {
@@ -347,8 +349,8 @@ public final class Membership {
                     "Peers: signed adverts are {}",
                     next.signing() == MemberList.Signing.REQUIRED ? "required" : "sent");
         }
-        saved = folder.get().trySave(FILE, new Saved(tokenIds, retiredTokenIds, next));
+        saved = folder.get().trySave(FILE, new SavedState(tokenIds, retiredTokenIds, next));
         list = next;
-        listener.accept(new Change(before, next, shouldAnnounce, running()));
+        listener.accept(new Change(before, next, shouldAnnounce, runningAgents()));
     }
 }

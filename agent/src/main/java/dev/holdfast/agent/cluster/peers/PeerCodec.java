@@ -154,12 +154,12 @@ public final class PeerCodec {
     private PeerCodec() {}
 
     /** Signals that a text is not a valid message. */
-    public static final class UnreadableException extends Exception {
+    public static final class DecodeException extends Exception {
         private static final long serialVersionUID = 1L;
 
         private final PeerRefusal refusal;
 
-        UnreadableException(PeerRefusal refusal, String detail) {
+        DecodeException(PeerRefusal refusal, String detail) {
             super(detail);
             this.refusal = refusal;
         }
@@ -184,17 +184,17 @@ public final class PeerCodec {
     }
 
     /** Decodes and validates a request. */
-    public static PeerRequest request(String text) throws UnreadableException {
+    public static PeerRequest decodeRequest(String text) throws DecodeException {
         return read(text, REQUESTS);
     }
 
     /** Decodes and validates a reply. The result is never a {@link PeerReply.NoAnswer}. */
-    public static PeerReply reply(String text) throws UnreadableException {
+    public static PeerReply decodeReply(String text) throws DecodeException {
         return read(text, REPLIES);
     }
 
     /** Returns the request's type as a metric label, for example {@code reach}. */
-    public static String label(PeerRequest request) {
+    public static String metricLabel(PeerRequest request) {
         return BETWEEN_WORDS
                 .matcher(request.getClass().getSimpleName())
                 .replaceAll("-")
@@ -216,7 +216,7 @@ public final class PeerCodec {
         }
     }
 
-    private static <T> T read(String text, Map<String, Class<? extends T>> kinds) throws UnreadableException {
+    private static <T> T read(String text, Map<String, Class<? extends T>> kinds) throws DecodeException {
         try {
             JsonNode root = JSON.readTree(text);
             if (root == null || !root.path(TYPE).isTextual() || !root.path(BODY).isObject()) {
@@ -224,7 +224,7 @@ public final class PeerCodec {
             }
             Class<? extends T> kind = kinds.get(root.path(TYPE).textValue());
             if (kind == null) {
-                throw new UnreadableException(PeerRefusal.UNKNOWN_REQUEST, "unknown message type");
+                throw new DecodeException(PeerRefusal.UNKNOWN_REQUEST, "unknown message type");
             }
             ObjectReader reader = JSON.readerFor(kind);
             T message = reader.readValue(root.path(BODY));
@@ -238,7 +238,7 @@ public final class PeerCodec {
     }
 
     /** Rejects null where the JSpecify annotations forbid it. Jackson ignores them. */
-    private static void requireComplete(@Nullable Object value, String path) throws UnreadableException {
+    private static void requireComplete(@Nullable Object value, String path) throws DecodeException {
         if (value instanceof Collection<?> items) {
             for (Object item : items) {
                 requirePresent(item, path);
@@ -258,7 +258,7 @@ public final class PeerCodec {
         }
     }
 
-    private static void requirePresent(@Nullable Object value, String path) throws UnreadableException {
+    private static void requirePresent(@Nullable Object value, String path) throws DecodeException {
         if (value == null) {
             throw malformed(path + " is missing");
         }
@@ -272,8 +272,8 @@ public final class PeerCodec {
         }
     }
 
-    private static UnreadableException malformed(String detail) {
-        return new UnreadableException(PeerRefusal.MALFORMED, detail);
+    private static DecodeException malformed(String detail) {
+        return new DecodeException(PeerRefusal.MALFORMED, detail);
     }
 
     /** Shortens a message that may quote a peer's input to one line. */

@@ -9,18 +9,18 @@ import dev.holdfast.peer.PeerChannel.ChannelResponse;
 import dev.holdfast.peer.PeerChannel.PeerState;
 import dev.holdfast.peer.PeerLimits;
 import dev.holdfast.peer.PeerRefusal;
-import dev.holdfast.peer.RefusalLog.PeerCounters;
+import dev.holdfast.peer.RefusalLog.RefusalCounters;
 import dev.holdfast.swarm.api.PeerRequestHandler;
 import dev.holdfast.swarm.api.Peers;
 import dev.holdfast.swarm.core.cluster.Endpoint;
-import dev.holdfast.swarm.core.finding.Code;
+import dev.holdfast.swarm.core.finding.FindingCode;
 import dev.holdfast.swarm.core.peer.AgentReport;
 import dev.holdfast.swarm.core.peer.Member;
 import dev.holdfast.swarm.core.peer.MemberList;
 import dev.holdfast.swarm.core.peer.PeerReply;
 import dev.holdfast.swarm.core.peer.PeerRequest;
 import dev.holdfast.swarm.core.peer.SettingKey;
-import dev.holdfast.swarm.core.world.Hosts;
+import dev.holdfast.swarm.core.world.KnownPeers;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.URI;
@@ -83,8 +83,8 @@ public final class PeerMessenger implements Peers, AutoCloseable {
     private final Supplier<Set<InetAddress>> hostAddresses;
     private final Supplier<Set<InetAddress>> swarmAddresses;
     private final Membership membership;
-    private final ThisHost host;
-    private final PeerCounters counters = new PeerCounters();
+    private final LocalMember host;
+    private final RefusalCounters counters = new RefusalCounters();
     private final RequestCounts requests = new RequestCounts();
     private final PeerReports reports = new PeerReports();
 
@@ -93,7 +93,7 @@ public final class PeerMessenger implements Peers, AutoCloseable {
     private final Semaphore wakeUps = new Semaphore(0);
     private volatile @Nullable Settings settings;
     private volatile @Nullable PeerChannel channel;
-    private volatile ConfiguredPeers peerAddresses = ConfiguredPeers.EMPTY;
+    private volatile PeerAddresses peerAddresses = PeerAddresses.EMPTY;
 
     private volatile String fault = "";
     private volatile boolean closed;
@@ -103,12 +103,12 @@ public final class PeerMessenger implements Peers, AutoCloseable {
     private long openedNanos;
 
     /** The messenger's access to this host's VRRP engine and configuration. */
-    public interface ThisHost {
+    public interface LocalMember {
         /** Applies the member list to the VRRP instances, and returns this host's up-to-date entry. */
-        Member.Details follow(MemberList list);
+        Member.Details applyMemberList(MemberList list);
 
         /** Called when another agent reports a change in its containers, its routers or its probes. */
-        default void peerServingChanged() {}
+        default void onPeerServingChanged() {}
 
         /** Returns the addresses of the current MASTERs of the instances in which this host is BACKUP. */
         Set<InetAddress> masters();
@@ -120,7 +120,7 @@ public final class PeerMessenger implements Peers, AutoCloseable {
         Optional<URI> initialAlertUrl();
 
         /** Returns the part of the configuration that a joining host copies. */
-        SharedSettings settings() throws ConfigException;
+        SharedSettings sharedSettings() throws ConfigException;
     }
 
     /** The arguments of the latest {@link #apply}. */
@@ -154,7 +154,7 @@ public final class PeerMessenger implements Peers, AutoCloseable {
             Supplier<Set<InetAddress>> hostAddresses,
             Supplier<Set<InetAddress>> swarmAddresses,
             Membership membership,
-            ThisHost host) {
+            LocalMember host) {
         this.requestHandler = requestHandler;
         this.localReport = localReport;
         this.hostAddresses = hostAddresses;
@@ -176,7 +176,7 @@ public final class PeerMessenger implements Peers, AutoCloseable {
             return;
         }
         settings = new Settings(node, config, List.copyOf(unicastPeers), Set.copyOf(virtualAddresses));
-        if (thread == null && config.isOn()) {
+        if (thread == null && config.isEnabled()) {
             thread = Thread.ofPlatform().daemon().name("peers").start(this::run);
         }
         wakeUps.release();
@@ -210,8 +210,8 @@ public final class PeerMessenger implements Peers, AutoCloseable {
 
     private synchronized void reopen(Settings current) {
         closeChannel();
-        if (closed || !current.config().isOn()) {
-            peerAddresses = ConfiguredPeers.EMPTY;
+        if (closed || !current.config().isEnabled()) {
+            peerAddresses = PeerAddresses.EMPTY;
             return;
         }
         try {
@@ -243,29 +243,29 @@ public final class PeerMessenger implements Peers, AutoCloseable {
         }
         List<PeerState> states = openChannel.peers();
         if (System.nanoTime() - openedNanos > RENEWAL_DELAY.toNanos() && membership.renewIfTokenRetired()) {
-            reports.all().stream()
-                    .map(Hosts.Host::name)
-                    .filter(name -> !membership.list().has(name))
+            reports.snapshot().stream()
+                    .map(KnownPeers.Peer::name)
+                    .filter(name -> !membership.list().hasMember(name))
                     .forEach(reports::forget);
         }
         DiscoveryInputs inputs = new DiscoveryInputs(current, membership.list(), states);
         boolean stable = inputs.isFullyConnected() && inputs.equals(lastDiscoveryInputs);
         if (!stable || ++stableRounds % STABLE_ROUNDS_PER_DISCOVERY == 0) {
             discoverPeers(current, states);
-            openChannel.connect(peerAddresses.all());
+            openChannel.connect(peerAddresses.allAddresses());
             lastDiscoveryInputs = inputs;
         }
         connectedNames(states).stream()
                 .filter(name -> reportsDue.contains(name)
-                        || !reports.cameWithin(name, FRESH_REPORT_AGE)
-                        || !membership.isKnownTo(name))
+                        || !reports.hasReportWithin(name, FRESH_REPORT_AGE)
+                        || !membership.isInSyncWith(name))
                 .filter(reportsInFlight::add)
                 .forEach(name -> Thread.startVirtualThread(() -> syncWith(name)));
     }
 
     /** Updates the members and the addresses to connect to, from the interfaces, the routers and the Swarm. */
     private void discoverPeers(Settings current, List<PeerState> states) {
-        reports.makeRoom(
+        reports.evictUnexpectedIfFull(
                 states.stream().map(PeerState::name).filter(Objects::nonNull).collect(Collectors.toSet()));
         Set<InetAddress> localAddresses = hostAddresses.get();
         int port = current.config().listen().getPort();
@@ -278,7 +278,7 @@ public final class PeerMessenger implements Peers, AutoCloseable {
         Set<InetAddress> routers = findOtherRouters(current, localAddresses);
         candidates.addAll(routers);
         updateMembers(current, connectedNames(states), routers);
-        peerAddresses = ConfiguredPeers.of(current.config(), current.node(), membership.list(), candidates, isLocal);
+        peerAddresses = PeerAddresses.of(current.config(), current.node(), membership.list(), candidates, isLocal);
     }
 
     /** Returns the other hosts that are known to take part in VRRP. */
@@ -311,14 +311,15 @@ public final class PeerMessenger implements Peers, AutoCloseable {
         // signing, or the other hosts would reject its adverts and there would be two MASTERs.
         boolean missedSigning =
                 before.signing() == MemberList.Signing.OFF && !host.signers().isEmpty();
-        membership.round(
-                new Membership.Surroundings(current.node(), connected, routers, seeds),
-                host.follow(before),
-                ClusterAdverts.signing(
-                        current.config(), missedSigning ? before.atLeast(MemberList.Signing.STARTED) : before));
-        host.initialAlertUrl().ifPresent(url -> membership.initialize(SettingKey.ALERTS, url.toString()));
+        membership.updateLocalEntry(
+                new Membership.NetworkView(current.node(), connected, routers, seeds),
+                host.applyMemberList(before),
+                ClusterAdverts.signingStage(
+                        current.config(),
+                        missedSigning ? before.advanceSigningTo(MemberList.Signing.STARTED) : before));
+        host.initialAlertUrl().ifPresent(url -> membership.setIfAbsent(SettingKey.ALERTS, url.toString()));
         before.entries().stream()
-                .filter(entry -> !entry.present())
+                .filter(entry -> !entry.isMember())
                 .map(Member::name)
                 .forEach(reports::forget);
     }
@@ -326,11 +327,11 @@ public final class PeerMessenger implements Peers, AutoCloseable {
     /** Exchanges reports with an agent if that is due, and member lists if they differ. */
     private void syncWith(String name) {
         try {
-            if (reportsDue.remove(name) || !reports.cameWithin(name, FRESH_REPORT_AGE)) {
+            if (reportsDue.remove(name) || !reports.hasReportWithin(name, FRESH_REPORT_AGE)) {
                 var _ = report(name, REPORT_TIMEOUT);
             }
-            if (!membership.isKnownTo(name)
-                    && ask(name, membership.offer(), REPORT_TIMEOUT)
+            if (!membership.isInSyncWith(name)
+                    && ask(name, membership.toSyncRequest(), REPORT_TIMEOUT)
                             instanceof PeerReply.Members(MemberList remoteList, Set<String> tokenIds)) {
                 merge(name, remoteList, tokenIds);
             }
@@ -354,18 +355,18 @@ public final class PeerMessenger implements Peers, AutoCloseable {
         }
     }
 
-    int configured() {
-        return isOff() ? 0 : membership.list().members().size();
+    int clusterSize() {
+        return isDisabled() ? 0 : membership.list().members().size();
     }
 
     /** Returns whether the channel is disabled because the configuration has no token. */
-    public boolean isOff() {
+    public boolean isDisabled() {
         Settings current = settings;
-        return current != null && !current.config().isOn();
+        return current != null && !current.config().isEnabled();
     }
 
     @Override
-    public Hosts hosts() {
+    public KnownPeers hosts() {
         PeerChannel openChannel = channel;
         List<PeerState> states = openChannel == null ? List.of() : openChannel.peers();
         Set<String> memberNames = new HashSet<>();
@@ -376,10 +377,10 @@ public final class PeerMessenger implements Peers, AutoCloseable {
                 byAddress.merge(state.address().getAddress(), name, (old, _) -> state.connected() ? name : old);
             }
         }
-        if (!isOff()) {
+        if (!isDisabled()) {
             membership.list().members().forEach(member -> memberNames.add(member.name()));
         }
-        return new Hosts(isOff(), configured(), reports.all(), memberNames, byAddress);
+        return new KnownPeers(isDisabled(), clusterSize(), reports.snapshot(), memberNames, byAddress);
     }
 
     @Override
@@ -399,7 +400,7 @@ public final class PeerMessenger implements Peers, AutoCloseable {
             LOG.error("Peers: a request to {} failed", agent, e);
             reply = new PeerReply.NoAnswer("failed: " + e);
         }
-        requests.count(PeerCodec.label(request), reply);
+        requests.increment(PeerCodec.metricLabel(request), reply);
         return reply;
     }
 
@@ -408,24 +409,24 @@ public final class PeerMessenger implements Peers, AutoCloseable {
         if (openChannel == null) {
             return new PeerReply.NoAnswer("the channel between the agents is not open");
         }
-        return switch (openChannel.ask(agent, PeerCodec.encode(request), timeout)) {
-            case ChannelResponse.None(PeerRefusal reason, String detail) ->
+        return switch (openChannel.request(agent, PeerCodec.encode(request), timeout)) {
+            case ChannelResponse.Failure(PeerRefusal reason, String detail) ->
                 new PeerReply.NoAnswer(detail.isEmpty() ? reason.text() : reason.text() + ": " + detail);
-            case ChannelResponse.Answer(String body) -> decodeReply(agent, body);
+            case ChannelResponse.Success(String body) -> decodeReply(agent, body);
         };
     }
 
     private PeerReply decodeReply(String agent, String body) {
         PeerReply reply;
         try {
-            reply = PeerCodec.reply(body);
-        } catch (PeerCodec.UnreadableException e) {
-            counters.count(e.refusal());
+            reply = PeerCodec.decodeReply(body);
+        } catch (PeerCodec.DecodeException e) {
+            counters.increment(e.refusal());
             return new PeerReply.NoAnswer(e.refusal().text() + ": " + e.getMessage());
         }
         if (reply instanceof PeerReply.Report(AgentReport report)) {
             if (!report.agent().equals(agent)) {
-                counters.count(PeerRefusal.BAD_NAME);
+                counters.increment(PeerRefusal.BAD_NAME);
                 return new PeerReply.NoAnswer("it reported for another agent");
             }
             recordReport(report);
@@ -435,7 +436,7 @@ public final class PeerMessenger implements Peers, AutoCloseable {
 
     private void recordReport(AgentReport report) {
         if (reports.recordReport(report)) {
-            host.peerServingChanged();
+            host.onPeerServingChanged();
         }
     }
 
@@ -452,8 +453,8 @@ public final class PeerMessenger implements Peers, AutoCloseable {
     private String handleMessage(String from, String text) {
         PeerReply reply;
         try {
-            reply = handleRequest(from, PeerCodec.request(text));
-        } catch (PeerCodec.UnreadableException e) {
+            reply = handleRequest(from, PeerCodec.decodeRequest(text));
+        } catch (PeerCodec.DecodeException e) {
             reply = refuse(e.refusal(), String.valueOf(e.getMessage()));
         } catch (RuntimeException e) {
             LOG.error("Peers: a request from {} failed", from, e);
@@ -464,7 +465,7 @@ public final class PeerMessenger implements Peers, AutoCloseable {
         }
         String encoded = PeerCodec.encode(reply);
         int bytes = encoded.getBytes(StandardCharsets.UTF_8).length;
-        if (bytes > PeerLimits.DEFAULT.frameBytes()) {
+        if (bytes > PeerLimits.DEFAULT.maxFrameBytes()) {
             return PeerCodec.encode(refuse(PeerRefusal.TOO_LARGE, "the answer has " + bytes + " bytes"));
         }
         return encoded;
@@ -477,7 +478,7 @@ public final class PeerMessenger implements Peers, AutoCloseable {
                     yield refuse(PeerRefusal.BAD_NAME, "a report for another agent");
                 }
                 recordReport(report);
-                yield requestHandler.answer(from, request);
+                yield requestHandler.handle(from, request);
             }
             case PeerRequest.Leaving _ -> {
                 reports.recordShutdown(from);
@@ -488,13 +489,13 @@ public final class PeerMessenger implements Peers, AutoCloseable {
                 yield ACKNOWLEDGED;
             }
             case PeerRequest.BackInService _ -> {
-                reports.backInService(from);
+                reports.recordBackInService(from);
                 yield ACKNOWLEDGED;
             }
             case PeerRequest.Members(MemberList remoteList, Set<String> tokenIds) -> {
                 merge(from, remoteList, tokenIds);
-                PeerRequest.Members merged = membership.offer();
-                yield new PeerReply.Members(merged.mine(), merged.tokenIds());
+                PeerRequest.Members merged = membership.toSyncRequest();
+                yield new PeerReply.Members(merged.members(), merged.tokenIds());
             }
             case PeerRequest.Settings _ -> sharedSettings();
             case PeerRequest.Join join -> {
@@ -502,22 +503,22 @@ public final class PeerMessenger implements Peers, AutoCloseable {
                 wakeUps.release();
                 yield reply;
             }
-            default -> requestHandler.answer(from, request);
+            default -> requestHandler.handle(from, request);
         };
     }
 
     private PeerReply sharedSettings() {
         try {
             return new PeerReply.Settings(
-                    host.settings().text().lines().toList(), membership.list(), membership.running());
+                    host.sharedSettings().toHocon().lines().toList(), membership.list(), membership.runningAgents());
         } catch (ConfigException e) {
             return new PeerReply.Refused(
-                    Code.CONFIGURATION_REFUSED.label(), "its file is invalid; run holdfast check there");
+                    FindingCode.CONFIGURATION_REFUSED.label(), "its file is invalid; run holdfast check there");
         }
     }
 
     private PeerReply refuse(PeerRefusal refusal, String detail) {
-        counters.count(refusal);
+        counters.increment(refusal);
         return new PeerReply.Refused(refusal.label(), detail);
     }
 
@@ -525,12 +526,12 @@ public final class PeerMessenger implements Peers, AutoCloseable {
     public PeersStatus status() {
         PeerChannel openChannel = channel;
         Settings current = settings;
-        if (current == null || !current.config().isOn()) {
+        if (current == null || !current.config().isEnabled()) {
             return PeersStatus.OFF;
         }
-        String currentFault = openChannel == null ? fault : openChannel.fault();
-        ConfiguredPeers addresses = peerAddresses;
-        Map<String, Long> refusalsByLabel = counters.all().entrySet().stream()
+        String currentFault = openChannel == null ? fault : openChannel.listenError();
+        PeerAddresses addresses = peerAddresses;
+        Map<String, Long> refusalsByLabel = counters.snapshot().entrySet().stream()
                 .collect(Collectors.toMap(entry -> entry.getKey().label(), Map.Entry::getValue));
         boolean signingPending = current.config().signAdverts() == HoldfastConfig.SignAdverts.AUTO
                 && membership.list().signing() != MemberList.Signing.REQUIRED;
@@ -538,11 +539,12 @@ public final class PeerMessenger implements Peers, AutoCloseable {
         return new PeersStatus(
                 true,
                 currentFault.isEmpty()
-                        ? "listening at " + PeerStatusRows.text(current.config().listen())
+                        ? "listening at "
+                                + PeerStatusRows.formatAddress(current.config().listen())
                         : currentFault,
-                addresses.configured(),
-                PeerStatusRows.of(states, addresses, reports.all(), System.nanoTime()),
-                requests.all(),
+                addresses.clusterSize(),
+                PeerStatusRows.of(states, addresses, reports.snapshot(), System.nanoTime()),
+                requests.snapshot(),
                 refusalsByLabel,
                 signingPending);
     }
@@ -571,7 +573,7 @@ public final class PeerMessenger implements Peers, AutoCloseable {
 
     /** Sends the member list to the other agents now. Blocks for up to {@link #ANNOUNCE_TIMEOUT}. */
     public void announceMembers() {
-        announce(membership.offer());
+        announce(membership.toSyncRequest());
     }
 
     private void announce(PeerRequest announcement) {

@@ -13,27 +13,30 @@ import java.util.function.Supplier;
  * Handles two kinds of requests from other agents: for this agent's report, and for a check whether a Swarm
  * manager is reachable from this host. All other requests are delegated.
  *
- * @param own supplies this agent's current report
+ * @param localReport supplies this agent's current report
  * @param managers supplies the known managers; only these are probed, so that nobody can scan ports through this
  *     agent
  * @param probe checks whether a manager is reachable
- * @param others handles all other requests
+ * @param delegate handles all other requests
  */
 public record PeerRequestRouter(
-        Supplier<AgentReport> own, Supplier<Set<Endpoint>> managers, ManagerProbe probe, PeerRequestHandler others)
+        Supplier<AgentReport> localReport,
+        Supplier<Set<Endpoint>> managers,
+        ManagerProbe probe,
+        PeerRequestHandler delegate)
         implements PeerRequestHandler {
     /** The refusal reason for an address that is not a known manager. */
     static final String NOT_A_MANAGER = "not-a-manager";
 
     @Override
-    public PeerReply answer(String from, PeerRequest request) {
+    public PeerReply handle(String from, PeerRequest request) {
         return switch (request) {
-            case PeerRequest.Report _ -> new PeerReply.Report(own.get());
+            case PeerRequest.Report _ -> new PeerReply.Report(localReport.get());
             case PeerRequest.Reach(Endpoint manager) ->
                 managers.get().contains(manager)
-                        ? new PeerReply.Reached(probe.answers(manager))
+                        ? new PeerReply.Reached(probe.isPortOpen(manager))
                         : new PeerReply.Refused(NOT_A_MANAGER, manager + " is not a known manager");
-            default -> others.answer(from, request);
+            default -> delegate.handle(from, request);
         };
     }
 }

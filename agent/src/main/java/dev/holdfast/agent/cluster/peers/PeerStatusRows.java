@@ -4,7 +4,7 @@ import dev.holdfast.peer.PeerChannel.PeerState;
 import dev.holdfast.peer.PeerRefusal;
 import dev.holdfast.swarm.core.peer.AgentReport;
 import dev.holdfast.swarm.core.peer.Member;
-import dev.holdfast.swarm.core.world.Hosts;
+import dev.holdfast.swarm.core.world.KnownPeers;
 import java.net.InetSocketAddress;
 import java.util.Comparator;
 import java.util.List;
@@ -29,10 +29,10 @@ final class PeerStatusRows {
      * @param nowNanos the current {@link System#nanoTime}, for the age of the reports
      */
     static List<PeersStatus.Peer> of(
-            List<PeerState> states, ConfiguredPeers addresses, List<Hosts.Host> hosts, long nowNanos) {
-        Set<InetSocketAddress> memberAddresses = addresses.counting();
-        Map<String, Hosts.Host> hostsByName =
-                hosts.stream().collect(Collectors.toMap(Hosts.Host::name, Function.identity()));
+            List<PeerState> states, PeerAddresses addresses, List<KnownPeers.Peer> hosts, long nowNanos) {
+        Set<InetSocketAddress> memberAddresses = addresses.memberAddresses();
+        Map<String, KnownPeers.Peer> hostsByName =
+                hosts.stream().collect(Collectors.toMap(KnownPeers.Peer::name, Function.identity()));
         // The first row for a name wins, so prefer a member's address, and then a connected one.
         Comparator<PeerState> preferredFirst = Comparator.comparing(
                         (PeerState state) -> !memberAddresses.contains(state.address()))
@@ -40,14 +40,15 @@ final class PeerStatusRows {
 
         Map<String, PeersStatus.Peer> rows = new TreeMap<>();
         for (PeerState state : states.stream().sorted(preferredFirst).toList()) {
-            Optional<String> name = Optional.ofNullable(state.name()).or(() -> addresses.nameAt(state.address()));
+            Optional<String> name =
+                    Optional.ofNullable(state.name()).or(() -> addresses.findMemberName(state.address()));
             // The leading space sorts addresses without a name first.
-            String key = name.orElse(" " + text(state.address()));
+            String key = name.orElse(" " + formatAddress(state.address()));
             boolean isMember = memberAddresses.contains(state.address());
             rows.putIfAbsent(key, row(name, isMember, Optional.of(state), name.map(hostsByName::get), nowNanos));
         }
         // Add the agents for which no address is known.
-        for (Hosts.Host host : hosts) {
+        for (KnownPeers.Peer host : hosts) {
             rows.putIfAbsent(
                     host.name(),
                     row(
@@ -57,7 +58,7 @@ final class PeerStatusRows {
                             Optional.of(host),
                             nowNanos));
         }
-        for (Member member : addresses.members()) {
+        for (Member member : addresses.otherMembers()) {
             rows.putIfAbsent(
                     member.name(),
                     row(
@@ -74,14 +75,14 @@ final class PeerStatusRows {
             Optional<String> name,
             boolean isMember,
             Optional<PeerState> state,
-            Optional<Hosts.Host> host,
+            Optional<KnownPeers.Peer> host,
             long nowNanos) {
-        Optional<AgentReport> report = host.map(Hosts.Host::report);
-        Optional<Long> reportAgeSeconds =
-                host.map(Hosts.Host::heard).map(time -> TimeUnit.NANOSECONDS.toSeconds(nowNanos - time.nanos()));
+        Optional<AgentReport> report = host.map(KnownPeers.Peer::report);
+        Optional<Long> reportAgeSeconds = host.map(KnownPeers.Peer::reportedAt)
+                .map(time -> TimeUnit.NANOSECONDS.toSeconds(nowNanos - time.nanos()));
         return new PeersStatus.Peer(
                 name.orElse(""),
-                state.map(PeerState::address).map(PeerStatusRows::text).orElse(""),
+                state.map(PeerState::address).map(PeerStatusRows::formatAddress).orElse(""),
                 isMember,
                 state.map(PeerState::connected).orElse(false),
                 reportAgeSeconds.orElse(null),
@@ -101,7 +102,7 @@ final class PeerStatusRows {
         return refusal.label() + ": " + (state.detail().isEmpty() ? refusal.text() : state.detail());
     }
 
-    static String text(InetSocketAddress address) {
+    static String formatAddress(InetSocketAddress address) {
         String host = address.getAddress().getHostAddress();
         return host.indexOf(':') < 0 ? host + ":" + address.getPort() : "[" + host + "]:" + address.getPort();
     }

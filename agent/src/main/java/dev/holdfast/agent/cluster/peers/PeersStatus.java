@@ -8,7 +8,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * The other agents, as this one sees them.
  *
- * @param on whether there is a channel
+ * @param enabled whether there is a channel
  * @param detail where it listens, or why it does not, or why there is none
  * @param configured how many agents are members, this one included; 0 if nobody is named
  * @param peers the others that are configured, found or heard
@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
  * @param awaitsSigning whether {@code holdfast sign} is still to be run, or to finish
  */
 public record PeersStatus(
-        @JsonProperty("enabled") boolean on,
+        @JsonProperty("enabled") boolean enabled,
         String detail,
         int configured,
         @JsonProperty("agents") List<Peer> peers,
@@ -25,7 +25,7 @@ public record PeersStatus(
         Map<String, Long> refused,
         boolean awaitsSigning) {
     /** What an agent without a secret can't do. */
-    public static final String LACKS =
+    public static final String NO_TOKEN_WARNING =
             "This agent has no token, so it talks to no other agent: it shows only this host,"
                     + " heals a Swarm only as its last living manager, and can't tell a planned reboot from a loss";
 

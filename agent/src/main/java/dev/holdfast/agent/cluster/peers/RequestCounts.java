@@ -11,7 +11,7 @@ import java.util.TreeMap;
 final class RequestCounts {
     private final Map<String, Map<String, Long>> counts = new TreeMap<>();
 
-    synchronized void count(String type, PeerReply reply) {
+    synchronized void increment(String type, PeerReply reply) {
         String result = switch (reply) {
             case PeerReply.NoAnswer _ -> "no-answer";
             case PeerReply.Refused _ -> "refused";
@@ -21,7 +21,7 @@ final class RequestCounts {
     }
 
     /** Returns a copy of the counts, by request type and then by result label. */
-    synchronized Map<String, Map<String, Long>> all() {
+    synchronized Map<String, Map<String, Long>> snapshot() {
         Map<String, Map<String, Long>> copy = new TreeMap<>();
         counts.forEach((type, results) -> copy.put(type, Map.copyOf(results)));
         return copy;

@@ -26,7 +26,7 @@ public final class SwarmAddresses {
      *
      * @param world the healer's current view of the Swarm; empty if healing is disabled
      */
-    public synchronized Set<InetAddress> of(Optional<World> world) {
+    public synchronized Set<InetAddress> updateAndGet(Optional<World> world) {
         Set<InetAddress> listed = world.stream()
                 .flatMap(current -> current.nodes().stream())
                 .map(SwarmNode::address)
@@ -39,12 +39,15 @@ public final class SwarmAddresses {
             cachedNodes = listed;
         }
         Set<InetAddress> addresses = new LinkedHashSet<>(cachedNodes);
-        managers(world).stream().map(Endpoint::address).filter(Objects::nonNull).forEach(addresses::add);
+        managerEndpoints(world).stream()
+                .map(Endpoint::address)
+                .filter(Objects::nonNull)
+                .forEach(addresses::add);
         return addresses;
     }
 
     /** Returns the endpoints of the managers that the local Docker daemon or the last known leader has listed. */
-    public static Set<Endpoint> managers(Optional<World> world) {
+    public static Set<Endpoint> managerEndpoints(Optional<World> world) {
         return world.stream()
                 .flatMap(current -> Stream.concat(
                         current.managers().stream(),

@@ -5,17 +5,17 @@ import dev.holdfast.config.HoconLoader;
 import dev.holdfast.config.HoldfastConfig.PeersConfig;
 import dev.holdfast.swarm.api.ServiceGateway;
 import dev.holdfast.swarm.core.cluster.ApiReply;
-import dev.holdfast.swarm.core.cluster.EngineReplies;
+import dev.holdfast.swarm.core.cluster.DockerReplies;
 import dev.holdfast.swarm.core.cluster.SwarmClassifier;
 import dev.holdfast.swarm.core.cluster.SwarmNode;
 import dev.holdfast.swarm.core.cluster.SwarmSnapshot;
 import dev.holdfast.swarm.core.cluster.SwarmState;
 import dev.holdfast.swarm.core.finding.DataFindings;
 import dev.holdfast.swarm.core.finding.Finding;
-import dev.holdfast.swarm.core.time.Moment;
+import dev.holdfast.swarm.core.time.Timestamp;
+import dev.holdfast.swarm.docker.DockerClient;
 import dev.holdfast.swarm.docker.DockerServiceGateway;
 import dev.holdfast.swarm.docker.DockerSwarmGateway;
-import dev.holdfast.swarm.docker.EngineClient;
 import dev.holdfast.swarm.host.DefaultGateway;
 import dev.holdfast.swarm.host.HealClock;
 import dev.holdfast.swarm.probe.HalfOpenSocket;
@@ -50,15 +50,15 @@ import java.util.stream.Stream;
  * derive their defaults. It also scans the network for a virtual address. No method changes anything on the
  * host.
  *
- * @param cards the host's network interfaces
- * @param nodes the host names of the Swarm's nodes, managers first; empty if Docker cannot list them
+ * @param interfaces the host's network interfaces
+ * @param nodeNames the host names of the Swarm's nodes, managers first; empty if Docker cannot list them
  * @param nodeAddresses the known addresses of those nodes
  */
 public record HostSurvey(
         String hostName,
-        List<InterfaceInfo> cards,
-        Optional<DefaultGateway.DefaultRoute> route,
-        List<String> nodes,
+        List<InterfaceInfo> interfaces,
+        Optional<DefaultGateway.DefaultRoute> defaultRoute,
+        List<String> nodeNames,
         List<IpAddress> nodeAddresses) {
     /** How long to listen for VRRP adverts: three of keepalived's default one-second intervals, plus a margin. */
     private static final Duration LISTEN_TIME = Duration.ofMillis(3_200);
@@ -71,14 +71,14 @@ public record HostSurvey(
     private static final Set<IpAddress> UNSPECIFIED = Set.of(IpAddress.parse("0.0.0.0"), IpAddress.parse("::"));
 
     public HostSurvey {
-        cards = List.copyOf(cards);
-        nodes = List.copyOf(nodes);
+        interfaces = List.copyOf(interfaces);
+        nodeNames = List.copyOf(nodeNames);
         nodeAddresses = List.copyOf(nodeAddresses);
     }
 
     /** Returns whether any of the addresses is assigned to an interface of this host. */
-    public boolean has(Collection<IpAddress> addresses) {
-        return cards.stream()
+    public boolean hasAnyAddress(Collection<IpAddress> addresses) {
+        return interfaces.stream()
                 .flatMap(nic -> nic.addresses().stream())
                 .anyMatch(own -> addresses.contains(own.address()));
     }
@@ -92,7 +92,7 @@ public record HostSurvey(
     public static HostSurvey collect(URI docker) throws EngineException {
         List<SwarmNode> nodes = List.of();
         if (mayBeInstalled(docker)) {
-            DockerSwarmGateway gateway = new DockerSwarmGateway(new EngineClient(docker));
+            DockerSwarmGateway gateway = new DockerSwarmGateway(new DockerClient(docker));
             nodes = swarmNodes(gateway.observe());
         }
         return of(nodes);
@@ -106,22 +106,22 @@ public record HostSurvey(
      * Returns findings for services that Swarm could reschedule onto a node that lacks their local data. The list is
      * empty unless this host is a manager of a Swarm that has a leader.
      */
-    public static List<Finding> dataAtRisk(URI docker) {
+    public static List<Finding> findDataAtRisk(URI docker) {
         if (!mayBeInstalled(docker)) {
             return List.of();
         }
-        EngineClient client = new EngineClient(docker);
-        Moment now = HealClock.system().moment();
+        DockerClient client = new DockerClient(docker);
+        Timestamp now = HealClock.system().timestamp();
         SwarmSnapshot snapshot = SwarmClassifier.classify(new DockerSwarmGateway(client).observe(), now.nanos());
         if (snapshot.state() != SwarmState.HAS_LEADER) {
             return List.of();
         }
         ServiceGateway services = new DockerServiceGateway(client);
-        return DataFindings.of(snapshot, Sensors.workload(services), services.containers(), now);
+        return DataFindings.of(snapshot, Sensors.workload(services), services.listTaskContainers(), now);
     }
 
     /** Like {@link #collect}, without the Swarm's nodes. */
-    public static HostSurvey withoutDocker() throws EngineException {
+    public static HostSurvey collectWithoutDocker() throws EngineException {
         return of(List.of());
     }
 
@@ -134,7 +134,7 @@ public record HostSurvey(
                 nodes.stream().flatMap(HostSurvey::address).distinct().toList());
     }
 
-    private static List<SwarmNode> swarmNodes(EngineReplies replies) {
+    private static List<SwarmNode> swarmNodes(DockerReplies replies) {
         if (!(replies.nodes() instanceof ApiReply.Ok<List<SwarmNode>>(List<SwarmNode> nodes))) {
             return List.of();
         }
@@ -162,9 +162,9 @@ public record HostSurvey(
      * @throws InitRefusedException if the interface has no link, a Holdfast cluster already holds the address, or
      *     this process may not open a raw socket
      */
-    public VipHolderToJoin find(IpAddress vip, InterfaceInfo nic) throws InitRefusedException, InterruptedException {
-        if (has(Set.of(vip))) {
-            return new VipHolderToJoin(identifyLocalHolder(vip), Set.of(), false);
+    public VipScan scanForVip(IpAddress vip, InterfaceInfo nic) throws InitRefusedException, InterruptedException {
+        if (hasAnyAddress(Set.of(vip))) {
+            return new VipScan(identifyLocalHolder(vip), Set.of(), false);
         }
         if (!nic.carrier()) {
             throw new InitRefusedException(
@@ -179,16 +179,16 @@ public record HostSurvey(
         }
         Set<ObservedAdvert> adverts = listenForAdverts(nic, vip.family(), LISTEN_TIME);
         if (adverts.stream().anyMatch(router -> router.addresses().contains(vip)) || !respondsToPing(vip, nic)) {
-            return new VipHolderToJoin(VipHolderToJoin.Here.NOTHING, adverts, false);
+            return new VipScan(VipScan.LocalHolder.NOTHING, adverts, false);
         }
-        return new VipHolderToJoin(
-                VipHolderToJoin.Here.NOTHING, listenForAdverts(nic, vip.family(), EXTRA_LISTEN_TIME), true);
+        return new VipScan(VipScan.LocalHolder.NOTHING, listenForAdverts(nic, vip.family(), EXTRA_LISTEN_TIME), true);
     }
 
     /** Returns whether the agents' peer port is open at the address, which indicates an agent that has a token. */
     private static boolean isPeerPortOpen(IpAddress address) {
         try {
-            HalfOpenSocket.connect(new InetSocketAddress(address.toInetAddress(), PeersConfig.PORT), PING_TIMEOUT)
+            HalfOpenSocket.connect(
+                            new InetSocketAddress(address.toInetAddress(), PeersConfig.DEFAULT_PORT), PING_TIMEOUT)
                     .close();
             return true;
         } catch (IOException e) {
@@ -196,14 +196,14 @@ public record HostSurvey(
         }
     }
 
-    private static VipHolderToJoin.Here identifyLocalHolder(IpAddress own) {
+    private static VipScan.LocalHolder identifyLocalHolder(IpAddress own) {
         if (isPeerPortOpen(own)) {
-            return VipHolderToJoin.Here.HOLDFAST;
+            return VipScan.LocalHolder.HOLDFAST;
         }
         boolean keepalived = ProcessHandle.allProcesses()
                 .flatMap(process -> process.info().command().stream())
                 .anyMatch(command -> command.endsWith("/keepalived"));
-        return keepalived ? VipHolderToJoin.Here.KEEPALIVED : VipHolderToJoin.Here.HOST;
+        return keepalived ? VipScan.LocalHolder.KEEPALIVED : VipScan.LocalHolder.HOST;
     }
 
     private static Set<ObservedAdvert> listenForAdverts(InterfaceInfo nic, IpFamily family, Duration duration)

@@ -14,7 +14,7 @@ public final class EventPublisher implements AutoCloseable {
     public static final int BACKLOG_CAPACITY = 1024;
 
     private final int capacity;
-    private final LongAdder fifoLost = new LongAdder();
+    private final LongAdder droppedEvents = new LongAdder();
     private @Nullable EventFifo fifo;
 
     /** Starts without a FIFO. */
@@ -42,7 +42,7 @@ public final class EventPublisher implements AutoCloseable {
                 return;
             }
             fifo = path.map(newPath -> new EventFifo(
-                            newPath, new EventBacklog(capacity, fifoLost::increment), fifoLost::increment))
+                            newPath, new EventBacklog(capacity, droppedEvents::increment), droppedEvents::increment))
                     .orElse(null);
         }
         if (old != null) {
@@ -51,8 +51,8 @@ public final class EventPublisher implements AutoCloseable {
     }
 
     /** Returns the number of events that were dropped instead of written to the FIFO. */
-    public long fifoLost() {
-        return fifoLost.sum();
+    public long droppedEvents() {
+        return droppedEvents.sum();
     }
 
     /** Waits briefly for pending events to be written, then stops. */

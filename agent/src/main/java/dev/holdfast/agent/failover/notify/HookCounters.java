@@ -32,19 +32,19 @@ public final class HookCounters {
 
     HookCounters() {}
 
-    void succeeded(String instance, Command command) {
+    void recordSuccess(String instance, Command command) {
         succeeded.merge(instance, 1L, Long::sum);
         failing.remove(new Key(instance, command));
     }
 
-    void failed(String instance, Command command, String failure) {
+    void recordFailure(String instance, Command command, String failure) {
         failed.merge(instance, 1L, Long::sum);
         failing.put(
                 new Key(instance, command),
                 new Totals.Failing(instance, "hook " + command.program() + " for " + failure));
     }
 
-    void dropped(String instance) {
+    void recordDrop(String instance) {
         dropped.merge(instance, 1L, Long::sum);
     }
 
@@ -62,7 +62,7 @@ public final class HookCounters {
      */
     Totals totals(Map<String, NotifyConfig> hooks) {
         failing.keySet()
-                .removeIf(key -> hooks.getOrDefault(key.instance(), NotifyConfig.NONE)
+                .removeIf(key -> hooks.getOrDefault(key.instance(), NotifyConfig.EMPTY)
                         .all()
                         .noneMatch(hook -> key.command().equals(hook.command())
                                 || hook.command().program().equals(key.program().getParent())));

@@ -78,7 +78,7 @@ final class HookQueue {
                 Thread oldest = threads.iterator().next();
                 threads.remove(oldest);
                 oldest.interrupt();
-                counters.dropped(subject);
+                counters.recordDrop(subject);
                 LOG.warn("({}) more than {} hooks are waiting or running: stopping the oldest", subject, capacity);
             }
             Progress previous = last;
@@ -113,7 +113,7 @@ final class HookQueue {
         } catch (InterruptedException e) {
             // The agent is stopping, or the queue is full and this hook is the oldest.
         } catch (RuntimeException | Error e) {
-            counters.failed(subject, hook.command(), event.state() + " failed: " + e);
+            counters.recordFailure(subject, hook.command(), event.state() + " failed: " + e);
             LOG.error("({}) hook {} for {} failed", subject, hook.command().program(), event.state(), e);
         } finally {
             progress.begun().countDown();
@@ -134,7 +134,7 @@ final class HookQueue {
      *
      * @param nanos how long to wait; 0 or less: not at all
      */
-    void awaitEnd(long nanos) throws InterruptedException {
+    void awaitTermination(long nanos) throws InterruptedException {
         List<Thread> unfinished;
         synchronized (this) {
             unfinished = List.copyOf(threads);
@@ -181,7 +181,7 @@ final class HookQueue {
             counters.forgetRemovedPrograms(subject, directory, programs);
             return programs;
         } catch (IOException | UncheckedIOException e) {
-            counters.failed(subject, command, "each state failed: the directory can't be listed: " + e);
+            counters.recordFailure(subject, command, "each state failed: the directory can't be listed: " + e);
             LOG.warn("({}) the hooks in {} can't be listed: {}", subject, directory, e.toString());
             return List.of();
         }
@@ -203,20 +203,25 @@ final class HookQueue {
     private void recordResult(NotifyEvent event, Command command, ScriptResult result) {
         // Log stderr even after a success, because a shell script continues when one of its steps fails.
         // After a failure, the message below already quotes the last line.
-        int linesLoggedBelow = result.success() ? 0 : 1;
-        if (result.errors().size() > linesLoggedBelow) {
+        int linesLoggedBelow = result.isSuccess() ? 0 : 1;
+        if (result.stderrLines().size() > linesLoggedBelow) {
             LOG.warn(
                     "({}) hook {} for {} wrote to stderr: {}",
                     subject,
                     command.program(),
                     event.state(),
-                    String.join(" | ", result.errors()));
+                    String.join(" | ", result.stderrLines()));
         }
-        if (!result.success()) {
-            counters.failed(subject, command, event.state() + " failed: " + result.explain());
-            LOG.warn("({}) hook {} for {} failed: {}", subject, command.program(), event.state(), result.explain());
+        if (!result.isSuccess()) {
+            counters.recordFailure(subject, command, event.state() + " failed: " + result.describeWithStderr());
+            LOG.warn(
+                    "({}) hook {} for {} failed: {}",
+                    subject,
+                    command.program(),
+                    event.state(),
+                    result.describeWithStderr());
         } else {
-            counters.succeeded(subject, command);
+            counters.recordSuccess(subject, command);
             LOG.debug("({}) hook {} for {} ran", subject, command.program(), event.state());
         }
     }

@@ -13,7 +13,7 @@ import java.util.function.BooleanSupplier;
 
 /**
  * Runs the user's notify scripts (hooks) when a VRRP instance or sync group changes state. Each instance and
- * group has its own {@link HookQueue}, so {@link #transition} never blocks and may be called on the VRRP event
+ * group has its own {@link HookQueue}, so {@link #onTransition} never blocks and may be called on the VRRP event
  * loop.
  */
 public final class NotifyHooks {
@@ -70,20 +70,20 @@ public final class NotifyHooks {
     }
 
     /** Queues the configured hooks for this transition. */
-    public void transition(NotifyEvent event) {
-        NotifyConfig config = hooks.getOrDefault(event.subject(), NotifyConfig.NONE);
+    public void onTransition(NotifyEvent event) {
+        NotifyConfig config = hooks.getOrDefault(event.subject(), NotifyConfig.EMPTY);
         // As in keepalived, hooks for a specific state get no extra arguments, so they can be any program.
-        enqueue(event, hooksForState(config, event.state()), List.of(), config.longestWait());
-        enqueue(event, config.any(), event.arguments(), config.longestWait());
+        enqueue(event, hooksForState(config, event.state()), List.of(), config.maxWait());
+        enqueue(event, config.any(), event.arguments(), config.maxWait());
     }
 
     /**
      * Queues the hooks for the end of a split brain, in which a competing MASTER has stepped down. The regular
      * MASTER hooks are not run again, because they may not be idempotent.
      */
-    public void rivalGone(NotifyEvent event) {
-        NotifyConfig config = hooks.getOrDefault(event.subject(), NotifyConfig.NONE);
-        enqueue(event, config.rivalGone(), List.of(), config.longestWait());
+    public void onRivalGone(NotifyEvent event) {
+        NotifyConfig config = hooks.getOrDefault(event.subject(), NotifyConfig.EMPTY);
+        enqueue(event, config.rivalGone(), List.of(), config.maxWait());
     }
 
     private void enqueue(NotifyEvent event, List<Hook> hooksToRun, List<String> arguments, Duration maxWait) {
@@ -118,7 +118,7 @@ public final class NotifyHooks {
         List<HookQueue> openQueues = new ArrayList<>(queues.values());
         openQueues.forEach(HookQueue::close);
         for (HookQueue queue : openQueues) {
-            queue.awaitEnd(deadline - System.nanoTime());
+            queue.awaitTermination(deadline - System.nanoTime());
         }
     }
 }

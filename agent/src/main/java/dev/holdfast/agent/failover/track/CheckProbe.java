@@ -40,7 +40,7 @@ record CheckProbe(CheckConfig config) implements Probe.Configured {
         Callable<ProbeResult> attempt = switch (config.target()) {
             case CheckConfig.Http http -> () -> httpGet(http);
             case CheckConfig.Tcp tcp -> () -> connect(resolve(tcp.endpoint()));
-            case CheckConfig.Dns dns -> () -> DnsQuery.ask(resolve(dns.server()), dns.name());
+            case CheckConfig.Dns dns -> () -> DnsQuery.resolve(resolve(dns.server()), dns.name());
         };
         FutureTask<ProbeResult> task = new FutureTask<>(attempt);
         // Use a separate thread: a DNS lookup can't be interrupted, and must not delay the result.
@@ -108,10 +108,10 @@ record CheckProbe(CheckConfig config) implements Probe.Configured {
             if (body != null) {
                 discard(body);
             }
-            boolean passed = status >= check.lowest() && status <= check.highest();
+            boolean passed = status >= check.minStatus() && status <= check.maxStatus();
             return ProbeResult.of(
                     passed,
-                    "status " + status + (passed ? "" : ", accepted: " + check.lowest() + ".." + check.highest()));
+                    "status " + status + (passed ? "" : ", accepted: " + check.minStatus() + ".." + check.maxStatus()));
         } finally {
             http.disconnect();
         }

@@ -32,7 +32,7 @@ final class DnsQuery {
     private DnsQuery() {}
 
     /** Checks whether the server resolves the name. There is no timeout; the caller interrupts the virtual thread. */
-    static ProbeResult ask(InetSocketAddress server, String name) throws IOException {
+    static ProbeResult resolve(InetSocketAddress server, String name) throws IOException {
         short id = (short) ThreadLocalRandom.current().nextInt();
         ByteBuffer message = ByteBuffer.allocate(MAX_MESSAGE_BYTES)
                 .putShort(id)

@@ -30,7 +30,7 @@ public final class HostCertificates {
     /** Returns trust managers for the host's bundle, which is read once and then cached. */
     static synchronized TrustManager[] trustManagers() throws IOException, GeneralSecurityException {
         if (cached == null) {
-            cached = current();
+            cached = loadTrustManagers();
         }
         return cached;
     }
@@ -39,7 +39,7 @@ public final class HostCertificates {
      * Reads the host's bundle without caching it. This suits rare connections: it holds no memory between them, and
      * picks up new authorities immediately.
      */
-    public static TrustManager[] current() throws IOException, GeneralSecurityException {
+    public static TrustManager[] loadTrustManagers() throws IOException, GeneralSecurityException {
         return trustManagers(BUNDLES);
     }
 

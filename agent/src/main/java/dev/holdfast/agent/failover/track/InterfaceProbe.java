@@ -12,10 +12,10 @@ import org.jspecify.annotations.Nullable;
 /** Checks whether an interface is up and has a carrier. Each check blocks until the state changes. */
 final class InterfaceProbe implements Probe {
     private final String name;
-    private final Links linkStates;
+    private final LinkStates linkStates;
     private @Nullable LinkState lastState;
 
-    InterfaceProbe(String name, Links linkStates) {
+    InterfaceProbe(String name, LinkStates linkStates) {
         this.name = name;
         this.linkStates = linkStates;
     }
@@ -53,11 +53,11 @@ final class InterfaceProbe implements Probe {
     }
 
     /** The current link states, fed by the VRRP engine's netlink events so that no probe has to poll. */
-    static final class Links {
+    static final class LinkStates {
         private final Map<String, LinkState> states = new HashMap<>();
 
         /** Records the new state of an interface. Never blocks for long. */
-        synchronized void changed(String name, LinkState state) {
+        synchronized void update(String name, LinkState state) {
             // Remove deleted interfaces, because each container start creates new names and the map would grow
             // forever.
             states.compute(name, (_, _) -> state == LinkState.ABSENT ? null : state);

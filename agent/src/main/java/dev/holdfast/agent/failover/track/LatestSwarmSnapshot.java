@@ -41,7 +41,7 @@ public final class LatestSwarmSnapshot {
      *
      * @param everInSwarm whether this host was ever seen in a Swarm
      */
-    public synchronized void polled(SwarmSnapshot snapshot, boolean everInSwarm) {
+    public synchronized void update(SwarmSnapshot snapshot, boolean everInSwarm) {
         Poll poll = new Poll(snapshot, !everInSwarm, othersLeadOrCanHeal, isInDoubt);
         if (!poll.equals(latest)) {
             latest = poll;

@@ -6,9 +6,9 @@ package dev.holdfast.agent.failover.track;
  * @param success whether the check passed
  * @param value the number that a {@link FileProbe} read, or the flag {@link SwarmProbe#IN_DOUBT}; otherwise 0
  * @param detail a short description for the public status, which must not contain secrets
- * @param log a description for the log, which may also quote a script's stderr
+ * @param logDetail a description for the log, which may also quote a script's stderr
  */
-record ProbeResult(boolean success, int value, String detail, String log) {
+record ProbeResult(boolean success, int value, String detail, String logDetail) {
     ProbeResult(boolean success, int value, String detail) {
         this(success, value, detail, detail);
     }

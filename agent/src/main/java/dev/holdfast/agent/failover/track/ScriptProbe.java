@@ -33,6 +33,6 @@ record ScriptProbe(ScriptConfig config) implements Probe.Configured {
     }
 
     private static ProbeResult toProbeResult(ScriptResult result) {
-        return new ProbeResult(result.success(), 0, result.describe(), result.explain());
+        return new ProbeResult(result.isSuccess(), 0, result.describe(), result.describeWithStderr());
     }
 }

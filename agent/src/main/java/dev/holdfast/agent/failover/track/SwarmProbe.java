@@ -79,12 +79,12 @@ final class SwarmProbe implements Probe {
     public void check(Consumer<ProbeResult> onResult) throws InterruptedException {
         LatestSwarmSnapshot.Poll poll = polls.awaitNewer(Optional.ofNullable(lastPoll), POLL_OVERDUE);
         if (poll.equals(lastPoll)) {
-            whileWaiting(poll, tracking).ifPresent(onResult);
+            checkOverduePoll(poll, tracking).ifPresent(onResult);
             return;
         }
         lastPoll = poll;
-        lostAddress(poll, vips, LocalAddresses.ofThisHost())
-                .or(() -> health(poll, tracking))
+        checkLostAddress(poll, vips, LocalAddresses.ofThisHost())
+                .or(() -> checkHealth(poll, tracking))
                 .ifPresent(onResult);
     }
 
@@ -92,11 +92,11 @@ final class SwarmProbe implements Probe {
      * Repeats the last failure while the next poll is overdue. A restarting Docker daemon blocks requests for ten
      * seconds or more, which would otherwise delay the failover.
      */
-    static Optional<ProbeResult> whileWaiting(LatestSwarmSnapshot.Poll lastPoll, SwarmTracking tracking) {
+    static Optional<ProbeResult> checkOverduePoll(LatestSwarmSnapshot.Poll lastPoll, SwarmTracking tracking) {
         if (lastPoll.beforeFirstSwarm() && tracking == SwarmTracking.AUTO) {
             return Optional.empty();
         }
-        ConnectionFault fault = lastPoll.snapshot().fault();
+        ConnectionFault fault = lastPoll.snapshot().connectionFault();
         // A daemon that has timed out may only be slow, so that is a failure only if another host can take over.
         if (fault == ConnectionFault.NOT_RUNNING
                 || (fault == ConnectionFault.NO_ANSWER
@@ -111,7 +111,7 @@ final class SwarmProbe implements Probe {
      *
      * @return the result, or empty if the snapshot is inconclusive
      */
-    static Optional<ProbeResult> health(LatestSwarmSnapshot.Poll poll, SwarmTracking tracking) {
+    static Optional<ProbeResult> checkHealth(LatestSwarmSnapshot.Poll poll, SwarmTracking tracking) {
         SwarmSnapshot snapshot = poll.snapshot();
         if (poll.beforeFirstSwarm() && tracking == SwarmTracking.AUTO) {
             if (poll.othersLeadOrCanHeal().getAsBoolean()) {
@@ -123,7 +123,7 @@ final class SwarmProbe implements Probe {
         return switch (snapshot.state()) {
             case STARTING, ELECTING -> Optional.empty();
             case DOCKER_DOWN -> {
-                ConnectionFault fault = snapshot.fault();
+                ConnectionFault fault = snapshot.connectionFault();
                 // A permission error or an unreadable response shows that the daemon is running.
                 boolean down = fault == ConnectionFault.NOT_RUNNING || fault == ConnectionFault.NO_ANSWER;
                 yield down ? unhealthy(snapshot.detail()) : Optional.empty();
@@ -142,10 +142,10 @@ final class SwarmProbe implements Probe {
      * Fails if this host no longer has the IP address under which it joined the Swarm, and another host can take
      * over. Such a node is cut off from its overlay networks and cannot heal the Swarm.
      */
-    static Optional<ProbeResult> lostAddress(
+    static Optional<ProbeResult> checkLostAddress(
             LatestSwarmSnapshot.Poll poll, Set<InetAddress> vips, LocalAddresses host) {
         SwarmSnapshot snapshot = poll.snapshot();
-        InetAddress nodeAddress = AdvertiseAddress.literal(snapshot.nodeAddress());
+        InetAddress nodeAddress = AdvertiseAddress.parseLiteral(snapshot.nodeAddress());
         // A manager whose address has changed is a worker for some time before it rejoins.
         boolean affectedState = snapshot.state() == SwarmState.NO_LEADER || snapshot.state() == SwarmState.WORKER;
         // If the node address is a virtual address, a host in FAULT would never get it back.

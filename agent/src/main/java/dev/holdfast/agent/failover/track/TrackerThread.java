@@ -63,7 +63,7 @@ final class TrackerThread implements AutoCloseable {
     }
 
     /** Waits at most this many nanoseconds for the thread and its script to end. */
-    void awaitEnd(long nanos) {
+    void awaitTermination(long nanos) {
         try {
             thread.join(Duration.ofNanos(nanos));
         } catch (InterruptedException e) {
@@ -122,7 +122,7 @@ final class TrackerThread implements AutoCloseable {
         String detail = result.detail() + (falling ? "; DOWN after " + probe.fall() + " failures in a row" : "");
         status = new TrackerStatus(probe.name(), probe.kind(), riseFall.state(), result.value(), detail);
         if (stateChanged || previous.value() != result.value()) {
-            LOG.info("{} {} is {}: {}", title(probe.kind()), probe.name(), riseFall.state(), result.log());
+            LOG.info("{} {} is {}: {}", title(probe.kind()), probe.name(), riseFall.state(), result.logDetail());
             onChange.run();
         }
     }

@@ -4,7 +4,7 @@ import dev.holdfast.config.InstanceConfig;
 import dev.holdfast.config.TrackConfig.TrackerReference;
 import dev.holdfast.config.TrackerKind;
 import dev.holdfast.config.VrrpConfig;
-import dev.holdfast.swarm.core.world.Following;
+import dev.holdfast.swarm.core.world.AddressTracking;
 import dev.holdfast.vrrp.engine.status.LinkState;
 import dev.holdfast.vrrp.policy.EffectivePriority;
 import dev.holdfast.vrrp.policy.EffectivePriority.TrackerState;
@@ -42,7 +42,7 @@ public final class Trackers implements AutoCloseable {
     private static final Duration FIRST_RESULTS_TIMEOUT = Duration.ofMinutes(2);
 
     private final BiConsumer<String, EffectivePriority> listener;
-    private final InterfaceProbe.Links interfaces = new InterfaceProbe.Links();
+    private final InterfaceProbe.LinkStates interfaces = new InterfaceProbe.LinkStates();
     private final LatestSwarmSnapshot swarm;
 
     private final Map<String, EffectivePriority> published = new ConcurrentHashMap<>();
@@ -52,7 +52,7 @@ public final class Trackers implements AutoCloseable {
     private final Set<String> awaitingFirstResults = new HashSet<>();
 
     private Map<TrackerId, Probe> configured = Map.of();
-    private Map<String, Following.Fitness> fitness = Map.of();
+    private Map<String, AddressTracking.Fitness> fitness = Map.of();
     private boolean maintenance;
     private boolean closed;
 
@@ -78,11 +78,11 @@ public final class Trackers implements AutoCloseable {
 
     /** Records the new state of a network interface. Never blocks for long; may be called on the event loop. */
     public void linkChanged(String name, LinkState state) {
-        interfaces.changed(name, state);
+        interfaces.update(name, state);
     }
 
     /** Records how well this host would serve at each instance's addresses, compared with the other hosts. */
-    public synchronized void follow(Map<String, Following.Fitness> byInstance) {
+    public synchronized void setFitness(Map<String, AddressTracking.Fitness> byInstance) {
         fitness = Map.copyOf(byInstance);
         publish();
     }
@@ -100,7 +100,7 @@ public final class Trackers implements AutoCloseable {
         }
         Set<String> previousNames = instances.stream().map(InstanceConfig::name).collect(Collectors.toSet());
         configured = config.trackers().stream().map(Probe::of).collect(Collectors.toMap(TrackerId::of, probe -> probe));
-        instances = config.groupedInstances();
+        instances = config.effectiveInstances();
         instances.stream()
                 .map(InstanceConfig::name)
                 .filter(name -> !previousNames.contains(name))
@@ -129,21 +129,21 @@ public final class Trackers implements AutoCloseable {
     }
 
     /** Returns the effective priority of an instance, or the base priority if the instance is unknown. Never blocks. */
-    public EffectivePriority effective(String instance, int base) {
+    public EffectivePriority effectivePriority(String instance, int base) {
         return published.getOrDefault(instance, new EffectivePriority(base, List.of()));
     }
 
     /**
      * Returns the effect of each tracker on an instance, sorted by kind (scripts first), then in configuration order.
      */
-    public synchronized List<TrackerEffect> contributions(String instance) {
+    public synchronized List<TrackerEffect> effectsOn(String instance) {
         return instances.stream()
                 .filter(candidate -> candidate.name().equals(instance))
-                .flatMap(found -> Stream.concat(contributions(found), servicePenalty(found).stream()))
+                .flatMap(found -> Stream.concat(effectsOn(found), servicePenalty(found).stream()))
                 .toList();
     }
 
-    private Stream<TrackerEffect> contributions(InstanceConfig instance) {
+    private Stream<TrackerEffect> effectsOn(InstanceConfig instance) {
         return Arrays.stream(TrackerKind.values())
                 .flatMap(kind -> instance.track().of(kind).stream()
                         .map(tracked -> TrackerEffect.of(
@@ -152,7 +152,7 @@ public final class Trackers implements AutoCloseable {
 
     /** Returns a synthetic tracker with the maximum penalty if another host would serve the instance's addresses better. */
     private Optional<TrackerEffect> servicePenalty(InstanceConfig instance) {
-        if (fitness.get(instance.name()) != Following.Fitness.OUTDONE) {
+        if (fitness.get(instance.name()) != AddressTracking.Fitness.OUTDONE) {
             return Optional.empty();
         }
         TrackerStatus status =
@@ -162,7 +162,7 @@ public final class Trackers implements AutoCloseable {
     }
 
     /** Returns the status of every running tracker. */
-    public synchronized List<TrackerStatus> all() {
+    public synchronized List<TrackerStatus> statuses() {
         return List.copyOf(statusById(running.values()).values());
     }
 
@@ -188,7 +188,7 @@ public final class Trackers implements AutoCloseable {
         }
         // Wait outside the lock, because a tracker may need it.
         long deadline = System.nanoTime() + STOP_TIMEOUT.toNanos();
-        stopped.forEach(tracker -> tracker.awaitEnd(deadline - System.nanoTime()));
+        stopped.forEach(tracker -> tracker.awaitTermination(deadline - System.nanoTime()));
     }
 
     private void publish() {
@@ -197,20 +197,21 @@ public final class Trackers implements AutoCloseable {
 
     private synchronized void publish(boolean includeUnchanged) {
         for (InstanceConfig instance : instances) {
-            EffectivePriority priority = effective(instance);
+            EffectivePriority priority = effectivePriority(instance);
             if (!priority.equals(published.put(instance.name(), priority)) || includeUnchanged) {
                 listener.accept(instance.name(), priority);
             }
         }
     }
 
-    private EffectivePriority effective(InstanceConfig instance) {
+    private EffectivePriority effectivePriority(InstanceConfig instance) {
         List<TrackerState> states = new ArrayList<>();
         if (maintenance) {
             states.add(failedTracker("maintenance", 0));
         }
         boolean allHaveRun = true;
-        boolean mustNotPreempt = fitness.getOrDefault(instance.name(), Following.Fitness.FIT) != Following.Fitness.FIT;
+        boolean mustNotPreempt =
+                fitness.getOrDefault(instance.name(), AddressTracking.Fitness.FIT) != AddressTracking.Fitness.FIT;
         servicePenalty(instance)
                 .ifPresent(effect -> states.add(failedTracker(effect.tracker().name(), effect.weight())));
         for (TrackerKind kind : TrackerKind.values()) {

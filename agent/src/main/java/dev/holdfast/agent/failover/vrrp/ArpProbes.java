@@ -28,7 +28,7 @@ public final class ArpProbes {
      * Returns whether a witness responds. A witness is a third device, such as the gateway, whose response shows
      * that this host is not cut off from the network.
      */
-    public static boolean witnessAnswers(InetAddress witness, Duration timeout) {
+    public static boolean isWitnessReachable(InetAddress witness, Duration timeout) {
         return probeOrWarn(witness, () -> ArpPing.answers(ip(witness), timeout));
     }
 
@@ -36,7 +36,7 @@ public final class ArpProbes {
      * Returns whether a manager's host responds. Hosts outside the local subnet are probed too, because the local
      * prefix length may be wrong. Replies from routers are ignored, because proxy ARP also answers for dead hosts.
      */
-    public static boolean managerAnswers(InetAddress host, Duration timeout) {
+    public static boolean isManagerReachable(InetAddress host, Duration timeout) {
         LocalAddresses.Source route = LocalAddresses.ofThisHost().sourceFor(host);
         return probeOrWarn(host, () -> {
             // Without a route there is no source address, but the host may still be in a local subnet.

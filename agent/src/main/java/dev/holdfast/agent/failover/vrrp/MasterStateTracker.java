@@ -17,7 +17,7 @@ public final class MasterStateTracker {
     private @Nullable Consumer<Boolean> listener;
 
     /** Records a state transition of an instance. */
-    public synchronized void entered(RouterId instance, VrrpState state) {
+    public synchronized void onStateEntered(RouterId instance, VrrpState state) {
         boolean wasMaster = isMaster();
         if (state == VrrpState.MASTER) {
             masters.add(instance);

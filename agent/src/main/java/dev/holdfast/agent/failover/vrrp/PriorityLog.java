@@ -36,7 +36,7 @@ public final class PriorityLog {
 
     /** Takes an instance's effective priority, and reports it if it changed. */
     public synchronized void update(VrrpConfig config, String name, int priority) {
-        config.instance(name).ifPresent(instance -> {
+        config.findInstance(name).ifPresent(instance -> {
             Integer before = lastPriorities.put(name, priority);
             int old = before == null ? instance.spec().priority() : before;
             if (old == priority) {

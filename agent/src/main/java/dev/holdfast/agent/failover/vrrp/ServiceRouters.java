@@ -38,7 +38,7 @@ public final class ServiceRouters {
      * Returns whether an instance name belongs to a service router. Such an instance is in FAULT whenever its
      * service runs on another host, and being its MASTER does not entitle a host to heal the Swarm.
      */
-    public static boolean isOne(String name) {
+    public static boolean isServiceRouter(String name) {
         return name.startsWith(NAME_PREFIX);
     }
 
@@ -47,24 +47,24 @@ public final class ServiceRouters {
         List<InstanceSpec> instances = new ArrayList<>(configured);
         for (AllowedAddress entry : allowed) {
             IpAddress address = IpAddress.parse(entry.address());
-            model(configured, address)
+            findTemplate(configured, address)
                     .map(template -> createRouter(template, address, entry.routerId()))
                     .filter(router -> instances.stream()
-                            .noneMatch(
-                                    other -> has(other, address) || other.id().equals(router.id())))
+                            .noneMatch(other ->
+                                    hasAddress(other, address) || other.id().equals(router.id())))
                     .ifPresent(instances::add);
         }
         return List.copyOf(instances.subList(configured.size(), instances.size()));
     }
 
     /** Returns whether the address is one of the instance's virtual addresses. */
-    public static boolean has(InstanceSpec spec, IpAddress address) {
+    public static boolean hasAddress(InstanceSpec spec, IpAddress address) {
         return Stream.concat(spec.addresses().stream(), spec.excludedAddresses().stream())
                 .anyMatch(vip -> vip.address().equals(address));
     }
 
     /** Returns the configured instance whose virtual address shares the longest prefix with the given address. */
-    public static Optional<InstanceSpec> model(List<InstanceSpec> configured, IpAddress address) {
+    public static Optional<InstanceSpec> findTemplate(List<InstanceSpec> configured, IpAddress address) {
         return configured.stream()
                 .filter(spec -> spec.family() == address.family())
                 .min(Comparator.comparingInt(spec -> distance(spec, address)));

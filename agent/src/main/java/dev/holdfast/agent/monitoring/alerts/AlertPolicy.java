@@ -1,12 +1,12 @@
 package dev.holdfast.agent.monitoring.alerts;
 
 import dev.holdfast.agent.monitoring.history.AlertHistory;
-import dev.holdfast.agent.monitoring.history.Receipt;
+import dev.holdfast.agent.monitoring.history.DeliveryReceipt;
 import dev.holdfast.agent.monitoring.status.AlertStatus;
 import dev.holdfast.agent.monitoring.status.HostReport;
-import dev.holdfast.swarm.core.finding.Code;
 import dev.holdfast.swarm.core.finding.Finding;
-import dev.holdfast.swarm.core.time.Moment;
+import dev.holdfast.swarm.core.finding.FindingCode;
+import dev.holdfast.swarm.core.time.Timestamp;
 import java.time.Duration;
 import java.util.HashSet;
 import java.util.List;
@@ -44,15 +44,15 @@ final class AlertPolicy {
     private static final Duration MAX_SETTLE_TIME = Duration.ofMinutes(5);
 
     private final String receiver;
-    private final Moment started;
+    private final Timestamp started;
     private final OpenProblems problems = new OpenProblems();
     private final Set<String> hostsSeenSinceStart = new HashSet<>();
     private List<String> lostHosts = List.of();
     private boolean inMinority;
-    private Moment quietUntil;
-    private Moment settledAfter;
-    private @Nullable Moment urgentSince;
-    private @Nullable Moment changedSince;
+    private Timestamp quietUntil;
+    private Timestamp settledAfter;
+    private @Nullable Timestamp urgentSince;
+    private @Nullable Timestamp changedSince;
 
     /**
      * The ids of the problems in this host's last message, for as long as they are unchanged. They are not sent
@@ -61,9 +61,9 @@ final class AlertPolicy {
     private @Nullable Set<Integer> lastSentIds;
 
     /** A message, and the receipt to record once it is delivered. */
-    record Draft(Message message, Receipt receipt) {}
+    record Draft(AlertMessage message, DeliveryReceipt receipt) {}
 
-    AlertPolicy(String receiver, Moment now) {
+    AlertPolicy(String receiver, Timestamp now) {
         this.receiver = receiver;
         this.started = now;
         this.quietUntil = now.plus(RECONNECT_TIME);
@@ -71,7 +71,7 @@ final class AlertPolicy {
     }
 
     /** Updates the policy with the latest state, and returns the message that this host should send now, if any. */
-    Optional<Draft> next(ClusterState cluster, AlertHistory history, Moment now) {
+    Optional<Draft> evaluate(ClusterView cluster, AlertHistory history, Timestamp now) {
         trackHosts(cluster, now);
         problems.update(cluster, history, now);
         List<Finding> firing = problems.firing();
@@ -79,7 +79,7 @@ final class AlertPolicy {
         if (!firingIds.equals(lastSentIds) || wasReportedDown(cluster, history)) {
             lastSentIds = null;
         }
-        Set<Integer> notifiedIds = lastSentIds == null ? history.last().problems() : lastSentIds;
+        Set<Integer> notifiedIds = lastSentIds == null ? history.lastReceipt().problems() : lastSentIds;
         List<Finding> open = firing.stream().filter(problems::isOpen).toList();
         // A notice or a new error is sent promptly. Any other change waits until the state has settled.
         List<Finding> openErrors = open.stream().filter(OpenProblems::isError).toList();
@@ -98,45 +98,47 @@ final class AlertPolicy {
         }
 
         Set<Integer> notices = history.notices().stream()
-                .map(notice -> Receipt.id(notice.key()))
+                .map(notice -> DeliveryReceipt.id(notice.key()))
                 .collect(Collectors.toSet());
         // A message with only notices resolves nothing, so the end of an incident still gets its own message.
         boolean onlyNotices = urgent && notifiedIds.containsAll(ids(open));
-        Receipt receipt = onlyNotices
-                ? new Receipt(notifiedIds, notices, history.last().urgent())
-                : new Receipt(ids(open), notices, !openErrors.isEmpty());
+        DeliveryReceipt receipt = onlyNotices
+                ? new DeliveryReceipt(
+                        notifiedIds, notices, history.lastReceipt().hasErrors())
+                : new DeliveryReceipt(ids(open), notices, !openErrors.isEmpty());
         List<Finding> listed = open.stream().filter(problems::isReported).toList();
-        return Optional.of(new Draft(new Summary(cluster, history, listed, now.wall()).message(), receipt));
+        return Optional.of(new Draft(new MessageComposer(cluster, history, listed, now.wall()).compose(), receipt));
     }
 
     /**
      * Returns whether the latest message reported as down both this host and every host that this host cannot reach.
      * Without the second condition, two hosts that cannot reach each other would correct each other forever.
      */
-    private boolean wasReportedDown(ClusterState cluster, AlertHistory history) {
+    private boolean wasReportedDown(ClusterView cluster, AlertHistory history) {
         return Stream.concat(Stream.of(cluster.self()), lostHosts.stream())
-                .allMatch(host -> history.last().problems().contains(OpenProblems.id(Code.HOST_SILENT, host)));
+                .allMatch(host ->
+                        history.lastReceipt().problems().contains(OpenProblems.id(FindingCode.HOST_SILENT, host)));
     }
 
-    private void trackHosts(ClusterState cluster, Moment now) {
+    private void trackHosts(ClusterView cluster, Timestamp now) {
         List<String> lostNow = cluster.lostHosts();
         if (inMinority && !lostNow.containsAll(lostHosts)) {
             // A host is back. This host may have been the isolated one, so discard what it observed meanwhile.
             problems.clear();
             quietUntil = now.plus(RECONNECT_TIME);
-            settledAfter = now.plus(OpenProblems.RESOLVE);
+            settledAfter = now.plus(OpenProblems.RESOLVE_DELAY);
         }
         lostHosts = lostNow;
         inMinority = cluster.isMinority();
-        cluster.answering().forEach(host -> hostsSeenSinceStart.add(host.node()));
+        cluster.respondingHosts().forEach(host -> hostsSeenSinceStart.add(host.node()));
     }
 
     /**
      * Returns whether this host is the sender: the first host by name that has this receiver and no delivery
      * failure.
      */
-    private boolean isSender(ClusterState cluster, AlertHistory history) {
-        List<HostReport> candidates = cluster.answering().stream()
+    private boolean isSender(ClusterView cluster, AlertHistory history) {
+        List<HostReport> candidates = cluster.respondingHosts().stream()
                 .filter(host -> statusOf(host).receivers().contains(receiver))
                 .toList();
         if (candidates.isEmpty()) {
@@ -158,7 +160,7 @@ final class AlertPolicy {
         return findings.stream().map(OpenProblems::id).collect(Collectors.toSet());
     }
 
-    private static boolean hasLasted(@Nullable Moment since, Duration time, Moment now) {
+    private static boolean hasLasted(@Nullable Timestamp since, Duration time, Timestamp now) {
         return since != null && !since.isWithin(time, now);
     }
 
@@ -182,7 +184,7 @@ final class AlertPolicy {
         changedSince = null;
     }
 
-    void onFailure(Moment now) {
+    void onFailure(Timestamp now) {
         quietUntil = now.plus(RETRY_DELAY);
     }
 }

@@ -1,7 +1,7 @@
 package dev.holdfast.agent.monitoring.alerts;
 
 import dev.holdfast.agent.monitoring.history.Event;
-import dev.holdfast.agent.monitoring.history.Recorder;
+import dev.holdfast.agent.monitoring.history.HistoryRecorder;
 import dev.holdfast.agent.monitoring.status.AlertStatus;
 import dev.holdfast.agent.monitoring.status.ClusterReport;
 import dev.holdfast.agent.runtime.schedule.Scheduler;
@@ -31,23 +31,23 @@ public final class Alerts {
      * @param failure why the delivery failed; empty if it succeeded
      * @param output the error output of a failed command
      */
-    public record Trial(String receiver, String failure, List<String> output) {}
+    public record TestResult(String receiver, String failure, List<String> output) {}
 
     /** The result of {@code alerts test}. */
-    public record Trials(List<Trial> trials) {}
+    public record TestResults(List<TestResult> results) {}
 
     private final Notifier webhook;
     private final Notifier program;
 
-    public Alerts(Recorder history, Scheduler scheduler) {
+    public Alerts(HistoryRecorder history, Scheduler scheduler) {
         webhook = new Notifier("alerts-url", history, scheduler);
         program = new Notifier("alerts-command", history, scheduler);
     }
 
     /** Sets the receivers, at the start and at each reload. */
     public void apply(AlertsConfig config) {
-        webhook.apply(config.webhook());
-        program.apply(config.program());
+        webhook.setReceiver(config.webhook());
+        program.setReceiver(config.program());
     }
 
     /**
@@ -56,7 +56,7 @@ public final class Alerts {
      * @param linkDown whether all interfaces that VRRP uses on this host are down
      */
     public void update(ClusterReport report, boolean linkDown) {
-        ClusterState cluster = new ClusterState(report, linkDown);
+        ClusterView cluster = new ClusterView(report, linkDown);
         webhook.update(cluster);
         program.update(cluster);
     }
@@ -70,9 +70,9 @@ public final class Alerts {
      * Notifies a webhook that it has been replaced, with one attempt in the background. Only one host should call
      * this.
      */
-    public void tellFormerReceiver(AlertsConfig.Webhook former, String host, String text) {
-        Message message = new Message(
-                Message.Kind.NOTICE,
+    public void notifyFormerReceiver(AlertsConfig.Webhook former, String host, String text) {
+        AlertMessage message = new AlertMessage(
+                AlertMessage.Kind.NOTICE,
                 Event.Level.WARNING,
                 "Messages no longer come here",
                 text,
@@ -90,27 +90,27 @@ public final class Alerts {
     }
 
     /** Sends a test message to each receiver, and waits for the results. */
-    public Trials test(String host) throws InterruptedException {
-        Message message = new Message(
-                Message.Kind.TEST,
+    public TestResults sendTestMessage(String host) throws InterruptedException {
+        AlertMessage message = new AlertMessage(
+                AlertMessage.Kind.TEST,
                 Event.Level.INFO,
                 "Test from Holdfast",
                 "This is a test. Messages from " + host + " reach you.",
                 List.of(),
                 Instant.now(),
                 host);
-        List<Trial> trials = new ArrayList<>();
+        List<TestResult> trials = new ArrayList<>();
         for (Notifier notifier : List.of(webhook, program)) {
             Optional<? extends AlertsConfig.Receiver> receiver = notifier.receiver();
             if (receiver.isPresent()) {
-                Optional<Failure> failure = notifier.deliver(receiver.get(), message);
-                trials.add(new Trial(
+                Optional<DeliveryFailure> failure = notifier.deliver(receiver.get(), message);
+                trials.add(new TestResult(
                         receiver.get().toString(),
-                        failure.map(Failure::toString).orElse(""),
-                        failure.map(Failure::output).orElse(List.of())));
+                        failure.map(DeliveryFailure::toString).orElse(""),
+                        failure.map(DeliveryFailure::output).orElse(List.of())));
             }
         }
-        return new Trials(trials);
+        return new TestResults(trials);
     }
 
     /** Returns the combined delivery statistics of both receivers. */

@@ -1,7 +1,7 @@
 package dev.holdfast.agent.monitoring.alerts;
 
 import dev.holdfast.agent.cluster.peers.Membership;
-import dev.holdfast.agent.monitoring.history.Recorder;
+import dev.holdfast.agent.monitoring.history.HistoryRecorder;
 import dev.holdfast.config.EffectiveSettings;
 import dev.holdfast.config.HoldfastConfig;
 import dev.holdfast.swarm.core.peer.ClusterSetting;
@@ -26,19 +26,20 @@ public final class ChangeNotices {
     private ChangeNotices() {}
 
     /** Records the notices for a change. If the alert URL was replaced, also sends a last alert to the old URL. */
-    public static void announce(Membership.Change change, HoldfastConfig config, Recorder history, Alerts alerts) {
-        of(change).forEach(history::notice);
-        replacedUrl(change)
+    public static void announce(
+            Membership.Change change, HoldfastConfig config, HistoryRecorder history, Alerts alerts) {
+        noticesByKey(change).forEach(history::recordNotice);
+        findReplacedUrlToNotify(change)
                 .flatMap(EffectiveSettings.of(config, MemberList.EMPTY)::withIfValid)
                 .flatMap(former -> former.alerts().webhook())
-                .ifPresent(former -> alerts.tellFormerReceiver(
+                .ifPresent(former -> alerts.notifyFormerReceiver(
                         former,
                         config.node(),
                         describe(change.after().setting(SettingKey.ALERTS).orElseThrow())));
     }
 
     /** Returns the text of each notice, under a key that is the same on all hosts. */
-    static Map<String, String> of(Membership.Change change) {
+    static Map<String, String> noticesByKey(Membership.Change change) {
         Map<String, String> notices = new LinkedHashMap<>();
         // One message can add a whole list of members, and must not flood the history.
         List<Member> joined = change.after().members().stream()
@@ -60,11 +61,13 @@ public final class ChangeNotices {
     private static boolean isNewRemoteMember(Membership.Change change, Member member) {
         long previousGeneration =
                 change.before().entry(member.name()).map(Member::generation).orElse(0L);
-        return change.news() && !member.name().equals(localName(change)) && member.generation() > previousGeneration;
+        return change.shouldAnnounce()
+                && !member.name().equals(localName(change))
+                && member.generation() > previousGeneration;
     }
 
     /** Returns the previous alert URL, if it was replaced and this host is responsible for notifying it. */
-    static Optional<ClusterSetting> replacedUrl(Membership.Change change) {
+    static Optional<ClusterSetting> findReplacedUrlToNotify(Membership.Change change) {
         boolean mustNotify = changedSettings(change)
                 .anyMatch(setting -> setting.key() == SettingKey.ALERTS && isNotifier(change, setting));
         return mustNotify ? change.before().setting(SettingKey.ALERTS) : Optional.empty();
@@ -72,7 +75,7 @@ public final class ChangeNotices {
 
     /** The first running host by name notifies. The host that made the change is skipped, unless it is alone. */
     private static boolean isNotifier(Membership.Change change, ClusterSetting setting) {
-        String notifier = change.running().stream()
+        String notifier = change.runningAgents().stream()
                 .filter(host -> !host.equals(setting.setBy()))
                 .min(String::compareTo)
                 .orElse(localName(change));
@@ -80,11 +83,11 @@ public final class ChangeNotices {
     }
 
     private static String localName(Membership.Change change) {
-        return change.running().getFirst();
+        return change.runningAgents().getFirst();
     }
 
     private static Stream<ClusterSetting> changedSettings(Membership.Change change) {
-        if (!change.news()) {
+        if (!change.shouldAnnounce()) {
             return Stream.empty();
         }
         return change.after().settings().stream().filter(setting -> {

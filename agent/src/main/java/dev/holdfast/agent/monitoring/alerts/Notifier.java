@@ -1,11 +1,11 @@
 package dev.holdfast.agent.monitoring.alerts;
 
 import dev.holdfast.agent.monitoring.history.AlertHistory;
-import dev.holdfast.agent.monitoring.history.Recorder;
+import dev.holdfast.agent.monitoring.history.HistoryRecorder;
 import dev.holdfast.agent.monitoring.status.AlertStatus;
 import dev.holdfast.agent.runtime.schedule.Scheduler;
 import dev.holdfast.config.AlertsConfig.Receiver;
-import dev.holdfast.swarm.core.time.Moment;
+import dev.holdfast.swarm.core.time.Timestamp;
 import dev.holdfast.swarm.host.HealClock;
 import java.time.Duration;
 import java.util.List;
@@ -25,38 +25,38 @@ final class Notifier {
     private static final Logger LOG = LoggerFactory.getLogger(Notifier.class);
     private static final Duration TIMEOUT = Duration.ofSeconds(15);
 
-    private final Recorder history;
+    private final HistoryRecorder history;
     private final Scheduler.Job job;
-    private final AtomicReference<@Nullable ClusterState> pendingUpdate = new AtomicReference<>();
+    private final AtomicReference<@Nullable ClusterView> pendingUpdate = new AtomicReference<>();
     private volatile Optional<? extends Receiver> receiver = Optional.empty();
     private volatile boolean idle = true;
     private @Nullable AlertPolicy policy;
     private long failedAtMillis;
     private Map<String, String> failureByReceiver = Map.of();
-    private @Nullable Failure probeFailure;
+    private @Nullable DeliveryFailure probeFailure;
     private long delivered;
     private long failed;
 
-    Notifier(String name, Recorder history, Scheduler scheduler) {
+    Notifier(String name, HistoryRecorder history, Scheduler scheduler) {
         this.history = history;
         this.job = scheduler.every(name, () -> Scheduler.UNTIL_WOKEN, this::run);
     }
 
     /** Sets or removes the receiver. A change clears the recorded delivery failure. */
-    synchronized void apply(Optional<? extends Receiver> newReceiver) {
+    synchronized void setReceiver(Optional<? extends Receiver> newReceiver) {
         if (!newReceiver.equals(receiver)) {
             receiver = newReceiver;
             failureByReceiver = Map.of();
         }
     }
 
-    void update(ClusterState cluster) {
+    void update(ClusterView cluster) {
         pendingUpdate.set(cluster);
         job.wake();
     }
 
     private void run() throws InterruptedException {
-        ClusterState cluster = pendingUpdate.getAndSet(null);
+        ClusterView cluster = pendingUpdate.getAndSet(null);
         if (cluster == null) {
             return;
         }
@@ -72,20 +72,20 @@ final class Notifier {
         sendIfDue(policy, target.get(), cluster);
     }
 
-    private void sendIfDue(AlertPolicy activePolicy, Receiver target, ClusterState cluster)
-            throws InterruptedException {
+    private void sendIfDue(AlertPolicy activePolicy, Receiver target, ClusterView cluster) throws InterruptedException {
         AlertHistory alertHistory = history.alertHistory(target.toString());
-        Optional<AlertPolicy.Draft> draft = activePolicy.next(cluster, alertHistory, now());
+        Optional<AlertPolicy.Draft> draft = activePolicy.evaluate(cluster, alertHistory, now());
         idle = activePolicy.isIdle();
-        Optional<Failure> probeResult = activePolicy.needsProbe() ? Delivery.probe(target, TIMEOUT) : Optional.empty();
+        Optional<DeliveryFailure> probeResult =
+                activePolicy.needsProbe() ? AlertSender.probe(target, TIMEOUT) : Optional.empty();
         updateFailures(alertHistory.lastSentMillis(), probeResult);
         if (probeResult.isPresent()) {
             activePolicy.onFailure(now());
         } else if (draft.isPresent()) {
-            Optional<Failure> failure = deliver(target, draft.get().message());
+            Optional<DeliveryFailure> failure = deliver(target, draft.get().message());
             if (failure.isEmpty()) {
                 activePolicy.onDelivered(draft.get());
-                history.delivered(target.toString(), draft.get().receipt());
+                history.recordDelivery(target.toString(), draft.get().receipt());
             } else {
                 activePolicy.onFailure(now());
             }
@@ -96,7 +96,7 @@ final class Notifier {
      * Stores the probe's result. Clears a delivery failure once any host has delivered a later message, so that this
      * host can be the sender again.
      */
-    private synchronized void updateFailures(long sentMillis, Optional<Failure> probeResult) {
+    private synchronized void updateFailures(long sentMillis, Optional<DeliveryFailure> probeResult) {
         probeFailure = probeResult.orElse(null);
         if (sentMillis > failedAtMillis) {
             failureByReceiver = Map.of();
@@ -104,8 +104,8 @@ final class Notifier {
     }
 
     /** Makes one delivery attempt on the calling thread and counts it. Returns the failure, or empty on success. */
-    Optional<Failure> deliver(Receiver target, Message message) throws InterruptedException {
-        Optional<Failure> failure = Delivery.attempt(target, message, TIMEOUT);
+    Optional<DeliveryFailure> deliver(Receiver target, AlertMessage message) throws InterruptedException {
+        Optional<DeliveryFailure> failure = AlertSender.send(target, message, TIMEOUT);
         synchronized (this) {
             if (failure.isEmpty()) {
                 delivered++;
@@ -141,7 +141,7 @@ final class Notifier {
                         : Map.of(keys.getFirst(), probeFailure.toString()));
     }
 
-    private static Moment now() {
-        return HealClock.system().moment();
+    private static Timestamp now() {
+        return HealClock.system().timestamp();
     }
 }

@@ -1,10 +1,10 @@
 package dev.holdfast.agent.monitoring.alerts;
 
 import dev.holdfast.agent.monitoring.history.AlertHistory;
-import dev.holdfast.agent.monitoring.history.Receipt;
-import dev.holdfast.swarm.core.finding.Code;
+import dev.holdfast.agent.monitoring.history.DeliveryReceipt;
 import dev.holdfast.swarm.core.finding.Finding;
-import dev.holdfast.swarm.core.time.Moment;
+import dev.holdfast.swarm.core.finding.FindingCode;
+import dev.holdfast.swarm.core.time.Timestamp;
 import java.time.Duration;
 import java.util.Comparator;
 import java.util.HashSet;
@@ -16,12 +16,12 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Debounces the cluster's findings for {@link AlertPolicy}. As in Prometheus, a problem <em>fires</em> once it
- * has lasted for a delay that depends on its type. It is resolved once it has been absent for {@link #RESOLVE}.
+ * has lasted for a delay that depends on its type. It is resolved once it has been absent for {@link #RESOLVE_DELAY}.
  * A finding that is merely an effect of another finding is <em>silenced</em> and does not fire.
  */
 final class OpenProblems {
     /** How long a problem must be absent to be resolved. A shorter gap does not restart the firing delay either. */
-    static final Duration RESOLVE = Duration.ofSeconds(29);
+    static final Duration RESOLVE_DELAY = Duration.ofSeconds(29);
 
     /** The firing delay for an unreachable host, which outlasts the restart of an agent. */
     private static final Duration HOST_DELAY = Duration.ofSeconds(9);
@@ -39,13 +39,13 @@ final class OpenProblems {
 
     /** The debounce state of one finding. */
     private static final class Problem {
-        private final Moment since;
+        private final Timestamp since;
         private Finding finding;
         private boolean silenced;
         private boolean firing;
-        private @Nullable Moment absentSince;
+        private @Nullable Timestamp absentSince;
 
-        Problem(Finding finding, Moment since) {
+        Problem(Finding finding, Timestamp since) {
             this.finding = finding;
             this.since = since;
         }
@@ -56,28 +56,28 @@ final class OpenProblems {
         return id(finding.code(), finding.subject());
     }
 
-    static int id(Code code, String subject) {
-        return Receipt.id(code.label() + "/" + subject);
+    static int id(FindingCode code, String subject) {
+        return DeliveryReceipt.id(code.label() + "/" + subject);
     }
 
     void clear() {
         problems.clear();
     }
 
-    void update(ClusterState cluster, AlertHistory history, Moment now) {
+    void update(ClusterView cluster, AlertHistory history, Timestamp now) {
         idsInLatestReport.clear();
         List<String> lostHosts = cluster.lostHosts();
         for (Finding cause : cluster.report().problems()) {
-            for (Finding finding : cause.withItsEffects().toList()) {
+            for (Finding finding : cause.flatten().toList()) {
                 // A message that gets delivered need not report that deliveries fail.
-                if (finding.code() == Code.ALERTS_FAILING || !idsInLatestReport.add(id(finding))) {
+                if (finding.code() == FindingCode.ALERTS_FAILING || !idsInLatestReport.add(id(finding))) {
                     continue;
                 }
                 Problem problem = problems.computeIfAbsent(id(finding), _ -> new Problem(finding, now));
                 problem.finding = finding;
                 problem.absentSince = null;
                 problem.silenced = isSilenced(finding, cause, lostHosts, history);
-                boolean alreadySent = history.last().problems().contains(id(finding));
+                boolean alreadySent = history.lastReceipt().problems().contains(id(finding));
                 boolean delayElapsed = !problem.since.isWithin(firingDelay(finding, cluster, history), now);
                 problem.firing |= alreadySent || (delayElapsed && !problem.silenced);
             }
@@ -90,14 +90,14 @@ final class OpenProblems {
             }
         });
         problems.values()
-                .removeIf(problem -> problem.absentSince != null && !problem.absentSince.isWithin(RESOLVE, now));
-        if (cluster.isRepaired(history) && !cluster.has(Code.SERVICES_UNKNOWN)) {
+                .removeIf(problem -> problem.absentSince != null && !problem.absentSince.isWithin(RESOLVE_DELAY, now));
+        if (cluster.isRepaired(history) && !cluster.hasFinding(FindingCode.SERVICES_UNKNOWN)) {
             fireMissingServices(now);
         }
     }
 
     /** Fires all services that a repair has not restored together, so that they share one early message. */
-    private void fireMissingServices(Moment now) {
+    private void fireMissingServices(Timestamp now) {
         List<Problem> missing = problems.values().stream()
                 .filter(problem ->
                         isMissingService(problem.finding) && !problem.silenced && problem.absentSince == null)
@@ -108,8 +108,8 @@ final class OpenProblems {
     }
 
     static boolean isMissingService(Finding finding) {
-        return finding.code() == Code.WAITS_FOR_HOST
-                || (finding.code() == Code.SERVICES_NOT_WHOLE
+        return finding.code() == FindingCode.WAITS_FOR_HOST
+                || (finding.code() == FindingCode.SERVICES_NOT_WHOLE
                         && !finding.subject().equals(Finding.SWARM));
     }
 
@@ -118,12 +118,12 @@ final class OpenProblems {
      * clients. After the loss of a host, warnings are silenced until the cluster has recovered.
      */
     private static boolean isSilenced(Finding finding, Finding cause, List<String> lostHosts, AlertHistory history) {
-        if (finding.code() == Code.HOST_SILENT) {
+        if (finding.code() == FindingCode.HOST_SILENT) {
             return false;
         }
         // A refused repair needs an operator, even if it follows from the loss of a host.
-        boolean needsOperator = finding.code() == Code.REPAIR_REFUSED
-                && (cause.code() == Code.HOST_SILENT || cause.code() == Code.NODE_DOWN);
+        boolean needsOperator = finding.code() == FindingCode.REPAIR_REFUSED
+                && (cause.code() == FindingCode.HOST_SILENT || cause.code() == FindingCode.NODE_DOWN);
         if (id(finding) == id(cause) || needsOperator) {
             return !isError(finding) && !lostHosts.isEmpty() && history.recovering();
         }
@@ -135,11 +135,11 @@ final class OpenProblems {
         return !isError(finding) || (subjectIsCovered && !finding.code().isOutage());
     }
 
-    private static Duration firingDelay(Finding finding, ClusterState cluster, AlertHistory history) {
-        if (finding.code() == Code.HOST_SILENT) {
+    private static Duration firingDelay(Finding finding, ClusterView cluster, AlertHistory history) {
+        if (finding.code() == FindingCode.HOST_SILENT) {
             return HOST_DELAY;
         }
-        boolean quorumStaysLost = finding.code() == Code.SWARM_NO_LEADER
+        boolean quorumStaysLost = finding.code() == FindingCode.SWARM_NO_LEADER
                 && cluster.isHealWithheld()
                 && !cluster.lostHosts().isEmpty();
         boolean mayBeTransient = history.recovering() && !quorumStaysLost;
@@ -147,7 +147,7 @@ final class OpenProblems {
     }
 
     static boolean isError(Finding finding) {
-        return finding.severity() == Code.Severity.ERROR;
+        return finding.severity() == FindingCode.Severity.ERROR;
     }
 
     /** Returns the problems that a message would list, errors first. */
@@ -158,7 +158,7 @@ final class OpenProblems {
                 .sorted(Comparator.comparing(Finding::severity)
                         .thenComparing(Finding::code)
                         .thenComparing(Finding::subject))
-                .limit(Receipt.MAX_IDS)
+                .limit(DeliveryReceipt.MAX_IDS)
                 .toList();
     }
 

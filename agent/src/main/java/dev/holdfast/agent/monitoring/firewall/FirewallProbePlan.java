@@ -32,32 +32,32 @@ import java.util.stream.Stream;
  * victim.
  *
  * @param swarm the latest state of the local Docker daemon's Swarm, if known
- * @param cards this host's network interfaces
+ * @param interfaces this host's network interfaces
  */
-record FirewallProbePlan(HoldfastConfig config, Optional<SwarmSnapshot> swarm, List<InterfaceInfo> cards) {
+record FirewallProbePlan(HoldfastConfig config, Optional<SwarmSnapshot> swarm, List<InterfaceInfo> interfaces) {
     /** The largest packet of an overlay network with Docker's default MTU. */
     private static final int MAX_PACKET_BYTES = 1500;
     /** The kernel's interface index for "unspecified". */
     private static final int ANY_INTERFACE = 0;
 
     /** Returns whether the address belongs to another host in a local subnet, a unicast VRRP peer, or a Swarm node. */
-    boolean allows(InetAddress remote) {
-        IpAddress address = ip(remote);
-        if (isOwn(address) || remote.isLoopbackAddress()) {
+    boolean isAllowedTarget(InetAddress remote) {
+        IpAddress address = toIpAddress(remote);
+        if (isOwnAddress(address) || remote.isLoopbackAddress()) {
             return false;
         }
         Stream<String> nodeAddresses = swarm.stream()
                 .flatMap(snapshot -> Stream.concat(
                         snapshot.nodes().stream().map(SwarmNode::address),
                         Manager.endpoints(snapshot.managers()).map(Endpoint::host)));
-        boolean isInLocalSubnet = cards.stream().anyMatch(nic -> isOnLink(nic, remote));
-        boolean isUnicastPeer =
-                config.vrrp().specs().stream().anyMatch(spec -> peers(spec).contains(address));
+        boolean isInLocalSubnet = interfaces.stream().anyMatch(nic -> isOnLink(nic, remote));
+        boolean isUnicastPeer = config.vrrp().specs().stream()
+                .anyMatch(spec -> unicastPeers(spec).contains(address));
         return isInLocalSubnet || isUnicastPeer || nodeAddresses.anyMatch(address.toString()::equals);
     }
 
-    boolean isOwn(IpAddress address) {
-        return cards.stream()
+    boolean isOwnAddress(IpAddress address) {
+        return interfaces.stream()
                 .flatMap(nic -> nic.addresses().stream())
                 .anyMatch(assigned -> assigned.address().equals(address));
     }
@@ -65,24 +65,25 @@ record FirewallProbePlan(HoldfastConfig config, Optional<SwarmSnapshot> swarm, L
     /** Returns the index of the interface on which the address is a unicast peer, or {@link #ANY_INTERFACE}. */
     int ifindexOfPeer(IpAddress peer) {
         return config.vrrp().specs().stream()
-                .filter(spec -> peers(spec).contains(peer))
+                .filter(spec -> unicastPeers(spec).contains(peer))
                 .mapToInt(this::ifindex)
                 .findFirst()
                 .orElse(ANY_INTERFACE);
     }
 
     /** Returns the source address of this host's packets to {@code remote}. */
-    InetAddress source(InetAddress remote) throws IOException {
+    InetAddress sourceAddressFor(InetAddress remote) throws IOException {
         for (InstanceSpec spec : config.vrrp().specs()) {
             Optional<IpAddress> source = spec.transport().source();
-            if (source.isPresent() && peers(spec).contains(ip(remote))) {
-                return scoped(source.get(), ifindex(spec));
+            if (source.isPresent() && unicastPeers(spec).contains(toIpAddress(remote))) {
+                return toScopedAddress(source.get(), ifindex(spec));
             }
         }
         try (DatagramSocket route = new DatagramSocket()) {
             // Connecting a UDP socket only performs a route lookup; nothing is sent.
             route.connect(new InetSocketAddress(remote, config.peers().listen().getPort()));
-            return scoped(ip(route.getLocalAddress()), remote instanceof Inet6Address ipv6 ? ipv6.getScopeId() : 0);
+            return toScopedAddress(
+                    toIpAddress(route.getLocalAddress()), remote instanceof Inet6Address ipv6 ? ipv6.getScopeId() : 0);
         }
     }
 
@@ -102,13 +103,15 @@ record FirewallProbePlan(HoldfastConfig config, Optional<SwarmSnapshot> swarm, L
             int ifindex = ifindex(spec);
             Optional<IpAddress> source = spec.transport().source();
             if (spec.transport() instanceof Transport.Multicast multicast
-                    && cards.stream().anyMatch(nic -> nic.index() == ifindex && isOnLink(nic, remote))) {
+                    && interfaces.stream().anyMatch(nic -> nic.index() == ifindex && isOnLink(nic, remote))) {
                 IpAddress unspecified = new IpAddress(spec.family(), 0, 0);
                 packets.put(
-                        RequiredTraffic.adverts(spec),
+                        RequiredTraffic.ofAdverts(spec),
                         vrrpPacket(ifindex, source.orElse(unspecified), multicast.group(spec.family())));
-            } else if (peers(spec).contains(ip(remote)) && source.stream().allMatch(ip(local)::equals)) {
-                packets.put(RequiredTraffic.adverts(spec), vrrpPacket(ifindex, ip(local), ip(remote)));
+            } else if (unicastPeers(spec).contains(toIpAddress(remote))
+                    && source.stream().allMatch(toIpAddress(local)::equals)) {
+                packets.put(
+                        RequiredTraffic.ofAdverts(spec), vrrpPacket(ifindex, toIpAddress(local), toIpAddress(remote)));
             }
         }
         return packets;
@@ -124,7 +127,8 @@ record FirewallProbePlan(HoldfastConfig config, Optional<SwarmSnapshot> swarm, L
                 config, listenAddress -> listenAddress.isAnyLocalAddress() || listenAddress.equals(local)));
         String swarmAddress = swarm.map(SwarmSnapshot::nodeAddress).orElse("");
         if (config.swarm().enabled()
-                && (swarmAddress.isEmpty() || swarmAddress.equals(ip(local).toString()))) {
+                && (swarmAddress.isEmpty()
+                        || swarmAddress.equals(toIpAddress(local).toString()))) {
             ports.addAll(swarmTraffic());
         }
         NetworkInterface nic = NetworkInterface.getByInetAddress(local);
@@ -135,7 +139,12 @@ record FirewallProbePlan(HoldfastConfig config, Optional<SwarmSnapshot> swarm, L
             packets.put(
                     traffic,
                     new ProbePacket(
-                            traffic.protocol(), traffic.port(), paddedSize, ANY_INTERFACE, ip(local), ip(remote)));
+                            traffic.protocol(),
+                            traffic.port(),
+                            paddedSize,
+                            ANY_INTERFACE,
+                            toIpAddress(local),
+                            toIpAddress(remote)));
         }
         return packets;
     }
@@ -145,20 +154,20 @@ record FirewallProbePlan(HoldfastConfig config, Optional<SwarmSnapshot> swarm, L
         int port = swarm.map(SwarmSnapshot::cluster)
                 .map(ClusterFacts::dataPathPort)
                 .filter(configured -> configured != 0)
-                .orElse(RequiredTraffic.OVERLAY_PORT);
+                .orElse(RequiredTraffic.DEFAULT_OVERLAY_PORT);
         return config.swarm().enabled() ? RequiredTraffic.ofSwarm(port) : List.of();
     }
 
     /** Returns the index of the instance's interface, or {@link #ANY_INTERFACE} if that interface does not exist. */
     int ifindex(InstanceSpec spec) {
-        return cards.stream()
+        return interfaces.stream()
                 .filter(nic -> nic.name().equals(spec.interfaceName()))
                 .mapToInt(InterfaceInfo::index)
                 .findAny()
                 .orElse(ANY_INTERFACE);
     }
 
-    static List<IpAddress> peers(InstanceSpec spec) {
+    static List<IpAddress> unicastPeers(InstanceSpec spec) {
         return spec.transport() instanceof Transport.Unicast unicast
                 ? unicast.peers().stream().map(Transport.Peer::address).toList()
                 : List.of();
@@ -167,16 +176,16 @@ record FirewallProbePlan(HoldfastConfig config, Optional<SwarmSnapshot> swarm, L
     private static boolean isOnLink(InterfaceInfo nic, InetAddress remote) {
         return (remote instanceof Inet6Address ipv6 && ipv6.isLinkLocalAddress())
                 ? ipv6.getScopeId() == nic.index()
-                : nic.addresses().stream().anyMatch(own -> own.networkContains(ip(remote)));
+                : nic.addresses().stream().anyMatch(own -> own.networkContains(toIpAddress(remote)));
     }
 
     /** Converts the address, adding the interface as the scope that an IPv6 link-local address needs. */
-    static InetAddress scoped(IpAddress address, int ifindex) {
+    static InetAddress toScopedAddress(IpAddress address, int ifindex) {
         boolean needsScope = address.family() == IpFamily.IPV6 && address.isLinkLocal();
         return needsScope ? InetAddress.ofLiteral(address + "%" + ifindex) : address.toInetAddress();
     }
 
-    static IpAddress ip(InetAddress address) {
+    static IpAddress toIpAddress(InetAddress address) {
         return IpAddress.of(address.getAddress());
     }
 }

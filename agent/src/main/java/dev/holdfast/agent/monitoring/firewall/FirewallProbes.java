@@ -48,7 +48,7 @@ import java.util.stream.Stream;
  */
 public final class FirewallProbes {
     /** The number of times that a packet is sent before it counts as lost. */
-    static final int TRIES = 3;
+    static final int MAX_ATTEMPTS = 3;
 
     static final int MAX_SESSIONS = 32;
     private static final Duration SESSION_LIFETIME = Duration.ofSeconds(10);
@@ -79,8 +79,8 @@ public final class FirewallProbes {
 
     /** Handles one round of another agent's measurement. */
     public synchronized PeerReply answer(PeerRequest.Probe request) {
-        InetAddress from = AdvertiseAddress.literal(request.from());
-        InetAddress to = AdvertiseAddress.literal(request.to());
+        InetAddress from = AdvertiseAddress.parseLiteral(request.from());
+        InetAddress to = AdvertiseAddress.parseLiteral(request.to());
         if (from == null || to == null) {
             return refused("bad-request");
         }
@@ -95,12 +95,12 @@ public final class FirewallProbes {
                     return refused("too-many-measurements");
                 }
                 FirewallProbePlan plan = plan();
-                if (!plan.isOwn(FirewallProbePlan.ip(to))) {
+                if (!plan.isOwnAddress(FirewallProbePlan.toIpAddress(to))) {
                     return OTHER_HOST;
                 }
-                int ifindex = plan.ifindexOfPeer(FirewallProbePlan.ip(from));
-                InetAddress client = FirewallProbePlan.scoped(FirewallProbePlan.ip(from), ifindex);
-                if (!plan.allows(client)) {
+                int ifindex = plan.ifindexOfPeer(FirewallProbePlan.toIpAddress(from));
+                InetAddress client = FirewallProbePlan.toScopedAddress(FirewallProbePlan.toIpAddress(from), ifindex);
+                if (!plan.isAllowedTarget(client)) {
                     return refused("unknown-host");
                 }
                 session = openSession(key, plan.packets(to, client), request.wanted());
@@ -140,7 +140,7 @@ public final class FirewallProbes {
      * @param lost the test packets that did not arrive
      * @param unmeasured descriptions of the traffic that could not be tested, each with its reason
      */
-    public record Report(List<Lost> lost, List<String> unmeasured) {}
+    public record Report(List<LostPacket> lost, List<String> unmeasured) {}
 
     /**
      * A packet that did not arrive.
@@ -149,10 +149,15 @@ public final class FirewallProbes {
      * @param to the receiver's host name
      * @param address the other host's address
      * @param inbound whether this host was the receiver
-     * @param atSender whether the sender's own firewall dropped it
+     * @param droppedBySender whether the sender's own firewall dropped it
      */
-    public record Lost(
-            RequiredTraffic traffic, String from, String to, String address, boolean inbound, boolean atSender) {}
+    public record LostPacket(
+            RequiredTraffic traffic,
+            String from,
+            String to,
+            String address,
+            boolean inbound,
+            boolean droppedBySender) {}
 
     /**
      * One host's sockets during a measurement. Both hosts derive the same marker for each test packet from a shared
@@ -177,9 +182,9 @@ public final class FirewallProbes {
             }
         }
 
-        /** Sends each wanted packet once. Does nothing after {@link #TRIES} calls. */
+        /** Sends each wanted packet once. Does nothing after {@link #MAX_ATTEMPTS} calls. */
         void send(Predicate<String> wanted) {
-            if (rounds++ < TRIES) {
+            if (rounds++ < MAX_ATTEMPTS) {
                 packets.forEach((traffic, packet) -> {
                     if (wanted.test(traffic.id())) {
                         sendErrnos.put(traffic, packet.send(marker(traffic)));
@@ -217,7 +222,7 @@ public final class FirewallProbes {
 
         private final FirewallProbePlan plan;
         private final Peers peers;
-        private final List<Lost> lost = new CopyOnWriteArrayList<>();
+        private final List<LostPacket> lost = new CopyOnWriteArrayList<>();
         private final Set<String> unmeasured = new ConcurrentSkipListSet<>();
         private final Set<String> measured = ConcurrentHashMap.newKeySet();
 
@@ -228,20 +233,20 @@ public final class FirewallProbes {
 
         Report run(ClusterReport cluster) {
             List<InstanceSpec> specs = plan.config().vrrp().specs();
-            if (peers.hosts().off()) {
+            if (peers.hosts().channelDisabled()) {
                 return new Report(
                         List.of(), List.of("packets between the hosts: this agent has no token; see: holdfast status"));
             }
             // The status does not show which host has a link-local address, so every agent is tried for each.
             List<InetAddress> linkLocal = specs.stream()
-                    .flatMap(spec -> FirewallProbePlan.peers(spec).stream()
-                            .map(peer -> FirewallProbePlan.scoped(peer, plan.ifindex(spec))))
+                    .flatMap(spec -> FirewallProbePlan.unicastPeers(spec).stream()
+                            .map(peer -> FirewallProbePlan.toScopedAddress(peer, plan.ifindex(spec))))
                     .filter(InetAddress::isLinkLocalAddress)
                     .distinct()
                     .toList();
             try (ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor()) {
                 // Hosts that sent no status are included, because with an MTU problem small replies still arrive.
-                cluster.others().forEach(agent -> {
+                cluster.peers().forEach(agent -> {
                     String name = agent.name();
                     threads.execute(() -> measureHost(name, addresses(agent)));
                     linkLocal.forEach(peer -> threads.execute(() -> measureHost(name, List.of(peer))));
@@ -251,14 +256,18 @@ public final class FirewallProbes {
                 reportUntestedTraffic(specs);
             }
             return new Report(
-                    lost.stream().sorted(Comparator.comparing(Lost::address)).toList(), List.copyOf(unmeasured));
+                    lost.stream()
+                            .sorted(Comparator.comparing(LostPacket::address))
+                            .toList(),
+                    List.copyOf(unmeasured));
         }
 
         private void reportUntestedTraffic(List<InstanceSpec> specs) {
             for (InstanceSpec spec : specs) {
-                RequiredTraffic adverts = RequiredTraffic.adverts(spec);
+                RequiredTraffic adverts = RequiredTraffic.ofAdverts(spec);
                 if (!measured.contains(deduplicationKey(adverts, plan.ifindex(spec), spec.family()))) {
-                    unmeasured.add(adverts.text() + " on " + spec.interfaceName() + ": no other agent is known there");
+                    unmeasured.add(
+                            adverts.describe() + " on " + spec.interfaceName() + ": no other agent is known there");
                 }
             }
             if (!plan.swarmTraffic().stream().allMatch(traffic -> measured.contains(traffic.id()))) {
@@ -269,8 +278,8 @@ public final class FirewallProbes {
         private List<InetAddress> addresses(ClusterReport.Agent agent) {
             return agent.addresses().stream()
                     // Drop the IPv6 scope, which refers to an interface of the other host.
-                    .flatMap(text -> Stream.ofNullable(AdvertiseAddress.literal(text.replaceFirst("%.*", ""))))
-                    .filter(plan::allows)
+                    .flatMap(text -> Stream.ofNullable(AdvertiseAddress.parseLiteral(text.replaceFirst("%.*", ""))))
+                    .filter(plan::isAllowedTarget)
                     .limit(MAX_ADDRESSES)
                     .toList();
         }
@@ -291,7 +300,7 @@ public final class FirewallProbes {
             Set<String> tried = new HashSet<>();
             for (InetAddress remote : addresses) {
                 try {
-                    InetAddress local = plan.source(remote);
+                    InetAddress local = plan.sourceAddressFor(remote);
                     Map<RequiredTraffic, ProbePacket> packets = plan.packets(local, remote);
                     packets.entrySet()
                             .removeIf(entry -> !tried.add(deduplicationKey(entry.getKey(), entry.getValue())));
@@ -300,7 +309,7 @@ public final class FirewallProbes {
                     }
                 } catch (IOException | SystemCallException e) {
                     unmeasured.add("packets to and from " + name + ": that needs an agent at "
-                            + FirewallProbePlan.ip(remote) + ", port "
+                            + FirewallProbePlan.toIpAddress(remote) + ", port "
                             + plan.config().peers().listen().getPort() + " (" + e.getMessage() + ")");
                 } catch (InterruptedException e) {
                     Thread.currentThread().interrupt();
@@ -325,8 +334,8 @@ public final class FirewallProbes {
                     PeerReply reply = peers.ask(
                             name,
                             new PeerRequest.Probe(
-                                    FirewallProbePlan.ip(local).toString(),
-                                    FirewallProbePlan.ip(remote).toString(),
+                                    FirewallProbePlan.toIpAddress(local).toString(),
+                                    FirewallProbePlan.toIpAddress(remote).toString(),
                                     token,
                                     round,
                                     wanted),
@@ -335,13 +344,17 @@ public final class FirewallProbes {
                         return;
                     }
                     if (!(reply instanceof Probed remoteReport)) {
-                        throw new IOException(reply.objection());
+                        throw new IOException(reply.describeFailure());
                     }
                     pendingIds.removeIf(id -> find(remoteReport, id).isEmpty()
                             || (hasArrived(localReport, id) && hasArrived(remoteReport, id)));
-                    if (pendingIds.isEmpty() || round == TRIES) {
+                    if (pendingIds.isEmpty() || round == MAX_ATTEMPTS) {
                         recordResults(
-                                name, FirewallProbePlan.ip(remote).toString(), packets, session.report(), remoteReport);
+                                name,
+                                FirewallProbePlan.toIpAddress(remote).toString(),
+                                packets,
+                                session.report(),
+                                remoteReport);
                         return;
                     }
                     session.send(id -> pendingIds.contains(id) && !hasArrived(remoteReport, id));
@@ -358,7 +371,7 @@ public final class FirewallProbes {
                 Probed remoteReport) {
             packets.forEach((traffic, packet) -> {
                 if (find(remoteReport, traffic.id()).isEmpty()) {
-                    unmeasured.add(traffic.text() + ": " + remoteName + " does not expect them at " + address);
+                    unmeasured.add(traffic.describe() + ": " + remoteName + " does not expect them at " + address);
                     return;
                 }
                 measured.add(deduplicationKey(traffic, packet));
@@ -377,9 +390,9 @@ public final class FirewallProbes {
                             .orElse(0);
                     // Linux fails a send with EPERM if the local firewall drops the packet.
                     if (errno == 0 || Errno.EPERM.is(errno) || Errno.ENOBUFS.is(errno)) {
-                        lost.add(new Lost(traffic, from, to, address, inbound, Errno.EPERM.is(errno)));
+                        lost.add(new LostPacket(traffic, from, to, address, inbound, Errno.EPERM.is(errno)));
                     } else {
-                        unmeasured.add(traffic.text() + ": " + from + " can't send them: " + Errno.describe(errno));
+                        unmeasured.add(traffic.describe() + ": " + from + " can't send them: " + Errno.describe(errno));
                     }
                 }
             });

@@ -20,12 +20,12 @@ import java.util.function.Predicate;
  * @param large whether the test packet is padded to the MTU, to detect MTU mismatches
  */
 public record RequiredTraffic(String purpose, int protocol, int port, Optional<String> group, boolean large) {
-    public static final int OVERLAY_PORT = 4789;
+    public static final int DEFAULT_OVERLAY_PORT = 4789;
     private static final int MANAGER_PORT = 2377;
     private static final int GOSSIP_PORT = 7946;
 
     /** Returns the VRRP traffic of an instance. */
-    public static RequiredTraffic adverts(InstanceSpec spec) {
+    public static RequiredTraffic ofAdverts(InstanceSpec spec) {
         Optional<String> group = Optional.empty();
         if (spec.transport() instanceof Transport.Multicast multicast) {
             group = Optional.of(multicast.group(spec.family()).toString());
@@ -79,7 +79,7 @@ public record RequiredTraffic(String purpose, int protocol, int port, Optional<S
     }
 
     /** Returns a text such as "packets for Swarm managers (2377/tcp)". */
-    public String text() {
+    public String describe() {
         String details = isVrrp() ? "IP protocol 112, " + group.orElse("unicast") : port + "/" + protocolName();
         return purpose + " (" + details + ")";
     }

@@ -12,7 +12,7 @@ import java.util.Set;
  * (a webhook or a command). An <em>incident</em> lasts from the first message that reports an error to the first
  * message that reports none.
  *
- * @param last the receipt of the latest message, whichever host sent it
+ * @param lastReceipt the receipt of the latest message, whichever host sent it
  * @param lastSentMillis when the latest message was sent, on the logical clock of the event log
  * @param notices the one-off announcements and forced new clusters that no message has reported yet, oldest
  *     first
@@ -22,11 +22,11 @@ import java.util.Set;
  * @param clientWait the longest outage for clients during the current incident; zero if none was measured
  * @param unreportedOutage whether a failover or a network outage has ended since the latest message
  * @param recovering whether a host was lost or returned, or the Swarm was repaired, in the last two minutes
- * @param forced whether Holdfast has forced a new cluster in the last five minutes
+ * @param recentlyForced whether Holdfast has forced a new cluster in the last five minutes
  * @param clockMillis the current time on the logical clock of the event log, on which connected hosts agree
  */
 public record AlertHistory(
-        Receipt last,
+        DeliveryReceipt lastReceipt,
         long lastSentMillis,
         List<Event> notices,
         List<Event> endings,
@@ -34,7 +34,7 @@ public record AlertHistory(
         Duration clientWait,
         boolean unreportedOutage,
         boolean recovering,
-        boolean forced,
+        boolean recentlyForced,
         long clockMillis) {
     /** Events older than this are no longer reported. */
     private static final Duration MAX_AGE = Duration.ofMinutes(30);
@@ -43,42 +43,41 @@ public record AlertHistory(
     private static final Duration RECOVERY_TIME = Duration.ofMinutes(2);
 
     /** Problems that are found within this time after a forced new cluster are attributed to the force. */
-    static final Duration AFTER_FORCE = Duration.ofMinutes(5);
+    static final Duration FORCE_EFFECT_WINDOW = Duration.ofMinutes(5);
 
     private static final Set<Event.Kind> DISTURBANCES =
             EnumSet.of(Event.Kind.HOST_LOST, Event.Kind.HOST_BACK, Event.Kind.FORCED, Event.Kind.ACTED);
 
     /** Extracts the history of one receiver. {@code now} is on the logical clock of the event log. */
     static AlertHistory of(Timeline timeline, String receiver, long now) {
-        Receipt last = Receipt.NONE;
+        DeliveryReceipt last = DeliveryReceipt.INITIAL;
         long lastSent = 0;
         long incidentStart = 0;
         Set<Integer> sentNoticeIds = new HashSet<>();
-        for (Note entry : timeline.notes()) {
-            Receipt receipt = entry.fact().receipt();
-            if (receipt != null && entry.fact().key().equals(receiver)) {
-                if (!last.urgent()) {
-                    incidentStart = Math.max(lastSent, entry.order() - MAX_AGE.toMillis());
+        for (LogEntry entry : timeline.entries()) {
+            DeliveryReceipt receipt = entry.event().receipt();
+            if (receipt != null && entry.event().key().equals(receiver)) {
+                if (!last.hasErrors()) {
+                    incidentStart = Math.max(lastSent, entry.logicalTime() - MAX_AGE.toMillis());
                 }
                 last = receipt;
-                lastSent = entry.order();
+                lastSent = entry.logicalTime();
                 sentNoticeIds.addAll(receipt.notices());
             }
         }
         long oldest = now - MAX_AGE.toMillis();
         long unreportedSince = Math.max(lastSent, oldest);
-        List<Timeline.Entry> incident = timeline.entriesAfter(last.urgent() ? incidentStart : unreportedSince);
+        List<Timeline.Item> incident = timeline.itemsAfter(last.hasErrors() ? incidentStart : unreportedSince);
         List<String> cutOffHosts = findCutOffHosts(timeline, incident);
-        boolean unreportedOutage =
-                timeline.entriesAfter(unreportedSince).stream().anyMatch(AlertHistory::endsOutage);
-        boolean recovering = timeline.entriesAfter(now - RECOVERY_TIME.toMillis()).stream()
+        boolean unreportedOutage = timeline.itemsAfter(unreportedSince).stream().anyMatch(AlertHistory::endsOutage);
+        boolean recovering = timeline.itemsAfter(now - RECOVERY_TIME.toMillis()).stream()
                 .anyMatch(item -> DISTURBANCES.contains(item.event().kind()));
-        boolean recentlyForced = timeline.entriesAfter(now - AFTER_FORCE.toMillis()).stream()
+        boolean recentlyForced = timeline.itemsAfter(now - FORCE_EFFECT_WINDOW.toMillis()).stream()
                 .anyMatch(item -> isNotice(item) && item.event().kind() == Event.Kind.FORCED);
         return new AlertHistory(
                 last,
                 lastSent,
-                findUnsentNotices(timeline.entriesAfter(oldest), sentNoticeIds),
+                findUnsentNotices(timeline.itemsAfter(oldest), sentNoticeIds),
                 findEndings(incident, cutOffHosts),
                 cutOffHosts,
                 longestClientWait(incident),
@@ -88,49 +87,49 @@ public record AlertHistory(
                 now);
     }
 
-    private static List<String> findCutOffHosts(Timeline timeline, List<Timeline.Entry> incident) {
+    private static List<String> findCutOffHosts(Timeline timeline, List<Timeline.Item> incident) {
         return incident.stream()
-                .map(Timeline.Entry::note)
-                .filter(entry ->
-                        Isolation.isAlone(entry) && timeline.isolationOf(entry).isPresent())
-                .map(Note::host)
+                .map(Timeline.Item::source)
+                .filter(entry -> Isolation.isAboutTotalContactLoss(entry)
+                        && timeline.isolationOf(entry).isPresent())
+                .map(LogEntry::host)
                 .distinct()
                 .sorted()
                 .toList();
     }
 
-    private static List<Event> findUnsentNotices(List<Timeline.Entry> items, Set<Integer> sentNoticeIds) {
+    private static List<Event> findUnsentNotices(List<Timeline.Item> items, Set<Integer> sentNoticeIds) {
         return items.stream()
                 .filter(AlertHistory::isNotice)
-                .map(Timeline.Entry::event)
-                .filter(event -> !sentNoticeIds.contains(Receipt.id(event.key())))
-                .limit(Receipt.MAX_IDS)
+                .map(Timeline.Item::event)
+                .filter(event -> !sentNoticeIds.contains(DeliveryReceipt.id(event.key())))
+                .limit(DeliveryReceipt.MAX_IDS)
                 .toList();
     }
 
-    private static List<Event> findEndings(List<Timeline.Entry> incident, List<String> cutOffHosts) {
+    private static List<Event> findEndings(List<Timeline.Item> incident, List<String> cutOffHosts) {
         return incident.stream()
                 .filter(item -> item.clientWait().isZero())
-                .map(Timeline.Entry::event)
+                .map(Timeline.Item::event)
                 .filter(event -> event.kind() == Event.Kind.HOST_BACK || event.kind() == Event.Kind.ERROR_OVER)
                 .filter(event -> !cutOffHosts.contains(event.host()))
                 .toList();
     }
 
-    private static Duration longestClientWait(List<Timeline.Entry> incident) {
+    private static Duration longestClientWait(List<Timeline.Item> incident) {
         return incident.stream()
-                .map(Timeline.Entry::clientWait)
+                .map(Timeline.Item::clientWait)
                 .max(Comparator.naturalOrder())
                 .orElse(Duration.ZERO);
     }
 
-    private static boolean isNotice(Timeline.Entry item) {
-        Fact event = item.note().fact();
-        return event.step() == Fact.Step.HAPPENS
+    private static boolean isNotice(Timeline.Item item) {
+        LocalEvent event = item.source().event();
+        return event.phase() == LocalEvent.Phase.ONE_OFF
                 && (event.kind() == Event.Kind.NOTICE || event.kind() == Event.Kind.FORCED);
     }
 
-    private static boolean endsOutage(Timeline.Entry item) {
+    private static boolean endsOutage(Timeline.Item item) {
         Event.Kind kind = item.event().kind();
         return item.clientWait().isPositive() && (kind == Event.Kind.ADDRESS_MOVED || kind == Event.Kind.HOST_BACK);
     }

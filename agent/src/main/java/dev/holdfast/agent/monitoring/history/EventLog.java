@@ -1,6 +1,6 @@
 package dev.holdfast.agent.monitoring.history;
 
-import dev.holdfast.swarm.core.time.Moment;
+import dev.holdfast.swarm.core.time.Timestamp;
 import java.time.Duration;
 import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
@@ -15,24 +15,24 @@ import java.util.function.Supplier;
 import java.util.stream.Collectors;
 
 /**
- * A bounded, replicated log of the latest {@link Note entries} of all hosts. Two logs hold the same entries once
- * they have exchanged {@link Letter}s. This class is thread-safe and does no I/O.
+ * A bounded, replicated log of the latest {@link LogEntry entries} of all hosts. Two logs hold the same entries once
+ * they have exchanged {@link SyncMessage}s. This class is thread-safe and does no I/O.
  *
  * <p>Wall clocks may be wrong, so a hybrid logical clock orders the entries. That clock counts milliseconds,
  * never goes back, and jumps ahead to any later time that it receives. An entry written after an exchange is
  * therefore ordered after everything that the other host had written before.
  */
 final class EventLog {
-    static final int MAX_NOTES = 1_000;
+    static final int MAX_ENTRIES = 1_000;
 
     /** Keeps a flapping host from evicting the entries of the other hosts. */
-    static final int MAX_PER_HOST = 300;
+    static final int MAX_ENTRIES_PER_HOST = 300;
 
     /** The number of entries that fit into one peer message. */
-    static final int MAX_PER_LETTER = 40;
+    static final int MAX_ENTRIES_PER_MESSAGE = 40;
 
     /** Enough round trips to transfer a full log in each direction. */
-    private static final int MAX_ROUND_TRIPS = 2 * MAX_NOTES / MAX_PER_LETTER + 1;
+    private static final int MAX_ROUND_TRIPS = 2 * MAX_ENTRIES / MAX_ENTRIES_PER_MESSAGE + 1;
 
     /** Caps the times received from other hosts, so that the logical clock cannot overflow. */
     private static final long MAX_CLOCK = 1L << 52;
@@ -41,9 +41,9 @@ final class EventLog {
     private static final Duration MIN_CLOCK_STEP = Duration.ofSeconds(2);
 
     private final String runId;
-    private final Supplier<Moment> timeSource;
-    private final Moment started;
-    private final NavigableSet<Note> notes = new TreeSet<>(Note.BY_ORDER);
+    private final Supplier<Timestamp> timeSource;
+    private final Timestamp started;
+    private final NavigableSet<LogEntry> entries = new TreeSet<>(LogEntry.BY_LOGICAL_TIME);
 
     /** How far the wall clock has been stepped, for example by NTP, since this log was created. */
     private Duration clockStep = Duration.ZERO;
@@ -56,12 +56,12 @@ final class EventLog {
      * One message in the synchronization of two event logs.
      *
      * @param clock the sender's logical clock
-     * @param known for each run id, the logical time of the latest entry that the sender has
-     * @param notes the oldest entries that the receiver lacks
+     * @param latestByRun for each run id, the logical time of the latest entry that the sender has
+     * @param entries the oldest entries that the receiver lacks
      */
-    record Letter(long clock, Map<String, Long> known, List<Note> notes) {}
+    record SyncMessage(long clock, Map<String, Long> latestByRun, List<LogEntry> entries) {}
 
-    EventLog(String runId, Supplier<Moment> timeSource) {
+    EventLog(String runId, Supplier<Timestamp> timeSource) {
         this.runId = runId;
         this.timeSource = timeSource;
         this.started = timeSource.get();
@@ -76,21 +76,21 @@ final class EventLog {
      * Appends events of this host and returns the new entries. If the wall clock has been stepped, an extra entry
      * records the step, so that the earlier timestamps of this run can be corrected.
      */
-    synchronized List<Note> write(String host, List<Fact> events) {
-        Moment now = timeSource.get();
+    synchronized List<LogEntry> write(String host, List<LocalEvent> events) {
+        Timestamp now = timeSource.get();
         Duration step = Duration.between(started.wall().plus(now.since(started)), now.wall())
                 .truncatedTo(ChronoUnit.MILLIS);
-        List<Fact> toWrite = new ArrayList<>(events);
+        List<LocalEvent> toWrite = new ArrayList<>(events);
         if (step.minus(clockStep).abs().compareTo(MIN_CLOCK_STEP) >= 0) {
             clockStep = step;
-            toWrite.add(new Fact(Fact.Step.HAPPENS, Event.Kind.ACTED, "clock", "", Duration.ZERO));
+            toWrite.add(new LocalEvent(LocalEvent.Phase.ONE_OFF, Event.Kind.ACTED, "clock", "", Duration.ZERO));
         }
-        List<Note> written = new ArrayList<>();
-        for (Fact event : toWrite) {
+        List<LogEntry> written = new ArrayList<>();
+        for (LocalEvent event : toWrite) {
             lastWriteTime = advanceClock(now.wall().toEpochMilli()) + 1;
-            written.add(new Note(host, runId, lastWriteTime, now.wall(), clockStep, event));
+            written.add(new LogEntry(host, runId, lastWriteTime, now.wall(), clockStep, event));
         }
-        add(written);
+        merge(written);
         return written;
     }
 
@@ -107,37 +107,38 @@ final class EventLog {
     }
 
     /** Merges entries into the log, ignoring invalid ones, and evicts the oldest entries beyond the limits. */
-    synchronized void add(List<Note> newEntries) {
-        boolean changed = notes.addAll(newEntries.stream().filter(Note::isSane).toList());
+    synchronized void merge(List<LogEntry> newEntries) {
+        boolean changed =
+                entries.addAll(newEntries.stream().filter(LogEntry::isValid).toList());
         if (!changed) {
             return;
         }
-        long _ = advanceClock(notes.getLast().order());
+        long _ = advanceClock(entries.getLast().logicalTime());
         Map<String, Integer> counts = new HashMap<>();
-        notes.descendingSet().removeIf(entry -> counts.merge(entry.host(), 1, Integer::sum) > MAX_PER_HOST);
-        while (notes.size() > MAX_NOTES) {
-            notes.removeFirst();
+        entries.descendingSet().removeIf(entry -> counts.merge(entry.host(), 1, Integer::sum) > MAX_ENTRIES_PER_HOST);
+        while (entries.size() > MAX_ENTRIES) {
+            entries.removeFirst();
         }
-        List<Note> kept = List.copyOf(notes);
-        if (!kept.equals(timeline.notes())) {
+        List<LogEntry> kept = List.copyOf(entries);
+        if (!kept.equals(timeline.entries())) {
             timeline = Timeline.of(kept);
         }
     }
 
     /** Merges a message from another log, and returns a reply with the entries that the sender lacks. */
-    synchronized Letter answer(Letter received) {
+    synchronized SyncMessage handleSync(SyncMessage received) {
         long _ = advanceClock(received.clock());
-        add(received.notes().stream().limit(MAX_PER_LETTER).toList());
-        return newMessage(notes.stream()
-                .filter(entry -> entry.order() > received.known().getOrDefault(entry.run(), -1L))
-                .limit(MAX_PER_LETTER)
+        merge(received.entries().stream().limit(MAX_ENTRIES_PER_MESSAGE).toList());
+        return newMessage(entries.stream()
+                .filter(entry -> entry.logicalTime() > received.latestByRun().getOrDefault(entry.runId(), -1L))
+                .limit(MAX_ENTRIES_PER_MESSAGE)
                 .toList());
     }
 
-    private synchronized Letter newMessage(List<Note> missingEntries) {
-        return new Letter(
+    private synchronized SyncMessage newMessage(List<LogEntry> missingEntries) {
+        return new SyncMessage(
                 advanceClock(timeSource.get().wall().toEpochMilli()),
-                notes.stream().collect(Collectors.toMap(Note::run, Note::order, Math::max)),
+                entries.stream().collect(Collectors.toMap(LogEntry::runId, LogEntry::logicalTime, Math::max)),
                 missingEntries);
     }
 
@@ -147,15 +148,15 @@ final class EventLog {
      * @param transport sends a message and returns the reply, or empty if there was none
      * @return whether both logs are now complete
      */
-    boolean exchange(Function<Letter, Optional<Letter>> transport) {
-        Letter request = newMessage(List.of());
+    boolean syncWith(Function<SyncMessage, Optional<SyncMessage>> transport) {
+        SyncMessage request = newMessage(List.of());
         for (int i = 0; i < MAX_ROUND_TRIPS; i++) {
-            Optional<Letter> reply = transport.apply(request);
+            Optional<SyncMessage> reply = transport.apply(request);
             if (reply.isEmpty()) {
                 return false;
             }
-            request = answer(reply.get());
-            if (request.notes().isEmpty() && reply.get().notes().size() < MAX_PER_LETTER) {
+            request = handleSync(reply.get());
+            if (request.entries().isEmpty() && reply.get().entries().size() < MAX_ENTRIES_PER_MESSAGE) {
                 return true;
             }
         }

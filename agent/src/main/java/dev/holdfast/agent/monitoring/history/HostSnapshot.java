@@ -3,15 +3,15 @@ package dev.holdfast.agent.monitoring.history;
 import dev.holdfast.swarm.core.cluster.SwarmState;
 import dev.holdfast.swarm.core.finding.Finding;
 import dev.holdfast.swarm.core.gate.Round;
-import dev.holdfast.swarm.core.time.Moment;
-import dev.holdfast.swarm.core.world.Hosts;
+import dev.holdfast.swarm.core.time.Timestamp;
+import dev.holdfast.swarm.core.world.KnownPeers;
 import dev.holdfast.swarm.core.world.World;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 
 /**
- * This host's view of the cluster at one instant, from which {@link Observer} derives history events.
+ * This host's view of the cluster at one instant, from which {@link EventDetector} derives history events.
  *
  * @param self the name of this host
  * @param members the names of the other hosts in the cluster
@@ -22,9 +22,9 @@ import java.util.Optional;
  */
 record HostSnapshot(
         String self,
-        Moment now,
+        Timestamp now,
         List<String> members,
-        Hosts hosts,
+        KnownPeers hosts,
         Optional<Round> round,
         List<Finding> findings,
         boolean linkDown) {
@@ -33,40 +33,43 @@ record HostSnapshot(
     }
 
     /** Returns the time since the host's last report, or empty if none has arrived since this agent started. */
-    Optional<Duration> silence(String host) {
-        return hosts.named(host).map(peer -> now.since(peer.heard()));
+    Optional<Duration> timeSinceLastReport(String host) {
+        return hosts.findByName(host).map(peer -> now.since(peer.reportedAt()));
     }
 
     /** Returns a copy without the members whose agent has never run, so that they are not reported as lost. */
-    HostSnapshot withoutNewcomers(Timeline timeline) {
+    HostSnapshot withoutUnstartedMembers(Timeline timeline) {
         List<String> known = members.stream()
-                .filter(host -> hosts.named(host).isPresent() || timeline.knows(host))
+                .filter(host -> hosts.findByName(host).isPresent() || timeline.hasAgentRun(host))
                 .toList();
         return new HostSnapshot(self, now, known, hosts, round, findings, linkDown);
     }
 
     /** Returns the members from which no recent report has arrived. */
-    List<String> silent() {
+    List<String> unreachableHosts() {
         return members.stream().filter(host -> !hasRecentReport(host)).toList();
     }
 
     private boolean hasRecentReport(String host) {
-        return silence(host).filter(time -> time.compareTo(Hosts.PRESENT) < 0).isPresent();
+        return timeSinceLastReport(host)
+                .filter(time -> time.compareTo(KnownPeers.PRESENCE_TIMEOUT) < 0)
+                .isPresent();
     }
 
-    boolean anotherReports(SwarmState state) {
-        return hosts.heardWithin(Hosts.PRESENT, now).stream().anyMatch(report -> report.state() == state);
+    boolean anyPeerReports(SwarmState state) {
+        return hosts.reportsWithin(KnownPeers.PRESENCE_TIMEOUT, now).stream()
+                .anyMatch(report -> report.state() == state);
     }
 
     /**
      * Returns whether this host is in a Swarm in which no reachable host has a leader. Docker cannot list nodes or
      * services without a leader, so their state is then unknown.
      */
-    boolean isBlind() {
-        boolean noLeaderHere = world().filter(world -> world.memory().everInSwarm()
+    boolean isSwarmLeaderless() {
+        boolean noLeaderHere = world().filter(world -> world.persistentState().everInSwarm()
                         && !world.hasLeader()
-                        && !world.engine().is(SwarmState.INACTIVE))
+                        && !world.docker().is(SwarmState.INACTIVE))
                 .isPresent();
-        return noLeaderHere && !anotherReports(SwarmState.HAS_LEADER);
+        return noLeaderHere && !anyPeerReports(SwarmState.HAS_LEADER);
     }
 }

@@ -20,52 +20,55 @@ record Isolation(String host, long from, long to, boolean networkWide) {
      * Returns the isolations that the entries prove. The proof is an entry by another host from the same period: if
      * the other hosts had really been down, they could not have written one.
      */
-    static List<Isolation> findAll(List<Note> entries) {
-        List<Note> losses = entries.stream()
-                .filter(entry ->
-                        entry.fact().step() == Fact.Step.BEGINS && entry.fact().kind() == Event.Kind.HOST_LOST)
+    static List<Isolation> findAll(List<LogEntry> entries) {
+        List<LogEntry> losses = entries.stream()
+                .filter(entry -> entry.event().phase() == LocalEvent.Phase.START
+                        && entry.event().kind() == Event.Kind.HOST_LOST)
                 .toList();
         List<Isolation> isolations = new ArrayList<>();
-        for (Note start : losses) {
-            if (!isAlone(start)) {
+        for (LogEntry start : losses) {
+            if (!isAboutTotalContactLoss(start)) {
                 continue;
             }
             long end = findEnd(start, entries);
-            long from = start.position() - SLACK_MILLIS;
-            List<Note> lossesOnOtherHosts = losses.stream()
-                    .filter(entry -> !entry.host().equals(start.host()) && entry.order() > from && entry.order() < end)
-                    .filter(entry -> isAlone(entry) || entry.fact().key().equals(Fact.HOST + start.host()))
+            long from = start.eventTime() - SLACK_MILLIS;
+            List<LogEntry> lossesOnOtherHosts = losses.stream()
+                    .filter(entry -> !entry.host().equals(start.host())
+                            && entry.logicalTime() > from
+                            && entry.logicalTime() < end)
+                    .filter(entry -> isAboutTotalContactLoss(entry)
+                            || entry.event().key().equals(LocalEvent.HOST_LOST_PREFIX + start.host()))
                     .toList();
             if (!lossesOnOtherHosts.isEmpty()) {
                 isolations.add(new Isolation(
                         start.host(),
-                        start.position(),
+                        start.eventTime(),
                         end,
-                        lossesOnOtherHosts.stream().allMatch(Isolation::isAlone)));
+                        lossesOnOtherHosts.stream().allMatch(Isolation::isAboutTotalContactLoss)));
             }
         }
         return isolations;
     }
 
-    private static long findEnd(Note start, List<Note> entries) {
+    private static long findEnd(LogEntry start, List<LogEntry> entries) {
         return entries.stream()
-                .filter(entry -> entry.order() > start.order()
-                        && isAlone(entry)
+                .filter(entry -> entry.logicalTime() > start.logicalTime()
+                        && isAboutTotalContactLoss(entry)
                         && entry.host().equals(start.host()))
-                .mapToLong(Note::order)
+                .mapToLong(LogEntry::logicalTime)
                 .findFirst()
                 .orElse(Long.MAX_VALUE);
     }
 
     /** Returns whether the entry records that its writer lost or regained contact with all other hosts. */
-    static boolean isAlone(Note entry) {
-        return entry.fact().key().equals(Fact.ALONE + entry.host());
+    static boolean isAboutTotalContactLoss(LogEntry entry) {
+        return entry.event().key().equals(LocalEvent.ALL_HOSTS_LOST_PREFIX + entry.host());
     }
 
     /** Returns whether the isolated host recorded the entry's event during this period. */
-    boolean covers(Note entry) {
+    boolean covers(LogEntry entry) {
         return entry.host().equals(host)
-                && entry.position() >= from - SLACK_MILLIS
-                && entry.position() - SLACK_MILLIS <= to;
+                && entry.eventTime() >= from - SLACK_MILLIS
+                && entry.eventTime() - SLACK_MILLIS <= to;
     }
 }

@@ -1,15 +1,15 @@
 package dev.holdfast.agent.monitoring.history;
 
 import dev.holdfast.agent.monitoring.history.Event.Kind;
-import dev.holdfast.agent.runtime.text.Layout;
+import dev.holdfast.agent.runtime.text.TextFormat;
 import dev.holdfast.swarm.core.cluster.CheckResult;
 import dev.holdfast.swarm.core.cluster.Excerpt;
 import dev.holdfast.swarm.core.cluster.SwarmNode;
 import dev.holdfast.swarm.core.cluster.SwarmState;
 import dev.holdfast.swarm.core.config.Witness;
 import dev.holdfast.swarm.core.data.Outage;
-import dev.holdfast.swarm.core.finding.Code;
 import dev.holdfast.swarm.core.finding.Finding;
+import dev.holdfast.swarm.core.finding.FindingCode;
 import dev.holdfast.swarm.core.gate.Round;
 import dev.holdfast.swarm.core.plan.Action;
 import dev.holdfast.swarm.core.plan.Plan;
@@ -17,12 +17,12 @@ import dev.holdfast.swarm.core.plan.Result;
 import dev.holdfast.swarm.core.reason.Reason;
 import dev.holdfast.swarm.core.rules.Rules;
 import dev.holdfast.swarm.core.services.ServiceHealth;
-import dev.holdfast.swarm.core.time.Moment;
 import dev.holdfast.swarm.core.time.Timed;
-import dev.holdfast.swarm.core.world.Engine;
-import dev.holdfast.swarm.core.world.History;
-import dev.holdfast.swarm.core.world.Hosts;
-import dev.holdfast.swarm.core.world.Question;
+import dev.holdfast.swarm.core.time.Timestamp;
+import dev.holdfast.swarm.core.world.ActionHistory;
+import dev.holdfast.swarm.core.world.DockerState;
+import dev.holdfast.swarm.core.world.KnownPeers;
+import dev.holdfast.swarm.core.world.Query;
 import dev.holdfast.swarm.core.world.World;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -39,7 +39,7 @@ import java.util.stream.Stream;
 /**
  * Compares a {@link HostSnapshot} with the problems that are open in the history, and finds those that have
  * started or ended: lost hosts, a lost quorum, stopped services, and {@link Finding}s. Each change comes with a
- * debounce time, which {@link Observer} applies. A <em>force</em> is
+ * debounce time, which {@link EventDetector} applies. A <em>force</em> is
  * {@code docker swarm init --force-new-cluster}.
  */
 final class ProblemDetector {
@@ -73,42 +73,42 @@ final class ProblemDetector {
      * Findings that can only be detected while the Swarm has a leader, and that also occur briefly in normal
      * operation.
      */
-    private static final Set<Code> LEADER_ONLY_CODES = EnumSet.of(
-            Code.NODE_DOWN,
-            Code.NETWORK_BROKEN,
-            Code.SERVICE_UNREACHED,
-            Code.SERVICES_NOT_WHOLE,
-            Code.WAITS_FOR_HOST,
-            Code.DATA_LEFT_BEHIND);
+    private static final Set<FindingCode> LEADER_ONLY_CODES = EnumSet.of(
+            FindingCode.NODE_DOWN,
+            FindingCode.NETWORK_BROKEN,
+            FindingCode.SERVICE_UNREACHED,
+            FindingCode.SERVICES_NOT_WHOLE,
+            FindingCode.WAITS_FOR_HOST,
+            FindingCode.DATA_LEFT_BEHIND);
 
     /** The start or end of a problem, which is recorded once it has persisted for the debounce time. */
-    record Change(Fact fact, Duration hold) {}
+    record Change(LocalEvent event, Duration debounce) {}
 
     private final HostSnapshot snapshot;
     private final String self;
-    private final Map<String, Note> openProblems;
+    private final Map<String, LogEntry> openProblems;
     private final List<String> unreachableHosts;
     private final Map<String, Change> currentProblems = new LinkedHashMap<>();
 
-    private ProblemDetector(HostSnapshot snapshot, Map<String, Note> openProblems) {
+    private ProblemDetector(HostSnapshot snapshot, Map<String, LogEntry> openProblems) {
         this.snapshot = snapshot;
         this.self = snapshot.self();
         this.openProblems = openProblems;
-        this.unreachableHosts = snapshot.silent();
+        this.unreachableHosts = snapshot.unreachableHosts();
     }
 
     /** Returns the problems that have started or ended, given the problems that are open in the history, by key. */
-    static List<Change> changes(HostSnapshot snapshot, Map<String, Note> openProblems) {
+    static List<Change> findChanges(HostSnapshot snapshot, Map<String, LogEntry> openProblems) {
         ProblemDetector detector = new ProblemDetector(snapshot, openProblems);
         detector.detectLostHosts();
         snapshot.round().ifPresent(detector::detectSwarmProblems);
         snapshot.findings().forEach(detector::addFinding);
         Map<Kind, Integer> counts = new EnumMap<>(Kind.class);
-        openProblems.values().forEach(entry -> counts.merge(entry.fact().kind(), 1, Integer::sum));
+        openProblems.values().forEach(entry -> counts.merge(entry.event().kind(), 1, Integer::sum));
         List<Change> changes = new ArrayList<>();
         for (Change change : detector.currentProblems.values()) {
-            Kind kind = change.fact().kind();
-            if (openProblems.containsKey(change.fact().key())) {
+            Kind kind = change.event().kind();
+            if (openProblems.containsKey(change.event().key())) {
                 continue;
             }
             boolean overLimit = CAPPED_KINDS.contains(kind) && counts.merge(kind, 1, Integer::sum) > MAX_OPEN_PER_KIND;
@@ -117,14 +117,14 @@ final class ProblemDetector {
             }
         }
         openProblems.values().stream()
-                .map(Note::fact)
+                .map(LogEntry::event)
                 .filter(start -> !detector.currentProblems.containsKey(start.key()))
                 .forEach(start -> detector.findEnd(start).ifPresent(changes::add));
         return changes;
     }
 
     private void addProblem(Kind kind, String key, String text, Duration age, Duration debounce) {
-        Fact event = new Fact(Fact.Step.BEGINS, kind, key, text, age);
+        LocalEvent event = new LocalEvent(LocalEvent.Phase.START, kind, key, text, age);
         currentProblems.putIfAbsent(event.key(), new Change(event, debounce));
     }
 
@@ -132,14 +132,14 @@ final class ProblemDetector {
         if (hasLostAllHostsAtOnce()) {
             String text = self + " has lost contact with all other hosts (" + Excerpt.join(", ", unreachableHosts)
                     + "): they are down, or it is cut off";
-            addLostHost(Fact.ALONE + self, unreachableHosts.getFirst(), text);
+            addLostHost(LocalEvent.ALL_HOSTS_LOST_PREFIX + self, unreachableHosts.getFirst(), text);
             return;
         }
         for (String host : unreachableHosts) {
             String state = wasStopped(host)
                     ? " is away: its agent was stopped"
                     : " is lost: " + self + " hears nothing from it";
-            addLostHost(Fact.HOST + host, host, host + state);
+            addLostHost(LocalEvent.HOST_LOST_PREFIX + host, host, host + state);
         }
     }
 
@@ -148,7 +148,8 @@ final class ProblemDetector {
         boolean mayBeIsolated = unreachableHosts.size() > 1 || (snapshot.linkDown() && !unreachableHosts.isEmpty());
         return mayBeIsolated
                 && unreachableHosts.equals(snapshot.members())
-                && unreachableHosts.stream().noneMatch(host -> openProblems.containsKey(Fact.HOST + host));
+                && unreachableHosts.stream()
+                        .noneMatch(host -> openProblems.containsKey(LocalEvent.HOST_LOST_PREFIX + host));
     }
 
     private void addLostHost(String key, String host, String text) {
@@ -158,7 +159,7 @@ final class ProblemDetector {
             return;
         }
         // After a start or a partition, hosts reconnect one by one, so a host without a recent report gets more time.
-        Optional<Duration> sinceLastReport = snapshot.silence(host);
+        Optional<Duration> sinceLastReport = snapshot.timeSinceLastReport(host);
         boolean justLost = sinceLastReport
                 .filter(time -> time.compareTo(MEDIUM_DEBOUNCE) < 0)
                 .isPresent();
@@ -171,16 +172,21 @@ final class ProblemDetector {
     }
 
     private boolean wasStopped(String host) {
-        return snapshot.hosts().named(host).map(Hosts.Host::left).isPresent();
+        return snapshot.hosts()
+                .findByName(host)
+                .map(KnownPeers.Peer::shutDownAt)
+                .isPresent();
     }
 
     private void detectSwarmProblems(Round round) {
         World world = round.world();
-        Timed<Engine.Reading> poll = world.engine().poll();
-        Optional<History.Entry> force = findCurrentForce(world.history());
-        if (poll != null && world.engine().is(SwarmState.NO_LEADER) && snapshot.isBlind()) {
+        Timed<DockerState.PollResult> poll = world.docker().lastPoll();
+        Optional<ActionHistory.Entry> force = findCurrentForce(world.history());
+        if (poll != null && world.docker().is(SwarmState.NO_LEADER) && snapshot.isSwarmLeaderless()) {
             addLostQuorum(
-                    round, snapshot.now().since(poll.since()), force.isPresent() ? Duration.ZERO : quorumDebounce());
+                    round,
+                    snapshot.now().since(poll.unchangedSince()),
+                    force.isPresent() ? Duration.ZERO : quorumDebounce());
         } else if (!unreachableHosts.isEmpty() && !world.nodes().stream().allMatch(SwarmNode::isReady)) {
             timeSinceFirstLoss()
                     .ifPresent(age -> addServiceOutage(findServicesWithMissingTasks(world), age, Duration.ZERO));
@@ -188,17 +194,17 @@ final class ProblemDetector {
         force.ifPresent(this::addEffectsOfForce);
     }
 
-    private Optional<History.Entry> findCurrentForce(History history) {
-        Optional<History.Entry> justFinished = history.last(Action.FORCE)
+    private Optional<ActionHistory.Entry> findCurrentForce(ActionHistory history) {
+        Optional<ActionHistory.Entry> justFinished = history.lastExecuted(Action.FORCE)
                 .filter(entry ->
-                        entry.result() != Result.FAILURE && entry.ended().isWithin(RECENT_FORCE, snapshot.now()));
+                        entry.result() != Result.FAILURE && entry.endedAt().isWithin(RECENT_FORCE, snapshot.now()));
         return history.running().filter(entry -> entry.action() == Action.FORCE).or(() -> justFinished);
     }
 
     /** Allows more time on a host that has just started: a host that has not reported yet may have healed the Swarm. */
     private Duration quorumDebounce() {
         boolean allHaveReported = unreachableHosts.stream()
-                .allMatch(host -> snapshot.silence(host).isPresent());
+                .allMatch(host -> snapshot.timeSinceLastReport(host).isPresent());
         return allHaveReported ? SHORT_DEBOUNCE : MEDIUM_DEBOUNCE;
     }
 
@@ -222,31 +228,31 @@ final class ProblemDetector {
         boolean connected =
                 world.settings().heal().effectiveWitnesses().stream().allMatch(witness -> isReachable(witness, world));
         if (connected) {
-            Moment leaderLastSeen = world.engine().leaderSeen();
+            Timestamp leaderLastSeen = world.docker().leaderSeenAt();
             Duration outageAge = timeSinceFirstLoss().orElse(snapshot.now().since(leaderLastSeen));
-            addServiceOutage(Outage.of(world, leaderLastSeen).missing(), outageAge, debounce);
+            addServiceOutage(Outage.of(world, leaderLastSeen).stoppedServices(), outageAge, debounce);
         }
     }
 
     private static List<String> findServicesWithMissingTasks(World world) {
         return ServiceHealth.of(world).stream()
                 .flatMap(health -> health.faults().stream())
-                .filter(fault -> fault.countsTasks() && fault.state() == CheckResult.State.FAILED)
+                .filter(fault -> fault.concernsTaskCount() && fault.state() == CheckResult.State.FAILED)
                 .map(CheckResult::service)
                 .toList();
     }
 
     /** Opens hidden problems for the managers and tasks that a force removes, so that their return gets an event. */
-    private void addEffectsOfForce(History.Entry force) {
-        Duration age = snapshot.now().since(force.begun());
+    private void addEffectsOfForce(ActionHistory.Entry force) {
+        Duration age = snapshot.now().since(force.startedAt());
         addProblem(Kind.FORCED, MANAGERS_KEY, HIDDEN, age, Duration.ZERO);
-        if (!force.call().tasks().isEmpty()) {
-            addProblem(Kind.SERVICES_DOWN, Fact.SERVICES, HIDDEN, age, Duration.ZERO);
+        if (!force.operation().tasks().isEmpty()) {
+            addProblem(Kind.SERVICES_DOWN, LocalEvent.SERVICE_OUTAGE_KEY, HIDDEN, age, Duration.ZERO);
         }
     }
 
     private static boolean isReachable(Witness witness, World world) {
-        return world.answer(new Question.AskWitness(witness))
+        return world.result(new Query.ProbeWitness(witness))
                 .filter(answer -> answer.outcome() == Witness.Outcome.ANSWERED)
                 .isPresent();
     }
@@ -260,7 +266,7 @@ final class ProblemDetector {
      */
     private Stream<Duration> recentLossAges() {
         return unreachableHosts.stream()
-                .flatMap(host -> snapshot.silence(host).stream())
+                .flatMap(host -> snapshot.timeSinceLastReport(host).stream())
                 .filter(time -> time.compareTo(LOSS_ATTRIBUTION_WINDOW) < 0)
                 .map(time -> time.minusSeconds(1));
     }
@@ -273,7 +279,7 @@ final class ProblemDetector {
         if (!unreported.isEmpty()) {
             addProblem(
                     Kind.SERVICES_DOWN,
-                    Fact.SERVICES,
+                    LocalEvent.SERVICE_OUTAGE_KEY,
                     "services have lost tasks: " + Excerpt.join(", ", unreported),
                     age,
                     debounce);
@@ -281,11 +287,11 @@ final class ProblemDetector {
     }
 
     private boolean hasOwnError(String service) {
-        return hasFinding(Code.WAITS_FOR_HOST, service)
+        return hasFinding(FindingCode.WAITS_FOR_HOST, service)
                 || LEADER_ONLY_CODES.stream().anyMatch(code -> openProblems.containsKey(code.label() + "/" + service));
     }
 
-    private boolean hasFinding(Code code, String service) {
+    private boolean hasFinding(FindingCode code, String service) {
         return snapshot.findings().stream()
                 .anyMatch(finding -> finding.code() == code && finding.subject().equals(service));
     }
@@ -297,10 +303,10 @@ final class ProblemDetector {
                 addProblem(
                         Kind.REFUSED,
                         key,
-                        self + " does not heal the Swarm: " + plan.withLabel(),
+                        self + " does not heal the Swarm: " + plan.labelledExplanation(),
                         Duration.ZERO,
                         SHORT_DEBOUNCE);
-            case Plan.Would _ ->
+            case Plan.WouldAct _ ->
                 addProblem(
                         Kind.REFUSED,
                         key,
@@ -312,7 +318,7 @@ final class ProblemDetector {
                 addProblem(
                         Kind.REFUSED,
                         key,
-                        self + " does not heal the Swarm yet: " + plan.withLabel(),
+                        self + " does not heal the Swarm yet: " + plan.labelledExplanation(),
                         Duration.ZERO,
                         MEDIUM_DEBOUNCE);
             default -> {}
@@ -320,24 +326,25 @@ final class ProblemDetector {
     }
 
     private void addFinding(Finding finding) {
-        Code code = finding.code();
+        FindingCode code = finding.code();
         Kind kind = switch (code) {
             case FORCED_BY_OTHERS, QUORUM_OVERRULED -> Kind.FORCED;
             case REPAIR_REFUSED -> Kind.REFUSED;
-            default -> code.severity() == Code.Severity.ERROR ? Kind.ERROR : Kind.TO_DO;
+            default -> code.severity() == FindingCode.Severity.ERROR ? Kind.ERROR : Kind.TO_DO;
         };
         // The hosts share their settings and so tend to have the same warnings. Their key therefore omits the host.
         String key = kind == Kind.TO_DO ? code.label() + "/" + finding.subject() : finding.key();
-        boolean warningDuringOutage = kind == Kind.TO_DO && (!unreachableHosts.isEmpty() || snapshot.isBlind());
+        boolean warningDuringOutage =
+                kind == Kind.TO_DO && (!unreachableHosts.isEmpty() || snapshot.isSwarmLeaderless());
         if ((isCoveredByOtherEvent(finding) || warningDuringOutage) && !openProblems.containsKey(key)) {
             return;
         }
-        String text = code == Code.SWARM_NO_LEADER
+        String text = code == FindingCode.SWARM_NO_LEADER
                 ? self + " has no contact with a leader of the Swarm"
-                : Layout.sentence(finding);
+                : TextFormat.textWithHost(finding);
         // Swarm is slow to mark a node as down, so backdate the wait to the loss, unless an open outage covers that
         // time.
-        Duration age = code == Code.WAITS_FOR_HOST && !openProblems.containsKey(Fact.SERVICES)
+        Duration age = code == FindingCode.WAITS_FOR_HOST && !openProblems.containsKey(LocalEvent.SERVICE_OUTAGE_KEY)
                 ? timeSinceFirstLoss().orElse(Duration.ZERO)
                 : Duration.ZERO;
         addProblem(
@@ -361,19 +368,19 @@ final class ProblemDetector {
         return switch (finding.code()) {
             case HOST_SILENT -> true;
             case SWARM_NO_LEADER -> openProblems.containsKey(QUORUM_KEY);
-            case NODE_DOWN -> !unreachableHosts.isEmpty() || snapshot.anotherReports(SwarmState.DOCKER_DOWN);
-            case SERVICES_NOT_WHOLE -> hasFinding(Code.WAITS_FOR_HOST, finding.subject());
+            case NODE_DOWN -> !unreachableHosts.isEmpty() || snapshot.anyPeerReports(SwarmState.DOCKER_DOWN);
+            case SERVICES_NOT_WHOLE -> hasFinding(FindingCode.WAITS_FOR_HOST, finding.subject());
             default -> false;
         };
     }
 
     /** Returns the end of an open problem that is no longer detected, or empty if its state is unknown. */
-    private Optional<Change> findEnd(Fact start) {
+    private Optional<Change> findEnd(LocalEvent start) {
         String key = start.key();
         return switch (start.kind()) {
             case HOST_LOST -> endHostLoss(key);
             case QUORUM_LOST -> endQuorumLoss(key);
-            case SERVICES_DOWN -> snapshot.isBlind() ? Optional.empty() : endServiceOutage();
+            case SERVICES_DOWN -> snapshot.isSwarmLeaderless() ? Optional.empty() : endServiceOutage();
             case FORCED ->
                 key.equals(MANAGERS_KEY) ? endManagerRemoval() : ended(Kind.FORCED, key, HIDDEN, LONG_DEBOUNCE);
             case TO_DO -> endWarning(key);
@@ -383,7 +390,7 @@ final class ProblemDetector {
     }
 
     private Optional<Change> endHostLoss(String key) {
-        if (key.startsWith(Fact.ALONE)) {
+        if (key.startsWith(LocalEvent.ALL_HOSTS_LOST_PREFIX)) {
             String text = unreachableHosts.equals(snapshot.members()) ? HIDDEN : self + " hears other hosts again";
             // A starting agent has no members until its peer channel is open.
             return ended(Kind.HOST_BACK, key, text, snapshot.members().isEmpty() ? MEDIUM_DEBOUNCE : Duration.ZERO);
@@ -396,33 +403,33 @@ final class ProblemDetector {
     }
 
     private Optional<Change> endQuorumLoss(String key) {
-        if (snapshot.isBlind()) {
+        if (snapshot.isSwarmLeaderless()) {
             return Optional.empty();
         }
-        boolean hasLeader = snapshot.anotherReports(SwarmState.HAS_LEADER)
+        boolean hasLeader = snapshot.anyPeerReports(SwarmState.HAS_LEADER)
                 || snapshot.world().filter(World::hasLeader).isPresent();
         String text = hasLeader ? "the Swarm has a leader again, as " + self + " sees" : HIDDEN;
         return ended(Kind.QUORUM_BACK, key, text, Duration.ZERO);
     }
 
     private Optional<Change> endWarning(String key) {
-        if (snapshot.isBlind()) {
+        if (snapshot.isSwarmLeaderless()) {
             return Optional.empty();
         }
         return ended(
                 Kind.DONE, key, "the warning " + labelOf(key) + " is over (" + subjectOf(key) + ")", LONG_DEBOUNCE);
     }
 
-    private Optional<Change> endError(String key, Code code) {
-        if (snapshot.isBlind() && LEADER_ONLY_CODES.contains(code)) {
+    private Optional<Change> endError(String key, FindingCode code) {
+        if (snapshot.isSwarmLeaderless() && LEADER_ONLY_CODES.contains(code)) {
             return Optional.empty();
         }
         String subject = subjectOf(key);
-        if (!key.startsWith(Fact.WAITS)) {
+        if (!key.startsWith(LocalEvent.SERVICE_WAITS_PREFIX)) {
             String text = "the error " + labelOf(key) + " is over (" + subject.replace("@", " on ") + ")";
             return ended(Kind.ERROR_OVER, key, text, MEDIUM_DEBOUNCE);
         }
-        if (hasFinding(Code.SERVICES_NOT_WHOLE, subject)) {
+        if (hasFinding(FindingCode.SERVICES_NOT_WHOLE, subject)) {
             return Optional.empty();
         }
         return ended(Kind.ERROR_OVER, key, "the service " + subject + " no longer waits for its host", MEDIUM_DEBOUNCE);
@@ -441,7 +448,8 @@ final class ProblemDetector {
                 .flatMap(world -> world.nodes().stream())
                 .filter(SwarmNode::isManagerByRole)
                 .toList();
-        if (snapshot.isBlind() || !managers.stream().allMatch(node -> node.manager() != null && node.isHealthy())) {
+        if (snapshot.isSwarmLeaderless()
+                || !managers.stream().allMatch(node -> node.manager() != null && node.isHealthy())) {
             return Optional.empty();
         }
         String names = Excerpt.join(
@@ -455,7 +463,7 @@ final class ProblemDetector {
                 snapshot.world().filter(World::hasLeader).flatMap(ServiceHealth::of);
         if (checked.isEmpty()) {
             // This host is no longer a manager, so it cannot check the services.
-            return ended(Kind.SERVICES_BACK, Fact.SERVICES, HIDDEN, LONG_DEBOUNCE);
+            return ended(Kind.SERVICES_BACK, LocalEvent.SERVICE_OUTAGE_KEY, HIDDEN, LONG_DEBOUNCE);
         }
         ServiceHealth health = checked.get();
         List<String> failingServices = health.faults().stream()
@@ -467,14 +475,18 @@ final class ProblemDetector {
                 && health.faults().stream().noneMatch(fault -> fault.state() == CheckResult.State.NOT_KNOWN_YET);
         boolean allFailing = failingServices.size() >= Math.max(1, health.services());
         boolean failuresReportedSeparately = failingServices.stream().allMatch(this::hasOwnError);
-        if (!checksComplete || !health.networkUp() || allFailing || !failuresReportedSeparately) {
+        if (!checksComplete || !health.isNetworkUp() || allFailing || !failuresReportedSeparately) {
             return Optional.empty();
         }
         String exceptions = failingServices.isEmpty() ? "" : " but " + Excerpt.join(", ", failingServices);
-        return ended(Kind.SERVICES_BACK, Fact.SERVICES, "all services" + exceptions + " run again", MEDIUM_DEBOUNCE);
+        return ended(
+                Kind.SERVICES_BACK,
+                LocalEvent.SERVICE_OUTAGE_KEY,
+                "all services" + exceptions + " run again",
+                MEDIUM_DEBOUNCE);
     }
 
     private static Optional<Change> ended(Kind kind, String key, String text, Duration debounce) {
-        return Optional.of(new Change(new Fact(Fact.Step.ENDS, kind, key, text, Duration.ZERO), debounce));
+        return Optional.of(new Change(new LocalEvent(LocalEvent.Phase.END, kind, key, text, Duration.ZERO), debounce));
     }
 }

@@ -1,6 +1,6 @@
 package dev.holdfast.agent.monitoring.history;
 
-import dev.holdfast.agent.runtime.text.Layout;
+import dev.holdfast.agent.runtime.text.TextFormat;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
@@ -29,80 +29,82 @@ final class Timeline {
     /** A duration is shown only if the wall clocks and the logical clock agree on it within this tolerance. */
     private static final long CLOCK_TOLERANCE_MILLIS = 5_000;
 
-    private final List<Note> entries;
+    private final List<LogEntry> entries;
     private final Map<String, Duration> clockStepByRun = new HashMap<>();
     private final List<Isolation> isolations;
-    private final List<Entry> items = new ArrayList<>();
+    private final List<Item> items = new ArrayList<>();
     private final Set<String> noticeKeys = new HashSet<>();
     private final Set<String> runningAgents = new HashSet<>();
-    private final Map<String, Note> lastMoves = new HashMap<>();
+    private final Map<String, LogEntry> lastMoves = new HashMap<>();
 
     /** The open problems by host and key. The value is the entry, of any host, that first reported the problem. */
-    private final Map<String, Map<String, Note>> openProblems = new TreeMap<>();
+    private final Map<String, Map<String, LogEntry>> openProblems = new TreeMap<>();
 
     /** Maps the start of a service's wait for its data node to the start of the outage during which the wait began. */
-    private final Map<Note, Note> outages = new HashMap<>();
+    private final Map<LogEntry, LogEntry> outages = new HashMap<>();
 
     /** An event, the log entry that reported it, and how long clients were without service because of it. */
-    record Entry(Note note, Event event, Duration clientWait) {}
+    record Item(LogEntry source, Event event, Duration clientWait) {}
 
-    private Timeline(List<Note> entries) {
+    private Timeline(List<LogEntry> entries) {
         this.entries = entries;
         this.isolations = Isolation.findAll(entries);
     }
 
     /** Builds the timeline from entries that are sorted by logical time. */
-    static Timeline of(List<Note> entries) {
+    static Timeline of(List<LogEntry> entries) {
         Timeline timeline = new Timeline(entries);
-        entries.forEach(entry -> timeline.clockStepByRun.put(entry.run(), entry.clockSet()));
+        entries.forEach(entry -> timeline.clockStepByRun.put(entry.runId(), entry.clockStep()));
         entries.forEach(timeline::process);
-        timeline.items.sort(Comparator.comparingLong(item -> item.note().position()));
+        timeline.items.sort(Comparator.comparingLong(item -> item.source().eventTime()));
         return timeline;
     }
 
-    List<Note> notes() {
+    List<LogEntry> entries() {
         return entries;
     }
 
     /** Returns the events, oldest first. */
     List<Event> events() {
-        return items.stream().map(Entry::event).toList();
+        return items.stream().map(Item::event).toList();
     }
 
     /** Returns the items that were written after the given time on the logical clock of the event log. */
-    List<Entry> entriesAfter(long logicalTime) {
-        return items.stream().filter(item -> item.note().order() > logicalTime).toList();
+    List<Item> itemsAfter(long logicalTime) {
+        return items.stream()
+                .filter(item -> item.source().logicalTime() > logicalTime)
+                .toList();
     }
 
     /** Returns whether the agent of that host is known to have run. */
-    boolean knows(String host) {
+    boolean hasAgentRun(String host) {
         return entries.stream()
-                .anyMatch(
-                        entry -> entry.host().equals(host) || entry.fact().key().equals(Fact.HOST + host));
+                .anyMatch(entry ->
+                        entry.host().equals(host) || entry.event().key().equals(LocalEvent.HOST_LOST_PREFIX + host));
     }
 
     /** Returns the start entries of the problems that are still open on a host, by key. */
-    Map<String, Note> openOn(String host) {
+    Map<String, LogEntry> openProblemsOn(String host) {
         return Collections.unmodifiableMap(openProblems.getOrDefault(host, Map.of()));
     }
 
-    private void process(Note entry) {
-        switch (entry.fact().step()) {
-            case BEGINS -> processStart(entry);
-            case ENDS -> processEnd(entry);
-            case HAPPENS, YIELDS -> processOneOff(entry);
+    private void process(LogEntry entry) {
+        switch (entry.event().phase()) {
+            case START -> processStart(entry);
+            case END -> processEnd(entry);
+            case ONE_OFF, YIELD -> processOneOff(entry);
         }
     }
 
-    private void addItem(Note entry, String text, Duration clientWait) {
+    private void addItem(LogEntry entry, String text, Duration clientWait) {
         if (!text.isEmpty()) {
-            Fact event = entry.fact();
-            items.add(new Entry(
+            LocalEvent event = entry.event();
+            items.add(new Item(
                     entry, new Event(wallTimeOf(entry), event.kind(), event.key(), entry.host(), text), clientWait));
         }
     }
 
-    Optional<Isolation> isolationOf(Note entry) {
+    Optional<Isolation> isolationOf(LogEntry entry) {
         return isolations.stream().filter(isolation -> isolation.covers(entry)).findFirst();
     }
 
@@ -110,19 +112,21 @@ final class Timeline {
      * Returns whether the entry is an observation or a failover by an isolated host, which no client noticed. The
      * other actions of an isolated host did take place, and are kept.
      */
-    private boolean isUnreliable(Note entry) {
-        Fact event = entry.fact();
-        boolean observation = event.step() == Fact.Step.BEGINS
-                || event.step() == Fact.Step.YIELDS
+    private boolean isUnreliable(LogEntry entry) {
+        LocalEvent event = entry.event();
+        boolean observation = event.phase() == LocalEvent.Phase.START
+                || event.phase() == LocalEvent.Phase.YIELD
                 || event.clientWait().isPositive();
-        return observation && !Isolation.isAlone(entry) && isolationOf(entry).isPresent();
+        return observation
+                && !Isolation.isAboutTotalContactLoss(entry)
+                && isolationOf(entry).isPresent();
     }
 
-    private void processOneOff(Note entry) {
+    private void processOneOff(LogEntry entry) {
         if (isUnreliable(entry)) {
             return;
         }
-        Fact event = entry.fact();
+        LocalEvent event = entry.event();
         String text = event.text();
         switch (event.kind()) {
             case NOTICE -> {
@@ -147,36 +151,36 @@ final class Timeline {
         addItem(entry, text, event.clientWait());
     }
 
-    private boolean isOtherSideOfLastMove(Note entry) {
-        Note last = lastMoves.get(entry.fact().key());
+    private boolean isOtherSideOfLastMove(LogEntry entry) {
+        LogEntry last = lastMoves.get(entry.event().key());
         return last != null
-                && last.fact().step() != entry.fact().step()
+                && last.event().phase() != entry.event().phase()
                 && !last.host().equals(entry.host())
-                && Math.abs(last.position() - entry.position()) < SAME_MOVE_MILLIS;
+                && Math.abs(last.eventTime() - entry.eventTime()) < SAME_MOVE_MILLIS;
     }
 
-    private void processStart(Note entry) {
-        Note first = findOpenOnReachableHosts(entry)
+    private void processStart(LogEntry entry) {
+        LogEntry first = findOpenOnReachableHosts(entry)
                 .filter(start -> !isUnreliable(start) && !isUnreliable(entry))
                 .findFirst()
                 .orElse(entry);
         openProblems
                 .computeIfAbsent(entry.host(), _ -> new TreeMap<>())
-                .put(entry.fact().key(), first);
-        Note outage = openOn(entry.host()).get(Fact.SERVICES);
-        if (outage != null && first.equals(entry) && entry.fact().key().startsWith(Fact.WAITS)) {
+                .put(entry.event().key(), first);
+        LogEntry outage = openProblemsOn(entry.host()).get(LocalEvent.SERVICE_OUTAGE_KEY);
+        if (outage != null && first.equals(entry) && entry.event().key().startsWith(LocalEvent.SERVICE_WAITS_PREFIX)) {
             outages.put(entry, outage);
         }
-        if (Isolation.isAlone(entry) && isolationOf(entry).isPresent()) {
+        if (Isolation.isAboutTotalContactLoss(entry) && isolationOf(entry).isPresent()) {
             addItem(entry, entry.host() + " is cut off from the other hosts", Duration.ZERO);
         } else if (first.equals(entry) && !isUnreliable(entry)) {
-            addItem(entry, entry.fact().text(), Duration.ZERO);
+            addItem(entry, entry.event().text(), Duration.ZERO);
         }
     }
 
-    private void processEnd(Note entry) {
-        Fact event = entry.fact();
-        Note first =
+    private void processEnd(LogEntry entry) {
+        LocalEvent event = entry.event();
+        LogEntry first =
                 openProblems.computeIfAbsent(entry.host(), _ -> new TreeMap<>()).remove(event.key());
         if (first == null
                 || isUnreliable(first)
@@ -186,53 +190,54 @@ final class Timeline {
         openProblems.values().forEach(problems -> problems.remove(event.key(), first));
         if (event.text().isEmpty()) {
             // The loss of a host ends without a text if the host was removed from the cluster. Drop its open problems.
-            openProblems.keySet().removeIf(host -> event.key().equals(Fact.HOST + host));
+            openProblems.keySet().removeIf(host -> event.key().equals(LocalEvent.HOST_LOST_PREFIX + host));
             return;
         }
-        Note start = outages.getOrDefault(first, first);
+        LogEntry start = outages.getOrDefault(first, first);
         Duration duration = Duration.between(wallTimeOf(start), wallTimeOf(entry));
-        long logicalMillis = entry.position() - start.position();
+        long logicalMillis = entry.eventTime() - start.eventTime();
         boolean clocksDisagree =
                 duration.isNegative() || Math.abs(logicalMillis - duration.toMillis()) > CLOCK_TOLERANCE_MILLIS;
         if (clocksDisagree) {
             addItem(entry, event.text(), Duration.ZERO);
         } else if (endsOutage(entry)) {
-            addItem(entry, event.text() + "; clients waited up to " + Layout.duration(duration), duration);
+            addItem(entry, event.text() + "; clients waited up to " + TextFormat.duration(duration), duration);
         } else {
-            addItem(entry, event.text() + ", after " + Layout.duration(duration), Duration.ZERO);
+            addItem(entry, event.text() + ", after " + TextFormat.duration(duration), Duration.ZERO);
         }
     }
 
-    private boolean endsOutage(Note entry) {
-        if (Isolation.isAlone(entry)) {
+    private boolean endsOutage(LogEntry entry) {
+        if (Isolation.isAboutTotalContactLoss(entry)) {
             return isolationOf(entry).filter(Isolation::networkWide).isPresent();
         }
-        return entry.fact().kind() == Event.Kind.SERVICES_BACK
-                || entry.fact().code().isOutage();
+        return entry.event().kind() == Event.Kind.SERVICES_BACK
+                || entry.event().code().isOutage();
     }
 
     /**
      * Returns the start entries of the same problem on all hosts that the entry's writer can reach. Unreachable
      * hosts are ignored, because they cannot report when the problem ends.
      */
-    private Stream<Note> findOpenOnReachableHosts(Note entry) {
-        Set<String> writerProblems = openOn(entry.host()).keySet();
+    private Stream<LogEntry> findOpenOnReachableHosts(LogEntry entry) {
+        Set<String> writerProblems = openProblemsOn(entry.host()).keySet();
         return openProblems.keySet().stream()
                 .filter(host -> host.equals(entry.host())
-                        || !(writerProblems.contains(Fact.HOST + host)
-                                || writerProblems.contains(Fact.ALONE + entry.host())))
-                .flatMap(host -> Stream.ofNullable(openOn(host).get(entry.fact().key())));
+                        || !(writerProblems.contains(LocalEvent.HOST_LOST_PREFIX + host)
+                                || writerProblems.contains(LocalEvent.ALL_HOSTS_LOST_PREFIX + entry.host())))
+                .flatMap(host ->
+                        Stream.ofNullable(openProblemsOn(host).get(entry.event().key())));
     }
 
     /**
      * Returns the wall-clock time of the entry's event, corrected for later clock steps. A host without a hardware
      * clock boots with a stale time until NTP sets it.
      */
-    private Instant wallTimeOf(Note entry) {
-        return entry.written()
-                .plus(clockStepByRun.getOrDefault(entry.run(), Duration.ZERO))
-                .minus(entry.clockSet())
-                .minusMillis(entry.fact().age().toMillis())
+    private Instant wallTimeOf(LogEntry entry) {
+        return entry.writtenAt()
+                .plus(clockStepByRun.getOrDefault(entry.runId(), Duration.ZERO))
+                .minus(entry.clockStep())
+                .minusMillis(entry.event().age().toMillis())
                 .truncatedTo(ChronoUnit.MILLIS);
     }
 }

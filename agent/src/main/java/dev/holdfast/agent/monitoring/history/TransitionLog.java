@@ -6,7 +6,7 @@ import dev.holdfast.agent.failover.track.Trackers;
 import dev.holdfast.agent.failover.vrrp.MasterStateTracker;
 import dev.holdfast.agent.failover.vrrp.ServiceRouters;
 import dev.holdfast.agent.runtime.log.LogRateLimiter;
-import dev.holdfast.agent.runtime.text.Layout;
+import dev.holdfast.agent.runtime.text.TextFormat;
 import dev.holdfast.vrrp.engine.spec.InstanceSpec;
 import dev.holdfast.vrrp.engine.spec.RouterId;
 import dev.holdfast.vrrp.engine.status.EngineListener;
@@ -35,7 +35,7 @@ public final class TransitionLog implements EngineListener {
 
     private final Map<RouterId, VrrpState> states = new ConcurrentHashMap<>();
     private final Map<String, VrrpState> groups = new ConcurrentHashMap<>();
-    private final Consumer<Move> history;
+    private final Consumer<AddressMove> history;
     private final MasterStateTracker mastership;
     private final Trackers trackers;
     private final Consumer<NotifyEvent> onTransition;
@@ -49,7 +49,7 @@ public final class TransitionLog implements EngineListener {
      * @param onRivalGone is called when a competing MASTER has stepped down and this host remains MASTER
      */
     public TransitionLog(
-            Consumer<Move> history,
+            Consumer<AddressMove> history,
             MasterStateTracker mastership,
             Trackers trackers,
             Consumer<NotifyEvent> onTransition,
@@ -63,7 +63,7 @@ public final class TransitionLog implements EngineListener {
 
     /** Returns the instance's current effective priority. */
     public int priority(InstanceSpec instance) {
-        return trackers.effective(instance.name(), instance.priority()).priority();
+        return trackers.effectivePriority(instance.name(), instance.priority()).priority();
     }
 
     /** Returns the state that the instance last entered. */
@@ -82,8 +82,8 @@ public final class TransitionLog implements EngineListener {
                 to,
                 reason.text(),
                 detail.isEmpty() ? "" : " (" + detail + ")");
-        if (!ServiceRouters.isOne(instance.name())) {
-            mastership.entered(instance.id(), to);
+        if (!ServiceRouters.isServiceRouter(instance.name())) {
+            mastership.onStateEntered(instance.id(), to);
         }
         onTransition.accept(new NotifyEvent(instance.name(), NotifyEvent.State.of(to), priority(instance)));
     }
@@ -95,7 +95,7 @@ public final class TransitionLog implements EngineListener {
             TransitionReason reason,
             Optional<IpAddress> other,
             Duration silence) {
-        history.accept(new Move(
+        history.accept(new AddressMove(
                 instance.addresses(),
                 taken,
                 reason,
@@ -106,13 +106,13 @@ public final class TransitionLog implements EngineListener {
     }
 
     private String describeFailingTrackers(String instance, TransitionReason reason) {
-        if (ServiceRouters.isOne(instance) && reason == TransitionReason.TRACKER_FAILED) {
+        if (ServiceRouters.isServiceRouter(instance) && reason == TransitionReason.TRACKER_FAILED) {
             return "its service is not ready there";
         }
-        return trackers.contributions(instance).stream()
+        return trackers.effectsOn(instance).stream()
                 .filter(TransitionLog::isFailing)
                 .map(TrackerEffect::tracker)
-                .map(tracker -> "the check " + tracker.name() + " fails" + Layout.bracketed(tracker.detail()))
+                .map(tracker -> "the check " + tracker.name() + " fails" + TextFormat.parenthesized(tracker.detail()))
                 .collect(Collectors.joining("; "));
     }
 

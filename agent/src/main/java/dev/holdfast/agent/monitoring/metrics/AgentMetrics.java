@@ -49,7 +49,7 @@ public final class AgentMetrics {
         bind(new VrrpMeters(), Scrape::status);
         bind(new AddressMeters(), Scrape::status);
         bind(new TrackerAndHookMeters(), Scrape::status);
-        bind(new HealMeters(), scrape -> scrape.status().flatMap(AgentStatus::swarm));
+        bind(new HealMeters(), scrape -> scrape.status().flatMap(AgentStatus::healing));
         bind(new PeerMeters(), scrape -> scrape.status().map(AgentStatus::peers));
         bind(new KeepalivedExporterMeters(), scrape -> Optional.of(scrape).filter(_ -> keepalivedNames.getAsBoolean()));
     }

@@ -37,23 +37,27 @@ final class HealMeters extends SnapshotMeters<HealerStatus> {
 
     @Override
     public void bindTo(MeterRegistry registry) {
-        gauge(registry, "holdfast.swarm.state", "1 for the state that this node sees, 0 for others", HealMeters::stateRows);
+        gauge(
+                registry,
+                "holdfast.swarm.state",
+                "1 for the state that this node sees, 0 for others",
+                HealMeters::stateRows);
         counter(registry, "holdfast.swarm.force", "Calls of force-new-cluster", heal -> resultRows(heal, Action.FORCE));
         counter(
                 registry,
                 "holdfast.swarm.heal.refusals",
                 "Refusals of all rules",
-                heal -> each("reason", List.of(Reason.values()), Reason::label, heal.refusals()));
+                heal -> rowPerKey("reason", List.of(Reason.values()), Reason::label, heal.refusals()));
         gauge(
                 registry,
                 "holdfast.swarm.managers",
                 "Managers of the Swarm as last known",
-                heal -> one(quorum(heal).members()));
+                heal -> singleRow(quorum(heal).members()));
         gauge(
                 registry,
                 "holdfast.swarm.managers.reachable",
                 "Managers that the leader can reach",
-                heal -> one(quorum(heal).votes()));
+                heal -> singleRow(quorum(heal).votes()));
         gauge(
                 registry,
                 "holdfast.swarm.heal.plan",
@@ -68,32 +72,36 @@ final class HealMeters extends SnapshotMeters<HealerStatus> {
                 registry,
                 "holdfast.swarm.network.up",
                 "1 if this node's part of the overlay networks is alive",
-                heal -> serviceHealth(heal).map(services -> row(services.networkUp() ? 1 : 0)));
+                heal -> serviceHealth(heal).map(services -> row(services.isNetworkUp() ? 1 : 0)));
         gauge(
                 registry,
                 "holdfast.swarm.service.faults",
                 "What clients of this host do not reach: names, tasks, published ports",
-                heal -> serviceHealth(heal).map(services -> row(services.unreached())));
+                heal -> serviceHealth(heal).map(services -> row(services.countReachabilityFaults())));
         counter(
                 registry,
                 "holdfast.swarm.cures",
                 "Repairs of services that run but are not reachable",
                 HealMeters::serviceRepairRows);
-        counter(registry, "holdfast.swarm.repairs", "All other calls that change the Swarm", HealMeters::otherRepairRows);
+        counter(
+                registry,
+                "holdfast.swarm.repairs",
+                "All other calls that change the Swarm",
+                HealMeters::otherRepairRows);
     }
 
     private static Stream<Row> stateRows(HealerStatus heal) {
         return Stream.of(SwarmState.values())
-                .map(state -> row(heal.round().world().engine().is(state) ? 1 : 0, "state", state.name()));
+                .map(state -> row(heal.round().world().docker().is(state) ? 1 : 0, "state", state.name()));
     }
 
     private static Stream<Row> planRow(HealerStatus heal) {
         Plan plan = heal.round().plan(Rules.FORCE);
-        return one(1, "plan", plan.kind(), "reason", plan.reasonLabel());
+        return singleRow(1, "plan", plan.kind(), "reason", plan.reasonLabel());
     }
 
     private static Quorum quorum(HealerStatus heal) {
-        return Quorum.reached(heal.round().world().managers());
+        return Quorum.ofReachable(heal.round().world().managers());
     }
 
     private static Stream<ServiceHealth> serviceHealth(HealerStatus heal) {
@@ -102,27 +110,30 @@ final class HealMeters extends SnapshotMeters<HealerStatus> {
 
     private static Stream<Row> missingServicesRow(HealerStatus heal) {
         World world = heal.round().world();
-        if (world.engine().is(SwarmState.NO_LEADER)) {
-            return Stream.of(Outage.of(world, world.engine().leaderSeen()))
+        if (world.docker().is(SwarmState.NO_LEADER)) {
+            return Stream.of(Outage.of(world, world.docker().leaderSeenAt()))
                     .filter(Outage::known)
-                    .map(outage -> row(outage.missing().size()));
+                    .map(outage -> row(outage.stoppedServices().size()));
         }
-        return serviceHealth(heal).map(services -> row(services.missing().size()));
+        return serviceHealth(heal)
+                .map(services -> row(services.describeMissingTasks().size()));
     }
 
     private static Stream<Row> resultRows(HealerStatus heal, Action action) {
-        Map<Result, Long> results = heal.results(action);
-        return each("result", results.keySet(), Result::label, results);
+        Map<Result, Long> results = heal.countResults(action);
+        return rowPerKey("result", results.keySet(), Result::label, results);
     }
 
     private static Stream<Row> serviceRepairRows(HealerStatus heal) {
         return SERVICE_REPAIRS.stream()
-                .map(action -> row(resultRows(heal, action).mapToLong(Row::value).sum(), "action", action.label()));
+                .map(action ->
+                        row(resultRows(heal, action).mapToLong(Row::value).sum(), "action", action.label()));
     }
 
     private static Stream<Row> otherRepairRows(HealerStatus heal) {
         return Stream.of(Action.values())
                 .filter(action -> action != Action.FORCE && !SERVICE_REPAIRS.contains(action))
-                .flatMap(action -> resultRows(heal, action).map(row -> row.and(Tags.of("action", action.label()))));
+                .flatMap(action ->
+                        resultRows(heal, action).map(row -> row.withTags(Tags.of("action", action.label()))));
     }
 }

@@ -2,8 +2,8 @@ package dev.holdfast.agent.monitoring.metrics;
 
 import dev.holdfast.agent.monitoring.status.AgentStatus;
 import dev.holdfast.agent.monitoring.status.HostFindings;
-import dev.holdfast.swarm.core.finding.Code;
 import dev.holdfast.swarm.core.finding.Finding;
+import dev.holdfast.swarm.core.finding.FindingCode;
 import io.micrometer.core.instrument.MeterRegistry;
 import java.util.EnumMap;
 import java.util.List;
@@ -18,19 +18,19 @@ import java.util.stream.Stream;
 final class HealthMeters extends SnapshotMeters<Scrape> {
     @Override
     public void bindTo(MeterRegistry registry) {
-        gauge(registry, "holdfast.up", "1 if the event loop answered this scrape", scrape -> one(scrape.up()));
+        gauge(registry, "holdfast.up", "1 if the event loop answered this scrape", scrape -> singleRow(scrape.up()));
         gauge(
                 registry,
                 "holdfast.problem",
                 "Problems of this host and between the hosts, by kind",
-                scrape -> scrape.status().stream().flatMap(status -> problemRows(status, scrape.betweenHosts())));
+                scrape -> scrape.status().stream().flatMap(status -> problemRows(status, scrape.crossHostFindings())));
     }
 
     private static Stream<Row> problemRows(AgentStatus status, Optional<List<Finding>> clusterFindings) {
-        Map<Code, Long> counts = new EnumMap<>(Code.class);
+        Map<FindingCode, Long> counts = new EnumMap<>(FindingCode.class);
         // Export zeros too, except for the codes that only the doctor command can find.
-        Stream.of(Code.values())
-                .filter(code -> code.scope() != Code.Scope.DOCTOR)
+        Stream.of(FindingCode.values())
+                .filter(code -> code.scope() != FindingCode.Scope.DOCTOR)
                 .forEach(code -> counts.put(code, 0L));
         Stream.concat(HostFindings.of(status).stream(), clusterFindings.orElse(List.of()).stream())
                 .forEach(finding -> counts.merge(finding.code(), 1L, Long::sum));

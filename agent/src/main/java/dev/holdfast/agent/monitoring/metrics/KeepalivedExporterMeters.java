@@ -21,7 +21,7 @@ import java.util.stream.Stream;
 final class KeepalivedExporterMeters extends SnapshotMeters<Scrape> {
     @Override
     public void bindTo(MeterRegistry registry) {
-        gauge(registry, "keepalived.up", "1 if the agent answered this scrape", scrape -> one(scrape.up()));
+        gauge(registry, "keepalived.up", "1 if the agent answered this scrape", scrape -> singleRow(scrape.up()));
         gauge(
                 registry,
                 "keepalived.vrrp.state",
@@ -96,7 +96,7 @@ final class KeepalivedExporterMeters extends SnapshotMeters<Scrape> {
                         RejectReason.HMAC_UNKNOWN_KEY,
                         RejectReason.HMAC_BAD,
                         RejectReason.HMAC_REPLAY));
-        gauge(registry, "keepalived.script.status", "0 BAD, 1 GOOD", perScript(TrackerAndHookMeters::up));
+        gauge(registry, "keepalived.script.status", "0 BAD, 1 GOOD", perScript(TrackerAndHookMeters::upValue));
         gauge(registry, "keepalived.script.state", "Always 0, idle", perScript(_ -> 0));
     }
 
@@ -142,7 +142,7 @@ final class KeepalivedExporterMeters extends SnapshotMeters<Scrape> {
 
     private static Function<Scrape, Stream<Row>> perScript(ToLongFunction<TrackerStatus> value) {
         return scrape -> scrape.status().stream()
-                .flatMap(TrackerAndHookMeters::trackers)
+                .flatMap(TrackerAndHookMeters::trackersWithResult)
                 .filter(tracker -> tracker.kind() == TrackerKind.SCRIPT)
                 .map(tracker -> row(value.applyAsLong(tracker), "name", tracker.name()));
     }

@@ -14,12 +14,12 @@ final class PeerMeters extends SnapshotMeters<PeersStatus> {
                 registry,
                 "holdfast.peers.configured",
                 "Members of the cluster, this one included",
-                peers -> one(peers.configured()));
+                peers -> singleRow(peers.configured()));
         gauge(
                 registry,
                 "holdfast.peers.connected",
                 "Other agents that can be asked now",
-                peers -> one(peers.connected()));
+                peers -> singleRow(peers.connected()));
         counter(registry, "holdfast.peers.requests", "Requests to other agents", PeerMeters::requestRows);
         counter(
                 registry,
@@ -29,12 +29,12 @@ final class PeerMeters extends SnapshotMeters<PeersStatus> {
     }
 
     private static Stream<Row> refusalRows(PeersStatus peers) {
-        if (!peers.on()) {
+        if (!peers.enabled()) {
             return Stream.empty();
         }
         List<String> reasons =
                 Stream.of(PeerRefusal.values()).map(PeerRefusal::label).toList();
-        return each("reason", reasons, label -> label, peers.refused());
+        return rowPerKey("reason", reasons, label -> label, peers.refused());
     }
 
     private static Stream<Row> requestRows(PeersStatus peers) {

@@ -17,7 +17,7 @@ final class ProcessMeters extends SnapshotMeters<AgentStatus> {
                 registry,
                 "holdfast.build.info",
                 "1, with the running version",
-                status -> one(1, "version", status.version()));
+                status -> singleRow(1, "version", status.version()));
         counter(
                 registry,
                 "holdfast.reloads",
@@ -36,7 +36,7 @@ final class ProcessMeters extends SnapshotMeters<AgentStatus> {
                 registry,
                 "holdfast.http.refused",
                 "Refused HTTP requests",
-                status -> each(
+                status -> rowPerKey(
                         "reason",
                         List.of(HttpRefusal.values()),
                         HttpRefusal::label,
@@ -45,6 +45,6 @@ final class ProcessMeters extends SnapshotMeters<AgentStatus> {
                 registry,
                 "holdfast.log.lines.dropped",
                 "Log lines that nobody read in time",
-                status -> one(status.process().logLinesDropped()));
+                status -> singleRow(status.process().logLinesDropped()));
     }
 }

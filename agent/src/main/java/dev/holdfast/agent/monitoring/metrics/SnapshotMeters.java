@@ -32,7 +32,7 @@ abstract class SnapshotMeters<S> implements MeterBinder {
 
     /** One meter's tags and its value. */
     record Row(Tags tags, long value) {
-        Row and(Tags more) {
+        Row withTags(Tags more) {
             return new Row(tags.and(more), value);
         }
     }
@@ -96,7 +96,7 @@ abstract class SnapshotMeters<S> implements MeterBinder {
         return new Row(Tags.of(tags), value);
     }
 
-    static Stream<Row> one(long value, String... tags) {
+    static Stream<Row> singleRow(long value, String... tags) {
         return Stream.of(row(value, tags));
     }
 
@@ -104,11 +104,11 @@ abstract class SnapshotMeters<S> implements MeterBinder {
      * Returns a row for every key, even with a count of 0: Prometheus detects no increase in a series that starts at
      * 1.
      */
-    static <K> Stream<Row> each(String tag, Collection<K> keys, Function<K, String> label, Map<K, Long> counts) {
+    static <K> Stream<Row> rowPerKey(String tag, Collection<K> keys, Function<K, String> label, Map<K, Long> counts) {
         return keys.stream().map(key -> row(counts.getOrDefault(key, 0L), tag, label.apply(key)));
     }
 
-    static Stream<Row> results(long succeeded, long failed) {
+    static Stream<Row> successAndFailureRows(long succeeded, long failed) {
         return Stream.of(row(succeeded, "result", "success"), row(failed, "result", "failure"));
     }
 }

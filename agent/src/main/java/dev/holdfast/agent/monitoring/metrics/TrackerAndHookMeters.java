@@ -22,9 +22,9 @@ final class TrackerAndHookMeters extends SnapshotMeters<AgentStatus> {
                 registry,
                 "holdfast.tracker.up",
                 "1 up, 0 down; absent before the first result",
-                status -> trackers(status)
+                status -> trackersWithResult(status)
                         .map(tracker -> row(
-                                up(tracker),
+                                upValue(tracker),
                                 "name",
                                 tracker.name(),
                                 "kind",
@@ -33,14 +33,14 @@ final class TrackerAndHookMeters extends SnapshotMeters<AgentStatus> {
                 registry,
                 "holdfast.tracker.value",
                 "The number in a tracked file",
-                status -> trackers(status)
+                status -> trackersWithResult(status)
                         .filter(tracker -> tracker.kind() == TrackerKind.FILE)
                         .map(tracker -> row(tracker.value(), "name", tracker.name())));
-        BiFunction<AgentStatus, String, Stream<Row>> runs = (status, subject) -> results(
+        BiFunction<AgentStatus, String, Stream<Row>> runs = (status, subject) -> successAndFailureRows(
                 status.hooks().succeeded().getOrDefault(subject, 0L),
                 status.hooks().failed().getOrDefault(subject, 0L));
         BiFunction<AgentStatus, String, Stream<Row>> dropped =
-                (status, subject) -> one(status.hooks().dropped().getOrDefault(subject, 0L));
+                (status, subject) -> singleRow(status.hooks().dropped().getOrDefault(subject, 0L));
         counter(registry, "holdfast.notify.runs", "Notify hooks that ran", perInstance(runs));
         counter(
                 registry,
@@ -57,20 +57,20 @@ final class TrackerAndHookMeters extends SnapshotMeters<AgentStatus> {
                 registry,
                 "holdfast.notify.events.lost",
                 "Transitions that the reader of the FIFO missed",
-                status -> one(status.process().fifoEventsLost()));
+                status -> singleRow(status.process().fifoEventsLost()));
     }
 
     /** Returns the trackers that have produced a result. */
-    static Stream<TrackerStatus> trackers(AgentStatus status) {
+    static Stream<TrackerStatus> trackersWithResult(AgentStatus status) {
         return status.trackers().stream().filter(tracker -> tracker.state() != RiseFall.State.UNKNOWN);
     }
 
-    static long up(TrackerStatus tracker) {
+    static long upValue(TrackerStatus tracker) {
         return tracker.state() == RiseFall.State.UP ? 1 : 0;
     }
 
     private static Function<AgentStatus, Stream<Row>> perInstance(BiFunction<AgentStatus, String, Stream<Row>> rows) {
-        return status -> VrrpMeters.instances(
+        return status -> VrrpMeters.perInstance(
                         vrrp -> rows.apply(status, vrrp.spec().name()))
                 .apply(status);
     }
@@ -78,6 +78,6 @@ final class TrackerAndHookMeters extends SnapshotMeters<AgentStatus> {
     private static Function<AgentStatus, Stream<Row>> perGroup(BiFunction<AgentStatus, String, Stream<Row>> rows) {
         return status -> status.vrrp().groups().stream()
                 .flatMap(group -> rows.apply(status, NotifyEvent.groupSubject(group.name()))
-                        .map(row -> row.and(Tags.of("group", group.name()))));
+                        .map(row -> row.withTags(Tags.of("group", group.name()))));
     }
 }

@@ -16,58 +16,62 @@ import java.util.stream.Stream;
 final class VrrpMeters extends SnapshotMeters<AgentStatus> {
     @Override
     public void bindTo(MeterRegistry registry) {
-        gauge(registry, "holdfast.vrrp.state", "0 INIT, 1 BACKUP, 2 MASTER, 3 FAULT", instances(VrrpMeters::stateRow));
+        gauge(
+                registry,
+                "holdfast.vrrp.state",
+                "0 INIT, 1 BACKUP, 2 MASTER, 3 FAULT",
+                perInstance(VrrpMeters::stateRow));
         gauge(
                 registry,
                 "holdfast.vrrp.priority",
                 "Effective priority, 1..255",
-                instances(vrrp -> one(vrrp.effectivePriority())));
+                perInstance(vrrp -> singleRow(vrrp.effectivePriority())));
         gauge(
                 registry,
                 "holdfast.vrrp.addresses.held",
                 "Virtual addresses on the interface now",
-                instances(vrrp -> one(vrrp.heldAddresses().size())));
+                perInstance(vrrp -> singleRow(vrrp.heldAddresses().size())));
         counter(
                 registry,
                 "holdfast.vrrp.transitions",
                 "How often a state was entered",
-                instances(vrrp -> each("to", List.of(VrrpState.values()), VrrpState::name, vrrp.transitions())));
+                perInstance(vrrp -> rowPerKey("to", List.of(VrrpState.values()), VrrpState::name, vrrp.transitions())));
         counter(
                 registry,
                 "holdfast.vrrp.adverts.sent",
                 "Advertisements sent",
-                instances(vrrp -> one(vrrp.advertsSent())));
+                perInstance(vrrp -> singleRow(vrrp.advertsSent())));
         counter(
                 registry,
                 "holdfast.vrrp.adverts.received",
                 "Advertisements accepted",
-                instances(vrrp -> one(vrrp.advertsReceived())));
+                perInstance(vrrp -> singleRow(vrrp.advertsReceived())));
         counter(
                 registry,
                 "holdfast.vrrp.resignations.sent",
                 "Advertisements sent with priority 0",
-                instances(vrrp -> one(vrrp.resignationsSent())));
+                perInstance(vrrp -> singleRow(vrrp.resignationsSent())));
         counter(
                 registry,
                 "holdfast.vrrp.resignations.received",
                 "Advertisements accepted with priority 0",
-                instances(vrrp -> one(vrrp.resignationsReceived())));
+                perInstance(vrrp -> singleRow(vrrp.resignationsReceived())));
         counter(
                 registry,
                 "holdfast.vrrp.rejected",
                 "Datagrams refused",
-                instances(
-                        vrrp -> each("reason", List.of(RejectReason.values()), RejectReason::label, vrrp.rejected())));
+                perInstance(vrrp ->
+                        rowPerKey("reason", List.of(RejectReason.values()), RejectReason::label, vrrp.rejected())));
         gauge(
                 registry,
                 "holdfast.vrrp.vip.conflict",
                 "Virtual addresses that another host holds too, now",
-                instances(vrrp -> one(vrrp.conflicts().size())));
+                perInstance(vrrp -> singleRow(vrrp.conflicts().size())));
         counter(
                 registry,
                 "holdfast.vrrp.vip.conflicts",
                 "Other holders found while MASTER",
-                instances(vrrp -> one(vrrp.conflictsFound())));
+                perInstance(vrrp -> singleRow(vrrp.conflictsFound())));
         counter(
                 registry,
                 "holdfast.vrrp.stray.rejected",
@@ -85,11 +89,12 @@ final class VrrpMeters extends SnapshotMeters<AgentStatus> {
      * Applies {@code rows} to each VRRP instance, and tags the result with the instance's name. The tag is not
      * called {@code instance}, because Prometheus uses that label for the scrape target.
      */
-    static Function<AgentStatus, Stream<Row>> instances(Function<InstanceStatus, Stream<Row>> rows) {
+    static Function<AgentStatus, Stream<Row>> perInstance(Function<InstanceStatus, Stream<Row>> rows) {
         return status -> status.instances().stream()
                 .map(AgentStatus.Instance::vrrp)
                 .flatMap(vrrp -> rows.apply(vrrp)
-                        .map(row -> row.and(Tags.of("vrrp.instance", vrrp.spec().name()))));
+                        .map(row -> row.withTags(
+                                Tags.of("vrrp.instance", vrrp.spec().name()))));
     }
 
     private static Stream<Row> stateRow(InstanceStatus vrrp) {

@@ -27,7 +27,7 @@ import java.util.Optional;
  * @param strayRejects the numbers of rejected VRRP packets that belong to no instance, by interface and reason
  * @param trackers every running tracker (health check)
  * @param hooks the results of the notify hooks
- * @param swarm the state of the Swarm healer; empty if Swarm monitoring is off
+ * @param healing the state of the Swarm healer; empty if Swarm monitoring is off
  * @param peers the state of the channel to the other agents
  * @param alerts the delivery statistics of alert messages
  * @param settings the cluster-wide settings as this host uses them
@@ -44,7 +44,7 @@ public record AgentStatus(
         Map<String, Map<RejectReason, Long>> strayRejects,
         List<TrackerStatus> trackers,
         HookCounters.Totals hooks,
-        Optional<HealerStatus> swarm,
+        Optional<HealerStatus> healing,
         PeersStatus peers,
         AlertStatus alerts,
         List<SettingStatus> settings,
@@ -60,7 +60,8 @@ public record AgentStatus(
 
     /** Returns the virtual addresses that a Swarm service can claim with the label {@code holdfast.address}. */
     public List<ServiceAddress> serviceAddresses() {
-        return swarm.map(healing -> ServiceAddress.all(healing.round().world())).orElse(List.of());
+        return healing.map(healing -> ServiceAddress.listAll(healing.round().world()))
+                .orElse(List.of());
     }
 
     /**
@@ -68,9 +69,9 @@ public record AgentStatus(
      *
      * @param file the path of the configuration file
      * @param warnings the warnings that {@code holdfast check} prints for the file
-     * @param refused the first error in the file, if the latest reload was rejected
+     * @param reloadError the first error in the file, if the latest reload was rejected
      */
-    public record Configuration(String file, List<ConfigWarning> warnings, Optional<String> refused) {
+    public record Configuration(String file, List<ConfigWarning> warnings, Optional<String> reloadError) {
         /** Copies the list. */
         public Configuration {
             warnings = List.copyOf(warnings);
@@ -115,5 +116,4 @@ public record AgentStatus(
             httpRefusals = Map.copyOf(httpRefusals);
         }
     }
-
 }

@@ -1,18 +1,18 @@
 package dev.holdfast.agent.monitoring.status;
 
 import dev.holdfast.agent.cluster.SettingStatus;
+import dev.holdfast.agent.monitoring.status.AddressGroup.Member;
 import dev.holdfast.agent.monitoring.status.ClusterReport.Agent;
-import dev.holdfast.agent.monitoring.status.ClusterReport.Silence;
-import dev.holdfast.agent.monitoring.status.HostReport.Delivery;
+import dev.holdfast.agent.monitoring.status.ClusterReport.UnreachableReason;
 import dev.holdfast.agent.monitoring.status.HostReport.Instance;
-import dev.holdfast.agent.monitoring.status.SharedAddresses.Member;
-import dev.holdfast.agent.runtime.text.Layout;
+import dev.holdfast.agent.monitoring.status.HostReport.TransportMode;
 import dev.holdfast.agent.runtime.text.Printable;
+import dev.holdfast.agent.runtime.text.TextFormat;
 import dev.holdfast.config.TrackerKind;
 import dev.holdfast.swarm.core.finding.Advice;
-import dev.holdfast.swarm.core.finding.Causes;
-import dev.holdfast.swarm.core.finding.Code;
 import dev.holdfast.swarm.core.finding.Finding;
+import dev.holdfast.swarm.core.finding.FindingCode;
+import dev.holdfast.swarm.core.finding.RootCauses;
 import dev.holdfast.swarm.core.peer.SettingKey;
 import dev.holdfast.vrrp.fsm.VrrpState;
 import dev.holdfast.vrrp.policy.PriorityRange;
@@ -62,7 +62,7 @@ public final class ClusterFindings {
     private final Map<Template, List<String>> addressesByProblem = new LinkedHashMap<>();
 
     /** A finding whose text is {@code before}, then the addresses, then {@code after}. */
-    private record Template(Code code, String before, String after, String remedy) {}
+    private record Template(FindingCode code, String before, String after, String remedy) {}
 
     private ClusterFindings(List<Agent> agents, Instant now) {
         this.agents = agents;
@@ -75,25 +75,25 @@ public final class ClusterFindings {
     static List<Finding> of(List<Agent> agents, Instant now) {
         ClusterFindings collector = new ClusterFindings(
                 agents.stream()
-                        .filter(agent ->
-                                agent.silence() != Silence.NOT_STARTED && agent.silence() != Silence.MAINTENANCE)
+                        .filter(agent -> agent.silence() != UnreachableReason.NOT_STARTED
+                                && agent.silence() != UnreachableReason.MAINTENANCE)
                         .toList(),
                 now);
         collector.compareHosts();
         agents.forEach(collector::addReported);
-        if (agents.stream().anyMatch(Agent::inMaintenance)) {
-            collector.findings.removeIf(finding -> finding.code() == Code.NOBODY_TAKES_OVER);
+        if (agents.stream().anyMatch(Agent::isInMaintenance)) {
+            collector.findings.removeIf(finding -> finding.code() == FindingCode.NOBODY_TAKES_OVER);
         }
-        return Causes.fold(collector.findings);
+        return RootCauses.group(collector.findings);
     }
 
     /** Adds the findings that an agent has reported, corrected with what the other reports show. */
     private void addReported(Agent agent) {
         List<Finding> reported = Stream.ofNullable(agent.status())
                 .flatMap(status -> status.problems().stream())
-                .flatMap(Finding::withItsEffects)
+                .flatMap(Finding::flatten)
                 .limit(MAX_PER_HOST)
-                .map(finding -> agent.self() ? finding.foundHere(agent.name()) : finding.toldBy(agent.name()))
+                .map(finding -> agent.self() ? finding.asLocal(agent.name()) : finding.asRemote(agent.name()))
                 .toList();
         for (Finding finding : reported) {
             Finding corrected = switch (finding.code()) {
@@ -101,8 +101,8 @@ public final class ClusterFindings {
                 case NODE_DOWN, NETWORK_BROKEN -> withAgentName(finding, agent);
                 default -> finding;
             };
-            boolean causedByMaintenance = agent.inMaintenance()
-                    && corrected.code() == Code.SWARM_NO_LEADER
+            boolean causedByMaintenance = agent.isInMaintenance()
+                    && corrected.code() == FindingCode.SWARM_NO_LEADER
                     && corrected.subject().equals(agent.name());
             if (!causedByMaintenance) {
                 findings.add(corrected);
@@ -115,7 +115,7 @@ public final class ClusterFindings {
         String text = noLeader.host() + " has no contact with the Swarm's leader, which ";
         return agents.stream()
                 .filter(agent -> agent.freshSwarm(now).map(SwarmReport::leader).isPresent())
-                .map(agent -> noLeader.about(noLeader.host(), text + agent.name() + " sees"))
+                .map(agent -> noLeader.withSubjectAndText(noLeader.host(), text + agent.name() + " sees"))
                 .findFirst()
                 .orElse(noLeader);
     }
@@ -131,8 +131,8 @@ public final class ClusterFindings {
         }
         String host = agent.get().name();
         boolean onlyDockerIsDown =
-                finding.code() == Code.NODE_DOWN && agent.get().status() != null;
-        return finding.about(
+                finding.code() == FindingCode.NODE_DOWN && agent.get().status() != null;
+        return finding.withSubjectAndText(
                 host, onlyDockerIsDown ? "the Swarm's leader does not hear Docker on " + host : finding.text());
     }
 
@@ -158,23 +158,23 @@ public final class ClusterFindings {
         checkAlerts();
         checkServicesInMaintenance();
         Stream.of(SettingKey.values()).forEach(this::checkSetting);
-        for (SharedAddresses group : SharedAddresses.of(agents)) {
+        for (AddressGroup group : AddressGroup.of(agents)) {
             checkHolders(group);
             checkTransports(group);
             checkPriorities(group);
             checkWeights(group);
         }
         addressesByProblem.forEach((template, vips) -> {
-            String text = template.before() + SharedAddresses.summarize(vips) + template.after();
+            String text = template.before() + AddressGroup.summarize(vips) + template.after();
             add(template.code(), vips.getFirst(), text, template.remedy());
         });
     }
 
-    private void add(Code code, String subject, String text, String remedy) {
+    private void add(FindingCode code, String subject, String text, String remedy) {
         findings.add(new Finding(code, subject, Printable.shortLine(text), remedy));
     }
 
-    private void add(Code code, String before, SharedAddresses group, String after, String remedy) {
+    private void add(FindingCode code, String before, AddressGroup group, String after, String remedy) {
         Template template = new Template(code, before, after, remedy);
         if (addressesByProblem.size() < MAX_PER_HOST || addressesByProblem.containsKey(template)) {
             addressesByProblem.computeIfAbsent(template, _ -> new ArrayList<>()).addAll(group.addresses());
@@ -184,14 +184,18 @@ public final class ClusterFindings {
     private void addUnreachable(Agent agent) {
         String host = agent.name();
         if (agent.self()) {
-            add(Code.HOST_SILENT, host, "the agent here hangs: " + agent.error(), "sudo systemctl restart holdfast");
+            add(
+                    FindingCode.HOST_SILENT,
+                    host,
+                    "the agent here hangs: " + agent.error(),
+                    "sudo systemctl restart holdfast");
             return;
         }
-        String text = host + " is " + agent.notResponding(now) + ": " + explainUnreachable(agent)
+        String text = host + " is " + agent.describeDowntime(now) + ": " + explainUnreachable(agent)
                 + ", or a firewall blocks the agents' port (usually 9652)";
         if (!isMember(agent)) {
             add(
-                    Code.HOST_NOT_JOINED,
+                    FindingCode.HOST_NOT_JOINED,
                     host,
                     text,
                     "Install Holdfast on " + host
@@ -204,12 +208,12 @@ public final class ClusterFindings {
                 .sorted()
                 .toList();
         boolean noneInService =
-                agents.stream().filter(other -> other.status() != null).allMatch(Agent::inMaintenance);
+                agents.stream().filter(other -> other.status() != null).allMatch(Agent::isInMaintenance);
         add(
-                Code.HOST_SILENT,
+                FindingCode.HOST_SILENT,
                 host,
                 text,
-                (noneInService ? END_MAINTENANCE + ". " : "") + "Switch on " + Layout.and(lost)
+                (noneInService ? END_MAINTENANCE + ". " : "") + "Switch on " + TextFormat.joinWithAnd(lost)
                         + ", or check the cable and that Holdfast runs there. For a host that is gone for good: sudo holdfast forget "
                         + (lost.size() == 1 ? host : "HOST"));
     }
@@ -223,7 +227,7 @@ public final class ClusterFindings {
     }
 
     private String explainUnreachable(Agent agent) {
-        if (agent.silence() == Silence.ONE_WAY) {
+        if (agent.silence() == UnreachableReason.ONE_WAY) {
             return "it reported a moment ago, so Holdfast has just stopped there";
         }
         boolean advertises = agents.getFirst().instances().stream()
@@ -242,7 +246,7 @@ public final class ClusterFindings {
         if (Math.abs(skew) > TOLERATED_SKEW_SECONDS) {
             String text = "the clock of " + agent.name() + " is " + Math.abs(skew) + " s "
                     + (skew > 0 ? "ahead of" : "behind") + " this host's";
-            add(Code.CLOCK_SKEW, agent.name(), text, "sudo timedatectl set-ntp true   # on both hosts");
+            add(FindingCode.CLOCK_SKEW, agent.name(), text, "sudo timedatectl set-ntp true   # on both hosts");
         }
     }
 
@@ -254,7 +258,7 @@ public final class ClusterFindings {
                         HostReport::sendsAlerts, Collectors.mapping(HostReport::node, Collectors.joining(" and "))));
         if (hostsBySendsAlerts.size() > 1) {
             add(
-                    Code.ALERTS_MISSING,
+                    FindingCode.ALERTS_MISSING,
                     "alerts",
                     "alerts are not set on " + hostsBySendsAlerts.get(false)
                             + ", so no message would tell you of the loss of " + hostsBySendsAlerts.get(true),
@@ -281,14 +285,14 @@ public final class ClusterFindings {
                 .toList();
         if (!overridingHosts.isEmpty()) {
             String values = byValue.entrySet().stream()
-                    .map(entry -> entry.getKey() + " on " + Layout.and(entry.getValue()))
+                    .map(entry -> entry.getKey() + " on " + TextFormat.joinWithAnd(entry.getValue()))
                     .collect(Collectors.joining("; "));
             add(
-                    Code.SETTING_DIFFERS,
+                    FindingCode.SETTING_DIFFERS,
                     key.label(),
-                    "the file on " + Layout.and(overridingHosts) + " overrides the cluster's " + key.label() + ": "
-                            + values,
-                    "Remove " + key.path() + " from the file on " + Layout.and(overridingHosts)
+                    "the file on " + TextFormat.joinWithAnd(overridingHosts) + " overrides the cluster's " + key.label()
+                            + ": " + values,
+                    "Remove " + key.path() + " from the file on " + TextFormat.joinWithAnd(overridingHosts)
                             + ", and reload there. To choose for all hosts: sudo holdfast set " + key.label()
                             + " VALUE");
         }
@@ -300,17 +304,17 @@ public final class ClusterFindings {
      */
     private void checkServicesInMaintenance() {
         List<String> hostsInMaintenance =
-                agents.stream().filter(Agent::inMaintenance).map(Agent::name).toList();
+                agents.stream().filter(Agent::isInMaintenance).map(Agent::name).toList();
         Stream.ofNullable(agents.getFirst().status())
                 .flatMap(local -> local.serviceAddresses().stream())
                 .filter(address -> address.holders().isEmpty()
                         && !address.ready().isEmpty()
                         && hostsInMaintenance.containsAll(address.ready()))
                 .forEach(address -> add(
-                        Code.NO_MASTER,
+                        FindingCode.NO_MASTER,
                         address.address(),
                         "no host holds " + address.address() + ", because it has a container only on "
-                                + Layout.and(address.ready()),
+                                + TextFormat.joinWithAnd(address.ready()),
                         END_MAINTENANCE));
     }
 
@@ -318,7 +322,7 @@ public final class ClusterFindings {
         Map<String, Map<String, String>> byCluster = new TreeMap<>();
         for (Agent agent : agents) {
             agent.freshSwarm(now)
-                    .filter(SwarmReport::leads)
+                    .filter(SwarmReport::isOwnNodeLeader)
                     .ifPresent(swarm -> byCluster
                             .computeIfAbsent(swarm.clusterId(), _ -> new LinkedHashMap<>())
                             .put(swarm.nodeId(), agent.name()));
@@ -326,7 +330,7 @@ public final class ClusterFindings {
         for (Map<String, String> leaders : byCluster.values()) {
             if (leaders.size() > 1) {
                 add(
-                        Code.TWO_LEADERS,
+                        FindingCode.TWO_LEADERS,
                         Finding.SWARM,
                         String.join(" and ", leaders.values())
                                 + " each say that they lead this Swarm. An old leader stops that within a minute."
@@ -340,49 +344,50 @@ public final class ClusterFindings {
         }
     }
 
-    private void checkHolders(SharedAddresses group) {
-        List<Member> masters = group.in(VrrpState.MASTER);
+    private void checkHolders(AddressGroup group) {
+        List<Member> masters = group.membersIn(VrrpState.MASTER);
         List<Member> settled = masters.stream().filter(this::isSettled).toList();
         if (settled.size() > 1) {
             String prefix = hostNames(settled) + (settled.size() == 2 ? " both hold " : " all hold ");
             String explanation = ", because they don't hear each other" + describeMismatch(settled);
-            add(Code.TWO_MASTERS, prefix, group, explanation, Advice.remedy(Code.TWO_MASTERS));
+            add(FindingCode.TWO_MASTERS, prefix, group, explanation, Advice.remedy(FindingCode.TWO_MASTERS));
         }
         checkNoMaster(group);
         checkSuccessor(group);
     }
 
-    private void checkNoMaster(SharedAddresses group) {
-        boolean hasMaster =
-                !group.in(VrrpState.MASTER).isEmpty() || group.heardMaster().isPresent();
+    private void checkNoMaster(AddressGroup group) {
+        boolean hasMaster = !group.membersIn(VrrpState.MASTER).isEmpty()
+                || group.advertisingMaster().isPresent();
         boolean settled = group.members().stream().allMatch(this::isSettled);
-        if (hasMaster || !settled || agents.getFirst().hasNoChannel()) {
+        if (hasMaster || !settled || agents.getFirst().lacksPeerChannel()) {
             return;
         }
         String prefix = unreachableCount == 0 ? "no host holds " : "no host that responds holds ";
-        String remedy =
-                agents.stream().anyMatch(Agent::inMaintenance) ? END_MAINTENANCE : Advice.remedy(Code.NO_MASTER);
-        add(Code.NO_MASTER, prefix, group, "", remedy);
+        String remedy = agents.stream().anyMatch(Agent::isInMaintenance)
+                ? END_MAINTENANCE
+                : Advice.remedy(FindingCode.NO_MASTER);
+        add(FindingCode.NO_MASTER, prefix, group, "", remedy);
     }
 
-    private void checkSuccessor(SharedAddresses group) {
+    private void checkSuccessor(AddressGroup group) {
         // A host whose heartbeats still arrive may be a working BACKUP, although its report is missing.
-        boolean mayHaveSuccessor =
-                !group.next().isEmpty() || agents.stream().anyMatch(agent -> agent.silence() == Silence.ONE_WAY);
-        if (group.in(VrrpState.MASTER).size() == 1 && agents.size() > 1 && !mayHaveSuccessor) {
+        boolean mayHaveSuccessor = !group.successors().isEmpty()
+                || agents.stream().anyMatch(agent -> agent.silence() == UnreachableReason.ONE_WAY);
+        if (group.membersIn(VrrpState.MASTER).size() == 1 && agents.size() > 1 && !mayHaveSuccessor) {
             add(
-                    Code.NOBODY_TAKES_OVER,
+                    FindingCode.NOBODY_TAKES_OVER,
                     "nobody would take over ",
                     group,
                     explainMissingSuccessor(group),
-                    Advice.remedy(Code.NOBODY_TAKES_OVER));
+                    Advice.remedy(FindingCode.NOBODY_TAKES_OVER));
         }
     }
 
-    private String explainMissingSuccessor(SharedAddresses group) {
+    private String explainMissingSuccessor(AddressGroup group) {
         long unavailable = group.members().size() - 1 + unreachableCount;
         if (unavailable == 0) {
-            return ": only " + hostNames(group.in(VrrpState.MASTER)) + " is configured for it";
+            return ": only " + hostNames(group.membersIn(VrrpState.MASTER)) + " is configured for it";
         }
         String verb = unavailable == 1 ? "is" : "are";
         String caveat = unreachableCount == 0 ? "" : ", unless keepalived runs there";
@@ -406,14 +411,14 @@ public final class ClusterFindings {
     }
 
     /** Reports a mix of unicast and multicast, which may work now and fail only after a failover. */
-    private void checkTransports(SharedAddresses group) {
-        String unicast = hostNames(group.where(instance -> instance.transport() == Delivery.UNICAST));
-        String multicast = hostNames(group.where(instance -> instance.transport() == Delivery.MULTICAST));
-        if (group.in(VrrpState.MASTER).size() < 2 && !unicast.isEmpty() && !multicast.isEmpty()) {
+    private void checkTransports(AddressGroup group) {
+        String unicast = hostNames(group.membersWhere(instance -> instance.transport() == TransportMode.UNICAST));
+        String multicast = hostNames(group.membersWhere(instance -> instance.transport() == TransportMode.MULTICAST));
+        if (group.membersIn(VrrpState.MASTER).size() < 2 && !unicast.isEmpty() && !multicast.isEmpty()) {
             String explanation =
                     " may not hear each other after a take-over: unicast on " + unicast + ", multicast on " + multicast;
             add(
-                    Code.CONFIGURATION,
+                    FindingCode.CONFIGURATION,
                     "the hosts of ",
                     group,
                     explanation,
@@ -421,23 +426,28 @@ public final class ClusterFindings {
         }
     }
 
-    private void checkPriorities(SharedAddresses group) {
+    private void checkPriorities(AddressGroup group) {
         List<Integer> priorities = group.members().stream()
                 .map(member -> member.instance().priority())
                 .distinct()
                 .toList();
         for (int priority : priorities) {
-            List<Member> equal = group.where(instance -> instance.priority() == priority);
+            List<Member> equal = group.membersWhere(instance -> instance.priority() == priority);
             if (equal.size() > 1) {
                 String prefix = hostNames(equal) + " have the same priority for ";
                 String explanation = ", " + priority + ": their addresses decide which of them takes over";
-                add(Code.DUPLICATE_PRIORITY, prefix, group, explanation, editCommand("priority, on one of them"));
+                add(
+                        FindingCode.DUPLICATE_PRIORITY,
+                        prefix,
+                        group,
+                        explanation,
+                        editCommand("priority, on one of them"));
             }
         }
     }
 
     /** Reports tracker weights that are too small to ever lower the highest priority below the second highest. */
-    private void checkWeights(SharedAddresses group) {
+    private void checkWeights(AddressGroup group) {
         List<Member> ranked = group.members().stream()
                 .sorted(Comparator.comparingInt(member -> -priorityRange(member).highest()))
                 .toList();
@@ -453,7 +463,7 @@ public final class ClusterFindings {
                         second.host(),
                         second.instance().preempt())
                 .ifPresent(explanation -> add(
-                        Code.WEIGHT_TOO_SMALL,
+                        FindingCode.WEIGHT_TOO_SMALL,
                         "a failed check can never move ",
                         group,
                         ": " + explanation,

@@ -1,7 +1,7 @@
 package dev.holdfast.agent.monitoring.status;
 
 import com.fasterxml.jackson.annotation.JsonInclude;
-import dev.holdfast.agent.runtime.text.Layout;
+import dev.holdfast.agent.runtime.text.TextFormat;
 import dev.holdfast.swarm.core.finding.Finding;
 import dev.holdfast.swarm.core.reason.LabelledEnum;
 import dev.holdfast.vrrp.fsm.VrrpState;
@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
  * @param complete false until the others have been asked
  */
 public record ClusterReport(
-        List<Agent> agents, List<Finding> problems, List<Holder> addresses, boolean complete, Instant at) {
+        List<Agent> agents, List<Finding> problems, List<AddressHolder> addresses, boolean complete, Instant at) {
     /**
      * One host, with a {@code status} or an {@code error}.
      *
@@ -34,9 +34,9 @@ public record ClusterReport(
             @Nullable HostReport status,
             long clockSkewSeconds,
             String error,
-            @Nullable Silence silence,
+            @Nullable UnreachableReason silence,
             @Nullable Instant answeredAt) {
-        public static Agent here(@Nullable HostReport status) {
+        public static Agent local(@Nullable HostReport status) {
             return new Agent(
                     "this host",
                     "",
@@ -48,8 +48,8 @@ public record ClusterReport(
                     null);
         }
 
-        public static Agent silent(
-                String address, String node, String error, @Nullable Silence why, @Nullable Instant since) {
+        public static Agent unreachable(
+                String address, String node, String error, @Nullable UnreachableReason why, @Nullable Instant since) {
             return new Agent(address, node, false, null, 0, error, why, since);
         }
 
@@ -73,33 +73,33 @@ public record ClusterReport(
 
         /** {@return its view of the Swarm, unless its engine hangs} */
         Optional<SwarmReport> freshSwarm(Instant now) {
-            return swarm().filter(swarm -> !swarm.isOld(now.plusSeconds(clockSkewSeconds)));
+            return swarm().filter(swarm -> !swarm.isStale(now.plusSeconds(clockSkewSeconds)));
         }
 
         /** {@return whether it has no token, and so knows nothing of the others} */
-        public boolean hasNoChannel() {
-            return status != null && !status.peers().on();
+        public boolean lacksPeerChannel() {
+            return status != null && !status.peers().enabled();
         }
 
         /** Returns whether that manager of the Swarm is on this host. */
-        public boolean runs(SwarmReport.Voter manager) {
+        public boolean hostsManager(SwarmReport.ManagerStatus manager) {
             return String.valueOf(manager.endpoint()).startsWith(address + ":")
                     || manager.hostname().equals(name());
         }
 
         /** {@return whether an operator has taken it out of service} */
-        public boolean inMaintenance() {
-            return status == null ? silence == Silence.MAINTENANCE : status.maintenance();
+        public boolean isInMaintenance() {
+            return status == null ? silence == UnreachableReason.MAINTENANCE : status.maintenance();
         }
 
-        String notResponding(Instant now) {
+        String describeDowntime(Instant now) {
             long seconds = answeredAt == null ? 0 : answeredAt.until(now).toSeconds();
-            return "not responding" + (seconds < 60 ? "" : " for " + Layout.span(seconds));
+            return "not responding" + (seconds < 60 ? "" : " for " + TextFormat.roughDuration(seconds));
         }
     }
 
     /** Why a host that is not down gives no status. */
-    public enum Silence implements LabelledEnum {
+    public enum UnreachableReason implements LabelledEnum {
         /** It has joined, but its agent has never been heard. */
         NOT_STARTED,
         /** An operator has taken it out of service. */
@@ -109,39 +109,40 @@ public record ClusterReport(
     }
 
     /** Addresses that move together, and who takes them over. */
-    public record Holder(
+    public record AddressHolder(
             List<String> addresses,
             @Nullable String holder,
             @Nullable String next) {}
 
     public static ClusterReport of(List<Agent> agents, Instant now) {
-        List<Holder> holders = SharedAddresses.of(agents).stream()
-                .map(each -> new Holder(each.addresses(), first(each.in(VrrpState.MASTER)), first(each.next())))
+        List<AddressHolder> holders = AddressGroup.of(agents).stream()
+                .map(each -> new AddressHolder(
+                        each.addresses(), first(each.membersIn(VrrpState.MASTER)), first(each.successors())))
                 .toList();
         return new ClusterReport(agents, ClusterFindings.of(agents, now), holders, true, now);
     }
 
-    private static @Nullable String first(List<SharedAddresses.Member> members) {
+    private static @Nullable String first(List<AddressGroup.Member> members) {
         return members.isEmpty() ? null : members.getFirst().host();
     }
 
-    public List<Agent> others() {
+    public List<Agent> peers() {
         return agents.subList(1, agents.size());
     }
 
     /** {@return the configuration of this host; empty if it is not known} */
-    public String file() {
+    public String configFile() {
         HostReport own = agents.getFirst().status();
         return own == null ? "" : own.config().file();
     }
 
     /** {@return all findings, causes and effects alike} */
     public Stream<Finding> findings() {
-        return problems.stream().flatMap(Finding::withItsEffects);
+        return problems.stream().flatMap(Finding::flatten);
     }
 
     /** {@return those that only a comparison of the hosts shows} */
-    public List<Finding> betweenHosts() {
+    public List<Finding> crossHostFindings() {
         return findings().filter(found -> found.host().isEmpty()).toList();
     }
 }

@@ -1,12 +1,12 @@
 package dev.holdfast.agent.monitoring.status;
 
 import dev.holdfast.agent.cluster.peers.PeersStatus;
+import dev.holdfast.agent.monitoring.status.AddressGroup.Member;
 import dev.holdfast.agent.monitoring.status.ClusterReport.Agent;
 import dev.holdfast.agent.monitoring.status.HostReport.Instance;
-import dev.holdfast.agent.monitoring.status.SharedAddresses.Member;
-import dev.holdfast.agent.runtime.text.Layout;
+import dev.holdfast.agent.runtime.text.TextFormat;
 import dev.holdfast.swarm.core.cluster.SwarmState;
-import dev.holdfast.swarm.core.finding.Code;
+import dev.holdfast.swarm.core.finding.FindingCode;
 import dev.holdfast.vrrp.fsm.VrrpState;
 import java.time.Clock;
 import java.time.Instant;
@@ -28,15 +28,16 @@ public final class ClusterStatusText {
     private ClusterStatusText() {}
 
     /** Returns the report as lines of text, with times in the clock's time zone. */
-    public static String of(ClusterReport report, Clock clock) {
+    public static String format(ClusterReport report, Clock clock) {
         Stream<List<String>> hosts = report.agents().stream()
-                .sorted(Comparator.comparing(ClusterStatusText::address, SharedAddresses.BY_ADDRESS))
+                .sorted(Comparator.comparing(ClusterStatusText::address, AddressGroup.BY_ADDRESS))
                 .map(agent -> List.of(agent.name(), address(agent), formatState(agent, clock)));
-        return Layout.table(List.of("ADDRESS", "HOST", "SINCE", "NEXT"), addressRows(report.agents(), clock))
-                + HostStatusText.serviceAddresses(report.agents().getFirst().status()) + "\n"
-                + Layout.table(List.of("HOST", "ADDRESS", "STATE"), hosts)
+        return TextFormat.table(List.of("ADDRESS", "HOST", "SINCE", "NEXT"), addressRows(report.agents(), clock))
+                + HostStatusText.formatServiceAddresses(
+                        report.agents().getFirst().status()) + "\n"
+                + TextFormat.table(List.of("HOST", "ADDRESS", "STATE"), hosts)
                 + formatJoinHint(report)
-                + Layout.after("\n", Layout.findings(report.problems()))
+                + TextFormat.prefixIfPresent("\n", TextFormat.findings(report.problems()))
                 + selectSwarmSource(report.agents(), clock.instant())
                         .map(source -> formatSwarm(source, report.agents()))
                         .orElse("");
@@ -44,35 +45,35 @@ public final class ClusterStatusText {
 
     private static String formatJoinHint(ClusterReport report) {
         Agent local = report.agents().getFirst();
-        if (local.hasNoChannel()) {
-            return report.findings().anyMatch(finding -> finding.code() == Code.NO_TOKEN)
+        if (local.lacksPeerChannel()) {
+            return report.findings().anyMatch(finding -> finding.code() == FindingCode.NO_TOKEN)
                     ? ""
-                    : PeersStatus.LACKS + ".\n" + PeersStatus.HOW_TO_JOIN.indent(4);
+                    : PeersStatus.NO_TOKEN_WARNING + ".\n" + PeersStatus.HOW_TO_JOIN.indent(4);
         }
         HostReport localReport = local.status();
-        if (report.others().isEmpty()
+        if (report.peers().isEmpty()
                 && localReport != null
                 && localReport.peers().configured() == 0) {
             return "The other hosts are not shown: the channel between the agents is not open yet.\n";
         }
-        return report.others().isEmpty()
+        return report.peers().isEmpty()
                 ? "No other host is known yet. To add one, run there: sudo holdfast join " + address(local) + "\n"
                 : "";
     }
 
     private static Stream<List<String>> addressRows(List<Agent> agents, Clock clock) {
-        boolean incomplete = agents.stream().anyMatch(agent -> agent.status() == null || agent.hasNoChannel());
+        boolean incomplete = agents.stream().anyMatch(agent -> agent.status() == null || agent.lacksPeerChannel());
         List<List<String>> rows = new ArrayList<>();
-        for (SharedAddresses group : SharedAddresses.of(agents)) {
-            List<Member> masters = group.in(VrrpState.MASTER);
+        for (AddressGroup group : AddressGroup.of(agents)) {
+            List<Member> masters = group.membersIn(VrrpState.MASTER);
             String nobody = incomplete ? "nobody that answers" : "nobody";
-            String holder = masters.isEmpty() ? group.heardMaster().orElse(nobody) : names(masters, " and ");
+            String holder = masters.isEmpty() ? group.advertisingMaster().orElse(nobody) : names(masters, " and ");
             String since =
-                    masters.isEmpty() ? "-" : Layout.ago(masters.getLast().since(), clock);
-            String next = group.next().isEmpty() ? "none known" : names(group.next(), " or ");
+                    masters.isEmpty() ? "-" : TextFormat.ago(masters.getLast().since(), clock);
+            String next = group.successors().isEmpty() ? "none known" : names(group.successors(), " or ");
             group.addresses().forEach(address -> rows.add(List.of(address, holder, since, next)));
         }
-        return rows.stream().sorted(Comparator.comparing(List::getFirst, SharedAddresses.BY_ADDRESS));
+        return rows.stream().sorted(Comparator.comparing(List::getFirst, AddressGroup.BY_ADDRESS));
     }
 
     private static String names(List<Member> members, String separator) {
@@ -87,22 +88,22 @@ public final class ClusterStatusText {
         }
         return status.interfaces().getOrDefault(status.instances().getFirst().interfaceName(), List.of()).stream()
                 .map(address -> address.replaceFirst("/.*", ""))
-                .min(SharedAddresses.BY_ADDRESS)
+                .min(AddressGroup.BY_ADDRESS)
                 .orElse(agent.address());
     }
 
     private static String formatState(Agent agent, Clock clock) {
-        if (agent.inMaintenance()) {
+        if (agent.isInMaintenance()) {
             if (agent.status() == null) {
-                return "in maintenance, " + agent.notResponding(clock.instant());
+                return "in maintenance, " + agent.describeDowntime(clock.instant());
             }
             return "in maintenance; to end it, run there: sudo holdfast maintenance off";
         }
-        if (agent.silence() == ClusterReport.Silence.NOT_STARTED) {
+        if (agent.silence() == ClusterReport.UnreachableReason.NOT_STARTED) {
             return agent.error();
         }
         if (agent.status() == null) {
-            return agent.notResponding(clock.instant()) + Layout.bracketed(agent.error());
+            return agent.describeDowntime(clock.instant()) + TextFormat.parenthesized(agent.error());
         }
         return agent.instances().stream()
                 .map(Instance::state)
@@ -114,7 +115,7 @@ public final class ClusterStatusText {
     private static String formatInstances(Agent agent, VrrpState state) {
         List<String> names = agent.instances().stream()
                 .filter(instance -> instance.state() == state)
-                .map(instance -> instance.name() + Layout.bracketed(String.join("; ", instance.faults())))
+                .map(instance -> instance.name() + TextFormat.parenthesized(String.join("; ", instance.faults())))
                 .toList();
         return names.size() > MAX_NAMES ? names.size() + " instances" : String.join(" and ", names);
     }
@@ -143,7 +144,7 @@ public final class ClusterStatusText {
         SwarmReport swarm = source.swarm().orElseThrow();
         String plan = formatPlan(source, swarm);
         if (swarm.leader() == null) {
-            return "\nSwarm, as " + source.name() + " sees it: " + HealText.state(swarm) + "\n" + plan;
+            return "\nSwarm, as " + source.name() + " sees it: " + HealText.formatState(swarm) + "\n" + plan;
         }
         return "\nSwarm: leader " + swarm.leader() + "\n" + plan + formatManagers(swarm, agents);
     }
@@ -163,7 +164,7 @@ public final class ClusterStatusText {
                 .map(Agent::name)
                 .collect(Collectors.joining(" and "));
         if (lost.isEmpty()) {
-            return HealText.spareManagers(agents.stream().flatMap(agent -> agent.swarm().stream()));
+            return HealText.formatFaultTolerance(agents.stream().flatMap(agent -> agent.swarm().stream()));
         }
         return "  this may be out of date: there is no answer from " + lost
                 + ", and Docker needs up to 45 s to notice a lost manager\n";
@@ -171,11 +172,13 @@ public final class ClusterStatusText {
 
     private static boolean isLost(Agent agent) {
         return agent.status() == null
-                ? agent.silence() != ClusterReport.Silence.ONE_WAY
+                ? agent.silence() != ClusterReport.UnreachableReason.ONE_WAY
                 : agent.swarm().map(SwarmReport::state).orElse(null) == SwarmState.DOCKER_DOWN;
     }
 
     private static boolean isListedAsReachable(Agent agent, SwarmReport swarm) {
-        return swarm.managers().stream().filter(SwarmReport.Voter::isReached).anyMatch(agent::runs);
+        return swarm.managers().stream()
+                .filter(SwarmReport.ManagerStatus::isReachable)
+                .anyMatch(agent::hostsManager);
     }
 }

@@ -15,10 +15,10 @@ public record HealReport(
         SwarmReport swarm,
 
         SwarmReport.@Nullable Maintenance managers,
-        List<Line> journal) {
+        List<JournalLine> journal) {
     /** One line of the journal. */
     @JsonInclude(JsonInclude.Include.NON_EMPTY)
-    public record Line(
+    public record JournalLine(
             Instant at,
             String event,
             String rule,

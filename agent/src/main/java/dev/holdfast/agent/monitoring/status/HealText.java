@@ -1,11 +1,11 @@
 package dev.holdfast.agent.monitoring.status;
 
-import static dev.holdfast.agent.runtime.text.Layout.after;
-import static dev.holdfast.agent.runtime.text.Layout.each;
-import static dev.holdfast.agent.runtime.text.Layout.line;
-import static dev.holdfast.agent.runtime.text.Layout.utc;
+import static dev.holdfast.agent.runtime.text.TextFormat.lineIfPresent;
+import static dev.holdfast.agent.runtime.text.TextFormat.lines;
+import static dev.holdfast.agent.runtime.text.TextFormat.prefixIfPresent;
+import static dev.holdfast.agent.runtime.text.TextFormat.utc;
 
-import dev.holdfast.agent.runtime.text.Layout;
+import dev.holdfast.agent.runtime.text.TextFormat;
 import dev.holdfast.swarm.core.config.HealMode;
 import dev.holdfast.swarm.core.plan.Plan;
 import dev.holdfast.swarm.core.reason.LabelledEnum;
@@ -22,7 +22,7 @@ public final class HealText {
     private HealText() {}
 
     /** {@return state, policy, decision, what comes next and when, forces, and the journal's last lines} */
-    public static String status(HealReport heal, Instant now) {
+    public static String formatStatus(HealReport heal, Instant now) {
         SwarmReport swarm = heal.swarm();
         if (swarm == null) {
             return "Swarm: not watched (swarm.enabled is false)\n";
@@ -30,55 +30,62 @@ public final class HealText {
         String next = rejoinsByItself(swarm, heal.managers())
                 ? "unless swarm.heal.rejoin is off, the agent tries to leave and join again by itself; see rejoin below"
                 : next(swarm, now);
-        return line("Swarm: ", state(swarm) + after(" for ", span(swarm.since(), now)) + after(": ", swarm.detail()))
+        return lineIfPresent(
+                        "Swarm: ",
+                        formatState(swarm)
+                                + prefixIfPresent(" for ", span(swarm.since(), now))
+                                + prefixIfPresent(": ", swarm.detail()))
                 + ageIfOld(swarm, now)
-                + line("This host: ", swarm.master() ? "MASTER" : "not MASTER, so it forces nothing")
-                + line("Policy: ", swarm.policy().label())
-                + line("Now: ", swarm.plan().replace('-', ' ') + " [" + swarm.reason() + "]: " + swarm.explanation())
-                + line("Next: ", next)
+                + lineIfPresent("This host: ", swarm.master() ? "MASTER" : "not MASTER, so it forces nothing")
+                + lineIfPresent("Policy: ", swarm.policy().label())
+                + lineIfPresent(
+                        "Now: ", swarm.plan().replace('-', ' ') + " [" + swarm.reason() + "]: " + swarm.explanation())
+                + lineIfPresent("Next: ", next)
                 + diagnosis(swarm.diagnosis())
-                + after("Services: ", services(swarm.services()))
-                + after("A force needs all of this:\n", each(swarm.conditions(), HealText::condition))
-                + line("Forces: ", swarm.attempts() + " in a row; " + lastForce(swarm, now))
-                + line("Refused since the start: ", Layout.counts(swarm.refusals()))
-                + line("Leader: ", swarm.leader())
-                + each(swarm.managers(), manager -> "Manager: " + manager(manager))
-                + after("Maintenance tasks:\n", tasks(heal.managers()))
-                + after("\nLatest journal entries:\n", each(heal.journal(), HealText::journalLine));
+                + prefixIfPresent("Services: ", services(swarm.services()))
+                + prefixIfPresent("A force needs all of this:\n", lines(swarm.conditions(), HealText::condition))
+                + lineIfPresent("Forces: ", swarm.attempts() + " in a row; " + lastForce(swarm, now))
+                + lineIfPresent("Refused since the start: ", TextFormat.counts(swarm.refusals()))
+                + lineIfPresent("Leader: ", swarm.leader())
+                + lines(swarm.managers(), manager -> "Manager: " + manager(manager))
+                + prefixIfPresent("Maintenance tasks:\n", formatRulePlans(heal.managers()))
+                + prefixIfPresent("\nLatest journal entries:\n", lines(heal.journal(), HealText::journalLine));
     }
 
     /** {@return the shorter form, for a host's status} */
-    static String summary(@Nullable SwarmReport swarm, Instant now) {
+    static String formatSummary(@Nullable SwarmReport swarm, Instant now) {
         if (swarm == null) {
             return "Swarm: not watched (no Docker here yet, or swarm.enabled is false)\n";
         }
         String sickness = swarm.diagnosis() == null
                 ? ""
                 : swarm.diagnosis().text() + "; for the fix, see: sudo holdfast heal status";
-        return line("Swarm: ", state(swarm) + after(", ", swarm.detail()))
+        return lineIfPresent("Swarm: ", formatState(swarm) + prefixIfPresent(", ", swarm.detail()))
                 + ageIfOld(swarm, now)
-                + line("  policy: ", swarm.policy().label())
-                + line("  now: ", swarm.plan() + after(", ", swarm.explanation()) + " [" + swarm.reason() + "]")
-                + after("  services: ", services(swarm.services()))
-                + line("  problem on this host: ", sickness)
-                + line("  waits until: ", utc(swarm.waitingUntil()))
-                + line("  leader: ", swarm.leader())
-                + each(swarm.managers(), manager -> "  manager: " + manager(manager))
-                + spareManagers(Stream.of(swarm));
+                + lineIfPresent("  policy: ", swarm.policy().label())
+                + lineIfPresent(
+                        "  now: ",
+                        swarm.plan() + prefixIfPresent(", ", swarm.explanation()) + " [" + swarm.reason() + "]")
+                + prefixIfPresent("  services: ", services(swarm.services()))
+                + lineIfPresent("  problem on this host: ", sickness)
+                + lineIfPresent("  waits until: ", utc(swarm.waitingUntil()))
+                + lineIfPresent("  leader: ", swarm.leader())
+                + lines(swarm.managers(), manager -> "  manager: " + manager(manager))
+                + formatFaultTolerance(Stream.of(swarm));
     }
 
-    static String state(SwarmReport swarm) {
+    static String formatState(SwarmReport swarm) {
         return Objects.toString(swarm.state(), "not checked yet");
     }
 
     static boolean isIdle(String plan) {
-        return plan.equals(Plan.allWell().kind());
+        return plan.equals(Plan.nothingToDo().kind());
     }
 
     /** The worst view counts, because another one may be old. */
-    static String spareManagers(Stream<SwarmReport> views) {
+    static String formatFaultTolerance(Stream<SwarmReport> views) {
         return views.filter(swarm -> swarm.leader() != null && !swarm.managers().isEmpty())
-                .map(swarm -> swarm.quorum().spare())
+                .map(swarm -> swarm.quorum().spareVotes())
                 .min(Integer::compare)
                 .map(spare -> spare > 0
                         ? "  managers that may fail: " + spare + "\n"
@@ -87,19 +94,23 @@ public final class HealText {
     }
 
     /** {@return a line for each rule that acts, waits or refuses} */
-    static String tasks(SwarmReport.@Nullable Maintenance all) {
+    static String formatRulePlans(SwarmReport.@Nullable Maintenance all) {
         return all == null
                 ? ""
-                : each(all.tasks().stream().filter(task -> !isIdle(task.plan())).toList(), HealText::task);
+                : lines(
+                        all.tasks().stream()
+                                .filter(task -> !isIdle(task.plan()))
+                                .toList(),
+                        HealText::task);
     }
 
     private static String task(SwarmReport.Task it) {
-        return "  " + it.task() + ": " + it.plan() + after(", ", it.explanation()) + " [" + it.reason() + "]"
-                + after("\n    until: ", utc(it.waitingUntil()));
+        return "  " + it.task() + ": " + it.plan() + prefixIfPresent(", ", it.explanation()) + " [" + it.reason() + "]"
+                + prefixIfPresent("\n    until: ", utc(it.waitingUntil()));
     }
 
     private static String ageIfOld(SwarmReport swarm, Instant now) {
-        return swarm.isOld(now)
+        return swarm.isStale(now)
                 ? "  this may be out of date: Docker was last read " + span(swarm.observedAt(), now) + " ago\n"
                 : "";
     }
@@ -110,7 +121,7 @@ public final class HealText {
         }
         List<String> faults = Objects.requireNonNullElse(services.faults(), List.of());
         String verdict = faults.isEmpty() ? services.text() : services.failed() ? "not whole" : "not known yet";
-        return verdict + "\n" + each(faults, fault -> "    " + fault) + line("    cure: ", services.cure());
+        return verdict + "\n" + lines(faults, fault -> "    " + fault) + lineIfPresent("    cure: ", services.cure());
     }
 
     private static boolean rejoinsByItself(SwarmReport swarm, SwarmReport.@Nullable Maintenance all) {
@@ -215,41 +226,41 @@ public final class HealText {
     private static String lastForce(SwarmReport swarm, Instant now) {
         SwarmReport.LastForce last = swarm.lastForce();
         String foreign =
-                swarm.foreignForce() == null ? null : swarm.foreignForce().text();
+                swarm.foreignForce() == null ? null : swarm.foreignForce().describe();
         return last == null
                 ? Objects.requireNonNullElse(foreign, "none on record")
                 : "the last one " + span(last.at(), now) + " ago: "
-                        + last.result().label() + after("; ", foreign);
+                        + last.result().label() + prefixIfPresent("; ", foreign);
     }
 
-    private static String diagnosis(SwarmReport.@Nullable Sickness it) {
+    private static String diagnosis(SwarmReport.@Nullable NodeDiagnosis it) {
         return it == null
                 ? ""
                 : "Problem on this host [" + it.reason() + "]: " + it.text() + ". To fix it, in this order:\n"
-                        + each(it.steps(), step -> "  " + step);
+                        + lines(it.steps(), step -> "  " + step);
     }
 
-    private static String condition(SwarmReport.Requirement it) {
-        return (it.holds() ? "  yes  " : "  no   ") + it.text() + after(" Now: ", it.objection());
+    private static String condition(SwarmReport.ForceCondition it) {
+        return (it.holds() ? "  yes  " : "  no   ") + it.text() + prefixIfPresent(" Now: ", it.objection());
     }
 
-    private static String manager(SwarmReport.Voter it) {
+    private static String manager(SwarmReport.ManagerStatus it) {
         return (it.hostname().isEmpty() ? it.id() : it.hostname())
-                + after(", ", it.endpoint())
-                + after(", ", it.reachability());
+                + prefixIfPresent(", ", it.endpoint())
+                + prefixIfPresent(", ", it.reachability());
     }
 
-    private static String journalLine(HealReport.Line line) {
+    private static String journalLine(HealReport.JournalLine line) {
         String what = switch (line.event()) {
             case "decision" -> line.decision() + " [" + line.reason() + "]";
             case "result", "after" -> line.action() + ": " + line.result();
             case "attempt", "before" -> line.action() + " begins";
             default -> line.event();
         };
-        return "  " + utc(line.at()) + " " + what + after(": ", line.detail());
+        return "  " + utc(line.at()) + " " + what + prefixIfPresent(": ", line.detail());
     }
 
     private static String span(@Nullable Instant from, Instant to) {
-        return from == null ? "" : Layout.span(from.until(to).toSeconds());
+        return from == null ? "" : TextFormat.roughDuration(from.until(to).toSeconds());
     }
 }

@@ -3,20 +3,20 @@ package dev.holdfast.agent.monitoring.status;
 import dev.holdfast.agent.cluster.heal.HealerStatus;
 import dev.holdfast.agent.cluster.peers.PeersStatus;
 import dev.holdfast.agent.failover.track.TrackerEffect;
-import dev.holdfast.agent.runtime.text.Layout;
-import dev.holdfast.config.report.ConfigWarning.WarningReason;
+import dev.holdfast.agent.runtime.text.TextFormat;
 import dev.holdfast.config.report.ConfigWarning;
+import dev.holdfast.config.report.ConfigWarning.WarningReason;
 import dev.holdfast.swarm.core.cluster.SwarmNode;
 import dev.holdfast.swarm.core.cluster.SwarmSnapshot;
 import dev.holdfast.swarm.core.finding.Advice;
-import dev.holdfast.swarm.core.finding.Code;
 import dev.holdfast.swarm.core.finding.Finding;
+import dev.holdfast.swarm.core.finding.FindingCode;
 import dev.holdfast.swarm.core.finding.Findings;
 import dev.holdfast.swarm.core.world.World;
 import dev.holdfast.vrrp.engine.spec.InstanceSpec;
 import dev.holdfast.vrrp.engine.spec.VipAddress;
-import dev.holdfast.vrrp.engine.status.InstanceStatus.RefusedSender;
 import dev.holdfast.vrrp.engine.status.InstanceStatus;
+import dev.holdfast.vrrp.engine.status.InstanceStatus.RefusedSender;
 import dev.holdfast.vrrp.fsm.VrrpState;
 import dev.holdfast.vrrp.net.IpAddress;
 import dev.holdfast.vrrp.net.IpFamily;
@@ -86,44 +86,44 @@ public final class HostFindings {
         checkAdvertSigning();
         checkHooksAndAlerts();
         checkProcess(status.process());
-        status.swarm().ifPresent(this::checkSwarm);
+        status.healing().ifPresent(this::checkSwarm);
 
-        List<SwarmNode> nodes = status.swarm()
-                .map(healing -> healing.round().world().engine().snapshot())
+        List<SwarmNode> nodes = status.healing()
+                .map(healing -> healing.round().world().docker().snapshot())
                 .map(SwarmSnapshot::nodes)
                 .orElse(List.of());
         return problems.stream()
                 .filter(problem -> !status.maintenance().explains(problem, nodes))
-                .map(problem -> problem.foundHere(status.node()))
+                .map(problem -> problem.asLocal(status.node()))
                 .sorted(Comparator.comparing(Finding::severity))
                 .toList();
     }
 
     private void checkHooksAndAlerts() {
         for (var hook : status.hooks().failing()) {
-            add(Code.HOOK_FAILED, hook.subject(), hook.text(), "journalctl -u holdfast | grep hook");
+            add(FindingCode.HOOK_FAILED, hook.subject(), hook.text(), "journalctl -u holdfast | grep hook");
         }
         status.alerts().failing().forEach((receiver, error) -> {
             String text = status.node() + " could not send its last message by " + receiver + ": " + error;
-            add(Code.ALERTS_FAILING, receiver, text, Advice.remedy(Code.ALERTS_FAILING));
+            add(FindingCode.ALERTS_FAILING, receiver, text, Advice.remedy(FindingCode.ALERTS_FAILING));
         });
     }
 
     private void checkProcess(AgentStatus.ProcessCounters process) {
         for (String task : process.failingTasks()) {
             String text = "Holdfast's task " + task + " fails on " + status.node();
-            add(Code.CHECK_FAILED, task, text, Advice.remedy(Code.CHECK_FAILED));
+            add(FindingCode.CHECK_FAILED, task, text, Advice.remedy(FindingCode.CHECK_FAILED));
         }
         if (!process.httpOpen()) {
             add(
-                    Code.HTTP_CLOSED,
+                    FindingCode.HTTP_CLOSED,
                     status.node(),
                     "the port for metrics and the page can't be opened; another program may have it",
                     "sudo ss -ltnp   # look for the port of http.listen, usually 9651");
         }
     }
 
-    private void add(Code code, String subject, String text, String remedy) {
+    private void add(FindingCode code, String subject, String text, String remedy) {
         problems.add(new Finding(code, subject, text, remedy));
     }
 
@@ -133,7 +133,7 @@ public final class HostFindings {
                 .allMatch(hmac -> hmac.isPresent() && hmac.get().mode() == HmacMode.ENFORCE);
         if (status.peers().awaitsSigning() && !enforcedEverywhere) {
             add(
-                    Code.ADVERTS_UNSIGNED,
+                    FindingCode.ADVERTS_UNSIGNED,
                     "adverts",
                     "adverts need no signature yet, so any device on the network can take the address",
                     "sudo holdfast sign   # on one host, once no keepalived is left and all hosts have run holdfast join");
@@ -146,11 +146,11 @@ public final class HostFindings {
         vrrp.conflicts().stream()
                 .filter(conflict -> contested.add(conflict.address()))
                 .forEach(conflict -> add(
-                        Code.ADDRESS_CONFLICT,
+                        FindingCode.ADDRESS_CONFLICT,
                         conflict.address().toString(),
                         conflict.address() + " is also held by another host, with the MAC " + conflict.mac()
                                 + ": the two don't hear each other",
-                        Advice.remedy(Code.ADDRESS_CONFLICT)));
+                        Advice.remedy(FindingCode.ADDRESS_CONFLICT)));
         if (vrrp.state() == VrrpState.FAULT) {
             addFault(vrrp, trackers);
         }
@@ -165,7 +165,10 @@ public final class HostFindings {
                 .ifPresent(sender -> addRefusedAdverts(vrrp.spec(), sender));
         vrrp.clock()
                 .ifPresent(clock -> add(
-                        Code.CLOCK_SKEW, name, clock.toString(), "sudo timedatectl set-ntp true   # on both hosts"));
+                        FindingCode.CLOCK_SKEW,
+                        name,
+                        clock.toString(),
+                        "sudo timedatectl set-ntp true   # on both hosts"));
     }
 
     private void addFault(InstanceStatus vrrp, List<TrackerEffect> trackers) {
@@ -177,8 +180,8 @@ public final class HostFindings {
                 .filter(detail -> !detail.isEmpty())
                 .collect(Collectors.joining("; "));
         String text = name + " can't hold " + summarize(vrrp.spec().addresses()) + " on " + status.node() + ": " + cause
-                + Layout.bracketed(details);
-        add(Code.INSTANCE_FAULT, name, text, Advice.remedy(Code.INSTANCE_FAULT));
+                + TextFormat.parenthesized(details);
+        add(FindingCode.INSTANCE_FAULT, name, text, Advice.remedy(FindingCode.INSTANCE_FAULT));
     }
 
     private void addNatProblem(InstanceSpec spec, RefusedSender sender) {
@@ -190,20 +193,20 @@ public final class HostFindings {
         // The remedy disables connection tracking, because a new NAT rule would not apply to an already tracked flow.
         String remedy = "for chain in OUTPUT PREROUTING; do sudo " + iptables
                 + " -t raw -I $chain -p 112 -j CT --notrack; done   # on each host: exempts VRRP from NAT. Add it to your saved rules too";
-        add(Code.ADVERTS_REWRITTEN, spec.name(), text, remedy);
+        add(FindingCode.ADVERTS_REWRITTEN, spec.name(), text, remedy);
     }
 
     private void addRefusedAdverts(InstanceSpec spec, RefusedSender sender) {
         String text = describeRefusal(sender, spec.name()) + ", so " + status.node()
                 + " does not hear it and both may hold " + summarize(spec.addresses());
         String remedy;
-        if (status.peers().on() && WRONG_KEY_REASONS.contains(sender.reason())) {
+        if (status.peers().enabled() && WRONG_KEY_REASONS.contains(sender.reason())) {
             remedy = "sudo holdfast join THIS_HOST   # on " + sender.host()
                     + ", if that host is yours; otherwise give that device another virtual router id";
         } else {
             remedy = "sudoedit " + status.configuration().file() + "   # use the same settings on both hosts";
         }
-        add(Code.ADVERTS_REFUSED, spec.name(), text, remedy);
+        add(FindingCode.ADVERTS_REFUSED, spec.name(), text, remedy);
     }
 
     /**
@@ -249,15 +252,15 @@ public final class HostFindings {
         if (addresses.isEmpty()) {
             return "its addresses";
         }
-        return SharedAddresses.summarize(
+        return AddressGroup.summarize(
                 addresses.stream().map(vip -> vip.address().toString()).toList());
     }
 
     private void checkConfiguration(AgentStatus.Configuration configuration) {
         configuration
-                .refused()
+                .reloadError()
                 .ifPresent(fault -> add(
-                        Code.CONFIGURATION_REFUSED,
+                        FindingCode.CONFIGURATION_REFUSED,
                         configuration.file(),
                         "the configuration on disk is not used, and the next start would fail, because it is wrong: "
                                 + fault,
@@ -271,10 +274,10 @@ public final class HostFindings {
                 .filter(warning -> PROBLEM_WARNINGS.contains(warning.reason()))
                 .map(warning -> new Finding(
                         switch (warning.reason()) {
-                            case SCRIPT_FORCES_SWARM -> Code.SCRIPT_FORCES_SWARM;
-                            case SCRIPT_NOT_RUN -> Code.SCRIPT_NOT_RUN;
-                            case SCRIPT_ADDRESSES_KEEPALIVED -> Code.SCRIPT_ADDRESSES_KEEPALIVED;
-                            default -> Code.CONFIGURATION;
+                            case SCRIPT_FORCES_SWARM -> FindingCode.SCRIPT_FORCES_SWARM;
+                            case SCRIPT_NOT_RUN -> FindingCode.SCRIPT_NOT_RUN;
+                            case SCRIPT_ADDRESSES_KEEPALIVED -> FindingCode.SCRIPT_ADDRESSES_KEEPALIVED;
+                            default -> FindingCode.CONFIGURATION;
                         },
                         warning.position().toString(),
                         warning.message(),
@@ -283,7 +286,7 @@ public final class HostFindings {
     }
 
     /** Returns whether this host's agent created the finding with {@link #ofWarnings}. */
-    public static boolean isOwnWarning(Finding finding) {
+    public static boolean isLocalConfigWarning(Finding finding) {
         return switch (finding.code()) {
             case CONFIGURATION, SCRIPT_FORCES_SWARM, SCRIPT_NOT_RUN, SCRIPT_ADDRESSES_KEEPALIVED ->
                 !finding.remote() && !finding.host().isEmpty();
@@ -293,7 +296,7 @@ public final class HostFindings {
 
     /** Returns whether the finding is about a new service address whose service is probably still being deployed. */
     private boolean awaitsFirstContainer(Finding finding, World world) {
-        return finding.code() == Code.ADDRESS_NOT_SERVED
+        return finding.code() == FindingCode.ADDRESS_NOT_SERVED
                 && status.serviceRouters().stream()
                         .anyMatch(vrrp -> hasAddress(vrrp.spec(), finding.subject()) && isNewAndUnused(vrrp, world));
     }
@@ -306,7 +309,7 @@ public final class HostFindings {
     private static boolean isNewAndUnused(InstanceStatus vrrp, World world) {
         boolean neverMaster = vrrp.transitions().getOrDefault(VrrpState.MASTER, 0L) == 0;
         boolean addedAfterStart =
-                vrrp.since().isAfter(world.timers().started().wall().plus(STARTUP_TIME));
+                vrrp.since().isAfter(world.transientState().startedAt().wall().plus(STARTUP_TIME));
         boolean addedRecently = vrrp.since().isAfter(world.now().wall().minus(DEPLOYMENT_GRACE));
         return neverMaster && addedAfterStart && addedRecently;
     }
@@ -316,8 +319,8 @@ public final class HostFindings {
                 .filter(finding ->
                         !awaitsFirstContainer(finding, healing.round().world()))
                 .forEach(problems::add);
-        if (!status.peers().on() && healing.round().world().managers().size() > 1) {
-            add(Code.NO_TOKEN, "", PeersStatus.LACKS, PeersStatus.HOW_TO_JOIN);
+        if (!status.peers().enabled() && healing.round().world().managers().size() > 1) {
+            add(FindingCode.NO_TOKEN, "", PeersStatus.NO_TOKEN_WARNING, PeersStatus.HOW_TO_JOIN);
         }
     }
 }

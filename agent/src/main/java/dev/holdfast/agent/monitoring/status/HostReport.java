@@ -14,8 +14,8 @@ import dev.holdfast.agent.failover.track.TrackerEffect;
 import dev.holdfast.agent.failover.track.TrackerStatus;
 import dev.holdfast.config.TrackerKind;
 import dev.holdfast.swarm.core.address.ServiceAddress;
-import dev.holdfast.swarm.core.finding.Causes;
 import dev.holdfast.swarm.core.finding.Finding;
+import dev.holdfast.swarm.core.finding.RootCauses;
 import dev.holdfast.swarm.core.reason.LabelledEnum;
 import dev.holdfast.vrrp.engine.spec.InstanceSpec;
 import dev.holdfast.vrrp.engine.spec.Transport;
@@ -48,7 +48,7 @@ public record HostReport(
         List<Finding> problems,
         Config config,
         List<Instance> instances,
-        List<Group> groups,
+        List<SyncGroup> groups,
         List<ServiceAddress> serviceAddresses,
         @Nullable Instant startsAt,
         Map<String, Map<String, Long>> strayRejects,
@@ -82,7 +82,7 @@ public record HostReport(
             int version,
             String family,
             @JsonProperty("interface") String interfaceName,
-            Delivery transport,
+            TransportMode transport,
             boolean trackInterface,
             boolean preempt,
             int downTimerAdverts,
@@ -104,7 +104,7 @@ public record HostReport(
             @Nullable Hooks hooks) {}
 
     /** How adverts travel. */
-    public enum Delivery implements LabelledEnum {
+    public enum TransportMode implements LabelledEnum {
         MULTICAST,
         UNICAST
     }
@@ -138,7 +138,7 @@ public record HostReport(
     public record Hooks(long succeeded, long failed, long dropped) {}
 
     /** A sync group. */
-    public record Group(String name, VrrpState state, Instant since, List<String> members, Hooks hooks) {}
+    public record SyncGroup(String name, VrrpState state, Instant since, List<String> members, Hooks hooks) {}
 
     /** {@return whether it has a receiver for messages} */
     public boolean sendsAlerts() {
@@ -151,7 +151,7 @@ public record HostReport(
         return new HostReport(
                 status.node(),
                 status.version(),
-                Causes.fold(HostFindings.of(status)),
+                RootCauses.group(HostFindings.of(status)),
                 new Config(
                         status.configuration().file(),
                         texts(status.configuration().warnings())),
@@ -164,12 +164,12 @@ public record HostReport(
                 status.serviceAddresses(),
                 status.vrrp().startsAt().orElse(null),
                 stray,
-                status.swarm().map(SwarmReport::of).orElse(null),
-                status.swarm().map(SwarmReport.Maintenance::of).orElse(null),
+                status.healing().map(SwarmReport::of).orElse(null),
+                status.healing().map(SwarmReport.Maintenance::of).orElse(null),
                 status.peers(),
                 status.alerts(),
                 status.settings(),
-                status.maintenance().here(),
+                status.maintenance().includesThisHost(),
                 status.process(),
                 addresses,
                 interfaces);
@@ -188,7 +188,7 @@ public record HostReport(
                 spec.version().number(),
                 spec.family().name().toLowerCase(Locale.ROOT),
                 spec.interfaceName(),
-                spec.transport() instanceof Transport.Unicast ? Delivery.UNICAST : Delivery.MULTICAST,
+                spec.transport() instanceof Transport.Unicast ? TransportMode.UNICAST : TransportMode.MULTICAST,
                 spec.followsInterface(),
                 spec.preempt(),
                 spec.downTimerAdverts(),
@@ -227,9 +227,9 @@ public record HostReport(
                 it.name(), it.kind(), it.state(), it.detail(), effect.weight(), effect.points(), effect.fault());
     }
 
-    private static Group group(GroupStatus group, HookCounters.Totals totals) {
+    private static SyncGroup group(GroupStatus group, HookCounters.Totals totals) {
         Hooks hooks = hooks(totals, NotifyEvent.groupSubject(group.name()));
-        return new Group(group.name(), group.state(), group.since(), group.members(), hooks);
+        return new SyncGroup(group.name(), group.state(), group.since(), group.members(), hooks);
     }
 
     private static Hooks hooks(HookCounters.Totals all, String subject) {

@@ -1,13 +1,13 @@
 package dev.holdfast.agent.monitoring.status;
 
-import static dev.holdfast.agent.runtime.text.Layout.after;
-import static dev.holdfast.agent.runtime.text.Layout.counts;
-import static dev.holdfast.agent.runtime.text.Layout.each;
-import static dev.holdfast.agent.runtime.text.Layout.line;
-import static dev.holdfast.agent.runtime.text.Layout.table;
+import static dev.holdfast.agent.runtime.text.TextFormat.counts;
+import static dev.holdfast.agent.runtime.text.TextFormat.lineIfPresent;
+import static dev.holdfast.agent.runtime.text.TextFormat.lines;
+import static dev.holdfast.agent.runtime.text.TextFormat.prefixIfPresent;
+import static dev.holdfast.agent.runtime.text.TextFormat.table;
 
 import dev.holdfast.agent.cluster.peers.PeersStatus;
-import dev.holdfast.agent.runtime.text.Layout;
+import dev.holdfast.agent.runtime.text.TextFormat;
 import java.time.Clock;
 import java.util.List;
 import java.util.stream.Stream;
@@ -21,7 +21,7 @@ public final class HostStatusText {
     private HostStatusText() {}
 
     /** {@return lines, with times in the clock's zone} */
-    public static String of(HostReport status, Clock clock) {
+    public static String format(HostReport status, Clock clock) {
         StringBuilder text = new StringBuilder(status.node() + ": holdfast " + status.version() + "\n\n");
         text.append(table(
                 List.of("INSTANCE", "STATE", "SINCE", "PRIORITY", "INTERFACE", "VRID", "ADDRESSES", "MASTER"),
@@ -30,22 +30,22 @@ public final class HostStatusText {
             Stream<List<String>> groups = status.groups().stream().map(group -> row(group, clock));
             text.append("\n" + table(List.of("GROUP", "STATE", "SINCE", "MEMBERS"), groups));
         }
-        text.append(serviceAddresses(status));
+        text.append(formatServiceAddresses(status));
         if (status.startsAt() != null) {
-            text.append("\nAll instances only listen until " + Layout.localTime(status.startsAt(), clock)
+            text.append("\nAll instances only listen until " + TextFormat.localTime(status.startsAt(), clock)
                     + " (startup-delay)\n");
         }
-        text.append(after("\n", Layout.findings(status.problems())));
+        text.append(prefixIfPresent("\n", TextFormat.findings(status.problems())));
         status.instances().forEach(instance -> text.append(details(instance)));
         status.strayRejects()
-                .forEach((name, reasons) -> text.append(
-                        line("\n" + name + ": refused adverts that belong to no instance here: ", counts(reasons))));
-        return text + "\n" + HealText.summary(status.swarm(), clock.instant()) + HealText.tasks(status.managers())
-                + peers(status.peers());
+                .forEach((name, reasons) -> text.append(lineIfPresent(
+                        "\n" + name + ": refused adverts that belong to no instance here: ", counts(reasons))));
+        return text + "\n" + HealText.formatSummary(status.swarm(), clock.instant())
+                + HealText.formatRulePlans(status.managers()) + peers(status.peers());
     }
 
     /** {@return a table after an empty line; nothing if no address is allowed} */
-    static String serviceAddresses(@Nullable HostReport status) {
+    static String formatServiceAddresses(@Nullable HostReport status) {
         return status == null || status.serviceAddresses().isEmpty()
                 ? ""
                 : "\n"
@@ -64,7 +64,7 @@ public final class HostStatusText {
         return List.of(
                 it.name(),
                 it.state().name(),
-                Layout.ago(it.since(), clock),
+                TextFormat.ago(it.since(), clock),
                 it.effectivePriority() + (it.priority() == it.effectivePriority() ? "" : " (of " + it.priority() + ")"),
                 it.interfaceName(),
                 String.valueOf(it.vrid()),
@@ -72,8 +72,8 @@ public final class HostStatusText {
                 master == null ? "-" : master.address() + " (" + master.priority() + ")");
     }
 
-    private static List<String> row(HostReport.Group it, Clock clock) {
-        return List.of(it.name(), it.state().name(), Layout.ago(it.since(), clock), String.join(" ", it.members()));
+    private static List<String> row(HostReport.SyncGroup it, Clock clock) {
+        return List.of(it.name(), it.state().name(), TextFormat.ago(it.since(), clock), String.join(" ", it.members()));
     }
 
     private static List<String> row(PeersStatus.Peer peer) {
@@ -91,20 +91,20 @@ public final class HostStatusText {
     private static String details(HostReport.Instance instance) {
         HostReport.Skew skew = instance.clockDifference();
         return "\n" + instance.name() + ", last change: " + instance.reason() + "\n"
-                + each(instance.faults(), fault -> "  fault: " + fault)
-                + each(
+                + lines(instance.faults(), fault -> "  fault: " + fault)
+                + lines(
                         instance.vipConflicts(),
                         it -> "  vip conflict: " + it.address() + " is also held by " + it.mac() + "; " + it.advice())
-                + line("  clocks differ: ", skew == null ? "" : skew.text())
-                + line("  adverts refused since the start, by reason: ", counts(instance.rejected()))
-                + each(
+                + lineIfPresent("  clocks differ: ", skew == null ? "" : skew.text())
+                + lineIfPresent("  adverts refused since the start, by reason: ", counts(instance.rejected()))
+                + lines(
                         instance.trackers(),
                         it -> "  " + it.kind().label() + " " + it.name() + ": " + it.state()
-                                + Layout.bracketed(it.detail()));
+                                + TextFormat.parenthesized(it.detail()));
     }
 
     private static String peers(PeersStatus peers) {
-        if (!peers.on()) {
+        if (!peers.enabled()) {
             return "";
         }
         List<String> heads = List.of("  AGENT", "ADDRESS", "COUNTS", "HEARD", "VRRP", "SWARM", "CONNECTION");
@@ -113,7 +113,7 @@ public final class HostStatusText {
                 + (peers.peers().isEmpty()
                         ? ""
                         : table(heads, peers.peers().stream().map(HostStatusText::row)))
-                + line("  refused: ", counts(peers.refused()));
+                + lineIfPresent("  refused: ", counts(peers.refused()));
     }
 
     private static String orDash(String text) {

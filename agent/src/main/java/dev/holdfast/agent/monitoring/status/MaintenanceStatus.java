@@ -1,8 +1,8 @@
 package dev.holdfast.agent.monitoring.status;
 
 import dev.holdfast.swarm.core.cluster.SwarmNode;
-import dev.holdfast.swarm.core.finding.Code;
 import dev.holdfast.swarm.core.finding.Finding;
+import dev.holdfast.swarm.core.finding.FindingCode;
 import dev.holdfast.swarm.core.peer.Member;
 import java.util.List;
 
@@ -10,12 +10,12 @@ import java.util.List;
  * The hosts that an operator has taken out of service with {@code holdfast maintenance on}. {@link HostFindings}
  * suppresses the problems that are expected of such hosts, but still reports an outage that results from them.
  *
- * @param here whether this host is in maintenance
+ * @param includesThisHost whether this host is in maintenance
  * @param members the cluster members that are in maintenance
  */
-public record MaintenanceStatus(boolean here, List<Member> members) {
+public record MaintenanceStatus(boolean includesThisHost, List<Member> members) {
     /** All hosts are in service. */
-    public static final MaintenanceStatus NONE = new MaintenanceStatus(false, List.of());
+    public static final MaintenanceStatus ALL_IN_SERVICE = new MaintenanceStatus(false, List.of());
 
     /**
      * Returns whether a finding of this host is an expected consequence of the maintenance.
@@ -23,11 +23,11 @@ public record MaintenanceStatus(boolean here, List<Member> members) {
      * @param nodes the Swarm's nodes, needed because the Swarm may know a member under another name
      */
     boolean explains(Finding finding, List<SwarmNode> nodes) {
-        if (here && isLocal(finding.code())) {
+        if (includesThisHost && isLocal(finding.code())) {
             return true;
         }
         return switch (finding.code()) {
-            case NO_MANAGER_MAY_FAIL, SERVICES_UNKNOWN -> here || !members.isEmpty();
+            case NO_MANAGER_MAY_FAIL, SERVICES_UNKNOWN -> includesThisHost || !members.isEmpty();
             case NODE_DOWN, NETWORK_BROKEN ->
                 members.stream().anyMatch(member -> isNamed(member, finding.subject(), nodes));
             default -> false;
@@ -38,7 +38,7 @@ public record MaintenanceStatus(boolean here, List<Member> members) {
      * Returns whether the code concerns only this host. Cluster-wide problems are still reported during maintenance,
      * because this host may be the only one left.
      */
-    private static boolean isLocal(Code code) {
+    private static boolean isLocal(FindingCode code) {
         return switch (code) {
             case DOCKER_DOWN,
                     SWARM_NODE_SICK,
@@ -47,7 +47,7 @@ public record MaintenanceStatus(boolean here, List<Member> members) {
                     PORTS_SILENT,
                     ADDRESS_UNUSABLE,
                     HTTP_CLOSED -> true;
-            default -> code.scope() != Code.Scope.CLUSTER;
+            default -> code.scope() != FindingCode.Scope.CLUSTER;
         };
     }
 

@@ -15,7 +15,7 @@ import dev.holdfast.agent.monitoring.history.Event;
 import dev.holdfast.agent.runtime.text.JsonCodec;
 import dev.holdfast.agent.runtime.text.Printable;
 import dev.holdfast.swarm.core.finding.Advice;
-import dev.holdfast.swarm.core.finding.Code;
+import dev.holdfast.swarm.core.finding.FindingCode;
 import dev.holdfast.swarm.host.StateFolder;
 import java.io.IOException;
 import java.util.List;
@@ -54,12 +54,12 @@ public final class ReportCodec {
      * @param name the host's name from its TLS certificate, which overrides the name in the report
      * @throws IOException if the JSON is not a valid report or exceeds the limits
      */
-    public static HostReport read(String name, String json) throws IOException {
-        if (!(JsonCodec.filtered(BOUNDED_MAPPER.readTree(json), Printable::shortLine) instanceof ObjectNode status)) {
+    public static HostReport readPeerReport(String name, String json) throws IOException {
+        if (!(JsonCodec.mapStrings(BOUNDED_MAPPER.readTree(json), Printable::shortLine) instanceof ObjectNode status)) {
             throw new IOException("not an object");
         }
         truncateArray(status, "problems", ClusterFindings.MAX_PER_HOST);
-        String advice = Advice.remedy(Code.OTHER, name);
+        String advice = Advice.remedy(FindingCode.OTHER, name);
         for (String field : List.of("remedy", "advice")) {
             status.findParents(field).forEach(parent -> ((ObjectNode) parent).put(field, advice));
         }
@@ -69,8 +69,8 @@ public final class ReportCodec {
     }
 
     /** Serializes the report without the counters and details of its VRRP instances, for large clusters. */
-    public static String brief(HostReport report) {
-        ObjectNode status = (ObjectNode) JsonCodec.tree(report);
+    public static String writeBrief(HostReport report) {
+        ObjectNode status = (ObjectNode) JsonCodec.toTree(report);
         for (JsonNode instance : status.path("instances")) {
             ((ObjectNode) instance)
                     .remove(COUNTER_KEYS)
@@ -82,23 +82,23 @@ public final class ReportCodec {
     }
 
     /** The JSON for the status page, and a checksum of that JSON without its timestamp, to detect changes. */
-    public record ForPage(String json, String checksum) {}
+    public record PageJson(String json, String checksum) {}
 
     /**
      * Serializes the report with the latest events. Constantly changing values are omitted to avoid needless
      * updates.
      */
-    public static ForPage forPage(ClusterReport report, List<Event> history) {
-        ObjectNode cluster = (ObjectNode) JsonCodec.tree(report);
+    public static PageJson writeForPage(ClusterReport report, List<Event> history) {
+        ObjectNode cluster = (ObjectNode) JsonCodec.toTree(report);
         cluster.set(
                 "history",
-                JsonCodec.tree(history.subList(Math.max(0, history.size() - MAX_PAGE_EVENTS), history.size())));
+                JsonCodec.toTree(history.subList(Math.max(0, history.size() - MAX_PAGE_EVENTS), history.size())));
         for (JsonNode status : cluster.findValues("status")) {
             ((ObjectNode) status).remove("process");
             status.withObjectProperty("swarm").remove("observedAt");
             status.path("instances").forEach(instance -> ((ObjectNode) instance).remove(COUNTER_KEYS));
         }
-        return new ForPage(
+        return new PageJson(
                 cluster.toString(), StateFolder.checksum(cluster.without("at").toString()));
     }
 

@@ -15,9 +15,9 @@ import dev.holdfast.swarm.core.cluster.SwarmState;
 import dev.holdfast.swarm.core.config.HealMode;
 import dev.holdfast.swarm.core.config.Witness;
 import dev.holdfast.swarm.core.data.Outage;
-import dev.holdfast.swarm.core.force.Attempts;
-import dev.holdfast.swarm.core.force.Conditions;
 import dev.holdfast.swarm.core.force.Diagnosis;
+import dev.holdfast.swarm.core.force.ForceAttempts;
+import dev.holdfast.swarm.core.force.ForceConditions;
 import dev.holdfast.swarm.core.gate.Round;
 import dev.holdfast.swarm.core.peer.ForeignForce;
 import dev.holdfast.swarm.core.peer.StateVersion;
@@ -28,8 +28,8 @@ import dev.holdfast.swarm.core.reason.Reason;
 import dev.holdfast.swarm.core.rules.Rules;
 import dev.holdfast.swarm.core.services.ServiceHealth;
 import dev.holdfast.swarm.core.time.Timed;
-import dev.holdfast.swarm.core.world.Engine;
-import dev.holdfast.swarm.core.world.Question;
+import dev.holdfast.swarm.core.world.DockerState;
+import dev.holdfast.swarm.core.world.Query;
 import dev.holdfast.swarm.core.world.World;
 import java.time.Duration;
 import java.time.Instant;
@@ -68,14 +68,14 @@ public record SwarmReport(
         String clusterId,
         StateVersion lineage,
         @JsonInclude(NON_NULL) @Nullable Services services,
-        @JsonInclude(NON_NULL) @Nullable Sickness diagnosis,
-        List<Requirement> conditions,
+        @JsonInclude(NON_NULL) @Nullable NodeDiagnosis diagnosis,
+        List<ForceCondition> conditions,
         @Nullable LastForce lastForce,
         @JsonInclude(NON_NULL) @Nullable ForeignForce foreignForce,
         Map<Result, Long> forces,
         Map<String, Long> refusals,
-        List<Asked> witnesses,
-        List<Voter> managers,
+        List<WitnessStatus> witnesses,
+        List<ManagerStatus> managers,
         List<Node> nodes,
         @Nullable String leader) {
 
@@ -108,12 +108,12 @@ public record SwarmReport(
             return new Services(
                     it.isKnown(),
                     it.text(),
-                    Excerpt.of(it.missing()),
+                    Excerpt.of(it.describeMissingTasks()),
                     null,
                     null,
                     List.of(),
                     it.services(),
-                    it.networkUp(),
+                    it.isNetworkUp(),
                     it.checkedAt(),
                     Excerpt.of(it.notChecked()),
                     Excerpt.of(it.faults().stream().map(CheckResult::text).toList()),
@@ -124,10 +124,10 @@ public record SwarmReport(
         static Services of(Outage it) {
             return new Services(
                     it.known(),
-                    it.text(),
-                    Excerpt.of(it.missing()),
-                    it.running(),
-                    it.here() == Outage.NOT_KNOWN ? null : Integer.valueOf(it.here()),
+                    it.describe(),
+                    Excerpt.of(it.stoppedServices()),
+                    it.runningServices(),
+                    it.localContainers() == Outage.NOT_KNOWN ? null : Integer.valueOf(it.localContainers()),
                     it.expectedBack(),
                     null,
                     null,
@@ -140,12 +140,12 @@ public record SwarmReport(
     }
 
     /** What is wrong with this node, and the commands that help. */
-    public record Sickness(String reason, String text, List<String> steps) {}
+    public record NodeDiagnosis(String reason, String text, List<String> steps) {}
 
     /** A witness that was asked. Its address is empty if it has none. */
-    public record Asked(String name, String address, boolean answers) {
-        static Asked of(Witness.Answer it) {
-            return new Asked(
+    public record WitnessStatus(String name, String address, boolean answers) {
+        static WitnessStatus of(Witness.ProbeResult it) {
+            return new WitnessStatus(
                     it.witness().toString(),
                     it.address() == null ? "" : it.address().getHostAddress(),
                     it.outcome() == Witness.Outcome.ANSWERED);
@@ -153,12 +153,12 @@ public record SwarmReport(
     }
 
     /** A condition of the force. */
-    public record Requirement(
+    public record ForceCondition(
             boolean holds, String text, @Nullable String objection) {
-        static Requirement of(Conditions.Checked checked) {
+        static ForceCondition of(ForceConditions.Evaluation checked) {
             Plan objection = checked.objection();
-            return new Requirement(
-                    objection == null, checked.sentence(), objection == null ? null : objection.explanation());
+            return new ForceCondition(
+                    objection == null, checked.description(), objection == null ? null : objection.explanation());
         }
     }
 
@@ -169,10 +169,10 @@ public record SwarmReport(
     public record Node(String id, String hostname, String address) {}
 
     /** A {@link Manager}. */
-    public record Voter(
+    public record ManagerStatus(
             String id, String hostname, @Nullable String endpoint, String reachability, boolean leader) {
-        static Voter of(Manager it) {
-            return new Voter(
+        static ManagerStatus of(Manager it) {
+            return new ManagerStatus(
                     it.id(), it.hostname(), Objects.toString(it.endpoint(), null), it.reachability(), it.leader());
         }
 
@@ -180,7 +180,7 @@ public record SwarmReport(
             return new Manager(id, hostname, Endpoint.parse(endpoint, Endpoint.SWARM_PORT), reachability, leader);
         }
 
-        public boolean isReached() {
+        public boolean isReachable() {
             return reachability.equals("reachable");
         }
     }
@@ -208,54 +208,58 @@ public record SwarmReport(
                     rules.toList(),
                     Stream.of(Action.values())
                             .filter(action -> action != Action.FORCE)
-                            .collect(Collectors.toMap(Action::label, healing::results)));
+                            .collect(Collectors.toMap(Action::label, healing::countResults)));
         }
     }
 
     public static SwarmReport of(HealerStatus healing) {
         World world = healing.round().world();
         Plan plan = healing.round().plan(Rules.FORCE);
-        Timed<Engine.Reading> poll = world.engine().poll();
-        Optional<SwarmSnapshot> seen = Optional.ofNullable(world.engine().snapshot());
-        boolean heals = world.engine().is(SwarmState.NO_LEADER) && plan.reason() != Reason.NOT_MASTER;
+        Timed<DockerState.PollResult> poll = world.docker().lastPoll();
+        Optional<SwarmSnapshot> seen = Optional.ofNullable(world.docker().snapshot());
+        boolean heals = world.docker().is(SwarmState.NO_LEADER) && plan.reason() != Reason.NOT_MASTER;
         Diagnosis sick = Diagnosis.of(world);
         Map<Reason, Long> refusals = healing.refusals();
         return new SwarmReport(
                 true,
-                world.engine().state(),
+                world.docker().state(),
                 seen.map(SwarmSnapshot::detail).orElse(""),
-                seen.map(SwarmSnapshot::fault).orElse(null),
-                poll == null ? null : poll.since().wall(),
-                poll == null ? null : poll.seen().wall(),
+                seen.map(SwarmSnapshot::connectionFault).orElse(null),
+                poll == null ? null : poll.unchangedSince().wall(),
+                poll == null ? null : poll.receivedAt().wall(),
                 world.settings().heal().mode(),
-                world.role().isMaster(),
+                world.responsibilities().isMaster(),
                 plan.kind(),
                 plan.reasonLabel(),
                 plan.explanation(),
                 until(plan),
-                Attempts.inARow(world),
+                ForceAttempts.countConsecutive(world),
                 seen.map(SwarmSnapshot::nodeId).orElse(""),
                 world.clusterId(),
-                world.version(),
+                world.stateVersion(),
                 ServiceHealth.of(world)
                         .map(health -> Services.of(health, healing.round().plan(Rules.RECOVER)))
                         .orElseGet(() -> heals
-                                ? Services.of(Outage.of(world, world.engine().leaderSeen()))
+                                ? Services.of(Outage.of(world, world.docker().leaderSeenAt()))
                                 : null),
-                sick == null ? null : new Sickness(sick.reason().label(), sick.text(), sick.steps()),
-                heals ? Conditions.all(world).stream().map(Requirement::of).toList() : List.of(),
+                sick == null ? null : new NodeDiagnosis(sick.reason().label(), sick.text(), sick.steps()),
+                heals
+                        ? ForceConditions.evaluateAll(world).stream()
+                                .map(ForceCondition::of)
+                                .toList()
+                        : List.of(),
                 world.history()
-                        .last(Action.FORCE)
-                        .map(last -> new LastForce(last.ended().wall(), last.result()))
+                        .lastExecuted(Action.FORCE)
+                        .map(last -> new LastForce(last.endedAt().wall(), last.result()))
                         .orElse(null),
-                world.memory().foreignForce(),
-                healing.results(Action.FORCE),
+                world.persistentState().foreignForce(),
+                healing.countResults(Action.FORCE),
                 refusals.keySet().stream().collect(Collectors.toMap(Reason::label, refusals::get)),
                 world.settings().heal().effectiveWitnesses().stream()
-                        .flatMap(witness -> world.answer(new Question.AskWitness(witness)).stream())
-                        .map(Asked::of)
+                        .flatMap(witness -> world.result(new Query.ProbeWitness(witness)).stream())
+                        .map(WitnessStatus::of)
                         .toList(),
-                world.managers().stream().map(Voter::of).toList(),
+                world.managers().stream().map(ManagerStatus::of).toList(),
                 seen.map(SwarmSnapshot::nodes).orElse(List.of()).stream()
                         .limit(MAX_NODES)
                         .map(node -> new Node(node.id(), node.hostname(), node.hostAddress()))
@@ -268,25 +272,25 @@ public record SwarmReport(
     }
 
     /** {@return whether the next poll is overdue} An engine that loses its leader keeps a request waiting for 20 s. */
-    public boolean isOld(Instant now) {
+    public boolean isStale(Instant now) {
         return observedAt != null && !now.isBefore(observedAt.plus(OVERDUE));
     }
 
     /** Returns whether this host forces now, or only waits for the hold or for fresh facts before it does. */
     public boolean isAboutToForce() {
-        return policy.acts()
+        return policy.repairsAutomatically()
                 && (plan.equals(Action.FORCE.label())
                         || reason.equals(Reason.HOLD.label())
                         || reason.equals(Reason.STALE_EVIDENCE.label()));
     }
 
-    public boolean leads() {
+    public boolean isOwnNodeLeader() {
         return managers.stream()
                 .anyMatch(manager -> manager.leader() && manager.id().equals(nodeId));
     }
 
     public Quorum quorum() {
         return new Quorum(managers.size(), (int)
-                managers.stream().filter(Voter::isReached).count());
+                managers.stream().filter(ManagerStatus::isReachable).count());
     }
 }

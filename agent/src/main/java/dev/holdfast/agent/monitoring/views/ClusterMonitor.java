@@ -3,12 +3,12 @@ package dev.holdfast.agent.monitoring.views;
 import dev.holdfast.agent.cluster.heal.HealerStatus;
 import dev.holdfast.agent.cluster.peers.PeersStatus;
 import dev.holdfast.agent.monitoring.alerts.Alerts;
-import dev.holdfast.agent.monitoring.history.Recorder;
+import dev.holdfast.agent.monitoring.history.HistoryRecorder;
 import dev.holdfast.agent.monitoring.status.AgentStatus;
 import dev.holdfast.agent.monitoring.status.HostFindings;
 import dev.holdfast.agent.runtime.schedule.Scheduler;
-import dev.holdfast.swarm.core.finding.Code;
 import dev.holdfast.swarm.core.finding.Finding;
+import dev.holdfast.swarm.core.finding.FindingCode;
 import dev.holdfast.vrrp.fsm.TransitionReason;
 import java.time.Duration;
 import java.util.List;
@@ -28,14 +28,14 @@ public final class ClusterMonitor {
     /** The maximum age of the cached cluster status while all hosts are reporting and there are no errors. */
     private static final Duration MAX_AGE_WHILE_HEALTHY = Duration.ofSeconds(19);
 
-    private final StatusViews statusService;
-    private final Recorder history;
+    private final StatusService statusService;
+    private final HistoryRecorder history;
     private final Alerts alerts;
     private final FindingLog log = new FindingLog();
     private volatile boolean healthy;
     private volatile boolean linkDown;
 
-    public ClusterMonitor(StatusViews statusService, Recorder history, Alerts alerts) {
+    public ClusterMonitor(StatusService statusService, HistoryRecorder history, Alerts alerts) {
         this.statusService = statusService;
         this.history = history;
         this.alerts = alerts;
@@ -59,19 +59,19 @@ public final class ClusterMonitor {
         List<PeersStatus.Peer> members = status.peers().peers().stream()
                 .filter(peer -> !peer.name().isEmpty() && !peer.name().equals(status.node()))
                 .toList();
-        List<Finding> findings =
-                log.update(HostFindings.of(status), statusService.betweenHosts().orElse(List.of()));
+        List<Finding> findings = log.update(
+                HostFindings.of(status), statusService.crossHostFindings().orElse(List.of()));
         healthy = members.stream().allMatch(ClusterStatusCollector::isReporting)
-                && findings.stream().noneMatch(finding -> finding.severity() == Code.Severity.ERROR);
-        history.look(
+                && findings.stream().noneMatch(finding -> finding.severity() == FindingCode.Severity.ERROR);
+        history.submitSnapshot(
                 members.stream().map(PeersStatus.Peer::name).toList(),
-                status.swarm().map(HealerStatus::round),
+                status.healing().map(HealerStatus::round),
                 findings,
                 linkDown);
     }
 
     private void checkCluster() {
-        Duration maxAge = healthy && alerts.isIdle() ? MAX_AGE_WHILE_HEALTHY : StatusViews.FRESH;
-        statusService.all(maxAge).ifPresent(report -> alerts.update(report, linkDown));
+        Duration maxAge = healthy && alerts.isIdle() ? MAX_AGE_WHILE_HEALTHY : StatusService.MAX_FRESH_AGE;
+        statusService.clusterReport(maxAge).ifPresent(report -> alerts.update(report, linkDown));
     }
 }

@@ -2,7 +2,7 @@ package dev.holdfast.agent.monitoring.views;
 
 import dev.holdfast.agent.cluster.peers.PeersStatus;
 import dev.holdfast.agent.monitoring.status.ClusterReport.Agent;
-import dev.holdfast.agent.monitoring.status.ClusterReport.Silence;
+import dev.holdfast.agent.monitoring.status.ClusterReport.UnreachableReason;
 import dev.holdfast.agent.monitoring.status.HostReport;
 import dev.holdfast.agent.monitoring.status.ReportCodec;
 import dev.holdfast.swarm.core.peer.PeerReply;
@@ -52,7 +52,7 @@ public final class ClusterStatusCollector {
      *
      * @param instances the number of VRRP instances on this host, as an estimate for each peer
      */
-    List<Agent> gather(int instances, List<PeersStatus.Peer> peers) {
+    List<Agent> collect(int instances, List<PeersStatus.Peer> peers) {
         boolean brief =
                 peers.size() > MAX_HOSTS_FOR_FULL_STATUS || peers.size() * instances > MAX_INSTANCES_FOR_FULL_STATUS;
         PeerRequest request = new PeerRequest.Status(brief);
@@ -74,23 +74,27 @@ public final class ClusterStatusCollector {
         if (reply instanceof PeerReply.Status(PeerReply.Document document, long peerEpochSecond)) {
             long skew = Math.clamp(peerEpochSecond - now.getEpochSecond(), -Integer.MAX_VALUE, Integer.MAX_VALUE);
             try {
-                HostReport status = ReportCodec.read(peer.name(), document.json());
+                HostReport status = ReportCodec.readPeerReport(peer.name(), document.json());
                 return new Agent(peer.host(), peer.name(), false, status, skew, "", null, null);
             } catch (IOException e) {
-                return Agent.silent(peer.host(), peer.name(), "its status can't be read", null, null);
+                return Agent.unreachable(peer.host(), peer.name(), "its status can't be read", null, null);
             }
         }
         Long heard = peer.heardSecondsAgo();
         if (heard == null && !peer.name().isEmpty() && !peer.address().isEmpty() && !hasRun.test(peer.name())) {
-            return Agent.silent(
-                    peer.host(), peer.name(), "it has joined, but has not been heard yet", Silence.NOT_STARTED, null);
+            return Agent.unreachable(
+                    peer.host(),
+                    peer.name(),
+                    "it has joined, but has not been heard yet",
+                    UnreachableReason.NOT_STARTED,
+                    null);
         }
         boolean alive = isReporting(peer) && !peer.connected();
-        return Agent.silent(
+        return Agent.unreachable(
                 peer.host(),
                 peer.name(),
-                reply instanceof PeerReply.NoAnswer(String why) ? why : reply.objection(),
-                alive ? Silence.ONE_WAY : null,
+                reply instanceof PeerReply.NoAnswer(String why) ? why : reply.describeFailure(),
+                alive ? UnreachableReason.ONE_WAY : null,
                 heard == null || alive ? null : now.minusSeconds(heard));
     }
 }

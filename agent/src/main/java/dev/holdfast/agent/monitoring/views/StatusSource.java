@@ -9,10 +9,10 @@ import java.util.Optional;
 /** Supplies the data that the status page shows. */
 public interface StatusSource {
     /** Returns this agent's report, or empty if its event loop does not respond. */
-    Optional<HostReport> own();
+    Optional<HostReport> localReport();
 
     /** Polls the other agents, which may take {@link ClusterStatusCollector#TIMEOUT}. */
-    List<Agent> others() throws InterruptedException;
+    List<Agent> peerReports() throws InterruptedException;
 
     /** Returns the events of all hosts, oldest first. */
     List<Event> history();

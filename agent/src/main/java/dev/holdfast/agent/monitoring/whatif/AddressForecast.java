@@ -1,8 +1,8 @@
 package dev.holdfast.agent.monitoring.whatif;
 
+import dev.holdfast.agent.monitoring.status.AddressGroup;
+import dev.holdfast.agent.monitoring.status.AddressGroup.Member;
 import dev.holdfast.agent.monitoring.status.HostReport;
-import dev.holdfast.agent.monitoring.status.SharedAddresses;
-import dev.holdfast.agent.monitoring.status.SharedAddresses.Member;
 import dev.holdfast.config.TrackerKind;
 import dev.holdfast.swarm.core.cluster.SwarmState;
 import dev.holdfast.vrrp.fsm.TimerMath;
@@ -33,8 +33,8 @@ public record AddressForecast(List<String> addresses, List<String> holders, long
     /** The priority of an address owner, which tracker weights do not change. */
     private static final int OWNER_PRIORITY = 255;
 
-    static AddressForecast of(SharedAddresses shared, LostNames loss, boolean losesQuorum) {
-        if (shared.addresses().stream().allMatch(loss::hasNetworkOf)) {
+    static AddressForecast of(AddressGroup shared, SimulatedLoss loss, boolean losesQuorum) {
+        if (shared.addresses().stream().allMatch(loss::isOnLostNetwork)) {
             return heldBy(shared, List.of(), "no client can reach it, because its network is down.");
         }
         List<Member> eligible = shared.members().stream()
@@ -43,7 +43,8 @@ public record AddressForecast(List<String> addresses, List<String> holders, long
         // An instance that survives the loss of its interface receives no advertisements, and so becomes MASTER.
         List<String> masters = eligible.stream()
                 .filter(member -> member.instance().state() == VrrpState.MASTER
-                        || loss.hasInterface(member.agent(), member.instance().interfaceName()))
+                        || loss.isInterfaceLost(
+                                member.agent(), member.instance().interfaceName()))
                 .map(Member::host)
                 .toList();
         if (masters.size() > 1) {
@@ -52,8 +53,8 @@ public record AddressForecast(List<String> addresses, List<String> holders, long
                     masters,
                     String.join(" and ", masters) + " hold it at once, because they can't hear each other.");
         }
-        Optional<String> externalMaster = shared.heardMaster()
-                .filter(master -> shared.in(VrrpState.MASTER).isEmpty() && !loss.has(master));
+        Optional<String> externalMaster = shared.advertisingMaster()
+                .filter(master -> shared.membersIn(VrrpState.MASTER).isEmpty() && !loss.isLost(master));
         if (externalMaster.isPresent()) {
             return heldBy(shared, List.of(externalMaster.get()), "stays on " + externalMaster.get() + ".");
         }
@@ -75,11 +76,11 @@ public record AddressForecast(List<String> addresses, List<String> holders, long
         return failover(shared, candidates, loss);
     }
 
-    private static AddressForecast heldBy(SharedAddresses shared, List<String> holders, String outcome) {
-        return new AddressForecast(shared.addresses(), holders, 0, shared.text() + ": " + outcome);
+    private static AddressForecast heldBy(AddressGroup shared, List<String> holders, String outcome) {
+        return new AddressForecast(shared.addresses(), holders, 0, shared.describe() + ": " + outcome);
     }
 
-    private static AddressForecast failover(SharedAddresses shared, List<Member> candidates, LostNames loss) {
+    private static AddressForecast failover(AddressGroup shared, List<Member> candidates, SimulatedLoss loss) {
         Member next = candidates.getFirst();
         String tiedHosts = candidates.stream()
                 .filter(member -> priorityAfterLoss(member, loss) == priorityAfterLoss(next, loss))
@@ -88,12 +89,12 @@ public record AddressForecast(List<String> addresses, List<String> holders, long
         long millis = masterDownMillis(next, priorityAfterLoss(next, loss), shared);
         double secondsRoundedUp = Math.ceil(millis / 100.0) / 10;
         String text = String.format(
-                Locale.ROOT, "%s: moves to %s within %.1f s.", shared.text(), tiedHosts, secondsRoundedUp);
+                Locale.ROOT, "%s: moves to %s within %.1f s.", shared.describe(), tiedHosts, secondsRoundedUp);
         return new AddressForecast(shared.addresses(), List.of(next.host()), millis, text);
     }
 
     /** Returns the members that would try to become MASTER, highest priority first. */
-    private static List<Member> findCandidates(List<Member> eligible, LostNames loss) {
+    private static List<Member> findCandidates(List<Member> eligible, SimulatedLoss loss) {
         Optional<Member> master = eligible.stream()
                 .filter(member -> member.instance().state() == VrrpState.MASTER)
                 .findFirst();
@@ -103,7 +104,7 @@ public record AddressForecast(List<String> addresses, List<String> holders, long
                 .toList();
     }
 
-    private static Optional<String> findHostThatRecovers(SharedAddresses shared, LostNames loss) {
+    private static Optional<String> findHostThatRecovers(AddressGroup shared, SimulatedLoss loss) {
         return shared.members().stream()
                 .filter(member -> recoversWithoutLeader(member, loss))
                 .max(Comparator.comparingInt(member -> priorityAfterLoss(member, loss)))
@@ -114,14 +115,14 @@ public record AddressForecast(List<String> addresses, List<String> holders, long
      * Returns whether the loss would make the BACKUP preempt the MASTER. A BACKUP that already has the higher
      * priority is deliberately not preempting, for example after a hand-over.
      */
-    private static boolean preempts(Member backup, Member master, LostNames loss) {
+    private static boolean preempts(Member backup, Member master, SimulatedLoss loss) {
         return backup.instance().preempt()
                 && backup.priority() <= master.priority()
                 && priorityAfterLoss(backup, loss) > priorityAfterLoss(master, loss);
     }
 
-    private static boolean canHold(Member member, LostNames loss) {
-        return !loss.has(member.host())
+    private static boolean canHold(Member member, SimulatedLoss loss) {
+        return !loss.isLost(member.host())
                 && (member.instance().state() == VrrpState.MASTER
                         || member.instance().state() == VrrpState.BACKUP)
                 && syncGroup(member).noneMatch(instance -> losesInterface(instance, loss));
@@ -131,7 +132,7 @@ public record AddressForecast(List<String> addresses, List<String> holders, long
      * Returns whether the member would leave FAULT once the Swarm has no leader. {@code track.swarm} then ignores a
      * closed port and a drained node, so that some host can become MASTER and heal the Swarm.
      */
-    private static boolean recoversWithoutLeader(Member member, LostNames loss) {
+    private static boolean recoversWithoutLeader(Member member, SimulatedLoss loss) {
         boolean onlySwarmTrackerFails = member.instance().faults().size() == 1
                 && member.instance().trackers().stream()
                         .anyMatch(tracker -> tracker.fault() && tracker.kind() == TrackerKind.SWARM);
@@ -139,16 +140,17 @@ public record AddressForecast(List<String> addresses, List<String> holders, long
                 .swarm()
                 .filter(swarm -> swarm.state() == SwarmState.HAS_LEADER)
                 .isPresent();
-        return !loss.has(member.host())
+        return !loss.isLost(member.host())
                 && onlySwarmTrackerFails
                 && isWorkingManager
                 && syncGroup(member).noneMatch(instance -> losesInterface(instance, loss));
     }
 
     /** Returns whether a lost interface would put the member into FAULT, as a tracker with weight 0 does. */
-    private static boolean losesInterface(Member member, LostNames loss) {
+    private static boolean losesInterface(Member member, SimulatedLoss loss) {
         return (member.instance().trackInterface()
-                        && loss.hasInterface(member.agent(), member.instance().interfaceName()))
+                        && loss.isInterfaceLost(
+                                member.agent(), member.instance().interfaceName()))
                 || lostWeights(member, loss).anyMatch(weight -> weight == 0);
     }
 
@@ -157,7 +159,7 @@ public record AddressForecast(List<String> addresses, List<String> holders, long
         Set<String> names = new HashSet<>(Set.of(member.instance().name()));
         Stream.ofNullable(member.agent().status())
                 .flatMap(host -> host.groups().stream())
-                .map(HostReport.Group::members)
+                .map(HostReport.SyncGroup::members)
                 .filter(group -> group.contains(member.instance().name()))
                 .forEach(names::addAll);
         return member.agent().instances().stream()
@@ -165,7 +167,7 @@ public record AddressForecast(List<String> addresses, List<String> holders, long
                 .map(instance -> new Member(member.agent(), instance));
     }
 
-    private static int priorityAfterLoss(Member member, LostNames loss) {
+    private static int priorityAfterLoss(Member member, SimulatedLoss loss) {
         if (member.priority() == OWNER_PRIORITY) {
             return OWNER_PRIORITY;
         }
@@ -174,11 +176,11 @@ public record AddressForecast(List<String> addresses, List<String> holders, long
     }
 
     /** Returns the weights of the tracked interfaces that would go down. */
-    private static IntStream lostWeights(Member member, LostNames loss) {
+    private static IntStream lostWeights(Member member, SimulatedLoss loss) {
         return member.instance().trackers().stream()
                 .filter(tracker -> tracker.kind() == TrackerKind.INTERFACE
                         && tracker.state() == RiseFall.State.UP
-                        && loss.hasInterface(member.agent(), tracker.name()))
+                        && loss.isInterfaceLost(member.agent(), tracker.name()))
                 .mapToInt(tracker -> tracker.weight());
     }
 
@@ -186,8 +188,8 @@ public record AddressForecast(List<String> addresses, List<String> holders, long
      * Returns the BACKUP's master-down interval, which is based on the MASTER's advert interval (RFC 9568, section
      * 6.1).
      */
-    private static long masterDownMillis(Member backup, int priority, SharedAddresses shared) {
-        Member master = shared.in(VrrpState.MASTER).stream().findFirst().orElse(backup);
+    private static long masterDownMillis(Member backup, int priority, AddressGroup shared) {
+        Member master = shared.membersIn(VrrpState.MASTER).stream().findFirst().orElse(backup);
         long interval = TimeUnit.MILLISECONDS.toNanos(master.instance().advertIntervalMillis());
         VrrpVersion version = backup.instance().version() == 2 ? VrrpVersion.V2 : VrrpVersion.V3;
         return TimeUnit.NANOSECONDS.toMillis(

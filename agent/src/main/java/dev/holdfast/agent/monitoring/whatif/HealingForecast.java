@@ -1,7 +1,7 @@
 package dev.holdfast.agent.monitoring.whatif;
 
-import dev.holdfast.agent.runtime.text.Layout;
-import dev.holdfast.swarm.core.peer.Loss;
+import dev.holdfast.agent.runtime.text.TextFormat;
+import dev.holdfast.swarm.core.peer.HypotheticalLoss;
 import dev.holdfast.swarm.core.peer.PeerReply;
 import dev.holdfast.swarm.core.peer.PeerRequest;
 import dev.holdfast.swarm.core.plan.Action;
@@ -21,12 +21,12 @@ import java.util.function.BiFunction;
 public record HealingForecast(String host, String plan, String reason, long afterSeconds, String text) {
 
     /** Asks each host that is MASTER after the loss, and the host that it would ask to heal. */
-    static HealingForecast of(Loss loss, BiFunction<String, PeerRequest, PeerReply> agents) {
+    static HealingForecast of(HypotheticalLoss loss, BiFunction<String, PeerRequest, PeerReply> agents) {
         return loss.masters().stream()
                 .sorted()
                 .map(master -> {
                     PeerReply reply = agents.apply(master, new PeerRequest.WhatIf(loss, true, null));
-                    String asked = reply instanceof PeerReply.Forecast forecast ? forecast.asks() : null;
+                    String asked = reply instanceof PeerReply.Forecast forecast ? forecast.delegate() : null;
                     return asked == null
                             ? of(master, reply)
                             : of(
@@ -53,12 +53,12 @@ public record HealingForecast(String host, String plan, String reason, long afte
                     "unknown",
                     "",
                     0,
-                    "It is up to " + host + ", which gives no forecast: " + reply.objection() + ".");
+                    "It is up to " + host + ", which gives no forecast: " + reply.describeFailure() + ".");
         }
         String why = it.explanation() + " [" + it.reason().label() + "].";
-        String text = switch (it.kind()) {
+        String text = switch (it.verdict()) {
             case FORCE ->
-                host + " heals it " + Layout.span(it.afterSeconds())
+                host + " heals it " + TextFormat.roughDuration(it.afterSeconds())
                         + " after the loss, or as soon as Docker has noticed it."
                         + (it.delay() == null
                                 ? ""
@@ -69,7 +69,7 @@ public record HealingForecast(String host, String plan, String reason, long afte
             case REFUSE, NOTHING_TO_DO -> host + " does not heal it: " + why;
             case UNKNOWN -> host + " can't tell yet whether it heals it: " + why;
         };
-        return new HealingForecast(host, it.kind().label(), it.reason().label(), it.afterSeconds(), text);
+        return new HealingForecast(host, it.verdict().label(), it.reason().label(), it.afterSeconds(), text);
     }
 
     boolean heals() {

@@ -21,16 +21,17 @@ public record ServiceForecast(String name, String outcome, String text) {
      * @param keepsQuorum whether the Swarm goes on without healing
      * @param healed whether healing gives it a leader again
      */
-    static List<ServiceForecast> of(Placements now, LostNames loss, boolean keepsQuorum, boolean healed) {
+    static List<ServiceForecast> of(Placements now, SimulatedLoss loss, boolean keepsQuorum, boolean healed) {
         List<Placements.Node> nodes =
-                now.nodes().stream().filter(node -> !loss.has(node.id())).toList();
+                now.nodes().stream().filter(node -> !loss.isLost(node.id())).toList();
         List<ServiceForecast> forecasts = new ArrayList<>();
         Placements after = now;
         for (Placements.Service service : now.services()) {
             String name = service.spec().name();
             int tasks = service.nodeIds().size();
-            long left =
-                    service.nodeIds().stream().filter(node -> !loss.has(node)).count();
+            long left = service.nodeIds().stream()
+                    .filter(node -> !loss.isLost(node))
+                    .count();
             if (left > 0 || tasks == 0) {
                 if (left < tasks) {
                     forecasts.add(new ServiceForecast(
@@ -41,7 +42,7 @@ public record ServiceForecast(String name, String outcome, String text) {
             Set<String> needs = new TreeSet<>();
             List<Placements.Node> fitting = new ArrayList<>();
             for (Placements.Node node : nodes) {
-                after.obstacle(service, node).ifPresentOrElse(needs::add, () -> fitting.add(node));
+                after.findUnmetRequirement(service, node).ifPresentOrElse(needs::add, () -> fitting.add(node));
             }
             if (service.spec().oneShot()) {
                 forecasts.add(new ServiceForecast(
@@ -52,7 +53,7 @@ public record ServiceForecast(String name, String outcome, String text) {
                         "no-place",
                         name + " stops and has no place to run"
                                 + (needs.isEmpty() ? "." : ". It needs " + String.join("; ", needs) + ".")));
-            } else if (healed && service.spec().mayLeaveData()) {
+            } else if (healed && service.spec().canMoveAwayFromData()) {
                 forecasts.add(new ServiceForecast(
                         name, "waits", name + " stops and waits for its host, which has its data."));
             } else if (keepsQuorum || healed) {
@@ -61,7 +62,7 @@ public record ServiceForecast(String name, String outcome, String text) {
                         name,
                         "moves",
                         name + " stops, and starts on another node"
-                                + (service.spec().mayLeaveData() ? " without its data" : "")
+                                + (service.spec().canMoveAwayFromData() ? " without its data" : "")
                                 + (keepsQuorum ? "." : " after healing.")));
             } else {
                 forecasts.add(

@@ -17,15 +17,18 @@ import java.util.List;
  */
 public record SwarmForecast(boolean keepsQuorum, int managers, int left, String text) {
 
-    static SwarmForecast of(List<Manager> managers, LostNames loss) {
-        List<Manager> reachable =
-                managers.stream().filter(manager -> isReached(manager, loss)).toList();
-        boolean anySurvives = managers.stream().anyMatch(manager -> manager.isReached() && !loss.has(manager.id()));
+    static SwarmForecast of(List<Manager> managers, SimulatedLoss loss) {
+        List<Manager> reachable = managers.stream()
+                .filter(manager -> isReachableAfter(manager, loss))
+                .toList();
+        boolean anySurvives =
+                managers.stream().anyMatch(manager -> manager.isReachable() && !loss.isLost(manager.id()));
         // A manager without a network still reaches itself.
         int count = Math.max(reachable.size(), anySurvives ? 1 : 0);
         Quorum quorum = new Quorum(managers.size(), count);
-        String numbers = "Reachable managers: %d of %d; needed: %d.".formatted(count, managers.size(), quorum.needed());
-        if (!quorum.holds()) {
+        String numbers =
+                "Reachable managers: %d of %d; needed: %d.".formatted(count, managers.size(), quorum.requiredVotes());
+        if (!quorum.hasMajority()) {
             return new SwarmForecast(false, managers.size(), count, "The Swarm loses its quorum. " + numbers);
         }
         boolean needsElection = managers.size() > 1 && reachable.stream().noneMatch(Manager::leader);
@@ -40,19 +43,19 @@ public record SwarmForecast(boolean keepsQuorum, int managers, int left, String 
     /**
      * Returns the managers as listed by the first agent whose Swarm has a leader, or an empty list if there is none.
      */
-    static List<Manager> managers(ClusterReport cluster) {
+    static List<Manager> findManagers(ClusterReport cluster) {
         return cluster.agents().stream()
                 .flatMap(agent -> agent.swarm().stream())
                 .filter(swarm -> swarm.state() == SwarmState.HAS_LEADER)
                 .limit(1)
                 .flatMap(swarm -> swarm.managers().stream())
-                .map(SwarmReport.Voter::toManager)
+                .map(SwarmReport.ManagerStatus::toManager)
                 .toList();
     }
 
     /** Returns whether other hosts could still reach the manager after the loss. */
-    static boolean isReached(Manager manager, LostNames loss) {
-        return manager.isReached() && !loss.has(manager.id()) && !loss.hasNetworkOf(address(manager));
+    static boolean isReachableAfter(Manager manager, SimulatedLoss loss) {
+        return manager.isReachable() && !loss.isLost(manager.id()) && !loss.isOnLostNetwork(address(manager));
     }
 
     static String address(Manager manager) {

@@ -1,8 +1,8 @@
 package dev.holdfast.agent.monitoring.whatif;
 
 import com.fasterxml.jackson.annotation.JsonInclude;
+import dev.holdfast.agent.monitoring.status.AddressGroup;
 import dev.holdfast.agent.monitoring.status.ClusterReport;
-import dev.holdfast.agent.monitoring.status.SharedAddresses;
 import dev.holdfast.config.TrackerKind;
 import dev.holdfast.swarm.core.cluster.Manager;
 import dev.holdfast.swarm.core.cluster.Placements;
@@ -44,11 +44,12 @@ public record WhatIf(
             ClusterReport cluster,
             @Nullable Placements placements,
             BiFunction<String, PeerRequest, PeerReply> agents) {
-        List<Manager> managers = SwarmForecast.managers(cluster);
-        LostNames loss = new LostNames(lost, cluster, managers, placements == null ? List.of() : placements.nodes());
+        List<Manager> managers = SwarmForecast.findManagers(cluster);
+        SimulatedLoss loss =
+                new SimulatedLoss(lost, cluster, managers, placements == null ? List.of() : placements.nodes());
         SwarmForecast swarm = managers.isEmpty() ? null : SwarmForecast.of(managers, loss);
         boolean losesQuorum = swarm != null && !swarm.keepsQuorum();
-        List<AddressForecast> addresses = SharedAddresses.of(cluster.agents()).stream()
+        List<AddressForecast> addresses = AddressGroup.of(cluster.agents()).stream()
                 .map(shared -> AddressForecast.of(shared, loss, losesQuorum))
                 .toList();
         Set<String> masters = cluster.agents().stream()
@@ -60,7 +61,7 @@ public record WhatIf(
         List<ServiceForecast> services = null;
         if (swarm != null && placements != null) {
             placements.nodes().stream()
-                    .filter(node -> !losesQuorum && loss.hasNetworkOf(node.address()))
+                    .filter(node -> !losesQuorum && loss.isOnLostNetwork(node.address()))
                     .filter(node ->
                             managers.stream().noneMatch(manager -> manager.id().equals(node.id())))
                     .forEach(node -> loss.addNode(node.id()));
@@ -98,7 +99,7 @@ public record WhatIf(
 
     /** What the forecast can't know, and what to mend before a loss. */
     private static Set<String> notesOn(
-            ClusterReport cluster, LostNames loss, List<Manager> managers, @Nullable Placements placements) {
+            ClusterReport cluster, SimulatedLoss loss, List<Manager> managers, @Nullable Placements placements) {
         Set<String> notes = new LinkedHashSet<>();
         Set<String> hosts = new HashSet<>();
         for (ClusterReport.Agent agent : cluster.agents()) {
@@ -107,7 +108,7 @@ public record WhatIf(
                 notes.add("Several hosts are called " + host
                         + ", so this forecast may be wrong. Give each its own holdfast.node.");
             }
-            if (agent.status() == null && !loss.has(host)) {
+            if (agent.status() == null && !loss.isLost(host)) {
                 notes.add(host + " is not responding, so it does not count as a host that can take an address.");
             }
             if (managers.isEmpty()
@@ -120,7 +121,7 @@ public record WhatIf(
                 notes.add("This assumes that tracked scripts and checks keep their results.");
             }
         }
-        if (managers.stream().anyMatch(manager -> loss.hasNetworkOf(SwarmForecast.address(manager)))) {
+        if (managers.stream().anyMatch(manager -> loss.isOnLostNetwork(SwarmForecast.address(manager)))) {
             notes.add("Tasks on different nodes can't reach each other without the Swarm's network.");
         }
         if (placements == null && !managers.isEmpty()) {

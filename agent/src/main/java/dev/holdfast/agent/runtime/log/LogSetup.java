@@ -37,7 +37,6 @@ public final class LogSetup extends ContextAwareBase implements Configurator {
     static final int QUEUE_CAPACITY = 4096;
     private static final AtomicLong DROPPED = new AtomicLong();
 
-
     /** The settings in use. {@code modified} is the {@link java.io.File#lastModified} of the user's logback.xml. */
     private record Applied(LogFormat format, long modified) {}
 
@@ -69,7 +68,7 @@ public final class LogSetup extends ContextAwareBase implements Configurator {
         if (Files.isRegularFile(xml)) {
             error = configureFromXml(context, xml);
             if (error.isEmpty()) {
-                protect(context);
+                installSafeguards(context);
                 return;
             }
         }
@@ -105,7 +104,7 @@ public final class LogSetup extends ContextAwareBase implements Configurator {
                 switch (format) {
                     case JSON -> LogEncoders.json(context);
                     case TEXT ->
-                        journalReads(System.getenv("JOURNAL_STREAM"))
+                        isStderrJournal(System.getenv("JOURNAL_STREAM"))
                                 ? LogEncoders.journal(context)
                                 : LogEncoders.text(context);
                 });
@@ -114,11 +113,11 @@ public final class LogSetup extends ContextAwareBase implements Configurator {
         root.setLevel(Level.WARN);
         root.addAppender(stderr);
         context.getLogger("dev.holdfast").setLevel(Level.toLevel(System.getenv("HOLDFAST_LOG"), Level.INFO));
-        protect(context);
+        installSafeguards(context);
     }
 
     /** Wraps each appender in a queue, adds the rate limit, and mutes the loggers that would print secrets. */
-    static void protect(LoggerContext context) {
+    static void installSafeguards(LoggerContext context) {
         IdentityHashMap<Appender<ILoggingEvent>, AsyncAppender> queues = new IdentityHashMap<>();
         // Below WARN, the Docker client logs its HTTP traffic, which includes Swarm join tokens.
         List<String> dockerClient = List.of("org.apache.hc", "com.github.dockerjava");
@@ -166,7 +165,7 @@ public final class LogSetup extends ContextAwareBase implements Configurator {
     }
 
     /** Returns the number of lines that were dropped because a queue was full. */
-    public static long dropped() {
+    public static long droppedLines() {
         return DROPPED.get();
     }
 
@@ -176,7 +175,7 @@ public final class LogSetup extends ContextAwareBase implements Configurator {
      * @param stream the environment variable {@code JOURNAL_STREAM}: device and inode of the journal stream. Processes
      *     with a different stderr also inherit it
      */
-    public static boolean journalReads(@Nullable String stream) {
+    public static boolean isStderrJournal(@Nullable String stream) {
         Path stderr = Path.of("/proc/self/fd/2");
         try {
             return stream != null

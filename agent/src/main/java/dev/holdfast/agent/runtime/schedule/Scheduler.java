@@ -10,7 +10,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Runs periodic tasks. A task that throws is logged, reported by {@link #failing}, and run again. Each task has its own
+ * Runs periodic tasks. A task that throws is logged, reported by {@link #failingTasks}, and run again. Each task has its own
  * virtual thread, so one that blocks delays no other.
  */
 public final class Scheduler implements AutoCloseable {
@@ -36,7 +36,7 @@ public final class Scheduler implements AutoCloseable {
     }
 
     /** Returns the names of the tasks whose last run threw. */
-    public List<String> failing() {
+    public List<String> failingTasks() {
         return jobs.stream()
                 .filter(job -> job.failing)
                 .map(job -> job.thread.getName())

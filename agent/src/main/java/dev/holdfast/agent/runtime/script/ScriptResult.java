@@ -6,7 +6,7 @@ import java.util.List;
 /** The outcome of running a script with {@link ScriptRunner}. */
 public sealed interface ScriptResult {
     /** Returns whether the script exited with status 0. */
-    default boolean success() {
+    default boolean isSuccess() {
         return false;
     }
 
@@ -14,13 +14,15 @@ public sealed interface ScriptResult {
     String describe();
 
     /** Returns the last lines of the script's stderr, sanitized and truncated by {@link StderrTail}. */
-    default List<String> errors() {
+    default List<String> stderrLines() {
         return List.of();
     }
 
     /** Returns a description for the log, which includes the last line of a failed script's stderr. */
-    default String explain() {
-        return success() || errors().isEmpty() ? describe() : describe() + ": " + errors().getLast();
+    default String describeWithStderr() {
+        return isSuccess() || stderrLines().isEmpty()
+                ? describe()
+                : describe() + ": " + stderrLines().getLast();
     }
 
     /**
@@ -28,9 +30,9 @@ public sealed interface ScriptResult {
      *
      * @param status the exit status, or 128 + N if signal N killed the script
      */
-    record Exited(int status, List<String> errors) implements ScriptResult {
+    record Exited(int status, List<String> stderrLines) implements ScriptResult {
         @Override
-        public boolean success() {
+        public boolean isSuccess() {
             return status == 0;
         }
 
@@ -45,10 +47,10 @@ public sealed interface ScriptResult {
     }
 
     /** The script and its children were killed at the timeout. */
-    record TimedOut(Duration limit, List<String> errors) implements ScriptResult {
+    record TimedOut(Duration timeout, List<String> stderrLines) implements ScriptResult {
         @Override
         public String describe() {
-            return "killed after " + limit.toMillis() + " ms";
+            return "killed after " + timeout.toMillis() + " ms";
         }
     }
 

@@ -1,9 +1,9 @@
 package dev.holdfast.agent.runtime.script;
 
 import dev.holdfast.config.Command;
-import dev.holdfast.config.ScriptReview;
-import dev.holdfast.config.UnsafeScriptPath.ScriptWritePolicy;
+import dev.holdfast.config.ScriptAnalysis;
 import dev.holdfast.config.UnsafeScriptPath;
+import dev.holdfast.config.UnsafeScriptPath.ScriptWritePolicy;
 import dev.holdfast.config.user.NameService;
 import dev.holdfast.config.user.User;
 import dev.holdfast.vrrp.engine.ffi.Libc;
@@ -101,8 +101,8 @@ public final class ScriptRunner {
         Process process;
         StderrTail stderr;
         try {
-            List<String> argv =
-                    preparation.get(Math.max(timeout.toNanos(), MIN_PREPARATION_TIMEOUT.toNanos()), TimeUnit.NANOSECONDS);
+            List<String> argv = preparation.get(
+                    Math.max(timeout.toNanos(), MIN_PREPARATION_TIMEOUT.toNanos()), TimeUnit.NANOSECONDS);
             stderr = new StderrTail();
             try (stderr) {
                 process = start(argv, input, stderr.sink());
@@ -157,16 +157,16 @@ public final class ScriptRunner {
             throws IOException, UnsafeException {
         // Review the script at each run, because it can change without a reload.
         Optional<String> force =
-                mayForce ? Optional.empty() : ScriptReview.of(command).force();
+                mayForce ? Optional.empty() : ScriptAnalysis.of(command).findForce();
         if (force.isPresent()) {
             throw new UnsafeException("not run: " + force.get()
                     + " forces a new Swarm cluster, and Holdfast heals the Swarm itself [script-not-run]");
         }
         User runAs = resolveUser(user);
         if (runAs.isRoot() && writers != ScriptWritePolicy.EVERYBODY) {
-            UnsafeScriptPath unsafe = UnsafeScriptPath.of(command).orElse(null);
-            if (unsafe != null && !writers.accept(unsafe.who())) {
-                throw new UnsafeException("not run as root: " + unsafe.text() + "; " + unsafe.remedy());
+            UnsafeScriptPath unsafe = UnsafeScriptPath.find(command).orElse(null);
+            if (unsafe != null && !writers.permits(unsafe.writers())) {
+                throw new UnsafeException("not run as root: " + unsafe.description() + "; " + unsafe.remedy());
             }
         }
         return commandLine(command, runAs, findTool("setsid"));

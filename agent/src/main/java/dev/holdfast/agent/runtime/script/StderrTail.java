@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class StderrTail implements AutoCloseable {
     /** How many characters of a line are kept. */
-    static final int LONGEST_LINE = 200;
+    static final int MAX_LINE_LENGTH = 200;
 
     private static final int TAIL_BYTES = 2048;
 
@@ -108,7 +108,7 @@ final class StderrTail implements AutoCloseable {
                 .lines()
                 .map(line -> UNPRINTABLE.matcher(line).replaceAll(" ").strip())
                 .filter(line -> !line.isEmpty())
-                .map(line -> line.length() <= LONGEST_LINE ? line : line.substring(0, LONGEST_LINE - 3) + "...")
+                .map(line -> line.length() <= MAX_LINE_LENGTH ? line : line.substring(0, MAX_LINE_LENGTH - 3) + "...")
                 .toList();
     }
 }

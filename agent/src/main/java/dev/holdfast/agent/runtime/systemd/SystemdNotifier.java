@@ -60,34 +60,34 @@ public final class SystemdNotifier {
         return socket.isPresent();
     }
 
-    /** Returns how long the service manager waits for {@link #alive} before it restarts the agent, if at all. */
-    public Optional<Duration> watchdog() {
+    /** Returns how long the service manager waits for {@link #sendKeepAlive} before it restarts the agent, if at all. */
+    public Optional<Duration> watchdogTimeout() {
         return watchdogTimeout;
     }
 
     /** Reports that the agent is running its configuration. */
-    public void ready() {
+    public void notifyReady() {
         send("READY=1");
     }
 
-    /** Reports that a reload has begun. {@link #ready} reports its end. */
-    public void reloading() {
+    /** Reports that a reload has begun. {@link #notifyReady} reports its end. */
+    public void notifyReloading() {
         // The JDK's clock is CLOCK_MONOTONIC, as it must be here (Type=notify-reload, systemd.service(5)).
         send("RELOADING=1\nMONOTONIC_USEC=" + System.nanoTime() / 1_000);
     }
 
     /** Reports that the agent is stopping. */
-    public void stopping() {
+    public void notifyStopping() {
         send("STOPPING=1");
     }
 
     /** Resets the service manager's watchdog timer. */
-    public void alive() {
+    public void sendKeepAlive() {
         send("WATCHDOG=1");
     }
 
     /** Sets the line that {@code systemctl status} shows. */
-    public void status(String line) {
+    public void notifyStatus(String line) {
         send("STATUS=" + line.replace('\n', ' '));
     }
 

@@ -27,7 +27,7 @@ public final class SystemdWatchdog implements AutoCloseable {
         this.notifier = notifier;
         this.healthy = healthy;
         this.status = status;
-        this.period = notifier.watchdog()
+        this.period = notifier.watchdogTimeout()
                 .map(timeout -> timeout.dividedBy(KEEP_ALIVES_PER_TIMEOUT))
                 .orElse(PERIOD_WITHOUT_WATCHDOG);
     }
@@ -48,7 +48,7 @@ public final class SystemdWatchdog implements AutoCloseable {
     }
 
     /** Signals that the status may have changed. Never blocks. */
-    public void changed() {
+    public void onStatusChanged() {
         changes.release();
     }
 
@@ -56,8 +56,8 @@ public final class SystemdWatchdog implements AutoCloseable {
      * Reports shutdown and stops checking the event loop. Shutdown has its own time limit, and the watchdog must not
      * interrupt a hand-over.
      */
-    public void stopping() {
-        notifier.stopping();
+    public void onStopping() {
+        notifier.notifyStopping();
         stopping = true;
         changes.release();
     }
@@ -73,8 +73,8 @@ public final class SystemdWatchdog implements AutoCloseable {
         while (!closed) {
             if (System.nanoTime() - nextKeepAlive >= 0) {
                 nextKeepAlive = System.nanoTime() + period.toNanos();
-                if (notifier.watchdog().isPresent() && (stopping || healthy.getAsBoolean())) {
-                    notifier.alive();
+                if (notifier.watchdogTimeout().isPresent() && (stopping || healthy.getAsBoolean())) {
+                    notifier.sendKeepAlive();
                 }
             }
             sendStatusIfChanged();
@@ -92,7 +92,7 @@ public final class SystemdWatchdog implements AutoCloseable {
         String currentStatus = stopping ? "leaving" : status.get();
         if (!currentStatus.equals(lastStatus)) {
             lastStatus = currentStatus;
-            notifier.status(currentStatus);
+            notifier.notifyStatus(currentStatus);
         }
     }
 }

@@ -25,8 +25,8 @@ import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import com.fasterxml.jackson.databind.node.TextNode;
 import com.fasterxml.jackson.datatype.jdk8.Jdk8Module;
-import dev.holdfast.swarm.core.finding.Code;
 import dev.holdfast.swarm.core.finding.Finding;
+import dev.holdfast.swarm.core.finding.FindingCode;
 import dev.holdfast.swarm.core.reason.LabelledEnum;
 import java.io.IOException;
 import java.lang.reflect.RecordComponent;
@@ -65,17 +65,17 @@ public final class JsonCodec {
 
     /** Returns the value as a single line of JSON. */
     public static String write(Object value) {
-        return tree(value).toString();
+        return toTree(value).toString();
     }
 
     /** Returns the value as JSON without sanitizing its strings, for storage in a file. */
-    public static String verbatim(Object value) {
+    public static String writeVerbatim(Object value) {
         return JSON.valueToTree(value).toString();
     }
 
     /** Returns the value as pretty-printed JSON. */
-    public static String indented(Object value) {
-        return tree(value).toPrettyString();
+    public static String writeIndented(Object value) {
+        return toTree(value).toPrettyString();
     }
 
     /** Parses and sanitizes JSON, and binds it to a type. */
@@ -94,30 +94,30 @@ public final class JsonCodec {
 
     /** Parses JSON into a tree with sanitized strings. */
     public static JsonNode parse(String json) throws IOException {
-        return filtered(JSON.readTree(json), Printable::line);
+        return mapStrings(JSON.readTree(json), Printable::line);
     }
 
     /** Converts a value into a tree with sanitized strings. */
-    public static JsonNode tree(Object value) {
-        return filtered(JSON.valueToTree(value), Printable::line);
+    public static JsonNode toTree(Object value) {
+        return mapStrings(JSON.valueToTree(value), Printable::line);
     }
 
     /**
      * Returns a copy of the tree with the filter applied to each key and string. The value of a "remedy" key is only
      * passed through {@link Printable#lines}, because it consists of several lines of instructions.
      */
-    public static JsonNode filtered(JsonNode node, UnaryOperator<String> filter) {
+    public static JsonNode mapStrings(JsonNode node, UnaryOperator<String> filter) {
         return switch (node) {
             case ObjectNode object -> {
                 ObjectNode copy = object.objectNode();
                 object.forEachEntry((name, value) -> copy.set(
-                        filter.apply(name), filtered(value, name.equals("remedy") ? Printable::lines : filter)));
+                        filter.apply(name), mapStrings(value, name.equals("remedy") ? Printable::lines : filter)));
                 yield copy;
             }
             case ArrayNode array ->
                 array.arrayNode()
                         .addAll(array.valueStream()
-                                .map(item -> filtered(item, filter))
+                                .map(item -> mapStrings(item, filter))
                                 .toList());
             case TextNode text -> TextNode.valueOf(filter.apply(text.asText()));
             default -> node;
@@ -133,7 +133,8 @@ public final class JsonCodec {
     }
 
     /** Returns a module that represents a type in JSON by converting it to and from another type. */
-    private static <T, J> SimpleModule convert(Class<T> type, Class<J> jsonType, Function<T, J> toJson, Function<J, T> fromJson) {
+    private static <T, J> SimpleModule convert(
+            Class<T> type, Class<J> jsonType, Function<T, J> toJson, Function<J, T> fromJson) {
         return new SimpleModule(type.getName())
                 .addSerializer(type, new JsonSerializer<T>() {
                     @Override
@@ -174,7 +175,8 @@ public final class JsonCodec {
         }
 
         Finding finding() {
-            return new Finding(Code.of(code), subject, text, remedy.lines().toList(), host, remote, effects);
+            return new Finding(
+                    FindingCode.fromLabel(code), subject, text, remedy.lines().toList(), host, remote, effects);
         }
     }
 

@@ -1,6 +1,6 @@
 package dev.holdfast.agent.api.control;
 
-import static dev.holdfast.agent.Fixtures.read;
+import static dev.holdfast.agent.Fixtures.readOrEmpty;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -23,10 +23,10 @@ class StateFileTest {
     @Test
     void rewritesFileAfterChange() {
         try (StateFile state = new StateFile(folder, content::get)) {
-            await().until(() -> read(folder.resolve("state")).equals("INSTANCE VI_1 INIT 100\n"));
+            await().until(() -> readOrEmpty(folder.resolve("state")).equals("INSTANCE VI_1 INIT 100\n"));
             content.set("INSTANCE VI_1 MASTER 100\n");
-            state.changed();
-            await().until(() -> read(folder.resolve("state")).equals("INSTANCE VI_1 MASTER 100\n"));
+            state.markChanged();
+            await().until(() -> readOrEmpty(folder.resolve("state")).equals("INSTANCE VI_1 MASTER 100\n"));
         }
     }
 
@@ -34,9 +34,9 @@ class StateFileTest {
     void writesPendingChangeOnClose() {
         StateFile state = new StateFile(folder, content::get);
         content.set("last\n");
-        state.changed();
+        state.markChanged();
         state.close();
-        assertThat(read(folder.resolve("state"))).isEqualTo("last\n");
+        assertThat(readOrEmpty(folder.resolve("state"))).isEqualTo("last\n");
     }
 
     @Test
@@ -49,12 +49,12 @@ class StateFileTest {
             return content.get();
         };
         try (StateFile state = new StateFile(folder, counted, Duration.ofMillis(50))) {
-            state.changed();
+            state.markChanged();
             await().until(() -> attempts.get() > 1);
             Files.delete(folder.resolve("state/in-the-way"));
             Files.delete(folder.resolve("state"));
             await().until(() -> Files.isRegularFile(folder.resolve("state")));
-            assertThat(read(folder.resolve("state"))).isEqualTo("INSTANCE VI_1 INIT 100\n");
+            assertThat(readOrEmpty(folder.resolve("state"))).isEqualTo("INSTANCE VI_1 INIT 100\n");
         }
     }
 }

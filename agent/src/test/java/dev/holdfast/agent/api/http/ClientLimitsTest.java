@@ -23,7 +23,7 @@ import org.junit.jupiter.api.Timeout;
 /** Tests the memory limit for pending responses, with real sockets whose clients never read. */
 @Timeout(30)
 class ClientLimitsTest {
-    private static final int QUARTER_OF_LIMIT = (int) (ClientLimits.MAX_BYTES / 4);
+    private static final int QUARTER_OF_LIMIT = (int) (ClientLimits.MAX_UNREAD_BYTES / 4);
 
     private final AtomicInteger disconnects = new AtomicInteger();
     private final ClientLimits limits = new ClientLimits(_ -> disconnects.incrementAndGet());

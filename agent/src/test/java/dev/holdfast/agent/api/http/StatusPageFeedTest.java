@@ -1,5 +1,8 @@
 package dev.holdfast.agent.api.http;
 
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
@@ -19,8 +22,6 @@ import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
-import static org.assertj.core.api.Assertions.assertThat;
-import static org.awaitility.Awaitility.await;
 
 /** Tests when the status page's feed polls and publishes, with a real scheduler and a fake source. */
 @Timeout(60)
@@ -34,12 +35,12 @@ class StatusPageFeedTest {
     /** Simulates this host, "a", and one peer, "b". A test can make either of them fail or hang. */
     private static final class FakeSource implements StatusSource {
         private final AtomicInteger adverts = new AtomicInteger();
-        private final AtomicInteger asked = new AtomicInteger();
-        private final CountDownLatch gate = new CountDownLatch(1);
+        private final AtomicInteger peerPolls = new AtomicInteger();
+        private final CountDownLatch releasePeer = new CountDownLatch(1);
         private volatile String state = "BACKUP";
-        private volatile boolean wedged;
-        private volatile boolean hung;
-        private volatile String error = "";
+        private volatile boolean eventLoopHangs;
+        private volatile boolean peerHangs;
+        private volatile String peerError = "";
 
         @Override
         public List<Event> history() {
@@ -47,18 +48,25 @@ class StatusPageFeedTest {
         }
 
         @Override
-        public Optional<HostReport> own() {
-            return wedged ? Optional.empty() : Optional.of(status("a", state));
+        public Optional<HostReport> localReport() {
+            return eventLoopHangs ? Optional.empty() : Optional.of(status("a", state));
         }
 
         @Override
-        public List<ClusterReport.Agent> others() throws InterruptedException {
-            asked.incrementAndGet();
-            if (hung) {
-                gate.await();
+        public List<ClusterReport.Agent> peerReports() throws InterruptedException {
+            peerPolls.incrementAndGet();
+            if (peerHangs) {
+                releasePeer.await();
             }
             return List.of(new ClusterReport.Agent(
-                    "10.0.0.2", "", false, error.isEmpty() ? status("b", "BACKUP") : null, 0, error, null, null));
+                    "10.0.0.2",
+                    "",
+                    false,
+                    peerError.isEmpty() ? status("b", "BACKUP") : null,
+                    0,
+                    peerError,
+                    null,
+                    null));
         }
 
         private HostReport status(String node, String state) {
@@ -67,13 +75,13 @@ class StatusPageFeedTest {
                     .addObject()
                     .put("state", state)
                     .put("advertsReceived", adverts.incrementAndGet());
-            return Reports.read(Reports.host(status), HostReport.class);
+            return Reports.read(Reports.withHostDefaults(status), HostReport.class);
         }
     }
 
     @AfterEach
     void close() {
-        source.gate.countDown();
+        source.releasePeer.countDown();
         scheduler.close();
         feed.close();
     }
@@ -84,7 +92,7 @@ class StatusPageFeedTest {
 
     @Test
     void publishesLocalAndPeerReports() throws Exception {
-        JsonNode cluster = read(feed.complete(TIMEOUT));
+        JsonNode cluster = read(feed.awaitComplete(TIMEOUT));
         assertThat(cluster.path("complete").asBoolean()).isTrue();
         assertThat(cluster.at("/agents/0/self").asBoolean()).isTrue();
         assertThat(cluster.at("/agents/0/status/node").asText()).isEqualTo("a");
@@ -93,10 +101,10 @@ class StatusPageFeedTest {
 
     @Test
     void publishesLocalChangeWhilePeerHangs() throws Exception {
-        source.hung = true;
+        source.peerHangs = true;
         Feed.Version first = feed.next(0, TIMEOUT).orElseThrow();
         source.state = "MASTER";
-        feed.changed();
+        feed.refresh();
         JsonNode cluster = read(feed.next(first.number(), TIMEOUT));
         assertThat(cluster.at("/agents/0/status/instances/0/state").asText()).isEqualTo("MASTER");
         assertThat(cluster.path("complete").asBoolean()).isFalse();
@@ -104,7 +112,7 @@ class StatusPageFeedTest {
 
     @Test
     void doesNotPublishWhenOnlyCountersChange() throws Exception {
-        Feed.Version version = feed.complete(TIMEOUT).orElseThrow();
+        Feed.Version version = feed.awaitComplete(TIMEOUT).orElseThrow();
         int advertsBefore = source.adverts.get();
         assertThat(feed.next(version.number(), Duration.ofMillis(2500))).isEmpty();
         assertThat(source.adverts.get()).as("the source is still polled").isGreaterThan(advertsBefore);
@@ -113,10 +121,10 @@ class StatusPageFeedTest {
 
     @Test
     void keepsNameOfPeerThatStopsResponding() throws Exception {
-        feed.complete(TIMEOUT);
-        source.error = "connection refused";
+        feed.awaitComplete(TIMEOUT);
+        source.peerError = "connection refused";
         await().atMost(TIMEOUT).until(() -> {
-            JsonNode other = read(feed.complete(TIMEOUT)).at("/agents/1");
+            JsonNode other = read(feed.awaitComplete(TIMEOUT)).at("/agents/1");
             return other.path("error").asText().equals("connection refused")
                     && other.path("node").asText().equals("b")
                     && other.path("answeredAt").isTextual();
@@ -125,15 +133,15 @@ class StatusPageFeedTest {
 
     @Test
     void reportsUnresponsiveLocalEventLoop() throws Exception {
-        source.wedged = true;
+        source.eventLoopHangs = true;
         assertThat(read(feed.next(0, TIMEOUT)).at("/agents/0/error").asText()).contains("event loop");
     }
 
     @Test
     void pollsOnlyOnDemandAndStopsWaitingWhenClosed() throws Exception {
-        assertThat(source.asked).hasValue(0);
-        feed.complete(TIMEOUT);
-        assertThat(source.asked.get()).isPositive();
+        assertThat(source.peerPolls).hasValue(0);
+        feed.awaitComplete(TIMEOUT);
+        assertThat(source.peerPolls.get()).isPositive();
         feed.close();
         assertThat(feed.next(Long.MAX_VALUE, TIMEOUT)).isEmpty();
     }

@@ -66,7 +66,7 @@ class DoctorChecksTest {
                 carrier,
                 Stream.of(addresses.split(" ", -1)).map(VipAddress::parse).toList());
         Set<IpAddress> virtual = Set.of(IpAddress.parse("10.0.0.70"));
-        assertThat(String.join(" ", labels(InterfaceCheck.card(SPEC, List.of(nic), virtual, CONFIG_FIX))))
+        assertThat(String.join(" ", labels(InterfaceCheck.checkLinkAndPrefix(SPEC, List.of(nic), virtual, CONFIG_FIX))))
                 .isEqualTo(expected);
     }
 
@@ -76,14 +76,15 @@ class DoctorChecksTest {
                 .addresses(List.of(VipAddress.parse("203.0.113.10/32")))
                 .build();
         InterfaceInfo nic = new InterfaceInfo(2, "eth0", true, true, List.of(VipAddress.parse("10.0.0.60/24")));
-        assertThat(InterfaceCheck.card(spec, List.of(nic), Set.of(), CONFIG_FIX))
+        assertThat(InterfaceCheck.checkLinkAndPrefix(spec, List.of(nic), Set.of(), CONFIG_FIX))
                 .isEmpty();
     }
 
     @Test
     void reportsInterfaceThatIsBridgePort() {
-        assertThat(InterfaceCheck.port(SPEC, _ -> Optional.empty(), CONFIG_FIX)).isEmpty();
-        List<Finding> findings = InterfaceCheck.port(
+        assertThat(InterfaceCheck.checkBridgeOrBondPort(SPEC, _ -> Optional.empty(), CONFIG_FIX))
+                .isEmpty();
+        List<Finding> findings = InterfaceCheck.checkBridgeOrBondPort(
                 SPEC, name -> name.equals("eth0") ? Optional.of("br0") : Optional.empty(), CONFIG_FIX);
         assertThat(labels(findings)).containsExactly("interface-is-port");
         assertThat(findings.getFirst().remedy().getFirst()).contains("write br0 as interface of VI_1");
@@ -91,11 +92,11 @@ class DoctorChecksTest {
 
     @Test
     void reportsRouterIdUsedForOtherAddresses() {
-        assertThat(OtherRoutersCheck.adverts(SPEC, List.of(advert("10.0.0.61", 51, 90, "10.0.0.70")), CONFIG_FIX))
+        assertThat(OtherRoutersCheck.checkAdverts(SPEC, List.of(advert("10.0.0.61", 51, 90, "10.0.0.70")), CONFIG_FIX))
                 .isEmpty();
-        assertThat(OtherRoutersCheck.adverts(SPEC, List.of(advert("10.0.0.1", 50, 90, "10.0.0.99")), CONFIG_FIX))
+        assertThat(OtherRoutersCheck.checkAdverts(SPEC, List.of(advert("10.0.0.1", 50, 90, "10.0.0.99")), CONFIG_FIX))
                 .isEmpty();
-        List<Finding> findings = OtherRoutersCheck.adverts(
+        List<Finding> findings = OtherRoutersCheck.checkAdverts(
                 SPEC,
                 List.of(advert("10.0.0.1", 51, 90, "10.0.0.99"), advert("10.0.0.1", 52, 90, "10.0.0.98")),
                 CONFIG_FIX);
@@ -110,10 +111,10 @@ class DoctorChecksTest {
     @Test
     void reportsTwoMastersUnlessOneIsResigning() {
         ObservedAdvert master = advert("10.0.0.61", 51, 90, "10.0.0.70");
-        assertThat(labels(OtherRoutersCheck.adverts(
+        assertThat(labels(OtherRoutersCheck.checkAdverts(
                         SPEC, List.of(master, advert("10.0.0.62", 51, 80, "10.0.0.70")), CONFIG_FIX)))
                 .containsExactly("two-masters");
-        assertThat(OtherRoutersCheck.adverts(
+        assertThat(OtherRoutersCheck.checkAdverts(
                         SPEC, List.of(master, advert("10.0.0.62", 51, 0, "10.0.0.70")), CONFIG_FIX))
                 .isEmpty();
     }
@@ -130,17 +131,18 @@ class DoctorChecksTest {
             """)
     void reportsMissingCapabilities(String hexBits, boolean realTime, String expected) {
         long effective = Long.parseUnsignedLong(hexBits, 16);
-        assertThat(String.join(" ", labels(SystemSettingsCheck.capabilities(effective, realTime))))
+        assertThat(String.join(" ", labels(SystemSettingsCheck.checkCapabilities(effective, realTime))))
                 .isEqualTo(expected);
     }
 
     @Test
     void reportsSysctlThatSuppressesArpReplies() {
         Map<String, String> kernel = Map.of("net.ipv4.conf.all.arp_ignore", "8", "net.ipv4.conf.eth0.arp_ignore", "1");
-        assertThat(SystemSettingsCheck.kernel(SPEC, key -> Optional.ofNullable(kernel.get(key))))
+        assertThat(SystemSettingsCheck.checkSysctls(SPEC, key -> Optional.ofNullable(kernel.get(key))))
                 .extracting(finding -> String.join("\n", finding.remedy()))
                 .containsExactly("sysctl -w net.ipv4.conf.all.arp_ignore=0");
-        assertThat(SystemSettingsCheck.kernel(SPEC, _ -> Optional.of("1"))).isEmpty();
+        assertThat(SystemSettingsCheck.checkSysctls(SPEC, _ -> Optional.of("1")))
+                .isEmpty();
     }
 
     @Test
@@ -148,7 +150,7 @@ class DoctorChecksTest {
         InstanceSpec vlan = InstanceSpec.builder("VI_1", "eth0.100", 51)
                 .addresses(SPEC.addresses())
                 .build();
-        assertThat(SystemSettingsCheck.kernel(vlan, _ -> Optional.of("8")))
+        assertThat(SystemSettingsCheck.checkSysctls(vlan, _ -> Optional.of("8")))
                 .extracting(finding -> String.join("\n", finding.remedy()))
                 .contains("sysctl -w net.ipv4.conf.eth0/100.arp_ignore=0");
     }
@@ -157,22 +159,22 @@ class DoctorChecksTest {
     @ValueSource(strings = {"KeepConfiguration=static", " KeepConfiguration = yes "})
     void reportsNetworkdUnlessItKeepsAddresses(String line) {
         String link = "ADMIN_STATE=configured\nNETWORK_FILE=/etc/systemd/network/10-lan.network\n";
-        assertThat(SystemSettingsCheck.networkd("eth0", link, "[Network]\n" + line + "\n"))
+        assertThat(SystemSettingsCheck.checkNetworkd("eth0", link, "[Network]\n" + line + "\n"))
                 .isEmpty();
-        assertThat(SystemSettingsCheck.networkd("eth0", link, "[Network]\nDHCP=yes\n# " + line + "\n"))
+        assertThat(SystemSettingsCheck.checkNetworkd("eth0", link, "[Network]\nDHCP=yes\n# " + line + "\n"))
                 .extracting(finding -> String.join("\n", finding.remedy()))
                 .containsExactly("mkdir -p /etc/systemd/network/10-lan.network.d && printf"
                         + " '[Network]\\nKeepConfiguration=static\\n' >"
                         + " /etc/systemd/network/10-lan.network.d/holdfast.conf && networkctl reload");
-        assertThat(SystemSettingsCheck.networkd("eth0", "ADMIN_STATE=unmanaged\n", ""))
+        assertThat(SystemSettingsCheck.checkNetworkd("eth0", "ADMIN_STATE=unmanaged\n", ""))
                 .isEmpty();
     }
 
     @Test
     void reportsKeepalivedWithSameRouterId() {
-        assertThat(labels(OtherRoutersCheck.keepalived(SPEC, List.of(Fixtures.spec("other", 51, 1)))))
+        assertThat(labels(OtherRoutersCheck.checkRunningKeepalived(SPEC, List.of(Fixtures.spec("other", 51, 1)))))
                 .containsExactly("keepalived-beside");
-        assertThat(OtherRoutersCheck.keepalived(SPEC, List.of(Fixtures.spec("other", 52, 1))))
+        assertThat(OtherRoutersCheck.checkRunningKeepalived(SPEC, List.of(Fixtures.spec("other", 52, 1))))
                 .isEmpty();
     }
 
@@ -184,7 +186,8 @@ class DoctorChecksTest {
             keepalived --use-file /a.conf,   /a.conf
             """)
     void findsKeepalivedConfigurationInCommandLine(String commandLine, Path expected) {
-        assertThat(HostFacts.configuration(commandLine.replace(' ', '\0'))).isEqualTo(expected);
+        assertThat(HostInspector.parseKeepalivedConfigPath(commandLine.replace(' ', '\0')))
+                .isEqualTo(expected);
     }
 
     @ParameterizedTest

@@ -13,12 +13,13 @@ import org.junit.jupiter.api.Test;
 class FirewallAdviceTest {
     /** Returns the remedy for a lost inbound overlay packet, given the output of each firewall command. */
     private static String remedyFor(Map<String, String> outputs) {
-        RequiredTraffic overlay = RequiredTraffic.udp("packets", RequiredTraffic.OVERLAY_PORT);
+        RequiredTraffic overlay = RequiredTraffic.udp("packets", RequiredTraffic.DEFAULT_OVERLAY_PORT);
         boolean inbound = true;
         boolean droppedBySender = false;
-        FirewallProbes.Lost lost = new FirewallProbes.Lost(overlay, "b", "a", "10.0.0.61", inbound, droppedBySender);
+        FirewallProbes.LostPacket lost =
+                new FirewallProbes.LostPacket(overlay, "b", "a", "10.0.0.61", inbound, droppedBySender);
         FirewallAdvice advice = new FirewallAdvice(command -> outputs.getOrDefault(command, ""));
-        return String.join("\n", advice.problem(lost).remedy());
+        return String.join("\n", advice.toFinding(lost).remedy());
     }
 
     @Test

@@ -67,7 +67,7 @@ class InitConfigFileTest {
         "127.0.0.70,    eth1", // skips loopback
     })
     void choosesInterfaceBySubnetOrDefaultRoute(String vip, String expectedInterface) {
-        assertThat(InitDefaults.card(IpAddress.parse(vip), HOST).map(InterfaceInfo::name))
+        assertThat(InitDefaults.findInterface(IpAddress.parse(vip), HOST).map(InterfaceInfo::name))
                 .contains(expectedInterface);
     }
 
@@ -79,7 +79,7 @@ class InitConfigFileTest {
         "203.0.113.7/32, 203.0.113.7/32"
     })
     void infersMissingPrefixLength(String text, String vip) {
-        assertThat(InitDefaults.vip(text, HOST)).isEqualTo(VipAddress.parse(vip));
+        assertThat(InitDefaults.parseVip(text, HOST)).isEqualTo(VipAddress.parse(vip));
     }
 
     @ParameterizedTest
@@ -92,21 +92,21 @@ class InitConfigFileTest {
             10.0.0.7/99   | prefix length 99
             """)
     void rejectsInvalidVirtualAddress(String text, String expectedMessage) {
-        assertThatThrownBy(() -> InitDefaults.vip(text, HOST))
+        assertThatThrownBy(() -> InitDefaults.parseVip(text, HOST))
                 .isInstanceOf(IllegalArgumentException.class)
                 .hasMessageContaining(expectedMessage);
     }
 
     @Test
     void choosesUnusedRouterId() {
-        assertThat(InitDefaults.virtualRouterId(List.of())).isEqualTo(51);
-        assertThat(InitDefaults.virtualRouterId(List.of(advertWithId(51), advertWithId(52), advertWithId(7))))
+        assertThat(InitDefaults.findUnusedRouterId(List.of())).isEqualTo(51);
+        assertThat(InitDefaults.findUnusedRouterId(List.of(advertWithId(51), advertWithId(52), advertWithId(7))))
                 .isEqualTo(53);
         List<ObservedAdvert> allIdsExcept3 = IntStream.rangeClosed(1, 255)
                 .filter(id -> id != 3)
                 .mapToObj(InitConfigFileTest::advertWithId)
                 .toList();
-        assertThat(InitDefaults.virtualRouterId(allIdsExcept3)).isEqualTo(3);
+        assertThat(InitDefaults.findUnusedRouterId(allIdsExcept3)).isEqualTo(3);
     }
 
     @ParameterizedTest
@@ -117,7 +117,7 @@ class InitConfigFileTest {
             b,a=50,c      | b=100 a=50 c=40
             """)
     void assignsDescendingPriorities(String nodes, String expected) {
-        Map<String, Integer> priorities = InitDefaults.priorities(List.of(nodes.split(",")));
+        Map<String, Integer> priorities = InitDefaults.assignPriorities(List.of(nodes.split(",")));
         assertThat(priorities.entrySet().stream().map(Map.Entry::toString).collect(Collectors.joining(" ")))
                 .isEqualTo(expected);
     }
@@ -126,7 +126,7 @@ class InitConfigFileTest {
     @ValueSource(ints = {10, 11, 60, 254})
     void assignsDistinctPrioritiesToManyNodes(int count) {
         List<String> nodes = IntStream.range(0, count).mapToObj(i -> "n" + i).toList();
-        assertThat(InitDefaults.priorities(nodes).values())
+        assertThat(InitDefaults.assignPriorities(nodes).values())
                 .hasSize(count)
                 .doesNotHaveDuplicates()
                 .allSatisfy(priority -> assertThat(priority).isBetween(1, 254));
@@ -142,7 +142,7 @@ class InitConfigFileTest {
             =5         | is not NAME
             """)
     void rejectsInvalidNodeList(String nodes, String expectedMessage) {
-        assertThatThrownBy(() -> InitDefaults.priorities(List.of(nodes.split(","))))
+        assertThatThrownBy(() -> InitDefaults.assignPriorities(List.of(nodes.split(","))))
                 .isInstanceOf(IllegalArgumentException.class)
                 .hasMessageContaining(expectedMessage);
     }
@@ -160,7 +160,7 @@ class InitConfigFileTest {
                 /* wireless= */ false,
                 /* virtualRouterId= */ 51,
                 ObservedAdvert.Settings.USUAL,
-                InitDefaults.priorities(List.of("cube01", "cube02.example.org")),
+                InitDefaults.assignPriorities(List.of("cube01", "cube02.example.org")),
                 peers,
                 unicast,
                 gateway);
@@ -272,7 +272,7 @@ class InitConfigFileTest {
                 100,
                 Set.of(IpAddress.parse("10.0.0.70"), IpAddress.parse("10.0.0.71"), IpAddress.parse("203.0.113.7")),
                 ObservedAdvert.Settings.USUAL);
-        assertThat(InitDefaults.addresses(VipAddress.parse("10.0.0.70/22"), Optional.of(master), HOST))
+        assertThat(InitDefaults.allVirtualAddresses(VipAddress.parse("10.0.0.70/22"), Optional.of(master), HOST))
                 .containsExactly(
                         VipAddress.parse("10.0.0.70/22"),
                         VipAddress.parse("10.0.0.71/22"),

@@ -1,8 +1,10 @@
 package dev.holdfast.agent.cli.init;
 
+import static org.assertj.core.api.Assertions.assertThat;
+
 import dev.holdfast.agent.cluster.survey.HostSurvey;
-import dev.holdfast.config.HoldfastConfig.PeersConfig;
 import dev.holdfast.config.HoldfastConfig;
+import dev.holdfast.config.HoldfastConfig.PeersConfig;
 import dev.holdfast.config.SharedSettings;
 import dev.holdfast.keepalived.ConfigLoader;
 import dev.holdfast.swarm.core.config.HealMode;
@@ -21,7 +23,6 @@ import java.util.Optional;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
-import static org.assertj.core.api.Assertions.assertThat;
 
 /**
  * Tests the name and settings that {@link JoinPlan} chooses for a host that joins a cluster of two: the
@@ -34,7 +35,7 @@ class JoinPlanTest {
 
     private static Member.Details memberDetails(int priority, String... addresses) {
         List<Integer> routerIds = List.of(7);
-        return new Member.Details(List.of(addresses), PeersConfig.PORT, routerIds, priority, true);
+        return new Member.Details(List.of(addresses), PeersConfig.DEFAULT_PORT, routerIds, priority, true);
     }
 
     private static JoinPlan planForHostAt(String address) {
@@ -51,9 +52,9 @@ class JoinPlanTest {
         "10.0.0.3, b, true, b", // replaces the unreachable member
         "10.9.0.2, b, false, b" // b itself joins again
     })
-    void addsSuffixToTakenNameUnlessChosenExplicitly(String address, String requestedName, boolean explicit, String expectedName)
-            throws Exception {
-        assertThat(planForHostAt(address).name(requestedName, explicit)).isEqualTo(expectedName);
+    void addsSuffixToTakenNameUnlessChosenExplicitly(
+            String address, String requestedName, boolean explicit, String expectedName) throws Exception {
+        assertThat(planForHostAt(address).chooseName(requestedName, explicit)).isEqualTo(expectedName);
     }
 
     @ParameterizedTest
@@ -75,11 +76,13 @@ class JoinPlanTest {
                   }
                 }
                 """);
-        String sharedText = SharedSettings.read(file, ConfigLoader.loadForCheck(file).config()).text();
+        String sharedText = SharedSettings.read(
+                        file, ConfigLoader.loadForCheck(file).config())
+                .toHocon();
         assertThat(sharedText).doesNotContain("/only/on", "node", "10.0.0.1");
 
         HoldfastConfig adapted = planForHostAt("10.0.0.3")
-                .settings(SharedSettings.parse(sharedText), name, Optional.empty(), Optional.empty())
+                .adaptSettings(SharedSettings.parse(sharedText), name, Optional.empty(), Optional.empty())
                 .load();
         InstanceSpec spec = adapted.vrrp().specs().getFirst();
         assertThat(adapted.swarm().heal().mode()).isEqualTo(HealMode.OBSERVE);

@@ -44,8 +44,8 @@ class MembershipTest {
     }
 
     private static void updateNetworkView(Membership membership, Set<String> connected, Set<InetAddress> routers) {
-        membership.round(
-                new Membership.Surroundings("a", connected, routers, Set.of()),
+        membership.updateLocalEntry(
+                new Membership.NetworkView("a", connected, routers, Set.of()),
                 detailsOfHost(1),
                 MemberList.Signing.OFF);
     }
@@ -55,7 +55,7 @@ class MembershipTest {
         MemberList list = startAgent(OLD_TOKEN)
                 .merge(
                         "b",
-                        MemberList.EMPTY.join("b", detailsOfHost(2)).atLeast(MemberList.Signing.REQUIRED),
+                        MemberList.EMPTY.join("b", detailsOfHost(2)).advanceSigningTo(MemberList.Signing.REQUIRED),
                         Set.of());
         assertThat(startAgent(NEW_TOKEN, OLD_TOKEN).list()).isEqualTo(list);
         assertThat(startAgent(NEW_TOKEN).list()).isEqualTo(list);
@@ -66,12 +66,12 @@ class MembershipTest {
     void refusesToSignWhileMemberIsUnreachableOrRouterHasNotJoined() throws ControlException {
         Membership membership = startAgent(OLD_TOKEN);
         membership.merge("b", membership.list().join("b", detailsOfHost(2)), Set.of());
-        assertThatThrownBy(membership::sign).hasMessageStartingWith("host-silent: b");
+        assertThatThrownBy(membership::startSigning).hasMessageStartingWith("host-silent: b");
         updateNetworkView(membership, Set.of("b"), Set.of(THIRD_HOST));
-        assertThatThrownBy(membership::sign).hasMessageStartingWith("not-joined: 10.0.0.3");
+        assertThatThrownBy(membership::startSigning).hasMessageStartingWith("not-joined: 10.0.0.3");
 
         membership.forget("10.0.0.3", Set.of());
-        membership.sign();
+        membership.startSigning();
         assertThat(membership.list().signing()).isEqualTo(MemberList.Signing.STARTED);
     }
 
@@ -115,7 +115,7 @@ class MembershipTest {
                 List.of(new AllowedAddress("10.0.0.3", 7, maxVersion)),
                 List.of(new ClusterSetting(SettingKey.POLICY, "observe", maxVersion, "ghost")));
         Membership duringRotation = startAgent(NEW_TOKEN, OLD_TOKEN);
-        Set<String> bothTokenIds = duringRotation.offer().tokenIds();
+        Set<String> bothTokenIds = duringRotation.toSyncRequest().tokenIds();
         duringRotation.merge("b", forged, bothTokenIds);
         assertThat(duringRotation.renewIfTokenRetired()).isFalse();
         assertThatThrownBy(() -> duringRotation.forget("ghost", Set.of())).hasMessageStartingWith("forged-entry");
@@ -135,7 +135,7 @@ class MembershipTest {
         assertThat(afterRotation.list().signing()).isEqualTo(MemberList.Signing.REQUIRED);
         afterRotation.set(SettingKey.POLICY, "guarded");
         afterRotation.disallow(THIRD_HOST);
-        assertThat(afterRotation.list().allowed()).isEmpty();
+        assertThat(afterRotation.list().allowedAddresses()).isEmpty();
     }
 
     @Test
@@ -143,7 +143,7 @@ class MembershipTest {
         startAgent(OLD_TOKEN).merge("b", MemberList.EMPTY.join("b", detailsOfHost(2)), Set.of());
         Membership membership = startAgent(OLD_TOKEN);
         List<Boolean> announced = new ArrayList<>();
-        membership.onChange(change -> announced.add(change.news()));
+        membership.onChange(change -> announced.add(change.shouldAnnounce()));
 
         membership.merge("b", membership.list().join("c", detailsOfHost(3)), Set.of());
         membership.merge("b", membership.list().join("d", detailsOfHost(4)), Set.of());

@@ -6,7 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.catchThrowableOfType;
 
 import com.tngtech.archunit.core.importer.ClassFileImporter;
-import dev.holdfast.agent.cluster.peers.PeerCodec.UnreadableException;
+import dev.holdfast.agent.cluster.peers.PeerCodec.DecodeException;
 import dev.holdfast.peer.PeerLimits;
 import dev.holdfast.peer.PeerRefusal;
 import dev.holdfast.swarm.core.cluster.Claimant;
@@ -14,16 +14,16 @@ import dev.holdfast.swarm.core.cluster.DataLocation;
 import dev.holdfast.swarm.core.cluster.DroppedChange;
 import dev.holdfast.swarm.core.cluster.Endpoint;
 import dev.holdfast.swarm.core.cluster.Secret;
-import dev.holdfast.swarm.core.cluster.SwarmObjects;
+import dev.holdfast.swarm.core.cluster.SwarmInventory;
 import dev.holdfast.swarm.core.cluster.SwarmState;
+import dev.holdfast.swarm.core.peer.AddressReport;
 import dev.holdfast.swarm.core.peer.AgentReport;
-import dev.holdfast.swarm.core.peer.ForceNews;
+import dev.holdfast.swarm.core.peer.ForceReport;
 import dev.holdfast.swarm.core.peer.ForeignForce;
-import dev.holdfast.swarm.core.peer.Loss;
+import dev.holdfast.swarm.core.peer.HypotheticalLoss;
 import dev.holdfast.swarm.core.peer.PeerReply;
 import dev.holdfast.swarm.core.peer.PeerReply.NodeStatus;
 import dev.holdfast.swarm.core.peer.PeerRequest;
-import dev.holdfast.swarm.core.peer.Serving;
 import dev.holdfast.swarm.core.peer.StateVersion;
 import dev.holdfast.swarm.core.plan.Action;
 import dev.holdfast.swarm.core.reason.Reason;
@@ -58,11 +58,11 @@ class PeerCodecTest {
             false,
             null,
             null,
-            Serving.NONE,
+            AddressReport.EMPTY,
             null,
             null,
             null,
-            ForceNews.NONE,
+            ForceReport.EMPTY,
             0);
 
     static Stream<PeerRequest> requests() {
@@ -77,20 +77,22 @@ class PeerCodecTest {
                         "",
                         "",
                         "",
-                        StateVersion.NONE,
+                        StateVersion.INITIAL,
                         false,
                         null,
                         null,
-                        Serving.NONE,
+                        AddressReport.EMPTY,
                         null,
                         null,
                         null,
-                        ForceNews.NONE,
+                        ForceReport.EMPTY,
                         0)),
                 new PeerRequest.Reach(new Endpoint("fd00::1", 2377)),
                 new PeerRequest.Heal(),
                 new PeerRequest.WhatIf(
-                        new Loss(Set.of("m2"), Set.of("b"), Set.of("gateway"), Set.of(), Set.of("a")), false, "a"),
+                        new HypotheticalLoss(Set.of("m2"), Set.of("b"), Set.of("gateway"), Set.of(), Set.of("a")),
+                        false,
+                        "a"),
                 new PeerRequest.Standing("node"),
                 new PeerRequest.Readmit("node", "proof"),
                 new PeerRequest.Inventory(),
@@ -105,29 +107,29 @@ class PeerCodecTest {
                 new PeerReply.Done("no leader"),
                 new PeerReply.Standing("cluster", new NodeStatus(NodeStatus.Kind.LIMBO, false)),
                 new PeerReply.Admitted(true, List.of(new Endpoint("10.0.0.1", 2377)), "proof"),
-                new PeerReply.Inventory("cluster", new SwarmObjects(List.of())),
+                new PeerReply.Inventory("cluster", new SwarmInventory(List.of())),
                 new PeerReply.Inventory(
-                        "cluster", new SwarmObjects(List.of(new SwarmObjects.Item("service", "id", "web", "f")))),
+                        "cluster", new SwarmInventory(List.of(new SwarmInventory.Item("service", "id", "web", "f")))),
                 new PeerReply.Refused("not-a-manager", "no \"manager\""));
     }
 
     @ParameterizedTest
     @MethodSource("requests")
     void roundTripsRequests(PeerRequest request) throws Exception {
-        assertThat(PeerCodec.request(PeerCodec.encode(request))).isEqualTo(request);
+        assertThat(PeerCodec.decodeRequest(PeerCodec.encode(request))).isEqualTo(request);
     }
 
     @ParameterizedTest
     @MethodSource("replies")
     void roundTripsReplies(PeerReply reply) throws Exception {
-        assertThat(PeerCodec.reply(PeerCodec.encode(reply))).isEqualTo(reply);
+        assertThat(PeerCodec.decodeReply(PeerCodec.encode(reply))).isEqualTo(reply);
     }
 
     @Test
     void sanitizesAndTruncatesStrings() throws Exception {
         String text = "a\n\u001b[2Jb\u009bc\u202ed" + "x".repeat(5_000);
-        assertThat(PeerCodec.reply(PeerCodec.encode(new PeerReply.Refused(text, text)))
-                        .objection())
+        assertThat(PeerCodec.decodeReply(PeerCodec.encode(new PeerReply.Refused(text, text)))
+                        .describeFailure())
                 .startsWith("a??[2Jb?c?dx")
                 .hasSizeLessThan(2_100);
     }
@@ -170,7 +172,7 @@ class PeerCodecTest {
 
     @Test
     void ignoresUnknownFields() throws Exception {
-        assertThat(PeerCodec.request("""
+        assertThat(PeerCodec.decodeRequest("""
                         {"type":"Reach","new":1,"body":{"manager":{"host":"10.0.0.1","port":2377,"more":[{}]},"extra":null}}""")).isEqualTo(new PeerRequest.Reach(new Endpoint("10.0.0.1", 2377)));
     }
 
@@ -256,16 +258,16 @@ class PeerCodecTest {
 
     private static List<PeerRefusal> outcome(String text, boolean reply) {
         try {
-            Object _ = reply ? PeerCodec.reply(text) : PeerCodec.request(text);
+            Object _ = reply ? PeerCodec.decodeReply(text) : PeerCodec.decodeRequest(text);
             return List.of();
-        } catch (UnreadableException e) {
+        } catch (DecodeException e) {
             return List.of(e.refusal());
         }
     }
 
     private static PeerRefusal refusal(String text, boolean reply) {
-        UnreadableException e = catchThrowableOfType(UnreadableException.class, () -> {
-            Object _ = reply ? PeerCodec.reply(text) : PeerCodec.request(text);
+        DecodeException e = catchThrowableOfType(DecodeException.class, () -> {
+            Object _ = reply ? PeerCodec.decodeReply(text) : PeerCodec.decodeRequest(text);
         });
         assertThat(e).as(text).isNotNull();
         assertThat(e.getMessage()).hasSizeLessThan(200).doesNotContain("\n");
@@ -289,19 +291,25 @@ class PeerCodecTest {
         Set<String> ids = IntStream.range(0, AgentReport.MAX_SERVICES)
                 .mapToObj("%025d"::formatted)
                 .collect(Collectors.toSet());
-        var serving = new Serving(
-                Collections.nCopies(
-                        1000, new Serving.Router(address, Serving.Kind.CONFIGURED, Serving.Part.LAST_RESORT, address)),
+        var serving = new AddressReport(
                 Collections.nCopies(
                         1000,
-                        new Serving.Claim(
+                        new AddressReport.Router(
+                                address,
+                                AddressReport.Kind.CONFIGURED,
+                                AddressReport.ElectionRole.LAST_RESORT,
+                                address)),
+                Collections.nCopies(
+                        1000,
+                        new AddressReport.Claim(
                                 address, name, false, false, Claimant.State.UNHEALTHY, Long.MAX_VALUE, ports)),
                 ports,
                 Collections.nCopies(
-                        Serving.MAX_SIGHTINGS,
-                        new Serving.Sighting(address, ports.subList(0, 2 * Serving.MAX_PORTS), List.of())));
+                        AddressReport.MAX_PORT_PROBES,
+                        new AddressReport.PortProbeResult(
+                                address, ports.subList(0, 2 * AddressReport.MAX_PORTS), List.of())));
         var dropped = Collections.nCopies(
-                1000, new DroppedChange(DroppedChange.Kind.SERVICE, name, DroppedChange.How.CREATED));
+                1000, new DroppedChange(DroppedChange.Kind.SERVICE, name, DroppedChange.ChangeType.CREATED));
         var report = new PeerRequest.Report(new AgentReport(
                 name,
                 false,
@@ -311,7 +319,7 @@ class PeerCodecTest {
                 address,
                 name,
                 name,
-                REPORT.lineage(),
+                REPORT.stateVersion(),
                 false,
                 ids,
                 Action.FORCE,
@@ -319,9 +327,9 @@ class PeerCodecTest {
                 ids.stream().collect(Collectors.toMap(id -> id, _ -> DataLocation.SHARED)),
                 Reason.AUTOLOCK,
                 new ForeignForce(name, 1),
-                new ForceNews(1, new ForceNews.Overruled(name, true, 1000, dropped)),
+                new ForceReport(1, new ForceReport.Superseded(name, true, 1000, dropped)),
                 0));
-        assertThat(PeerCodec.encode(report)).hasSizeLessThan(PeerLimits.DEFAULT.frameBytes());
-        assertThat(PeerCodec.request(PeerCodec.encode(report))).isEqualTo(report);
+        assertThat(PeerCodec.encode(report)).hasSizeLessThan(PeerLimits.DEFAULT.maxFrameBytes());
+        assertThat(PeerCodec.decodeRequest(PeerCodec.encode(report))).isEqualTo(report);
     }
 }

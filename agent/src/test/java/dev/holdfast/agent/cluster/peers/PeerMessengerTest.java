@@ -12,15 +12,15 @@ import dev.holdfast.peer.PeerRefusal;
 import dev.holdfast.swarm.api.PeerRequestHandler;
 import dev.holdfast.swarm.core.cluster.Endpoint;
 import dev.holdfast.swarm.core.cluster.SwarmState;
+import dev.holdfast.swarm.core.peer.AddressReport;
 import dev.holdfast.swarm.core.peer.AgentReport;
-import dev.holdfast.swarm.core.peer.ForceNews;
+import dev.holdfast.swarm.core.peer.ForceReport;
 import dev.holdfast.swarm.core.peer.Member;
 import dev.holdfast.swarm.core.peer.MemberList;
 import dev.holdfast.swarm.core.peer.PeerReply;
 import dev.holdfast.swarm.core.peer.PeerRequest;
-import dev.holdfast.swarm.core.peer.Serving;
 import dev.holdfast.swarm.core.peer.StateVersion;
-import dev.holdfast.swarm.core.world.Hosts;
+import dev.holdfast.swarm.core.world.KnownPeers;
 import dev.holdfast.swarm.host.StateFolder;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -87,22 +87,22 @@ class PeerMessengerTest {
                 "",
                 "",
                 "",
-                StateVersion.NONE,
+                StateVersion.INITIAL,
                 false,
                 null,
                 null,
-                Serving.NONE,
+                AddressReport.EMPTY,
                 null,
                 null,
                 null,
-                ForceNews.NONE,
+                ForceReport.EMPTY,
                 0);
     }
 
     /** A host that runs no VRRP instances. */
-    private record FakeHost(int port) implements PeerMessenger.ThisHost {
+    private record FakeHost(int port) implements PeerMessenger.LocalMember {
         @Override
-        public Member.Details follow(MemberList list) {
+        public Member.Details applyMemberList(MemberList list) {
             return new Member.Details(List.of(LOOPBACK.getHostAddress()), port, List.of(), 100, false);
         }
 
@@ -122,7 +122,7 @@ class PeerMessengerTest {
         }
 
         @Override
-        public SharedSettings settings() throws ConfigException {
+        public SharedSettings sharedSettings() throws ConfigException {
             return SharedSettings.parse("holdfast {}");
         }
     }
@@ -169,16 +169,17 @@ class PeerMessengerTest {
         awaitReportsFrom(messengers.get(1), "a", "c");
         awaitReportsFrom(messengers.get(2), "a", "b");
         for (PeerMessenger messenger : messengers) {
-            assertThat(messenger.configured()).isEqualTo(3);
-            assertThat(NAMES.stream().filter(messenger.hosts()::counts)).hasSize(3);
-            assertThat(messenger.hosts().counts("stranger")).isFalse();
+            assertThat(messenger.clusterSize()).isEqualTo(3);
+            assertThat(NAMES.stream().filter(messenger.hosts()::isMember)).hasSize(3);
+            assertThat(messenger.hosts().isMember("stranger")).isFalse();
             assertThat(NAMES).contains(messenger.hosts().agentAt(new Endpoint(LOOPBACK.getHostAddress(), 2377)));
             assertThat(messenger.hosts().agentAt(MANAGER)).isEmpty();
         }
         assertThat(messengers.get(1).hosts().all().getFirst().report()).isEqualTo(report("a"));
-        long first = messengers.get(1).hosts().all().getFirst().heard().nanos();
+        long first = messengers.get(1).hosts().all().getFirst().reportedAt().nanos();
         await().atMost(TIMEOUT)
-                .until(() -> messengers.get(1).hosts().all().getFirst().heard().nanos() - first > 0);
+                .until(() ->
+                        messengers.get(1).hosts().all().getFirst().reportedAt().nanos() - first > 0);
     }
 
     @Test
@@ -226,7 +227,7 @@ class PeerMessengerTest {
                 .until(() -> messengers.get(0).status().refused().get(PeerRefusal.WRONG_TOKEN.label()) > 0
                         && messengers.get(0).status().connected() == 1);
         assertThat(messengers.get(0).status().toString()).doesNotContain("secret that", "another secret,");
-        assertThat(messengers.get(0).configured()).isEqualTo(3);
+        assertThat(messengers.get(0).clusterSize()).isEqualTo(3);
 
         applySecrets(2, OTHER_SECRET, SECRET);
         applySecrets(0, SECRET, OTHER_SECRET);
@@ -236,7 +237,7 @@ class PeerMessengerTest {
         applySecrets(2);
         await().atMost(TIMEOUT).until(() -> messengers.get(0).status().connected() == 1);
         assertThat(messengers.get(2).status()).isEqualTo(PeersStatus.OFF);
-        assertThat(messengers.get(2).configured()).isZero();
+        assertThat(messengers.get(2).clusterSize()).isZero();
         assertThat(messengers.get(2).ask("a", new PeerRequest.Reach(MANAGER), TIMEOUT))
                 .isEqualTo(new PeerReply.NoAnswer("the channel between the agents is not open"));
     }
@@ -258,13 +259,13 @@ class PeerMessengerTest {
                     assertThat(peer.counts()).isTrue();
                     assertThat(peer.swarmState()).isEqualTo("NO_LEADER");
                 });
-        assertThat(messengers.get(0).configured()).isEqualTo(3);
+        assertThat(messengers.get(0).clusterSize()).isEqualTo(3);
     }
 
     private List<String> agentsThatShutDown() {
         return messengers.get(0).hosts().all().stream()
-                .filter(host -> host.left() != null)
-                .map(Hosts.Host::name)
+                .filter(host -> host.shutDownAt() != null)
+                .map(KnownPeers.Peer::name)
                 .toList();
     }
 }

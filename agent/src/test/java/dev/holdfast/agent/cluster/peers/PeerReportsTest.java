@@ -2,8 +2,8 @@ package dev.holdfast.agent.cluster.peers;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.holdfast.swarm.core.gate.OwnReport;
-import dev.holdfast.swarm.core.world.Hosts;
+import dev.holdfast.swarm.core.gate.AgentReportFactory;
+import dev.holdfast.swarm.core.world.KnownPeers;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
 
@@ -14,11 +14,11 @@ class PeerReportsTest {
     void evictsUnexpectedAgentsWhenFull() {
         PeerReports reports = new PeerReports();
         for (int i = 0; i < 300; i++) {
-            reports.recordReport(OwnReport.withoutSwarm("liar" + i, false));
+            reports.recordReport(AgentReportFactory.withoutSwarm("liar" + i, false));
         }
-        assertThat(reports.all()).hasSize(256);
-        reports.makeRoom(Set.of("b"));
-        reports.recordReport(OwnReport.withoutSwarm("b", false));
-        assertThat(reports.all()).extracting(Hosts.Host::name).containsExactly("b");
+        assertThat(reports.snapshot()).hasSize(256);
+        reports.evictUnexpectedIfFull(Set.of("b"));
+        reports.recordReport(AgentReportFactory.withoutSwarm("b", false));
+        assertThat(reports.snapshot()).extracting(KnownPeers.Peer::name).containsExactly("b");
     }
 }

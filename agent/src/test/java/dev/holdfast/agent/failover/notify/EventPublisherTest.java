@@ -54,7 +54,7 @@ class EventPublisherTest {
             assertThat(reader.readLine()).isEqualTo("INSTANCE \"VI_1\" MASTER 90");
             assertThat(reader.readLine()).isEqualTo("INSTANCE \"VI_2\" STOP 255");
         }
-        assertThat(publisher.fifoLost()).isZero();
+        assertThat(publisher.droppedEvents()).isZero();
     }
 
     @Test
@@ -76,7 +76,7 @@ class EventPublisherTest {
                 }
             }
         }
-        assertThat(lost).isPositive().isEqualTo(publisher.fifoLost());
+        assertThat(lost).isPositive().isEqualTo(publisher.droppedEvents());
         assertThat(lines + lost).isEqualTo(OVERFLOW_COUNT);
     }
 
@@ -85,7 +85,7 @@ class EventPublisherTest {
         Files.writeString(fifo, "precious");
         publisher.writeTo(Optional.of(fifo));
         publisher.publish(new NotifyEvent("VI_1", State.MASTER, 100));
-        await().until(() -> publisher.fifoLost() == 1);
+        await().until(() -> publisher.droppedEvents() == 1);
         assertThat(Files.readString(fifo)).isEqualTo("precious");
     }
 

@@ -1,7 +1,7 @@
 package dev.holdfast.agent.failover.notify;
 
-import static dev.holdfast.agent.Fixtures.read;
-import static dev.holdfast.agent.Fixtures.sh;
+import static dev.holdfast.agent.Fixtures.readOrEmpty;
+import static dev.holdfast.agent.Fixtures.shellCommand;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
@@ -53,9 +53,9 @@ class NotifyHooksTest {
     @EnumSource(mode = EnumSource.Mode.MATCH_NONE, names = ".*_PRIORITY")
     void runsStateHookThenGenericHookWithKeepalivedArguments(State state) throws InterruptedException {
         notifier.replaceHooks(Map.of("VI_1", allHooks()));
-        notifier.transition(new NotifyEvent("VI_1", state, 100));
+        notifier.onTransition(new NotifyEvent("VI_1", state, 100));
         notifier.close(TIMEOUT);
-        assertThat(read(log).lines()).containsExactly(state + ": ", "any: INSTANCE VI_1 " + state + " 100");
+        assertThat(readOrEmpty(log).lines()).containsExactly(state + ": ", "any: INSTANCE VI_1 " + state + " 100");
         assertThat(notifier.totals().succeeded()).containsEntry("VI_1", 2L);
     }
 
@@ -66,9 +66,9 @@ class NotifyHooksTest {
                 "VI_1",
                 new NotifyConfig(
                         others, others, others, others, others, TIMEOUT, false, List.of(loggingHook("rival")))));
-        notifier.rivalGone(new NotifyEvent("VI_1", State.MASTER, 100));
+        notifier.onRivalGone(new NotifyEvent("VI_1", State.MASTER, 100));
         notifier.close(TIMEOUT);
-        assertThat(read(log).lines()).containsExactly("rival: ");
+        assertThat(readOrEmpty(log).lines()).containsExactly("rival: ");
     }
 
     @Test
@@ -77,11 +77,11 @@ class NotifyHooksTest {
         List<Hook> genericHooks = List.of(loggingHook("any"), loggingHook("again"));
         List<Hook> masterHooks = List.of(slowLoggingHook("own"));
         notifier.replaceHooks(Map.of("VI_1", config(genericHooks, masterHooks, /* fault= */ List.of(), TIMEOUT)));
-        notifier.transition(new NotifyEvent("VI_1", State.MASTER, 1));
-        notifier.transition(new NotifyEvent("VI_1", State.BACKUP, 2));
-        notifier.transition(new NotifyEvent("VI_1", State.MASTER, 3));
+        notifier.onTransition(new NotifyEvent("VI_1", State.MASTER, 1));
+        notifier.onTransition(new NotifyEvent("VI_1", State.BACKUP, 2));
+        notifier.onTransition(new NotifyEvent("VI_1", State.MASTER, 3));
         notifier.close(TIMEOUT);
-        assertThat(read(log).lines())
+        assertThat(readOrEmpty(log).lines())
                 .containsExactly(
                         "own begins",
                         "own: ",
@@ -99,7 +99,7 @@ class NotifyHooksTest {
     void clearsFailureOfHookRemovedByReload() throws InterruptedException {
         NotifyConfig broken = forEveryState(ConfigFixtures.hook("/bin/false"));
         notifier.replaceHooks(Map.of("VI_1", broken));
-        notifier.transition(new NotifyEvent("VI_1", State.MASTER, 1));
+        notifier.onTransition(new NotifyEvent("VI_1", State.MASTER, 1));
         notifier.close(TIMEOUT);
         notifier.replaceHooks(Map.of("VI_1", broken));
         assertThat(notifier.totals().failing()).hasSize(1);
@@ -112,14 +112,14 @@ class NotifyHooksTest {
         Path directory = folder.resolve("notify.d");
         NotifyEvent event = new NotifyEvent("VI_1", State.MASTER, 1);
         notifier.replaceHooks(Map.of("VI_1", forEveryState(ConfigFixtures.hook(directory.toString()))));
-        notifier.transition(event);
+        notifier.onTransition(event);
         await().until(() -> notifier.totals().failing().size() == 1);
         Path broken = Files.createSymbolicLink(Files.createDirectory(directory).resolve("10-a"), Path.of("/bin/false"));
-        notifier.transition(event);
+        notifier.onTransition(event);
         await().until(() -> notifier.totals().failing().toString().contains("10-a"));
         assertThat(notifier.totals().failing()).hasSize(1);
         Files.delete(broken);
-        notifier.transition(event);
+        notifier.onTransition(event);
         notifier.close(TIMEOUT);
         assertThat(notifier.totals().failing()).isEmpty();
     }
@@ -134,7 +134,7 @@ class NotifyHooksTest {
         notifier.replaceHooks(Map.of(
                 "VI_1",
                 forEveryState(ConfigFixtures.hook(planted.toString()), ConfigFixtures.hook(sticky.toString()))));
-        notifier.transition(new NotifyEvent("VI_1", State.MASTER, 1));
+        notifier.onTransition(new NotifyEvent("VI_1", State.MASTER, 1));
         notifier.close(TIMEOUT);
         assertThat(log).doesNotExist();
         assertThat(notifier.totals().failed()).containsEntry("VI_1", 2L);
@@ -152,9 +152,9 @@ class NotifyHooksTest {
         Files.createDirectory(directory.resolve("00-folder"));
         notifier.replaceHooks(
                 Map.of("VI_1", forEveryState(ConfigFixtures.hook(directory.toString(), "mine"), loggingHook("after"))));
-        notifier.transition(new NotifyEvent("VI_1", State.MASTER, 100));
+        notifier.onTransition(new NotifyEvent("VI_1", State.MASTER, 100));
         notifier.close(TIMEOUT);
-        assertThat(read(log).lines())
+        assertThat(readOrEmpty(log).lines())
                 .containsExactly(
                         "10-a mine INSTANCE VI_1 MASTER 100",
                         "20-b.sh mine INSTANCE VI_1 MASTER 100",
@@ -167,17 +167,17 @@ class NotifyHooksTest {
     @Test
     void startsNextHookAfterMaxWaitWithoutKillingSlowOne() throws Exception {
         Path gate = folder.resolve("gate");
-        Hook slow = ConfigFixtures.hook(
-                sh("while [ ! -e $1 ]; do sleep 0.02; done; echo late >>$2", gate.toString(), log.toString()));
+        Hook slow = ConfigFixtures.hook(shellCommand(
+                "while [ ! -e $1 ]; do sleep 0.02; done; echo late >>$2", gate.toString(), log.toString()));
         List<Hook> masterHooks = List.of(slow);
         List<Hook> faultHooks = List.of(loggingHook("now"));
         notifier.replaceHooks(
                 Map.of("VI_1", config(/* generic= */ List.of(), masterHooks, faultHooks, Duration.ofMillis(50))));
-        notifier.transition(new NotifyEvent("VI_1", State.MASTER, 1));
-        notifier.transition(new NotifyEvent("VI_1", State.FAULT, 2));
-        await().until(() -> read(log).equals("now: \n"));
+        notifier.onTransition(new NotifyEvent("VI_1", State.MASTER, 1));
+        notifier.onTransition(new NotifyEvent("VI_1", State.FAULT, 2));
+        await().until(() -> readOrEmpty(log).equals("now: \n"));
         Files.createFile(gate);
-        await().until(() -> read(log).endsWith("late\n"));
+        await().until(() -> readOrEmpty(log).endsWith("late\n"));
         assertThat(notifier.totals().failed()).isEmpty();
     }
 
@@ -190,13 +190,13 @@ class NotifyHooksTest {
         notifier.replaceHooks(Map.of(
                 "VI_1",
                 forEveryState(new Hook(
-                        sh("id -un >>$1", log.toString()),
+                        shellCommand("id -un >>$1", log.toString()),
                         Optional.of("nobody"),
                         Optional.empty(),
                         ScriptWritePolicy.ROOT))));
-        notifier.transition(new NotifyEvent("VI_1", State.MASTER, 1));
+        notifier.onTransition(new NotifyEvent("VI_1", State.MASTER, 1));
         notifier.close(TIMEOUT);
-        assertThat(read(log)).isEqualTo("nobody\n");
+        assertThat(readOrEmpty(log)).isEqualTo("nobody\n");
     }
 
     @Test
@@ -210,20 +210,23 @@ class NotifyHooksTest {
                     program, PosixFilePermissions.fromString(name.equals("10-open") ? "rwxrwxrwx" : "rwxr-xr-x"));
         }
         notifier.replaceHooks(Map.of("VI_1", forEveryState(ConfigFixtures.hook(directory.toString()))));
-        notifier.transition(new NotifyEvent("VI_1", State.MASTER, 1));
+        notifier.onTransition(new NotifyEvent("VI_1", State.MASTER, 1));
         notifier.close(TIMEOUT);
-        assertThat(read(log)).isEqualTo("20-safe\n");
+        assertThat(readOrEmpty(log)).isEqualTo("20-safe\n");
         assertThat(notifier.totals().failed()).containsEntry("VI_1", 1L);
     }
 
     @Test
     void killsHookAtTimeout() throws InterruptedException {
         Hook hung = new Hook(
-                sh("sleep 600"), Optional.empty(), Optional.of(Duration.ofMillis(300)), ScriptWritePolicy.GROUP);
+                shellCommand("sleep 600"),
+                Optional.empty(),
+                Optional.of(Duration.ofMillis(300)),
+                ScriptWritePolicy.GROUP);
         notifier.replaceHooks(Map.of("VI_1", forEveryState(hung, loggingHook("next"))));
-        notifier.transition(new NotifyEvent("VI_1", State.MASTER, 100));
+        notifier.onTransition(new NotifyEvent("VI_1", State.MASTER, 100));
         notifier.close(TIMEOUT);
-        assertThat(read(log)).isEqualTo("next: INSTANCE VI_1 MASTER 100\n");
+        assertThat(readOrEmpty(log)).isEqualTo("next: INSTANCE VI_1 MASTER 100\n");
         assertThat(notifier.totals().failed()).containsEntry("VI_1", 1L);
         assertThat(notifier.totals().succeeded()).containsEntry("VI_1", 1L);
     }
@@ -232,23 +235,23 @@ class NotifyHooksTest {
     void doesNotDelayOtherInstanceWhileHookHangs() {
         notifier.replaceHooks(Map.of(
                 "VI_1",
-                forEveryState(ConfigFixtures.hook(sh("sleep 600"))),
+                forEveryState(ConfigFixtures.hook(shellCommand("sleep 600"))),
                 "VI_2",
                 forEveryState(loggingHook("free"))));
-        notifier.transition(new NotifyEvent("VI_1", State.MASTER, 100));
-        notifier.transition(new NotifyEvent("VI_2", State.MASTER, 90));
-        await().until(() -> read(log).equals("free: INSTANCE VI_2 MASTER 90\n"));
+        notifier.onTransition(new NotifyEvent("VI_1", State.MASTER, 100));
+        notifier.onTransition(new NotifyEvent("VI_2", State.MASTER, 90));
+        await().until(() -> readOrEmpty(log).equals("free: INSTANCE VI_2 MASTER 90\n"));
     }
 
     @Test
     void killsOldestHookWhenQueueIsFull() throws Exception {
         notifier = new NotifyHooks(2, () -> false);
-        Hook logPriorityAndHang = ConfigFixtures.hook(sh("echo $5 >>$1; sleep 600", log.toString()));
+        Hook logPriorityAndHang = ConfigFixtures.hook(shellCommand("echo $5 >>$1; sleep 600", log.toString()));
         notifier.replaceHooks(Map.of("VI_1", config(List.of(logPriorityAndHang), List.of(), List.of(), Duration.ZERO)));
         for (int priority = 1; priority <= 4; priority++) {
             String last = priority + "\n";
-            notifier.transition(new NotifyEvent("VI_1", State.BACKUP, priority));
-            await().until(() -> read(log).endsWith(last));
+            notifier.onTransition(new NotifyEvent("VI_1", State.BACKUP, priority));
+            await().until(() -> readOrEmpty(log).endsWith(last));
         }
         assertThat(notifier.totals().dropped()).containsEntry("VI_1", 2L);
         await().until(() -> countProcessesWithArgument(log) == 2);
@@ -256,10 +259,11 @@ class NotifyHooksTest {
 
     @Test
     void killsRunningHooksOnClose() throws InterruptedException {
-        notifier.replaceHooks(
-                Map.of("VI_1", forEveryState(ConfigFixtures.hook(sh("echo begun >>$1; sleep 600", log.toString())))));
-        notifier.transition(new NotifyEvent("VI_1", State.STOP, 100));
-        await().until(() -> read(log).equals("begun\n"));
+        notifier.replaceHooks(Map.of(
+                "VI_1",
+                forEveryState(ConfigFixtures.hook(shellCommand("echo begun >>$1; sleep 600", log.toString())))));
+        notifier.onTransition(new NotifyEvent("VI_1", State.STOP, 100));
+        await().until(() -> readOrEmpty(log).equals("begun\n"));
         long before = System.nanoTime();
         notifier.close(Duration.ofMillis(100));
         assertThat(Duration.ofNanos(System.nanoTime() - before)).isLessThan(Duration.ofSeconds(10));
@@ -270,13 +274,13 @@ class NotifyHooksTest {
     void keepsHooksOfOtherInstancesWhenAdding() throws InterruptedException {
         notifier.replaceHooks(Map.of("OLD", forEveryState(loggingHook("old"))));
         notifier.addHooks(Map.of("NEW", forEveryState(loggingHook("new"))));
-        notifier.transition(new NotifyEvent("OLD", State.STOP, 1));
-        await().until(() -> read(log).equals("old: INSTANCE OLD STOP 1\n"));
+        notifier.onTransition(new NotifyEvent("OLD", State.STOP, 1));
+        await().until(() -> readOrEmpty(log).equals("old: INSTANCE OLD STOP 1\n"));
         notifier.replaceHooks(Map.of("NEW", forEveryState(loggingHook("new"))));
-        notifier.transition(new NotifyEvent("OLD", State.STOP, 2));
-        notifier.transition(new NotifyEvent("NEW", State.BACKUP, 3));
+        notifier.onTransition(new NotifyEvent("OLD", State.STOP, 2));
+        notifier.onTransition(new NotifyEvent("NEW", State.BACKUP, 3));
         notifier.close(TIMEOUT);
-        assertThat(read(log)).isEqualTo("old: INSTANCE OLD STOP 1\nnew: INSTANCE NEW BACKUP 3\n");
+        assertThat(readOrEmpty(log)).isEqualTo("old: INSTANCE OLD STOP 1\nnew: INSTANCE NEW BACKUP 3\n");
     }
 
     private static long countProcessesWithArgument(Path argument) {
@@ -307,12 +311,12 @@ class NotifyHooksTest {
 
     /** Returns a hook that appends the mark and its arguments to the log. */
     private Hook loggingHook(String mark) {
-        return ConfigFixtures.hook(sh("f=$1; m=$2; shift 2; echo \"$m: $*\" >>$f", log.toString(), mark));
+        return ConfigFixtures.hook(shellCommand("f=$1; m=$2; shift 2; echo \"$m: $*\" >>$f", log.toString(), mark));
     }
 
     /** Returns a hook that logs its start, sleeps for 200 ms, and then logs the mark and its arguments. */
     private Hook slowLoggingHook(String mark) {
-        return ConfigFixtures.hook(
-                sh("f=$1; m=$2; shift 2; echo $m begins >>$f; sleep 0.2; echo \"$m: $*\" >>$f", log.toString(), mark));
+        return ConfigFixtures.hook(shellCommand(
+                "f=$1; m=$2; shift 2; echo $m begins >>$f; sleep 0.2; echo \"$m: $*\" >>$f", log.toString(), mark));
     }
 }

@@ -1,6 +1,6 @@
 package dev.holdfast.agent.failover.track;
 
-import static dev.holdfast.agent.Fixtures.read;
+import static dev.holdfast.agent.Fixtures.readOrEmpty;
 import static dev.holdfast.agent.Fixtures.spec;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
@@ -135,7 +135,7 @@ class FileTrackerTest {
         }
         track(config(file, Optional.of(7), overwrite), 1, false);
         awaitPriority(new EffectivePriority(100 + expected, List.of()));
-        assertThat(read(file).strip()).isEqualTo(Integer.toString(expected));
+        assertThat(readOrEmpty(file).strip()).isEqualTo(Integer.toString(expected));
     }
 
     @Test
@@ -166,12 +166,12 @@ class FileTrackerTest {
                         List.of(),
                         List.of(new TrackerReference("f", weight, reverse)),
                         List.of()),
-                NotifyConfig.NONE);
+                NotifyConfig.EMPTY);
         trackers.apply(ConfigFixtures.vrrp(List.of(instance), List.of(file)));
     }
 
     private TrackerStatus status() {
-        return trackers.contributions("VI_1").getFirst().tracker();
+        return trackers.effectsOn("VI_1").getFirst().tracker();
     }
 
     private void awaitPriority(EffectivePriority expected) {

@@ -195,12 +195,12 @@ class ProcessTrackerTest {
                 spec("VI_1", 51, 100),
                 ConfigFixtures.track(
                         List.of(), List.of(), List.of(), List.of(), List.of(new TrackerReference("p", 0, false))),
-                NotifyConfig.NONE);
+                NotifyConfig.EMPTY);
         trackers.apply(ConfigFixtures.vrrp(List.of(instance), List.of(process)));
     }
 
     private TrackerStatus status() {
-        return trackers.contributions("VI_1").getFirst().tracker();
+        return trackers.effectsOn("VI_1").getFirst().tracker();
     }
 
     private void awaitState(RiseFall.State state) {

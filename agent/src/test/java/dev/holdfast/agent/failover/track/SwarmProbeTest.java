@@ -10,7 +10,7 @@ import dev.holdfast.config.NotifyConfig;
 import dev.holdfast.config.TrackConfig;
 import dev.holdfast.config.TrackConfig.SwarmTracking;
 import dev.holdfast.swarm.core.cluster.ConnectionFault;
-import dev.holdfast.swarm.core.cluster.EngineFault;
+import dev.holdfast.swarm.core.cluster.DockerFault;
 import dev.holdfast.swarm.core.cluster.Manager;
 import dev.holdfast.swarm.core.cluster.SwarmNode;
 import dev.holdfast.swarm.core.cluster.SwarmSnapshot;
@@ -51,7 +51,7 @@ class SwarmProbeTest {
                 List.of(nodes),
                 null,
                 nanos,
-                EngineFault.NONE,
+                DockerFault.NONE,
                 SwarmSnapshot.LocalState.OTHER);
     }
 
@@ -66,7 +66,7 @@ class SwarmProbeTest {
                 7,
                 Set.of(),
                 new Manager("me", "a", null, "", leader),
-                SwarmNode.Traits.NONE);
+                SwarmNode.Traits.EMPTY);
     }
 
     private static SwarmNode otherNode(boolean leader) {
@@ -80,7 +80,7 @@ class SwarmProbeTest {
                 7,
                 Set.of(),
                 new Manager("other", "b", null, "", leader),
-                SwarmNode.Traits.NONE);
+                SwarmNode.Traits.EMPTY);
     }
 
     /** The outcome of a check, as used in the test tables. */
@@ -117,7 +117,7 @@ class SwarmProbeTest {
     void evaluatesNodeStateAndAvailability(String state, String availability, Health expected) {
         SwarmSnapshot snapshot =
                 snapshot(1, SwarmState.HAS_LEADER, null, localNode(state, availability, false), otherNode(true));
-        assertThat(healthOf(SwarmProbe.health(pollOfSwarmMember(snapshot, false), SwarmTracking.ON)))
+        assertThat(healthOf(SwarmProbe.checkHealth(pollOfSwarmMember(snapshot, false), SwarmTracking.ON)))
                 .isEqualTo(expected);
     }
 
@@ -139,7 +139,7 @@ class SwarmProbeTest {
     void evaluatesSwarmState(SwarmState state, @Nullable ConnectionFault fault, Health expected) {
         // The snapshot lists no nodes, so HAS_LEADER means that this node was removed from the Swarm.
         SwarmSnapshot snapshot = snapshot(1, state, fault);
-        assertThat(healthOf(SwarmProbe.health(pollOfSwarmMember(snapshot, false), SwarmTracking.ON)))
+        assertThat(healthOf(SwarmProbe.checkHealth(pollOfSwarmMember(snapshot, false), SwarmTracking.ON)))
                 .isEqualTo(expected);
     }
 
@@ -159,8 +159,8 @@ class SwarmProbeTest {
             }
         };
         var poll = pollOfSwarmMember(snapshot(1, SwarmState.NO_LEADER, null), othersCanServe);
-        assertThat(healthOf(SwarmProbe.lostAddress(poll, Set.of(), host))).isEqualTo(expected);
-        assertThat(SwarmProbe.lostAddress(poll, Set.of(InetAddress.ofLiteral("10.0.0.1")), host))
+        assertThat(healthOf(SwarmProbe.checkLostAddress(poll, Set.of(), host))).isEqualTo(expected);
+        assertThat(SwarmProbe.checkLostAddress(poll, Set.of(InetAddress.ofLiteral("10.0.0.1")), host))
                 .as("the node address is a virtual address")
                 .isEmpty();
     }
@@ -173,13 +173,15 @@ class SwarmProbeTest {
         var newHostNextToSwarm = pollOfNewHost(snapshot, /* othersCanServe= */ true);
         var formerMember = pollOfSwarmMember(snapshot, /* othersCanServe= */ false);
 
-        assertThat(healthOf(SwarmProbe.health(newHost, SwarmTracking.AUTO))).isEqualTo(Health.HEALTHY);
-        assertThat(SwarmProbe.whileWaiting(newHost, SwarmTracking.AUTO)).isEmpty();
-        assertThat(SwarmProbe.health(newHostNextToSwarm, SwarmTracking.AUTO).map(ProbeResult::value))
+        assertThat(healthOf(SwarmProbe.checkHealth(newHost, SwarmTracking.AUTO)))
+                .isEqualTo(Health.HEALTHY);
+        assertThat(SwarmProbe.checkOverduePoll(newHost, SwarmTracking.AUTO)).isEmpty();
+        assertThat(SwarmProbe.checkHealth(newHostNextToSwarm, SwarmTracking.AUTO)
+                        .map(ProbeResult::value))
                 .contains(SwarmProbe.IN_DOUBT);
-        assertThat(healthOf(SwarmProbe.health(formerMember, SwarmTracking.AUTO)))
+        assertThat(healthOf(SwarmProbe.checkHealth(formerMember, SwarmTracking.AUTO)))
                 .isEqualTo(Health.UNHEALTHY);
-        assertThat(healthOf(SwarmProbe.health(newHost, SwarmTracking.ON))).isEqualTo(Health.UNHEALTHY);
+        assertThat(healthOf(SwarmProbe.checkHealth(newHost, SwarmTracking.ON))).isEqualTo(Health.UNHEALTHY);
     }
 
     /** A host with one VRRP instance of priority 100 that tracks the Swarm. */
@@ -193,14 +195,14 @@ class SwarmProbeTest {
             TrackConfig track =
                     new TrackConfig(List.of(), List.of(), List.of(), List.of(), List.of(), Optional.of(tracking));
             trackers.apply(ConfigFixtures.vrrp(
-                    List.of(new InstanceConfig(Fixtures.spec("VI_1", 51, 100), track, NotifyConfig.NONE)), List.of()));
+                    List.of(new InstanceConfig(Fixtures.spec("VI_1", 51, 100), track, NotifyConfig.EMPTY)), List.of()));
         }
 
         /** Publishes the same Swarm state repeatedly until the instance has the expected priority. */
         void publishUntil(EffectivePriority expected, SwarmState state, SwarmNode... nodes) {
             await().until(() -> {
-                polls.polled(snapshot(++nanos, state, null, nodes), true);
-                return trackers.effective("VI_1", 100).equals(expected);
+                polls.update(snapshot(++nanos, state, null, nodes), true);
+                return trackers.effectivePriority("VI_1", 100).equals(expected);
             });
         }
 
@@ -242,9 +244,9 @@ class SwarmProbeTest {
     void faultsDuringDockerRestartWithoutFurtherSnapshots() {
         try (TrackingHost host = new TrackingHost(SwarmTracking.ON)) {
             host.publishUntil(priority(100), SwarmState.HAS_LEADER, localNode("ready", "active", true));
-            host.polls.polled(snapshot(++host.nanos, SwarmState.DOCKER_DOWN, ConnectionFault.NOT_RUNNING), true);
+            host.polls.update(snapshot(++host.nanos, SwarmState.DOCKER_DOWN, ConnectionFault.NOT_RUNNING), true);
             await().atMost(Duration.ofSeconds(30))
-                    .until(() -> host.trackers.effective("VI_1", 100).equals(fault()));
+                    .until(() -> host.trackers.effectivePriority("VI_1", 100).equals(fault()));
         }
     }
 
@@ -253,6 +255,7 @@ class SwarmProbeTest {
     @CsvSource({"true, UNHEALTHY", "false, UNKNOWN"})
     void failsOnHangingDockerOnlyIfOthersCanServe(boolean othersCanServe, Health expected) {
         var poll = pollOfSwarmMember(snapshot(1, SwarmState.DOCKER_DOWN, ConnectionFault.NO_ANSWER), othersCanServe);
-        assertThat(healthOf(SwarmProbe.whileWaiting(poll, SwarmTracking.ON))).isEqualTo(expected);
+        assertThat(healthOf(SwarmProbe.checkOverduePoll(poll, SwarmTracking.ON)))
+                .isEqualTo(expected);
     }
 }

@@ -1,5 +1,14 @@
 package dev.holdfast.agent.failover.track;
 
+import static dev.holdfast.agent.Fixtures.instance;
+import static dev.holdfast.agent.Fixtures.readOrEmpty;
+import static dev.holdfast.agent.Fixtures.script;
+import static dev.holdfast.agent.Fixtures.shellCommand;
+import static dev.holdfast.agent.Fixtures.spec;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
+
 import dev.holdfast.config.Command;
 import dev.holdfast.config.ConfigFixtures;
 import dev.holdfast.config.InstanceConfig;
@@ -24,14 +33,6 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
-import static dev.holdfast.agent.Fixtures.instance;
-import static dev.holdfast.agent.Fixtures.read;
-import static dev.holdfast.agent.Fixtures.script;
-import static dev.holdfast.agent.Fixtures.sh;
-import static dev.holdfast.agent.Fixtures.spec;
-import static org.assertj.core.api.Assertions.assertThat;
-import static org.awaitility.Awaitility.await;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 /**
  * Tests script and interface trackers, and their effect on instance "VI_1" with base priority 100. The scripts
@@ -90,7 +91,7 @@ class TrackersTest {
     void ignoresTrackerAddedByReloadUntilFirstResult() {
         trackers.apply(ConfigFixtures.vrrp(
                 List.of(new InstanceConfig(
-                        spec("VI_1", 51, 100), ConfigFixtures.track(List.of(), List.of()), NotifyConfig.NONE)),
+                        spec("VI_1", 51, 100), ConfigFixtures.track(List.of(), List.of()), NotifyConfig.EMPTY)),
                 List.of()));
         awaitPriority(new EffectivePriority(100, List.of()));
         trackers.apply(config(script("slow", "/bin/sleep", "600"), unweighted("slow")));
@@ -103,9 +104,9 @@ class TrackersTest {
         trackers.apply(
                 config(script("hung", "/bin/sh", "-c", "echo $$ >>" + starts + "; sleep 600"), unweighted("hung")));
         awaitPriority(new EffectivePriority(100, List.of("script hung")));
-        assertThat(trackers.contributions("VI_1").getFirst().tracker().detail()).isEqualTo("killed after 300 ms");
-        await().until(() -> read(starts).lines().count() >= 3);
-        List<String> pids = read(starts).lines().toList();
+        assertThat(trackers.effectsOn("VI_1").getFirst().tracker().detail()).isEqualTo("killed after 300 ms");
+        await().until(() -> readOrEmpty(starts).lines().count() >= 3);
+        List<String> pids = readOrEmpty(starts).lines().toList();
         pids.subList(0, 2).forEach(pid -> assertThat(Path.of("/proc", pid)).doesNotExist());
     }
 
@@ -113,7 +114,7 @@ class TrackersTest {
     void requiresConsecutiveFailuresToGoDown() throws Exception {
         Path runs = folder.resolve("runs");
         Path healthyMarker = Files.createFile(folder.resolve("healthy"));
-        Command logResult = sh(
+        Command logResult = shellCommand(
                 "if [ -e $1 ]; then echo up >>$2; else echo down >>$2; exit 1; fi",
                 healthyMarker.toString(),
                 runs.toString());
@@ -122,19 +123,19 @@ class TrackersTest {
         awaitState("s", RiseFall.State.UP);
         Files.delete(healthyMarker);
         awaitPriority(new EffectivePriority(100, List.of("script s")));
-        assertThat(read(runs).lines().filter("down"::equals).count()).isGreaterThanOrEqualTo(4);
+        assertThat(readOrEmpty(runs).lines().filter("down"::equals).count()).isGreaterThanOrEqualTo(4);
     }
 
     @Test
     void reportsFailureThresholdWhileStillUp() throws Exception {
         Path healthyMarker = Files.createFile(folder.resolve("healthy"));
-        ScriptConfig tolerant = new ScriptBuilder("s", sh("test -e $1", healthyMarker.toString()))
+        ScriptConfig tolerant = new ScriptBuilder("s", shellCommand("test -e $1", healthyMarker.toString()))
                 .fall(10_000)
                 .build();
         trackers.apply(config(tolerant, unweighted("s")));
         awaitState("s", RiseFall.State.UP);
         Files.delete(healthyMarker);
-        await().until(() -> trackers.contributions("VI_1")
+        await().until(() -> trackers.effectsOn("VI_1")
                 .getFirst()
                 .tracker()
                 .detail()
@@ -143,11 +144,12 @@ class TrackersTest {
 
     @Test
     void failsScriptOfUnknownUser() {
-        ScriptConfig ofUnknownUser =
-                new ScriptBuilder("s", sh("exit 0")).user("nobody-of-that-name").build();
+        ScriptConfig ofUnknownUser = new ScriptBuilder("s", shellCommand("exit 0"))
+                .user("nobody-of-that-name")
+                .build();
         trackers.apply(config(ofUnknownUser, unweighted("s")));
         awaitState("s", RiseFall.State.DOWN);
-        assertThat(trackers.contributions("VI_1").getFirst().tracker().detail())
+        assertThat(trackers.effectsOn("VI_1").getFirst().tracker().detail())
                 .contains("no user \"nobody-of-that-name\"");
     }
 
@@ -160,8 +162,7 @@ class TrackersTest {
         awaitState("s", RiseFall.State.UP);
         Files.setPosixFilePermissions(program, PosixFilePermissions.fromString("rwxrwxrwx"));
         awaitPriority(new EffectivePriority(100, List.of("script s")));
-        assertThat(trackers.contributions("VI_1").getFirst().tracker().detail())
-                .contains("any user can change " + program);
+        assertThat(trackers.effectsOn("VI_1").getFirst().tracker().detail()).contains("any user can change " + program);
     }
 
     @Test
@@ -170,17 +171,19 @@ class TrackersTest {
         InstanceConfig missing = new InstanceConfig(
                 spec("VI_1", 51, 100),
                 ConfigFixtures.track(List.of(), List.of(unweighted("nowhere0"))),
-                NotifyConfig.NONE);
+                NotifyConfig.EMPTY);
         InstanceConfig present = new InstanceConfig(
-                spec("VI_2", 52, 100), ConfigFixtures.track(List.of(), List.of(unweighted("eth1"))), NotifyConfig.NONE);
+                spec("VI_2", 52, 100),
+                ConfigFixtures.track(List.of(), List.of(unweighted("eth1"))),
+                NotifyConfig.EMPTY);
         trackers.apply(ConfigFixtures.vrrp(List.of(missing, present), List.of()));
         awaitPriority(new EffectivePriority(100, List.of("interface nowhere0")));
-        await().until(() -> trackers.contributions("VI_2").getFirst().tracker().state() == RiseFall.State.UP);
+        await().until(() -> trackers.effectsOn("VI_2").getFirst().tracker().state() == RiseFall.State.UP);
         await().until(() -> new EffectivePriority(100, List.of()).equals(priorities.get("VI_2")));
 
         trackers.linkChanged("eth1", LinkState.NO_CARRIER);
         await().until(() -> new EffectivePriority(100, List.of("interface eth1")).equals(priorities.get("VI_2")));
-        assertThat(trackers.contributions("VI_2").getFirst().tracker().detail()).isEqualTo("no carrier");
+        assertThat(trackers.effectsOn("VI_2").getFirst().tracker().detail()).isEqualTo("no carrier");
         trackers.linkChanged("nowhere0", LinkState.UP);
         awaitPriority(new EffectivePriority(100, List.of()));
     }
@@ -188,14 +191,14 @@ class TrackersTest {
     @Test
     void keepsUnchangedTrackerRunningAcrossReload() {
         Path starts = folder.resolve("starts");
-        ScriptConfig once = new ScriptBuilder("s", sh("echo run >>$1; exit 1", starts.toString()))
+        ScriptConfig once = new ScriptBuilder("s", shellCommand("echo run >>$1; exit 1", starts.toString()))
                 .interval(Duration.ofHours(1))
                 .build();
         trackers.apply(config(once, weighted("s", -10)));
         awaitPriority(new EffectivePriority(90, List.of()));
         trackers.apply(config(once, weighted("s", -20)));
         assertThat(priorities).containsEntry("VI_1", new EffectivePriority(80, List.of()));
-        assertThat(read(starts)).isEqualTo("run\n");
+        assertThat(readOrEmpty(starts)).isEqualTo("run\n");
     }
 
     @ParameterizedTest
@@ -203,20 +206,20 @@ class TrackersTest {
     void usesConfiguredInitialStateBeforeFirstResult(ScriptConfig.Init init, RiseFall.State expected) {
         ScriptConfig endless = endlessScript("s").initialState(init).build();
         trackers.apply(config(endless, unweighted("s")));
-        assertThat(trackers.contributions("VI_1").getFirst().tracker().state()).isEqualTo(expected);
+        assertThat(trackers.effectsOn("VI_1").getFirst().tracker().state()).isEqualTo(expected);
         assertThat(!priorities.get("VI_1").faults().isEmpty()).isEqualTo(expected == RiseFall.State.DOWN);
     }
 
     @Test
     void requiresConsecutiveSuccessesAfterStartingDown() {
         Path runs = folder.resolve("runs");
-        ScriptConfig succeeding = new ScriptBuilder("s", sh("echo run >>$1", runs.toString()))
+        ScriptConfig succeeding = new ScriptBuilder("s", shellCommand("echo run >>$1", runs.toString()))
                 .rise(3)
                 .initialState(ScriptConfig.Init.DOWN)
                 .build();
         trackers.apply(config(succeeding, unweighted("s")));
         awaitPriority(new EffectivePriority(100, List.of()));
-        assertThat(read(runs).lines().count()).isGreaterThanOrEqualTo(3);
+        assertThat(readOrEmpty(runs).lines().count()).isGreaterThanOrEqualTo(3);
     }
 
     @Test
@@ -230,8 +233,8 @@ class TrackersTest {
                         "sleep 600 & echo $! >>" + pids + "; echo $$ >>" + pids + "; kill -STOP $! $$"),
                 unweighted("stopped")));
         awaitPriority(new EffectivePriority(100, List.of("script stopped")));
-        await().until(() -> read(pids).lines().count() >= 6);
-        read(pids).lines().limit(4).forEach(pid -> await().until(() -> !Files.exists(Path.of("/proc", pid))));
+        await().until(() -> readOrEmpty(pids).lines().count() >= 6);
+        readOrEmpty(pids).lines().limit(4).forEach(pid -> await().until(() -> !Files.exists(Path.of("/proc", pid))));
     }
 
     @Test
@@ -242,7 +245,7 @@ class TrackersTest {
         priorities.clear();
         ScriptConfig endless = endlessScript("s").build();
         trackers.apply(config(endless, weighted("s", -30)));
-        assertThat(trackers.effective("VI_1", 100)).isEqualTo(new EffectivePriority(70, List.of()));
+        assertThat(trackers.effectivePriority("VI_1", 100)).isEqualTo(new EffectivePriority(70, List.of()));
         // The unchanged priority is published again, because the reload may have recreated the instance.
         assertThat(priorities).containsEntry("VI_1", new EffectivePriority(70, List.of()));
     }
@@ -256,7 +259,7 @@ class TrackersTest {
                 List.of(
                         script("tracked", "/bin/sh", "-c", "echo run >>" + other),
                         script("unused", "/bin/sh", "-c", "echo run >>" + starts))));
-        await().until(() -> read(other).lines().count() >= 3);
+        await().until(() -> readOrEmpty(other).lines().count() >= 3);
         assertThat(starts).doesNotExist();
     }
 
@@ -278,9 +281,7 @@ class TrackersTest {
     }
 
     private List<TrackerStatus> statuses(String instance) {
-        return trackers.contributions(instance).stream()
-                .map(TrackerEffect::tracker)
-                .toList();
+        return trackers.effectsOn(instance).stream().map(TrackerEffect::tracker).toList();
     }
 
     @Test
@@ -288,7 +289,7 @@ class TrackersTest {
         String check = "exit 1; docker swarm init --force-new-cluster";
         trackers.apply(config(script("s", "/bin/sh", "-c", check), unweighted("s")));
         awaitPriority(new EffectivePriority(100, List.of("script s")));
-        assertThat(trackers.contributions("VI_1").getFirst().tracker().detail()).isEqualTo("exit status 1");
+        assertThat(trackers.effectsOn("VI_1").getFirst().tracker().detail()).isEqualTo("exit status 1");
     }
 
     /** Refers to a tracker without a weight, whose failure puts the instance into FAULT. */
@@ -302,7 +303,7 @@ class TrackersTest {
 
     /** Starts building a script that yields no result during the test. */
     private static ScriptBuilder endlessScript(String name) {
-        return new ScriptBuilder(name, sh("sleep 600")).timeout(Duration.ofHours(1));
+        return new ScriptBuilder(name, shellCommand("sleep 600")).timeout(Duration.ofHours(1));
     }
 
     /** Builds a script tracker that by default runs often and changes state after a single result. */

@@ -49,6 +49,6 @@ class MasterStateTrackerTest {
     }
 
     private void enter(String interfaceName, VrrpState state) {
-        tracker.entered(new RouterId(interfaceName, IpFamily.IPV4, 51, 0), state);
+        tracker.onStateEntered(new RouterId(interfaceName, IpFamily.IPV4, 51, 0), state);
     }
 }

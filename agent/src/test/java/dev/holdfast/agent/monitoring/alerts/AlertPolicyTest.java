@@ -1,20 +1,5 @@
 package dev.holdfast.agent.monitoring.alerts;
 
-import dev.holdfast.agent.monitoring.alerts.SimulatedCluster.Fault;
-import dev.holdfast.agent.monitoring.history.AlertHistory;
-import dev.holdfast.agent.monitoring.history.Event;
-import dev.holdfast.agent.monitoring.history.SimulatedHistory;
-import dev.holdfast.agent.monitoring.status.AlertStatus;
-import dev.holdfast.agent.monitoring.status.ClusterReport;
-import dev.holdfast.agent.monitoring.status.HostReport;
-import dev.holdfast.agent.monitoring.status.Reports;
-import dev.holdfast.agent.runtime.text.JsonCodec;
-import dev.holdfast.swarm.core.finding.Code;
-import java.util.List;
-import java.util.Optional;
-import org.junit.jupiter.api.Test;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.CsvSource;
 import static dev.holdfast.agent.monitoring.alerts.SimulatedCluster.cannotReach;
 import static dev.holdfast.agent.monitoring.alerts.SimulatedCluster.cutOffFromPeers;
 import static dev.holdfast.agent.monitoring.alerts.SimulatedCluster.cutOffFromReceiver;
@@ -24,6 +9,15 @@ import static dev.holdfast.agent.monitoring.alerts.SimulatedCluster.problemOn;
 import static dev.holdfast.agent.monitoring.alerts.SimulatedCluster.suspended;
 import static dev.holdfast.agent.monitoring.alerts.SimulatedCluster.unplugged;
 import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.holdfast.agent.monitoring.alerts.SimulatedCluster.Fault;
+import dev.holdfast.agent.monitoring.history.Event;
+import dev.holdfast.swarm.core.finding.FindingCode;
+import java.util.List;
+import java.util.Optional;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /**
  * Tests which alerts a {@link SimulatedCluster} of three hosts sends. Each test runs a series of periods, given in
@@ -48,36 +42,37 @@ class AlertPolicyTest {
 
     @Test
     void ignoresMissingTasksDuringDeployment() {
-        cluster.run(35, problem(Code.SERVICES_NOT_WHOLE, "web"));
+        cluster.run(35, problem(FindingCode.SERVICES_NOT_WHOLE, "web"));
 
         assertThat(cluster.recover()).isEmpty();
     }
 
     @Test
     void ignoresTransientWarning() {
-        cluster.run(90, problem(Code.DATA_PINNED, "db"));
+        cluster.run(90, problem(FindingCode.DATA_PINNED, "db"));
 
         assertThat(cluster.recover()).isEmpty();
     }
 
     @Test
     void reportsUnpluggedHostOnlyFromTheMajority() {
-        cluster.history("b").takeOver();
+        cluster.history("b").recordFailover();
         cluster.run(25, unplugged("a"));
         cluster.run(
                 200,
                 unplugged("a"),
-                problemOn("b", Code.NODE_DOWN, "a"),
-                problemOn("a", Code.SWARM_NO_LEADER, "swarm"));
+                problemOn("b", FindingCode.NODE_DOWN, "a"),
+                problemOn("a", FindingCode.SWARM_NO_LEADER, "swarm"));
         cluster.run(10, cutOffFromPeers("a"));
-        cluster.run(60, problemOn("b", Code.NODE_DOWN, "a"), problemOn("a", Code.SWARM_NO_LEADER, "swarm"));
+        cluster.run(
+                60, problemOn("b", FindingCode.NODE_DOWN, "a"), problemOn("a", FindingCode.SWARM_NO_LEADER, "swarm"));
 
         assertMessages(errorFrom("b", "a is down"), resolvedFrom("a"));
     }
 
     @Test
     void sendsOnlyResolutionAfterBriefFailover() {
-        cluster.history("b").takeOver();
+        cluster.history("b").recordFailover();
         cluster.run(5, unplugged("a"));
 
         assertMessages(resolvedFrom("a"));
@@ -85,21 +80,22 @@ class AlertPolicyTest {
 
     @Test
     void sendsOnlyResolutionAfterSwitchOutage() {
-        cluster.run(70, unplugged("a", "b", "c"), problem(Code.SWARM_NO_LEADER, "swarm"));
+        cluster.run(70, unplugged("a", "b", "c"), problem(FindingCode.SWARM_NO_LEADER, "swarm"));
         cluster.run(10, cutOffFromPeers("a", "b", "c"));
-        cluster.run(60, problem(Code.SWARM_NO_LEADER, "swarm"));
+        cluster.run(60, problem(FindingCode.SWARM_NO_LEADER, "swarm"));
 
         assertMessages(resolvedFrom("a"));
     }
 
     @Test
     void reportsLossRepairAndResolutionOfQuorum() {
-        cluster.run(40, poweredOff("a", "b"), problem(Code.SWARM_NO_LEADER, "swarm"));
-        cluster.history("c").force();
-        cluster.run(30, poweredOff("a", "b"), problem(Code.DOCKER_DOWN, "c"));
-        cluster.run(300, poweredOff("a", "b"), problem(Code.NODE_DOWN, "a"), problem(Code.NODE_DOWN, "b"));
+        cluster.run(40, poweredOff("a", "b"), problem(FindingCode.SWARM_NO_LEADER, "swarm"));
+        cluster.history("c").recordForce();
+        cluster.run(30, poweredOff("a", "b"), problem(FindingCode.DOCKER_DOWN, "c"));
+        cluster.run(
+                300, poweredOff("a", "b"), problem(FindingCode.NODE_DOWN, "a"), problem(FindingCode.NODE_DOWN, "b"));
         cluster.run(20, poweredOff("b"));
-        cluster.run(90, problem(Code.TWO_LEADERS, "swarm"));
+        cluster.run(90, problem(FindingCode.TWO_LEADERS, "swarm"));
 
         assertMessages(
                 errorFrom("c", "2 of 3 hosts are down"),
@@ -113,9 +109,9 @@ class AlertPolicyTest {
         cluster.run(
                 300,
                 poweredOff("a"),
-                problem(Code.NODE_DOWN, "a"),
-                problem(Code.SERVICES_NOT_WHOLE, "db"),
-                problem(Code.WAITS_FOR_HOST, "db"));
+                problem(FindingCode.NODE_DOWN, "a"),
+                problem(FindingCode.SERVICES_NOT_WHOLE, "db"),
+                problem(FindingCode.WAITS_FOR_HOST, "db"));
 
         assertMessages(errorFrom("b", "a is down"), errorFrom("b", "waits-for-host"), resolvedFrom("a"));
     }
@@ -142,35 +138,35 @@ class AlertPolicyTest {
 
     @Test
     void reportsServiceAddressWithoutContainer() {
-        cluster.run(600, problem(Code.ADDRESS_NOT_SERVED, "dns"));
+        cluster.run(600, problem(FindingCode.ADDRESS_NOT_SERVED, "dns"));
 
         assertMessages(errorFrom("a", "address-not-served"), resolvedFrom("a"));
     }
 
     @Test
     void reportsFlappingErrorOnce() {
-        cluster.run(20, problem(Code.NO_MASTER, "vip"));
+        cluster.run(20, problem(FindingCode.NO_MASTER, "vip"));
         cluster.run(20);
-        cluster.run(20, problem(Code.NO_MASTER, "vip"));
+        cluster.run(20, problem(FindingCode.NO_MASTER, "vip"));
         cluster.run(20);
-        cluster.run(20, problem(Code.NO_MASTER, "vip"));
+        cluster.run(20, problem(FindingCode.NO_MASTER, "vip"));
 
         assertMessages(errorFrom("a", "no-master"), resolvedFrom("a"));
     }
 
     @Test
     void reportsLastingWarning() {
-        cluster.run(600, problemOn("c", Code.DATA_NOT_PINNED, "db"));
+        cluster.run(600, problemOn("c", FindingCode.DATA_NOT_PINNED, "db"));
 
         assertMessages(warningFrom("a", "data-not-pinned"), resolvedFrom("a"));
     }
 
     @Test
     void doesNotRepeatWarningAfterHostLoss() {
-        cluster.run(200, problem(Code.DATA_NOT_PINNED, "db"));
-        cluster.run(40, poweredOff("a"), problem(Code.DATA_NOT_PINNED, "db"));
+        cluster.run(200, problem(FindingCode.DATA_NOT_PINNED, "db"));
+        cluster.run(40, poweredOff("a"), problem(FindingCode.DATA_NOT_PINNED, "db"));
         cluster.run(300, poweredOff("a"));
-        cluster.run(300, problem(Code.DATA_NOT_PINNED, "db"));
+        cluster.run(300, problem(FindingCode.DATA_NOT_PINNED, "db"));
 
         assertMessages(
                 warningFrom("a", "data-not-pinned"), errorFrom("b", "a is down"), resolvedFrom("a"), resolvedFrom("a"));
@@ -178,25 +174,25 @@ class AlertPolicyTest {
 
     @Test
     void doesNotRepeatMessageAfterSenderRestarts() {
-        cluster.run(60, problem(Code.NO_MASTER, "vip"));
-        cluster.run(5, poweredOff("a"), problem(Code.NO_MASTER, "vip"));
-        cluster.run(300, problem(Code.NO_MASTER, "vip"));
+        cluster.run(60, problem(FindingCode.NO_MASTER, "vip"));
+        cluster.run(5, poweredOff("a"), problem(FindingCode.NO_MASTER, "vip"));
+        cluster.run(300, problem(FindingCode.NO_MASTER, "vip"));
 
         assertMessages(errorFrom("a", "no-master"), resolvedFrom("a"));
     }
 
     @Test
     void sendsFromNextHostIfSenderCannotReachReceiver() {
-        cluster.run(120, cutOffFromReceiver("a"), problem(Code.NO_MASTER, "vip"));
+        cluster.run(120, cutOffFromReceiver("a"), problem(FindingCode.NO_MASTER, "vip"));
 
         assertMessages(errorFrom("b", "no-master"), resolvedFrom("b"));
     }
 
     @Test
     void sendsCurrentStateOnRetry() {
-        cluster.run(90, cutOffFromReceiver("a", "b", "c"), problem(Code.NO_MASTER, "vip"));
-        cluster.run(90, cutOffFromReceiver("a", "b", "c"), problem(Code.DOCKER_DOWN, "c"));
-        cluster.run(300, cutOffFromReceiver("a", "b"), problem(Code.DOCKER_DOWN, "c"));
+        cluster.run(90, cutOffFromReceiver("a", "b", "c"), problem(FindingCode.NO_MASTER, "vip"));
+        cluster.run(90, cutOffFromReceiver("a", "b", "c"), problem(FindingCode.DOCKER_DOWN, "c"));
+        cluster.run(300, cutOffFromReceiver("a", "b"), problem(FindingCode.DOCKER_DOWN, "c"));
 
         assertMessages(errorFrom("c", "docker-down"), resolvedFrom("c"));
     }
@@ -210,7 +206,7 @@ class AlertPolicyTest {
 
     @Test
     void reportsLossAgainAfterSenderWasSuspended() {
-        cluster.history("a").notice("changed");
+        cluster.history("a").recordNotice("changed");
         cluster.run(60);
         cluster.run(40, suspended("a"));
         cluster.run(600);
@@ -240,7 +236,7 @@ class AlertPolicyTest {
     @Test
     void reportsWarningWhileHostStaysDown() {
         cluster.run(60, poweredOff("c"));
-        cluster.run(3000, poweredOff("c"), problemOn("a", Code.REPAIR_REFUSED, "recover"));
+        cluster.run(3000, poweredOff("c"), problemOn("a", FindingCode.REPAIR_REFUSED, "recover"));
 
         assertMessages(errorFrom("a", "c is down"), warningFrom("a", "repair-refused"), resolvedFrom("a"));
     }
@@ -248,7 +244,11 @@ class AlertPolicyTest {
     @Test
     void reportsRefusedRepairEvenAsEffectOfHostLoss() {
         cluster.run(60, poweredOff("c"));
-        cluster.run(600, poweredOff("c"), problem(Code.NODE_DOWN, "c"), problemOn("a", Code.REPAIR_REFUSED, "recover"));
+        cluster.run(
+                600,
+                poweredOff("c"),
+                problem(FindingCode.NODE_DOWN, "c"),
+                problemOn("a", FindingCode.REPAIR_REFUSED, "recover"));
 
         assertMessages(errorFrom("a", "c is down"), warningFrom("a", "repair-refused"), resolvedFrom("a"));
     }
@@ -258,20 +258,20 @@ class AlertPolicyTest {
         cluster.run(
                 600,
                 poweredOff("c"),
-                problem(Code.NODE_DOWN, "c"),
-                problem(Code.NO_MANAGER_MAY_FAIL, "swarm"),
-                problem(Code.DATA_PINNED, "db"),
-                problem(Code.NODE_DRAINED, "c"));
+                problem(FindingCode.NODE_DOWN, "c"),
+                problem(FindingCode.NO_MANAGER_MAY_FAIL, "swarm"),
+                problem(FindingCode.DATA_PINNED, "db"),
+                problem(FindingCode.NODE_DRAINED, "c"));
 
         assertMessages(errorFrom("a", "c is down"), resolvedFrom("a"));
     }
 
     @Test
     void sendsNoticeFromSeveralHostsOnce() {
-        cluster.history("a").notice("changed");
-        cluster.history("b").notice("changed");
+        cluster.history("a").recordNotice("changed");
+        cluster.history("b").recordNotice("changed");
         cluster.run(60);
-        cluster.history("c").notice("changed");
+        cluster.history("c").recordNotice("changed");
         cluster.run(60);
 
         assertMessages(infoFrom("a", "changed"));
@@ -279,15 +279,15 @@ class AlertPolicyTest {
 
     @Test
     void statesFailoverTimeInResolution() {
-        cluster.history("b").takeOver();
-        cluster.run(600, unplugged("a"), problemOn("a", Code.NO_MASTER, "vip"));
+        cluster.history("b").recordFailover();
+        cluster.run(600, unplugged("a"), problemOn("a", FindingCode.NO_MASTER, "vip"));
 
         assertThat(cluster.recover().getLast().text()).contains("Clients waited up to 4 s.");
     }
 
     @Test
     void statesNoOutageIfOnlyIsolatedHostTookOver() {
-        cluster.history("c").takeOver();
+        cluster.history("c").recordFailover();
         cluster.run(60, unplugged("c"));
 
         assertThat(cluster.recover().getLast().text()).contains("Holdfast saw no outage for clients.");
@@ -302,8 +302,8 @@ class AlertPolicyTest {
 
     @Test
     void statesDurationOfSwitchOutageInResolution() {
-        cluster.history("b").takeOver();
-        cluster.history("c").takeOver();
+        cluster.history("b").recordFailover();
+        cluster.history("c").recordFailover();
         cluster.run(70, unplugged("a", "b", "c"));
 
         assertThat(cluster.recover().getLast().text()).contains("Clients waited up to 1 min 1");
@@ -311,7 +311,7 @@ class AlertPolicyTest {
 
     @Test
     void statesDurationOfServiceOutageInResolution() {
-        cluster.run(120, problem(Code.ADDRESS_NOT_SERVED, "dns"));
+        cluster.run(120, problem(FindingCode.ADDRESS_NOT_SERVED, "dns"));
 
         assertThat(cluster.recover().getLast().text()).contains("Clients waited up to 2 min");
     }
@@ -319,27 +319,27 @@ class AlertPolicyTest {
     @ParameterizedTest
     @CsvSource({"55", "900"})
     void namesServicesThatRepairHasNotRestoredInOneMessage(int seconds) {
-        Fault db = problem(Code.SERVICES_NOT_WHOLE, "db");
-        Fault job = problem(Code.SERVICES_NOT_WHOLE, "job");
-        Fault dbWaits = problem(Code.WAITS_FOR_HOST, "db");
-        cluster.run(40, poweredOff("a", "b"), problem(Code.SWARM_NO_LEADER, "swarm"));
-        cluster.history("c").force();
-        cluster.run(30, poweredOff("a", "b"), problem(Code.DOCKER_DOWN, "c"));
-        cluster.run(10, poweredOff("a", "b"), db, job, problem(Code.SERVICES_NOT_WHOLE, "web"));
+        Fault db = problem(FindingCode.SERVICES_NOT_WHOLE, "db");
+        Fault job = problem(FindingCode.SERVICES_NOT_WHOLE, "job");
+        Fault dbWaits = problem(FindingCode.WAITS_FOR_HOST, "db");
+        cluster.run(40, poweredOff("a", "b"), problem(FindingCode.SWARM_NO_LEADER, "swarm"));
+        cluster.history("c").recordForce();
+        cluster.run(30, poweredOff("a", "b"), problem(FindingCode.DOCKER_DOWN, "c"));
+        cluster.run(10, poweredOff("a", "b"), db, job, problem(FindingCode.SERVICES_NOT_WHOLE, "web"));
         cluster.run(
                 seconds,
                 poweredOff("a", "b"),
                 db,
                 job,
-                problem(Code.NODE_DOWN, "a"),
-                problem(Code.NODE_DOWN, "b"),
+                problem(FindingCode.NODE_DOWN, "a"),
+                problem(FindingCode.NODE_DOWN, "b"),
                 dbWaits);
         cluster.run(20, poweredOff("a"), dbWaits);
         cluster.run(30, dbWaits);
-        List<Message> messages = cluster.recover();
+        List<AlertMessage> messages = cluster.recover();
 
         assertThat(messages)
-                .extracting(Message::title)
+                .extracting(AlertMessage::title)
                 .containsExactly(
                         "2 of 3 hosts are down",
                         "c is repairing the Swarm",
@@ -350,21 +350,24 @@ class AlertPolicyTest {
 
     @Test
     void doesNotReportRepairIfForceLeftNoLeader() {
-        cluster.run(40, poweredOff("a", "b"), problem(Code.SWARM_NO_LEADER, "swarm"));
-        cluster.history("c").force();
+        cluster.run(40, poweredOff("a", "b"), problem(FindingCode.SWARM_NO_LEADER, "swarm"));
+        cluster.history("c").recordForce();
         cluster.run(
-                300, poweredOff("a", "b"), problem(Code.SWARM_NO_LEADER, "swarm"), problem(Code.WAITS_FOR_HOST, "db"));
+                300,
+                poweredOff("a", "b"),
+                problem(FindingCode.SWARM_NO_LEADER, "swarm"),
+                problem(FindingCode.WAITS_FOR_HOST, "db"));
 
         assertThat(cluster.recover())
-                .extracting(Message::title)
+                .extracting(AlertMessage::title)
                 .contains("waits-for-host")
                 .noneMatch(title -> title.contains("is repaired"));
     }
 
     @Test
     void omitsObservationsOfIsolatedHostFromHistory() {
-        cluster.history("c").takeOver();
-        cluster.run(120, unplugged("c"), problemOn("c", Code.SWARM_NO_LEADER, "swarm"));
+        cluster.history("c").recordFailover();
+        cluster.run(120, unplugged("c"), problemOn("c", FindingCode.SWARM_NO_LEADER, "swarm"));
         cluster.recover();
 
         assertThat(cluster.history("c").events())
@@ -375,8 +378,8 @@ class AlertPolicyTest {
 
     @Test
     void keepsObservationsOfOnlySurvivorInHistory() {
-        cluster.history("c").takeOver();
-        cluster.run(120, poweredOff("a", "b"), problem(Code.SWARM_NO_LEADER, "swarm"));
+        cluster.history("c").recordFailover();
+        cluster.run(120, poweredOff("a", "b"), problem(FindingCode.SWARM_NO_LEADER, "swarm"));
         cluster.recover();
 
         assertThat(cluster.history("a").events())
@@ -386,8 +389,8 @@ class AlertPolicyTest {
 
     /** The parts of a message that the tests compare. The title of a resolution is not compared. */
     private record Sent(String sender, Event.Level level, Optional<String> title) {
-        static Sent of(Message message) {
-            boolean resolved = message.kind() == Message.Kind.RESOLVED;
+        static Sent of(AlertMessage message) {
+            boolean resolved = message.kind() == AlertMessage.Kind.RESOLVED;
             return new Sent(
                     message.host(), message.level(), resolved ? Optional.empty() : Optional.of(message.title()));
         }

@@ -6,7 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.sun.net.httpserver.Headers;
 import com.sun.net.httpserver.HttpServer;
 import dev.holdfast.agent.monitoring.history.Event;
-import dev.holdfast.agent.monitoring.history.Recorder;
+import dev.holdfast.agent.monitoring.history.HistoryRecorder;
 import dev.holdfast.agent.runtime.schedule.Scheduler;
 import dev.holdfast.config.AlertsConfig;
 import dev.holdfast.config.AlertsConfig.Format;
@@ -80,8 +80,9 @@ class AlertsTest {
         return new Program(Command.of("/bin/sh", "-c", line), ScriptWritePolicy.EVERYBODY);
     }
 
-    private static Message message(String text) {
-        return new Message(Message.Kind.RESOLVED, Event.Level.OK, "Well", text, List.of(), Instant.EPOCH, "a");
+    private static AlertMessage message(String text) {
+        return new AlertMessage(
+                AlertMessage.Kind.RESOLVED, Event.Level.OK, "Well", text, List.of(), Instant.EPOCH, "a");
     }
 
     @ParameterizedTest
@@ -91,7 +92,7 @@ class AlertsTest {
             NTFY  | <!here> é?
             """)
     void postsSanitizedMessageInTheConfiguredFormat(Format format, String body) throws InterruptedException {
-        assertThat(Delivery.attempt(webhook(format), message("<!here> é\r"), TIMEOUT))
+        assertThat(AlertSender.send(webhook(format), message("<!here> é\r"), TIMEOUT))
                 .isEmpty();
         Request request = requests.take();
         assertThat(request.body()).isEqualTo(body);
@@ -103,7 +104,7 @@ class AlertsTest {
     @ValueSource(ints = {302, 307, 401, 404, 429, 503})
     void reportsHttpErrorWithoutRetryingOrRevealingTheUrl(int status) throws InterruptedException {
         responseCodes.add(status);
-        assertThat(Delivery.attempt(webhook(Format.JSON), message("x"), TIMEOUT).orElseThrow())
+        assertThat(AlertSender.send(webhook(Format.JSON), message("x"), TIMEOUT).orElseThrow())
                 .hasToString("the receiver answers with status " + status + " [http-status]");
         assertThat(requests).hasSize(1);
     }
@@ -111,15 +112,15 @@ class AlertsTest {
     @Test
     void neverReusesClosedConnectionForConsecutiveMessages() throws InterruptedException {
         for (int i = 0; i < 300; i++) {
-            assertThat(Delivery.attempt(webhook(Format.NTFY), message("x"), TIMEOUT))
+            assertThat(AlertSender.send(webhook(Format.NTFY), message("x"), TIMEOUT))
                     .isEmpty();
         }
     }
 
     @Test
     void probesWithoutSendingARequest() throws InterruptedException {
-        assertThat(Delivery.probe(webhook(Format.JSON), TIMEOUT)).isEmpty();
-        assertThat(Delivery.probe(webhookOnPort(1, Format.JSON), TIMEOUT)).isPresent();
+        assertThat(AlertSender.probe(webhook(Format.JSON), TIMEOUT)).isEmpty();
+        assertThat(AlertSender.probe(webhookOnPort(1, Format.JSON), TIMEOUT)).isPresent();
         assertThat(requests).isEmpty();
     }
 
@@ -127,7 +128,7 @@ class AlertsTest {
     void timesOutOnHangingWebhookOrCommand() throws Exception {
         try (ServerSocket unresponsive = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
             for (var receiver : List.of(webhookOnPort(unresponsive.getLocalPort(), Format.JSON), shell("sleep 600"))) {
-                assertThat(Delivery.attempt(receiver, message("x"), Duration.ofMillis(200)))
+                assertThat(AlertSender.send(receiver, message("x"), Duration.ofMillis(200)))
                         .isPresent();
             }
         }
@@ -136,7 +137,7 @@ class AlertsTest {
     @Test
     void passesMessageToCommandOnStdinAndInEnvironment(@TempDir Path folder) throws Exception {
         Path out = folder.resolve("out");
-        assertThat(Delivery.attempt(
+        assertThat(AlertSender.send(
                         shell("{ cat; echo \"$HOLDFAST_KIND $HOLDFAST_LEVEL $HOLDFAST_TEXT\"; } >" + out),
                         message("~!$(id)"),
                         TIMEOUT))
@@ -147,13 +148,14 @@ class AlertsTest {
     @Test
     void keepsFailureUntilTheSameReceiverAcceptsAMessage(@TempDir Path folder) throws InterruptedException {
         try (Scheduler scheduler = new Scheduler()) {
-            Alerts alerts = new Alerts(new Recorder(folder, () -> "a", () -> null, scheduler), scheduler);
+            Alerts alerts = new Alerts(new HistoryRecorder(folder, () -> "a", () -> null, scheduler), scheduler);
             alerts.apply(
                     new AlertsConfig(Optional.of(webhook(Format.JSON)), Optional.of(shell("echo hush >&2; exit 7"))));
             responseCodes.add(500);
-            assertThat(alerts.test("a").trials()).hasSize(2);
+            assertThat(alerts.sendTestMessage("a").results()).hasSize(2);
             assertThat(alerts.status().failing()).containsOnlyKeys("alerts.url", "alerts.command");
-            assertThat(alerts.test("a").trials().getFirst().failure()).isEmpty();
+            assertThat(alerts.sendTestMessage("a").results().getFirst().failure())
+                    .isEmpty();
             assertThat(alerts.status().failing()).isEqualTo(Map.of("alerts.command", "exit status 7 [command-failed]"));
         }
     }

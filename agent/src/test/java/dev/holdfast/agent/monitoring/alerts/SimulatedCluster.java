@@ -6,9 +6,9 @@ import dev.holdfast.agent.monitoring.status.ClusterReport;
 import dev.holdfast.agent.monitoring.status.HostReport;
 import dev.holdfast.agent.monitoring.status.Reports;
 import dev.holdfast.agent.runtime.text.JsonCodec;
-import dev.holdfast.swarm.core.finding.Code;
 import dev.holdfast.swarm.core.finding.Finding;
-import dev.holdfast.swarm.core.time.Moment;
+import dev.holdfast.swarm.core.finding.FindingCode;
+import dev.holdfast.swarm.core.time.Timestamp;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -33,8 +33,8 @@ final class SimulatedCluster {
     private final Map<String, SimulatedHistory> histories = new HashMap<>();
     private final Map<String, AlertPolicy> policies = new HashMap<>();
     private final Set<String> hostsWithFailedDelivery = new HashSet<>();
-    private final List<Message> messages = new ArrayList<>();
-    private Moment now = new Moment(0, Instant.EPOCH);
+    private final List<AlertMessage> messages = new ArrayList<>();
+    private Timestamp now = new Timestamp(0, Instant.EPOCH);
     private List<Fault> faults = List.of();
 
     /** Something that is wrong for the duration of one {@link #run}. */
@@ -52,7 +52,7 @@ final class SimulatedCluster {
 
     private record BlockedRequests(String from, String to) implements Fault {}
 
-    private record Problem(Code code, String subject, List<String> hosts) implements Fault {}
+    private record Problem(FindingCode code, String subject, List<String> hosts) implements Fault {}
 
     SimulatedCluster() {
         HOSTS.forEach(host -> histories.put(host, new SimulatedHistory(host, () -> now)));
@@ -88,11 +88,11 @@ final class SimulatedCluster {
     }
 
     /** All hosts report a finding, whose text is the label of its code. */
-    static Fault problem(Code code, String subject) {
+    static Fault problem(FindingCode code, String subject) {
         return new Problem(code, subject, HOSTS);
     }
 
-    static Fault problemOn(String host, Code code, String subject) {
+    static Fault problemOn(String host, FindingCode code, String subject) {
         return new Problem(code, subject, List.of(host));
     }
 
@@ -110,7 +110,7 @@ final class SimulatedCluster {
     }
 
     /** Runs without faults until everything has settled, and returns all messages delivered since the start. */
-    List<Message> recover() {
+    List<AlertMessage> recover() {
         run(RECOVERY_SECONDS);
         return messages;
     }
@@ -123,25 +123,26 @@ final class SimulatedCluster {
         }
     }
 
-    private ClusterState pollCluster(String host) {
+    private ClusterView pollCluster(String host) {
         List<String> peers = HOSTS.stream().filter(peer -> !peer.equals(host)).toList();
-        List<ClusterReport.Agent> agents = new ArrayList<>(List.of(ClusterReport.Agent.here(report(host))));
+        List<ClusterReport.Agent> agents = new ArrayList<>(List.of(ClusterReport.Agent.local(report(host))));
         for (String peer : peers) {
             if (isConnected(host) && isConnected(peer) && !faults.contains(cannotReach(host, peer))) {
-                history(host).exchange(history(peer));
+                history(host).syncWith(history(peer));
                 agents.add(new ClusterReport.Agent(peer, peer, false, report(peer), 0, "", null, null));
             } else {
-                agents.add(ClusterReport.Agent.silent(peer, peer, "no answer", null, null));
+                agents.add(ClusterReport.Agent.unreachable(peer, peer, "no answer", null, null));
             }
         }
         history(host).observe(peers, findings(host));
-        return new ClusterState(ClusterReport.of(agents, now.wall()), /* linkDown= */ false);
+        return new ClusterView(ClusterReport.of(agents, now.wall()), /* linkDown= */ false);
     }
 
     /** Does the work of {@link Notifier}, without I/O. */
-    private void sendIfDue(String host, ClusterState cluster) {
+    private void sendIfDue(String host, ClusterView cluster) {
         AlertPolicy policy = policies.computeIfAbsent(host, _ -> new AlertPolicy(RECEIVER, now));
-        Optional<AlertPolicy.Draft> draft = policy.next(cluster, history(host).alertHistory(RECEIVER), now);
+        Optional<AlertPolicy.Draft> draft =
+                policy.evaluate(cluster, history(host).alertHistory(RECEIVER), now);
         boolean receiverUnreachable = isIn(host, HostState.UNPLUGGED, HostState.CUT_OFF_FROM_RECEIVER);
         if (receiverUnreachable && policy.needsProbe()) {
             policy.onFailure(now);
@@ -152,7 +153,7 @@ final class SimulatedCluster {
             hostsWithFailedDelivery.remove(host);
             messages.add(draft.get().message());
             policy.onDelivered(draft.get());
-            history(host).delivered(RECEIVER, draft.get().receipt());
+            history(host).recordDelivery(RECEIVER, draft.get().receipt());
         }
     }
 
@@ -171,8 +172,9 @@ final class SimulatedCluster {
     private List<Finding> findings(String host) {
         List<Finding> findings = new ArrayList<>();
         for (Fault fault : faults) {
-            if (fault instanceof Problem(Code code, String subject, List<String> hosts) && hosts.contains(host)) {
-                findings.add(new Finding(code, subject, code.label(), "").foundHere(host));
+            if (fault instanceof Problem(FindingCode code, String subject, List<String> hosts)
+                    && hosts.contains(host)) {
+                findings.add(new Finding(code, subject, code.label(), "").asLocal(host));
             }
         }
         return findings;
@@ -182,7 +184,8 @@ final class SimulatedCluster {
         Map<String, String> failing = hostsWithFailedDelivery.contains(host) ? Map.of(RECEIVER, "down") : Map.of();
         AlertStatus alerts = new AlertStatus(List.of(RECEIVER), /* delivered= */ 0, /* failed= */ 0, failing);
         return Reports.read(
-                Reports.host(JsonCodec.tree(Map.of("node", host, "problems", findings(host), "alerts", alerts))),
+                Reports.withHostDefaults(
+                        JsonCodec.toTree(Map.of("node", host, "problems", findings(host), "alerts", alerts))),
                 HostReport.class);
     }
 }

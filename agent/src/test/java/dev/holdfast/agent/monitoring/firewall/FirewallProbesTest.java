@@ -52,21 +52,22 @@ class FirewallProbesTest {
 
     @Test
     void refusesLaterRoundOfUnknownSession() {
-        assertThat(probe(CONFIGURED_PEER, ownAddress, /* round= */ 1).objection())
+        assertThat(probe(CONFIGURED_PEER, ownAddress, /* round= */ 1).describeFailure())
                 .isEqualTo("too-late");
     }
 
     @Test
     void refusesHostNamesAndUnknownAddresses() {
-        assertThat(startSession("example.org", ownAddress).objection()).isEqualTo("bad-request");
-        assertThat(startSession("203.0.113.3", ownAddress).objection()).isEqualTo("unknown-host");
-        assertThat(startSession(CONFIGURED_PEER, "203.0.113.1").objection()).isEqualTo("other-host");
+        assertThat(startSession("example.org", ownAddress).describeFailure()).isEqualTo("bad-request");
+        assertThat(startSession("203.0.113.3", ownAddress).describeFailure()).isEqualTo("unknown-host");
+        assertThat(startSession(CONFIGURED_PEER, "203.0.113.1").describeFailure())
+                .isEqualTo("other-host");
     }
 
     @Test
     void limitsConcurrentSessions() {
         assertThat(IntStream.range(0, 200)
-                        .mapToObj(_ -> startSession(CONFIGURED_PEER, ownAddress).objection()))
+                        .mapToObj(_ -> startSession(CONFIGURED_PEER, ownAddress).describeFailure()))
                 .contains("too-many-measurements");
     }
 

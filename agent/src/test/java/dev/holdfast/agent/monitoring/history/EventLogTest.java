@@ -2,7 +2,7 @@ package dev.holdfast.agent.monitoring.history;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.holdfast.swarm.core.time.Moment;
+import dev.holdfast.swarm.core.time.Timestamp;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -33,19 +33,19 @@ class EventLogTest {
     private static final Instant NOON = Instant.parse("2026-03-01T12:00:00Z");
 
     private final Map<String, Duration> clockErrors = new HashMap<>();
-    private Moment now = new Moment(0, NOON);
+    private Timestamp now = new Timestamp(0, NOON);
 
     private EventLog newLog(String host) {
         return new EventLog(
-                host, () -> new Moment(now.nanos(), now.wall().plus(clockErrors.getOrDefault(host, Duration.ZERO))));
+                host, () -> new Timestamp(now.nanos(), now.wall().plus(clockErrors.getOrDefault(host, Duration.ZERO))));
     }
 
-    private static List<Fact> oneEvent(Fact.Step phase, String text) {
-        return List.of(new Fact(phase, Event.Kind.ERROR, "x", text, Duration.ZERO));
+    private static List<LocalEvent> oneEvent(LocalEvent.Phase phase, String text) {
+        return List.of(new LocalEvent(phase, Event.Kind.ERROR, "x", text, Duration.ZERO));
     }
 
     private static void sync(EventLog initiator, EventLog other) {
-        assertThat(initiator.exchange(message -> Optional.of(other.answer(message))))
+        assertThat(initiator.syncWith(message -> Optional.of(other.handleSync(message))))
                 .isTrue();
     }
 
@@ -58,7 +58,7 @@ class EventLogTest {
                 clockErrors.put(host, Duration.ofDays(random.nextInt(-1, 2)));
                 hosts.put(host, newLog(host));
             }
-            for (Fact.Step phase : List.of(Fact.Step.BEGINS, Fact.Step.ENDS)) {
+            for (LocalEvent.Phase phase : List.of(LocalEvent.Phase.START, LocalEvent.Phase.END)) {
                 List<Event> attributed = new ArrayList<>();
                 List<Deque<Runnable>> stepsByHost = new ArrayList<>();
                 hosts.keySet().forEach(host -> stepsByHost.add(writeSyncAndCollect(host, hosts, phase, attributed)));
@@ -74,14 +74,14 @@ class EventLogTest {
 
     /** Returns one host's steps: write the event, sync with every host, and collect the event if it is attributed here. */
     private static Deque<Runnable> writeSyncAndCollect(
-            String host, Map<String, EventLog> hosts, Fact.Step phase, List<Event> attributed) {
+            String host, Map<String, EventLog> hosts, LocalEvent.Phase phase, List<Event> attributed) {
         EventLog log = hosts.get(host);
-        List<Note> written = new ArrayList<>();
+        List<LogEntry> written = new ArrayList<>();
         Deque<Runnable> steps = new ArrayDeque<>();
         steps.add(() -> written.addAll(log.write(host, oneEvent(phase, "x"))));
         hosts.values().forEach(other -> steps.add(() -> sync(log, other)));
-        steps.add(() -> log.timeline().entriesAfter(Long.MIN_VALUE).stream()
-                .filter(item -> written.contains(item.note()))
+        steps.add(() -> log.timeline().itemsAfter(Long.MIN_VALUE).stream()
+                .filter(item -> written.contains(item.source()))
                 .forEach(item -> attributed.add(item.event())));
         return steps;
     }
@@ -93,13 +93,13 @@ class EventLogTest {
         EventLog a = newLog("a");
         EventLog skewed = newLog("skewed");
         sync(skewed, a);
-        skewed.write("skewed", oneEvent(Fact.Step.BEGINS, "down"));
+        skewed.write("skewed", oneEvent(LocalEvent.Phase.START, "down"));
         now = now.plus(Duration.ofSeconds(10));
-        a.write("a", oneEvent(Fact.Step.BEGINS, "down"));
+        a.write("a", oneEvent(LocalEvent.Phase.START, "down"));
         now = now.plus(Duration.ofSeconds(10));
-        skewed.write("skewed", oneEvent(Fact.Step.ENDS, "up"));
+        skewed.write("skewed", oneEvent(LocalEvent.Phase.END, "up"));
         now = now.plus(Duration.ofSeconds(10));
-        a.write("a", oneEvent(Fact.Step.ENDS, "up"));
+        a.write("a", oneEvent(LocalEvent.Phase.END, "up"));
         sync(skewed, a);
         assertThat(texts(a.timeline())).isEqualTo("down; up");
 
@@ -113,64 +113,64 @@ class EventLogTest {
 
     @Test
     void convergesWhenFullAndEvictsEntriesOfFlappingHostFirst() {
-        List<Fact> flood =
-                Collections.nCopies(2_000, oneEvent(Fact.Step.HAPPENS, "flap").getFirst());
+        List<LocalEvent> flood = Collections.nCopies(
+                2_000, oneEvent(LocalEvent.Phase.ONE_OFF, "flap").getFirst());
         EventLog a = newLog("a");
-        a.write("a", oneEvent(Fact.Step.HAPPENS, "force"));
+        a.write("a", oneEvent(LocalEvent.Phase.ONE_OFF, "force"));
         for (String host : List.of("b", "c", "d", "e")) {
             assertThat(texts(a.timeline())).startsWith("force");
             EventLog other = newLog(host);
             other.write(host, flood);
             sync(other, a);
-            assertThat(other.timeline().notes()).isEqualTo(a.timeline().notes());
+            assertThat(other.timeline().entries()).isEqualTo(a.timeline().entries());
         }
-        assertThat(a.timeline().notes()).hasSize(EventLog.MAX_NOTES);
+        assertThat(a.timeline().entries()).hasSize(EventLog.MAX_ENTRIES);
     }
 
     @Test
     void survivesPeerThatSendsExtremeValuesForever() {
         EventLog a = newLog("a");
-        Note invalidEntry = new Note(
+        LogEntry invalidEntry = new LogEntry(
                 "x",
                 "x",
                 1,
                 Instant.MAX,
                 Duration.ZERO,
-                oneEvent(Fact.Step.HAPPENS, "lie").getFirst());
-        assertThat(a.exchange(_ -> Optional.of(
-                        new EventLog.Letter(Long.MAX_VALUE, Map.of(), Collections.nCopies(99, invalidEntry)))))
+                oneEvent(LocalEvent.Phase.ONE_OFF, "lie").getFirst());
+        assertThat(a.syncWith(_ -> Optional.of(
+                        new EventLog.SyncMessage(Long.MAX_VALUE, Map.of(), Collections.nCopies(99, invalidEntry)))))
                 .isFalse();
-        a.write("a", oneEvent(Fact.Step.HAPPENS, "one"));
-        a.write("a", oneEvent(Fact.Step.HAPPENS, "two"));
+        a.write("a", oneEvent(LocalEvent.Phase.ONE_OFF, "one"));
+        a.write("a", oneEvent(LocalEvent.Phase.ONE_OFF, "two"));
         assertThat(texts(a.timeline())).isEqualTo("one; two");
     }
 
     @Test
     void boundsTheFileAndRecoversFromFailedWritesAndPartialLines(@TempDir Path folder) throws IOException {
         // A directory in place of the file makes the first save fail.
-        Path path = Files.createDirectory(folder.resolve(NoteFile.NAME));
-        NoteFile file = new NoteFile(folder);
+        Path path = Files.createDirectory(folder.resolve(EventLogFile.NAME));
+        EventLogFile file = new EventLogFile(folder);
         EventLog a = newLog("a");
-        a.write("a", oneEvent(Fact.Step.HAPPENS, "one"));
-        file.save(a.timeline().notes());
+        a.write("a", oneEvent(LocalEvent.Phase.ONE_OFF, "one"));
+        file.save(a.timeline().entries());
         Files.delete(path);
-        file.save(a.timeline().notes());
+        file.save(a.timeline().entries());
         Files.writeString(path, "null\n{}\n{\"host\":\"a", StandardOpenOption.APPEND);
-        a.write("a", oneEvent(Fact.Step.HAPPENS, "two"));
-        file.save(a.timeline().notes());
-        assertThat(new NoteFile(folder).load())
+        a.write("a", oneEvent(LocalEvent.Phase.ONE_OFF, "two"));
+        file.save(a.timeline().entries());
+        assertThat(new EventLogFile(folder).load())
                 .hasSize(2)
-                .isEqualTo(a.timeline().notes());
+                .isEqualTo(a.timeline().entries());
 
         for (int i = 0; i < 8; i++) {
             a.write(
                     "a",
                     Collections.nCopies(
-                            EventLog.MAX_PER_HOST,
-                            oneEvent(Fact.Step.HAPPENS, "flap").getFirst()));
-            file.save(a.timeline().notes());
+                            EventLog.MAX_ENTRIES_PER_HOST,
+                            oneEvent(LocalEvent.Phase.ONE_OFF, "flap").getFirst()));
+            file.save(a.timeline().entries());
         }
-        assertThat(Files.readAllLines(path).size()).isLessThanOrEqualTo(2 * EventLog.MAX_NOTES);
+        assertThat(Files.readAllLines(path).size()).isLessThanOrEqualTo(2 * EventLog.MAX_ENTRIES);
     }
 
     private static String texts(Timeline timeline) {

@@ -17,7 +17,7 @@ import org.junit.jupiter.api.Test;
 class TimelineTest {
     private static final long ENTRY_SPACING_MILLIS = 10_000;
 
-    private final List<Note> log = new ArrayList<>();
+    private final List<LogEntry> log = new ArrayList<>();
 
     @Test
     void takesStartFromFirstHostAndEndFromLastHost() {
@@ -57,7 +57,7 @@ class TimelineTest {
     @Test
     void endsProblemOnTheOnlySurvivingHost() {
         start("error", "a", "b", "c");
-        start(Fact.ALONE + "b", "b");
+        start(LocalEvent.ALL_HOSTS_LOST_PREFIX + "b", "b");
         end("error", "b");
 
         assertHistory("a: error starts", "b: alone/b starts", "b: error ends, after 40 s");
@@ -77,7 +77,7 @@ class TimelineTest {
         start("error", "a");
         start(lossOf("a"), "b");
         // Removing a host from the cluster ends its loss without a text.
-        append("b", Fact.Step.ENDS, lossOf("a"), "");
+        append("b", LocalEvent.Phase.END, lossOf("a"), "");
         start("error", "b");
 
         assertHistory("a: error starts", "b: host/a starts", "b: error starts");
@@ -148,24 +148,24 @@ class TimelineTest {
     /** Logs the start of a problem on each host in turn, ten seconds apart. */
     private void start(String key, String... hosts) {
         for (String host : hosts) {
-            append(host, Fact.Step.BEGINS, key, host + ": " + key + " starts");
+            append(host, LocalEvent.Phase.START, key, host + ": " + key + " starts");
         }
     }
 
     /** Logs the end of a problem on each host in turn, ten seconds apart. */
     private void end(String key, String... hosts) {
         for (String host : hosts) {
-            append(host, Fact.Step.ENDS, key, host + ": " + key + " ends");
+            append(host, LocalEvent.Phase.END, key, host + ": " + key + " ends");
         }
     }
 
-    private void append(String host, Fact.Step phase, String key, String text) {
-        Fact event = new Fact(phase, Event.Kind.ERROR, key, text, Duration.ZERO);
+    private void append(String host, LocalEvent.Phase phase, String key, String text) {
+        LocalEvent event = new LocalEvent(phase, Event.Kind.ERROR, key, text, Duration.ZERO);
         log.add(entry(host, log.size() * ENTRY_SPACING_MILLIS, event));
     }
 
     private static String lossOf(String host) {
-        return Fact.HOST + host;
+        return LocalEvent.HOST_LOST_PREFIX + host;
     }
 
     private void takeOnB(TransitionReason reason) {
@@ -176,17 +176,17 @@ class TimelineTest {
     private void releaseOnA(TransitionReason reason, Duration at, String... failingChecks) {
         Duration delay = Duration.ofSeconds(3);
         moveEvents("a", "b", /* taken= */ false, reason, String.join("; ", failingChecks))
-                .forEach(event -> log.add(entry("a", at.plus(delay).toMillis(), event.olderBy(delay))));
+                .forEach(event -> log.add(entry("a", at.plus(delay).toMillis(), event.backdatedBy(delay))));
     }
 
     private void assertHistory(String... expected) {
         assertThat(Timeline.of(log).events()).extracting(Event::text).containsExactly(expected);
     }
 
-    private static List<Fact> moveEvents(
+    private static List<LocalEvent> moveEvents(
             String self, String peer, boolean taken, TransitionReason reason, String failing) {
         IpAddress peerAddress = IpAddress.parse("10.0.0.1");
-        Move move = new Move(
+        AddressMove move = new AddressMove(
                 List.of(VipAddress.parse("10.0.0.70/24")),
                 taken,
                 reason,
@@ -194,10 +194,10 @@ class TimelineTest {
                 Duration.ofMillis(3500),
                 () -> failing,
                 0);
-        return Move.facts(List.of(move), self, Map.of(peerAddress.toInetAddress(), peer), 0);
+        return AddressMove.toEvents(List.of(move), self, Map.of(peerAddress.toInetAddress(), peer), 0);
     }
 
-    private static Note entry(String host, long millis, Fact event) {
-        return new Note(host, host, millis, Instant.ofEpochMilli(millis), Duration.ZERO, event);
+    private static LogEntry entry(String host, long millis, LocalEvent event) {
+        return new LogEntry(host, host, millis, Instant.ofEpochMilli(millis), Duration.ZERO, event);
     }
 }

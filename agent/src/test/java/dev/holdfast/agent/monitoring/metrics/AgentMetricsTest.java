@@ -23,14 +23,14 @@ import dev.holdfast.swarm.core.cluster.SwarmState;
 import dev.holdfast.swarm.core.cluster.Workload;
 import dev.holdfast.swarm.core.gate.Gate;
 import dev.holdfast.swarm.core.gate.Round;
-import dev.holdfast.swarm.core.peer.Serving;
+import dev.holdfast.swarm.core.peer.AddressReport;
 import dev.holdfast.swarm.core.plan.Action;
 import dev.holdfast.swarm.core.plan.Plan;
 import dev.holdfast.swarm.core.plan.Result;
 import dev.holdfast.swarm.core.reason.Reason;
 import dev.holdfast.swarm.core.rules.Rules;
 import dev.holdfast.swarm.core.world.Observation;
-import dev.holdfast.swarm.core.world.Question;
+import dev.holdfast.swarm.core.world.Query;
 import dev.holdfast.swarm.core.world.World;
 import dev.holdfast.swarm.journal.Journal;
 import dev.holdfast.vrrp.engine.status.EngineStatus;
@@ -173,7 +173,7 @@ class AgentMetricsTest {
     }
 
     /** Returns a status that yields at least one sample of every metric. */
-    static AgentStatus everything() {
+    static AgentStatus fullStatus() {
         AgentStatus base = status();
         TrackerStatus file = new TrackerStatus("load", TrackerKind.FILE, RiseFall.State.UP, 7, "7");
         return new AgentStatus(
@@ -185,13 +185,16 @@ class AgentMetricsTest {
                 base.strayRejects(),
                 List.of(base.trackers().getFirst(), file),
                 base.hooks(),
-                Optional.of(healing(Reports.answered(
+                Optional.of(healing(Reports.withQueryResult(
                         Reports.world(SwarmState.HAS_LEADER, null, 0)
-                                .after(new Observation.Routers(
+                                .update(new Observation.RoutersChanged(
                                         "cube01",
-                                        List.of(new Serving.Router(
-                                                "10.0.0.53", Serving.Kind.SERVICE, Serving.Part.OUT, null)))),
-                        new Question.Services(),
+                                        List.of(new AddressReport.Router(
+                                                "10.0.0.53",
+                                                AddressReport.Kind.SERVICE,
+                                                AddressReport.ElectionRole.OUT,
+                                                null)))),
+                        new Query.ListServices(),
                         new ApiReply.Ok<>(new Workload(List.of(), List.of(), true))))),
                 base.peers(),
                 base.alerts(),
@@ -252,7 +255,7 @@ class AgentMetricsTest {
                         false),
                 AlertStatus.OFF,
                 List.of(),
-                MaintenanceStatus.NONE,
+                MaintenanceStatus.ALL_IN_SERVICE,
                 new AgentStatus.ProcessCounters(1, 2, 3, 4, true, Map.of(HttpRefusal.SLOW_READER, 6L), List.of()),
                 List.of());
     }
@@ -275,7 +278,7 @@ class AgentMetricsTest {
 
     private static HealerStatus healing(World world) {
         return new HealerStatus(
-                Round.of(world, Gate.ALL).with(Rules.FORCE, new Plan.Refuse(Reason.ENGINE_DOWN, "")),
+                Round.evaluate(world, Gate.ALL).withPlan(Rules.FORCE, new Plan.Refuse(Reason.ENGINE_DOWN, "")),
                 Map.of(new Journal.Outcome(Action.FORCE, Result.SUCCESS), 1L),
                 Map.of(Reason.ENGINE_DOWN, 3L, Reason.BETTER_CANDIDATE, 2L));
     }
@@ -290,9 +293,9 @@ class AgentMetricsTest {
 
     @Test
     void roundTripsReportThroughFullAndBriefJson() throws IOException {
-        HostReport report = HostReport.of(everything(), List.of("10.0.0.1"), Map.of());
+        HostReport report = HostReport.of(fullStatus(), List.of("10.0.0.1"), Map.of());
         assertThat(JsonCodec.read(JsonCodec.write(report), HostReport.class)).isEqualTo(report);
-        assertThat(ReportCodec.read("b", ReportCodec.brief(report))
+        assertThat(ReportCodec.readPeerReport("b", ReportCodec.writeBrief(report))
                         .instances()
                         .getFirst()
                         .trackers())

@@ -17,7 +17,7 @@ public final class MetricReference {
 
     /** Returns a Markdown table of the metrics whose names start with the prefix. */
     public static String table(String prefix) {
-        String scrape = new AgentMetrics(() -> Optional.of(AgentMetricsTest.everything()), Optional::empty, () -> true)
+        String scrape = new AgentMetrics(() -> Optional.of(AgentMetricsTest.fullStatus()), Optional::empty, () -> true)
                 .scrape();
         return Markdown.table(
                 List.of("metric", "labels", "type", "what it is"),

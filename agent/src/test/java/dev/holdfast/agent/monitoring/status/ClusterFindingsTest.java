@@ -9,8 +9,8 @@ import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import dev.holdfast.agent.runtime.text.JsonCodec;
 import dev.holdfast.swarm.core.finding.Advice;
-import dev.holdfast.swarm.core.finding.Code;
 import dev.holdfast.swarm.core.finding.Finding;
+import dev.holdfast.swarm.core.finding.FindingCode;
 import dev.holdfast.vrrp.fsm.VrrpState;
 import java.time.Clock;
 import java.time.Instant;
@@ -214,7 +214,7 @@ class ClusterFindingsTest {
     void listsHolderAndSuccessorOfEachAddress() throws Exception {
         ClusterReport cluster = Reports.cluster(cluster(backup("a", 80), master("b", 100), backup("c", 90)), NOW);
 
-        assertThat(JsonCodec.tree(cluster.addresses()))
+        assertThat(JsonCodec.toTree(cluster.addresses()))
                 .isEqualTo(JSON.readTree(
                         "[{\"addresses\": [\"10.0.0.70\", \"10.0.0.71\"], \"holder\": \"b\", \"next\": \"c\"}]"));
     }
@@ -230,7 +230,7 @@ class ClusterFindingsTest {
 
         assertThat(Reports.cluster(cluster, NOW).findings())
                 .extracting(problem -> problem.remedy().getFirst())
-                .containsExactly("rm -rf /", Advice.remedy(Code.OTHER, "b"));
+                .containsExactly("rm -rf /", Advice.remedy(FindingCode.OTHER, "b"));
     }
 
     @ParameterizedTest
@@ -244,7 +244,7 @@ class ClusterFindingsTest {
         }
 
         assertThat(JsonCodec.write(Reports.cluster(cluster, NOW)).length()).isLessThan(1 << 20);
-        assertThat(ClusterStatusText.of(Reports.cluster(cluster, NOW), Clock.systemUTC())
+        assertThat(ClusterStatusText.format(Reports.cluster(cluster, NOW), Clock.systemUTC())
                         .length())
                 .isLessThan(2 << 20);
     }
@@ -283,7 +283,7 @@ class ClusterFindingsTest {
         ClusterReport cluster = twoHosts("{\"enabled\": true, \"leader\": \"a\"}", """
                 {"status": {"node": "b", "swarm": {"enabled": true, "master": true, "state": "NO_LEADER"},
                  "problems": [{"code": "swarm-no-leader", "severity": "error", "subject": "swarm", "text": "the Swarm has no leader"}]}}""");
-        assertThat(ClusterStatusText.of(cluster, Clock.systemUTC()))
+        assertThat(ClusterStatusText.format(cluster, Clock.systemUTC()))
                 .contains("b has no contact with the Swarm's leader, which a sees", "Swarm, as b sees it: NO_LEADER")
                 .doesNotContain("the Swarm has no leader");
     }
@@ -294,7 +294,7 @@ class ClusterFindingsTest {
                 "{\"enabled\": true, \"leader\": \"a\", \"observedAt\": \"" + NOW.minusSeconds(23) + "\"}", """
                 {"status": {"node": "b", "swarm": {"enabled": true, "state": "NO_LEADER"},
                  "problems": [{"code": "swarm-no-leader", "severity": "error", "subject": "swarm", "text": "the Swarm has no leader"}]}}""");
-        assertThat(ClusterStatusText.of(cluster, Clock.fixed(NOW, ZoneOffset.UTC)))
+        assertThat(ClusterStatusText.format(cluster, Clock.fixed(NOW, ZoneOffset.UTC)))
                 .contains("the Swarm has no leader")
                 .doesNotContain("no contact");
     }
@@ -308,7 +308,7 @@ class ClusterFindingsTest {
         ClusterReport cluster = twoHosts(
                 view.formatted(true, "reachable"),
                 "{\"status\": {\"node\": \"b\", \"swarm\": " + view.formatted(false, "unreachable") + "}}");
-        assertThat(ClusterStatusText.of(cluster, Clock.systemUTC()))
+        assertThat(ClusterStatusText.format(cluster, Clock.systemUTC()))
                 .contains("no manager may fail")
                 .doesNotContain("managers that may fail");
     }
@@ -321,7 +321,7 @@ class ClusterFindingsTest {
         ClusterReport cluster = twoHosts(
                 view.formatted(true, "a", NOW.minusSeconds(24)),
                 "{\"status\": {\"node\": \"b\", \"swarm\": " + view.formatted(false, "b", NOW) + "}}");
-        assertThat(ClusterStatusText.of(cluster, Clock.fixed(NOW, ZoneOffset.UTC)))
+        assertThat(ClusterStatusText.format(cluster, Clock.fixed(NOW, ZoneOffset.UTC)))
                 .contains("Swarm: leader b")
                 .doesNotContain("two-leaders");
     }
@@ -330,7 +330,7 @@ class ClusterFindingsTest {
     void showsTheLeaderEvenIfTheMasterIsAWorker() throws Exception {
         ClusterReport cluster = twoHosts("{\"enabled\": true, \"master\": true, \"state\": \"WORKER\"}", """
                 {"status": {"node": "b", "swarm": {"enabled": true, "state": "HAS_LEADER", "leader": "b"}}}""");
-        assertThat(ClusterStatusText.of(cluster, Clock.systemUTC())).contains("Swarm: leader b");
+        assertThat(ClusterStatusText.format(cluster, Clock.systemUTC())).contains("Swarm: leader b");
     }
 
     @Test
@@ -338,7 +338,7 @@ class ClusterFindingsTest {
         ClusterReport cluster = twoHosts("{\"enabled\": true, \"state\": \"DOCKER_DOWN\"}", """
                 {"status": {"node": "b", "swarm": {"enabled": true, "master": true, "leader": "a", "managers": [{"reachability": "reachable"},
                  {"reachability": "reachable"}, {"hostname": "a", "reachability": "reachable"}]}}}""");
-        assertThat(ClusterStatusText.of(cluster, Clock.systemUTC()))
+        assertThat(ClusterStatusText.format(cluster, Clock.systemUTC()))
                 .contains("may be out of date", "no answer from a,")
                 .doesNotContain("managers that may fail");
     }
@@ -349,7 +349,7 @@ class ClusterFindingsTest {
                 {"enabled": true, "leader": "b", "managers": [{"reachability": "reachable"}, {"reachability": "reachable"},
                  {"endpoint": "10.0.0.2:2377", "hostname": "b", "reachability": "reachable"}]}""", """
                 {"address": "10.0.0.2", "node": "b", "error": "no answer"}""");
-        assertThat(ClusterStatusText.of(cluster, Clock.systemUTC()))
+        assertThat(ClusterStatusText.format(cluster, Clock.systemUTC()))
                 .contains("may be out of date", "no answer from b,")
                 .doesNotContain("managers that may fail");
     }
@@ -376,7 +376,7 @@ class ClusterFindingsTest {
     void doesNotNameBackupWithoutPeerChannelAsSuccessor() throws Exception {
         ObjectNode cluster = cluster(backup("c", 80));
         cluster.withObject("/agents/0/status/peers").put("enabled", false);
-        assertThat(ClusterStatusText.of(Reports.cluster(cluster, NOW), Clock.systemUTC()))
+        assertThat(ClusterStatusText.format(Reports.cluster(cluster, NOW), Clock.systemUTC()))
                 .contains("none known");
         assertThat(Reports.cluster(cluster, NOW).addresses().getFirst().next()).isNull();
     }
@@ -393,7 +393,7 @@ class ClusterFindingsTest {
                 NOW);
 
         assertThat(cluster.problems()).extracting(Finding::key).containsExactly("two-leaders/swarm");
-        assertThat(ClusterStatusText.of(cluster, Clock.systemUTC()))
+        assertThat(ClusterStatusText.format(cluster, Clock.systemUTC()))
                 .contains("\n  also: 2 says: the Swarm's leader does not hear Docker on 1 [node-down]\n")
                 .doesNotContain("is down");
     }
@@ -406,7 +406,7 @@ class ClusterFindingsTest {
         "DOCKER_DOWN, true",
         "INSTANCE_FAULT, true"
     })
-    void suppressesOnlyLocalProblemsDuringMaintenance(Code code, boolean hidden) {
+    void suppressesOnlyLocalProblemsDuringMaintenance(FindingCode code, boolean hidden) {
         assertThat(new MaintenanceStatus(true, List.of()).explains(new Finding(code, "x", "", ""), List.of()))
                 .isEqualTo(hidden);
     }

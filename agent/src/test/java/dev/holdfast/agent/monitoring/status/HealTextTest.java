@@ -21,9 +21,9 @@ class HealTextTest {
     void anOverduePollIsToldRightBelowTheState(int ageSeconds, String secondLine) throws Exception {
         JsonNode heal = new ObjectMapper().readTree("""
                 {"swarm": {"enabled": true, "master": true, "state": "HAS_LEADER", "observedAt": "%s"}}""".formatted(Instant.EPOCH));
-        assertThat(HealText.status(
+        assertThat(HealText.formatStatus(
                                 new HealReport(
-                                        Reports.read(Reports.swarm(heal.path("swarm")), SwarmReport.class),
+                                        Reports.read(Reports.withSwarmDefaults(heal.path("swarm")), SwarmReport.class),
                                         null,
                                         List.of()),
                                 Instant.EPOCH.plusSeconds(ageSeconds))
@@ -33,8 +33,8 @@ class HealTextTest {
 
     @Test
     void aForceBySomebodyElseIsOnRecord() {
-        JsonNode swarm = Reports.swarm(Reports.parse("{\"foreignForce\": {\"host\": \"b\"}}"));
-        assertThat(HealText.status(
+        JsonNode swarm = Reports.withSwarmDefaults(Reports.parse("{\"foreignForce\": {\"host\": \"b\"}}"));
+        assertThat(HealText.formatStatus(
                         new HealReport(Reports.read(swarm, SwarmReport.class), null, List.of()), Instant.EPOCH))
                 .contains("somebody else forced a new cluster on b")
                 .doesNotContain("none on record");

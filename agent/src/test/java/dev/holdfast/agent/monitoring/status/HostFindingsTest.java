@@ -10,8 +10,8 @@ import dev.holdfast.config.report.ConfigWarning.WarningReason;
 import dev.holdfast.config.report.Position;
 import dev.holdfast.swarm.core.cluster.ConnectionFault;
 import dev.holdfast.swarm.core.cluster.SwarmState;
-import dev.holdfast.swarm.core.finding.Code;
 import dev.holdfast.swarm.core.finding.Finding;
+import dev.holdfast.swarm.core.finding.FindingCode;
 import dev.holdfast.swarm.core.gate.Gate;
 import dev.holdfast.swarm.core.gate.Round;
 import dev.holdfast.swarm.core.world.Observation;
@@ -53,7 +53,7 @@ class HostFindingsTest {
                 PeersStatus.OFF,
                 AlertStatus.OFF,
                 List.of(),
-                MaintenanceStatus.NONE,
+                MaintenanceStatus.ALL_IN_SERVICE,
                 new AgentStatus.ProcessCounters(0, 0, 0, 0, httpOpen, Map.of(), List.of()),
                 List.of());
     }
@@ -74,7 +74,10 @@ class HostFindingsTest {
                         false)))
                 .extracting(Finding::code)
                 .containsExactly(
-                        Code.CONFIGURATION_REFUSED, Code.SCRIPT_FORCES_SWARM, Code.HOOK_FAILED, Code.HTTP_CLOSED);
+                        FindingCode.CONFIGURATION_REFUSED,
+                        FindingCode.SCRIPT_FORCES_SWARM,
+                        FindingCode.HOOK_FAILED,
+                        FindingCode.HTTP_CLOSED);
     }
 
     @Test
@@ -102,9 +105,9 @@ class HostFindingsTest {
 
     @Test
     void suggestsHandOverOnlyOnMasterWhenDockerIsDown() {
-        World dockerDown = Reports.polled(
+        World dockerDown = Reports.afterPolls(
                 Reports.world(SwarmState.HAS_LEADER, null, 0), SwarmState.DOCKER_DOWN, ConnectionFault.NOT_RUNNING, 0);
-        assertThat(findings(dockerDown.after(new Observation.Mastership(true))))
+        assertThat(findings(dockerDown.update(new Observation.MastershipChanged(true))))
                 .singleElement()
                 .asString()
                 .contains("Without track.swarm the address stays here", "holdfast handover");
@@ -116,7 +119,7 @@ class HostFindingsTest {
     }
 
     private static Optional<HealerStatus> healing(World world) {
-        return Optional.of(new HealerStatus(Round.of(world, Gate.ALL), Map.of(), Map.of()));
+        return Optional.of(new HealerStatus(Round.evaluate(world, Gate.ALL), Map.of(), Map.of()));
     }
 
     private static List<Finding> findings(World world) {

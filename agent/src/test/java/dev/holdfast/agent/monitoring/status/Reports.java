@@ -5,21 +5,21 @@ import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import dev.holdfast.agent.runtime.text.JsonCodec;
 import dev.holdfast.swarm.core.cluster.ConnectionFault;
-import dev.holdfast.swarm.core.cluster.EngineFault;
+import dev.holdfast.swarm.core.cluster.DockerFault;
 import dev.holdfast.swarm.core.cluster.Manager;
 import dev.holdfast.swarm.core.cluster.SwarmNode;
 import dev.holdfast.swarm.core.cluster.SwarmSnapshot;
 import dev.holdfast.swarm.core.cluster.SwarmState;
 import dev.holdfast.swarm.core.config.HealConfig;
 import dev.holdfast.swarm.core.config.SwarmConfig;
-import dev.holdfast.swarm.core.time.Moment;
-import dev.holdfast.swarm.core.world.Engine;
-import dev.holdfast.swarm.core.world.Hosts;
-import dev.holdfast.swarm.core.world.Memory;
+import dev.holdfast.swarm.core.time.Timestamp;
+import dev.holdfast.swarm.core.world.DockerState;
+import dev.holdfast.swarm.core.world.KnownPeers;
 import dev.holdfast.swarm.core.world.Observation;
-import dev.holdfast.swarm.core.world.Question;
+import dev.holdfast.swarm.core.world.PersistentState;
+import dev.holdfast.swarm.core.world.Query;
 import dev.holdfast.swarm.core.world.Settings;
-import dev.holdfast.swarm.core.world.Storage;
+import dev.holdfast.swarm.core.world.StorageStatus;
 import dev.holdfast.swarm.core.world.World;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -55,17 +55,17 @@ public final class Reports {
     }
 
     /** Adds the missing required fields to the JSON of a {@link HostReport}, in place. */
-    public static JsonNode host(JsonNode status) {
+    public static JsonNode withHostDefaults(JsonNode status) {
         addDefaults(status, "{'config': {}, 'peers': {'enabled': true}}");
         status.path("instances")
                 .forEach(instance -> addDefaults(
                         instance, "{'state': 'BACKUP', 'since': '2020-01-01T00:00:00Z', 'transport': 'multicast'}"));
-        swarm(status.path("swarm"));
+        withSwarmDefaults(status.path("swarm"));
         return status;
     }
 
     /** Adds the missing required fields to the JSON of a {@link SwarmReport}, in place. */
-    public static JsonNode swarm(JsonNode swarm) {
+    public static JsonNode withSwarmDefaults(JsonNode swarm) {
         return addDefaults(swarm, "{'policy': 'guarded', 'plan': 'nothing-to-do', 'lineage': {}}");
     }
 
@@ -74,7 +74,7 @@ public final class Reports {
      */
     public static ClusterReport cluster(JsonNode cluster, Instant now) {
         for (JsonNode agent : cluster.path("agents")) {
-            host(agent.path("status"));
+            withHostDefaults(agent.path("status"));
             addDefaults(agent, "{'self': " + agent.path("address").asText().equals("this host") + "}");
         }
         return ClusterReport.of(List.of(read(cluster.path("agents"), ClusterReport.Agent[].class)), now);
@@ -90,19 +90,19 @@ public final class Reports {
 
     /** Returns the world of a host on which Docker has reported the given state for the given time. */
     public static World world(SwarmState state, ConnectionFault fault, int seconds) {
-        World world = World.start(
-                new Moment(0, Instant.EPOCH),
+        World world = World.initial(
+                new Timestamp(0, Instant.EPOCH),
                 Settings.of(
                         new SwarmConfig(true, SwarmConfig.DEFAULT_DOCKER_HOST, null, HealConfig.defaults(), Set.of())),
-                Memory.EMPTY);
-        return polled(world, state, fault, seconds);
+                PersistentState.INITIAL);
+        return afterPolls(world, state, fault, seconds);
     }
 
     /**
      * Returns the world after Docker has been polled once per second for the given time, always with the same
      * result.
      */
-    public static World polled(World before, SwarmState state, ConnectionFault fault, int seconds) {
+    public static World afterPolls(World before, SwarmState state, ConnectionFault fault, int seconds) {
         var snapshot = new SwarmSnapshot(
                 state,
                 "",
@@ -113,13 +113,13 @@ public final class Reports {
                 List.of(),
                 null,
                 0,
-                EngineFault.NONE,
+                DockerFault.NONE,
                 SwarmSnapshot.LocalState.OTHER);
         World world = before;
         for (int i = 0; i <= seconds; i++) {
-            world = answered(world, new Question.Poll(), new Engine.Reading(snapshot, "", false));
+            world = withQueryResult(world, new Query.PollDocker(), new DockerState.PollResult(snapshot, "", false));
         }
-        return answered(world, new Question.Disk(), Storage.WELL);
+        return withQueryResult(world, new Query.CheckStorage(), StorageStatus.HEALTHY);
     }
 
     /**
@@ -141,7 +141,7 @@ public final class Reports {
                         1,
                         Set.of(),
                         i <= voterCount ? managers.get(i - 1) : null,
-                        SwarmNode.Traits.NONE))
+                        SwarmNode.Traits.EMPTY))
                 .toList();
         var snapshot = new SwarmSnapshot(
                 SwarmState.HAS_LEADER,
@@ -153,15 +153,15 @@ public final class Reports {
                 nodes,
                 null,
                 0,
-                EngineFault.NONE,
+                DockerFault.NONE,
                 SwarmSnapshot.LocalState.OTHER);
-        return answered(world, new Question.Poll(), new Engine.Reading(snapshot, "", false));
+        return withQueryResult(world, new Query.PollDocker(), new DockerState.PollResult(snapshot, "", false));
     }
 
     /** Returns the world one second later, when the query has returned the given result. */
-    public static <T> World answered(World world, Question<T> query, T result) {
-        Moment now = world.now().plus(Duration.ofSeconds(1));
-        return world.after(new Observation.Tick(now, Hosts.NONE))
-                .after(new Observation.Answered<>(query, result, now, now));
+    public static <T> World withQueryResult(World world, Query<T> query, T result) {
+        Timestamp now = world.now().plus(Duration.ofSeconds(1));
+        return world.update(new Observation.Tick(now, KnownPeers.DISABLED))
+                .update(new Observation.QueryCompleted<>(query, result, now, now));
     }
 }

@@ -5,8 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import ch.qos.logback.classic.Logger;
 import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.read.ListAppender;
-import dev.holdfast.swarm.core.finding.Code;
 import dev.holdfast.swarm.core.finding.Finding;
+import dev.holdfast.swarm.core.finding.FindingCode;
 import java.util.List;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
@@ -21,13 +21,13 @@ class FindingLogTest {
         appender.start();
         logger.addAppender(appender);
         logger.setLevel(ch.qos.logback.classic.Level.INFO);
-        List<Finding> clusterFindings = List.of(new Finding(Code.TWO_LEADERS, "swarm", "split", ""));
+        List<Finding> clusterFindings = List.of(new Finding(FindingCode.TWO_LEADERS, "swarm", "split", ""));
         FindingLog log = new FindingLog();
         try {
             IntStream.range(0, 20).forEach(_ -> log.update(List.of(), List.of()));
             IntStream.range(0, 20)
                     .forEach(i -> log.update(
-                            List.of(new Finding(Code.NODE_DOWN, "b", "down for " + i, "")), clusterFindings));
+                            List.of(new Finding(FindingCode.NODE_DOWN, "b", "down for " + i, "")), clusterFindings));
             IntStream.range(0, 20).forEach(_ -> log.update(List.of(), List.of()));
         } finally {
             logger.detachAppender(appender);

@@ -10,7 +10,7 @@ import dev.holdfast.agent.monitoring.status.Reports;
 import dev.holdfast.agent.runtime.text.JsonCodec;
 import dev.holdfast.swarm.core.cluster.Placements;
 import dev.holdfast.swarm.core.cluster.SwarmService;
-import dev.holdfast.swarm.core.peer.Loss;
+import dev.holdfast.swarm.core.peer.HypotheticalLoss;
 import dev.holdfast.swarm.core.peer.PeerReply;
 import dev.holdfast.swarm.core.peer.PeerRequest;
 import dev.holdfast.swarm.core.reason.Reason;
@@ -38,7 +38,7 @@ class WhatIfTest {
     private final ObjectNode cluster = new ObjectMapper().createObjectNode();
     private final List<Placements.Service> services = new ArrayList<>();
 
-    private final List<Loss> requestedLosses = new ArrayList<>();
+    private final List<HypotheticalLoss> requestedLosses = new ArrayList<>();
 
     @BeforeEach
     void threeManagers() throws Exception {
@@ -217,11 +217,12 @@ class WhatIfTest {
     void asksHealingHostForForecastWhenRunOnWorker() {
         assertThat(text(forecast(List.of("a", "b"), null))).contains("c heals it 30 s after", "run this on a manager");
         assertThat(requestedLosses)
-                .containsExactly(new Loss(Set.of("id-a", "id-b"), Set.of("a", "b"), Set.of(), Set.of(), Set.of("c")));
+                .containsExactly(new HypotheticalLoss(
+                        Set.of("id-a", "id-b"), Set.of("a", "b"), Set.of(), Set.of(), Set.of("c")));
     }
 
     private JsonNode forecast(List<String> lost, Placements placements) {
-        return JsonCodec.tree(WhatIf.forecast(
+        return JsonCodec.toTree(WhatIf.forecast(
                 lost,
                 Reports.cluster(cluster, Instant.EPOCH),
                 placements,
@@ -229,7 +230,7 @@ class WhatIfTest {
     }
 
     /** Stands in for the healer's forecast, which is tested in swarm-core. */
-    private PeerReply fakeHealerForecast(Loss loss) {
+    private PeerReply fakeHealerForecast(HypotheticalLoss loss) {
         requestedLosses.add(loss);
         return loss.witnesses().isEmpty() && loss.cutOff().isEmpty()
                 ? new PeerReply.Forecast(PeerReply.Forecast.Verdict.FORCE, Reason.QUORUM_LOST, "", 30, null, null)

@@ -1,5 +1,8 @@
 package dev.holdfast.agent.runtime.log;
 
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
 import ch.qos.logback.classic.AsyncAppender;
 import ch.qos.logback.classic.Level;
 import ch.qos.logback.classic.Logger;
@@ -28,8 +31,6 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
-import static org.assertj.core.api.Assertions.assertThat;
-import static org.awaitility.Awaitility.await;
 
 /** Tests the log formats, the queue and the rate limit, in a private Logback context that writes to memory. */
 @Timeout(30)
@@ -65,9 +66,9 @@ class LogTest {
                 .start();
         String stderrId = new String(stat.getInputStream().readAllBytes(), StandardCharsets.UTF_8).strip();
 
-        assertThat(LogSetup.journalReads(stderrId)).isTrue();
-        assertThat(LogSetup.journalReads(stderrId + "0")).isFalse();
-        assertThat(LogSetup.journalReads(null)).isFalse();
+        assertThat(LogSetup.isStderrJournal(stderrId)).isTrue();
+        assertThat(LogSetup.isStderrJournal(stderrId + "0")).isFalse();
+        assertThat(LogSetup.isStderrJournal(null)).isFalse();
     }
 
     @Test
@@ -118,8 +119,7 @@ class LogTest {
 
     @Test
     void fallsBackToStderrWhenUserConfigurationIsInvalid(@TempDir Path folder) throws IOException {
-        LogSetup.apply(
-                context, LogFormat.TEXT, Files.writeString(folder.resolve("logback.xml"), "<configuration"));
+        LogSetup.apply(context, LogFormat.TEXT, Files.writeString(folder.resolve("logback.xml"), "<configuration"));
         AsyncAppender queue = (AsyncAppender) context.getLogger("ROOT").getAppender("log");
         assertThat(queue.iteratorForAppenders().next()).isInstanceOf(ConsoleAppender.class);
         context.stop();
@@ -128,14 +128,14 @@ class LogTest {
     @Test
     void dropsAndCountsLinesInsteadOfBlocking() throws InterruptedException {
         CountDownLatch unblock = new CountDownLatch(1);
-        long before = LogSetup.dropped();
+        long before = LogSetup.droppedLines();
         Logger logger = logger(new BlockingStream(unblock));
-        LogSetup.protect(context);
+        LogSetup.installSafeguards(context);
         int lines = 3 * LogSetup.QUEUE_CAPACITY;
         Thread logging = Thread.ofPlatform()
                 .start(() -> IntStream.range(0, lines).forEach(i -> logger.info(LogRateLimiter.ALWAYS, "line {}", i)));
         assertThat(logging.join(Duration.ofSeconds(10))).isTrue();
-        long dropped = LogSetup.dropped() - before;
+        long dropped = LogSetup.droppedLines() - before;
         assertThat(dropped).isPositive();
         unblock.countDown();
         await().until(() -> text().lines().count() == lines - dropped);

@@ -19,9 +19,9 @@ class SchedulerTest {
                     throw new StackOverflowError();
                 }
             });
-            await().until(() -> scheduler.failing().equals(List.of("task")));
+            await().until(() -> scheduler.failingTasks().equals(List.of("task")));
             broken.set(false);
-            await().until(() -> scheduler.failing().isEmpty());
+            await().until(() -> scheduler.failingTasks().isEmpty());
         }
     }
 

@@ -1,5 +1,11 @@
 package dev.holdfast.agent.runtime.script;
 
+import static dev.holdfast.agent.Fixtures.readOrEmpty;
+import static dev.holdfast.agent.Fixtures.shellCommand;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
+
 import dev.holdfast.config.Command;
 import dev.holdfast.config.UnsafeScriptPath.ScriptWritePolicy;
 import dev.holdfast.config.user.NameService;
@@ -21,11 +27,6 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
-import static dev.holdfast.agent.Fixtures.read;
-import static dev.holdfast.agent.Fixtures.sh;
-import static org.assertj.core.api.Assertions.assertThat;
-import static org.awaitility.Awaitility.await;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 /**
  * Tests {@link ScriptRunner} with real shell scripts. Tests that switch users are skipped unless they run as
@@ -40,9 +41,9 @@ class ScriptRunnerTest {
     @ParameterizedTest
     @ValueSource(ints = {0, 1, 2, 42, 126, 127, 255})
     void reportsExitStatus(int status) throws InterruptedException {
-        ScriptResult result = run(sh("exit " + status), LONG_TIMEOUT);
+        ScriptResult result = run(shellCommand("exit " + status), LONG_TIMEOUT);
         assertThat(result).isEqualTo(new ScriptResult.Exited(status, List.of()));
-        assertThat(result.success()).isEqualTo(status == 0);
+        assertThat(result.isSuccess()).isEqualTo(status == 0);
     }
 
     @Test
@@ -51,9 +52,9 @@ class ScriptRunnerTest {
         // The script starts one direct child and one orphan.
         String script = "sleep 600 & echo $! >>$1; (sleep 600 & echo $! >>$1); echo $$ >>$1; sleep 600";
         Duration enoughToStartAll = Duration.ofSeconds(2);
-        ScriptResult result = run(sh(script, pids.toString()), enoughToStartAll);
+        ScriptResult result = run(shellCommand(script, pids.toString()), enoughToStartAll);
         assertThat(result).isEqualTo(new ScriptResult.TimedOut(enoughToStartAll, List.of()));
-        List<String> started = read(pids).lines().toList();
+        List<String> started = readOrEmpty(pids).lines().toList();
         assertThat(started).hasSize(3);
         started.forEach(pid -> await().until(() -> isGone(pid)));
     }
@@ -68,7 +69,7 @@ class ScriptRunnerTest {
             runner = Thread.ofPlatform().start(() -> {
                 try {
                     ScriptRunner.run(
-                            sh("exit 0"),
+                            shellCommand("exit 0"),
                             Optional.of("nobody"),
                             ScriptWritePolicy.EVERYBODY,
                             false,
@@ -89,15 +90,15 @@ class ScriptRunnerTest {
         Path pid = folder.resolve("pid");
         Thread runner = Thread.ofVirtual().start(() -> {
             try {
-                run(sh("echo $$ >$1; sleep 600", pid.toString()), LONG_TIMEOUT);
+                run(shellCommand("echo $$ >$1; sleep 600", pid.toString()), LONG_TIMEOUT);
             } catch (InterruptedException e) {
                 Thread.currentThread().interrupt();
             }
         });
-        await().until(() -> read(pid).endsWith("\n"));
+        await().until(() -> readOrEmpty(pid).endsWith("\n"));
         runner.interrupt();
         assertThat(runner.join(Duration.ofSeconds(5))).isTrue();
-        await().until(() -> isGone(read(pid).strip()));
+        await().until(() -> isGone(readOrEmpty(pid).strip()));
     }
 
     @Test
@@ -110,9 +111,13 @@ class ScriptRunnerTest {
     void reportsUnknownUser() throws InterruptedException {
         AtomicReference<ScriptResult> result = new AtomicReference<>();
         ScriptRunner.run(
-                sh("exit 0"), Optional.of("nobody-of-that-name"), ScriptWritePolicy.GROUP, false,
-                LONG_TIMEOUT, result::set);
-        assertThat(result.get().success()).isFalse();
+                shellCommand("exit 0"),
+                Optional.of("nobody-of-that-name"),
+                ScriptWritePolicy.GROUP,
+                false,
+                LONG_TIMEOUT,
+                result::set);
+        assertThat(result.get().isSuccess()).isFalse();
         assertThat(result.get().describe()).contains("no user \"nobody-of-that-name\"");
     }
 
@@ -122,7 +127,7 @@ class ScriptRunnerTest {
         User nobody = NameService.find("nobody").orElseThrow();
         AtomicReference<ScriptResult> result = new AtomicReference<>();
         ScriptRunner.run(
-                sh("[ $(id -u) = " + nobody.uid() + " ] && [ $(id -g) = " + nobody.gid() + " ]"),
+                shellCommand("[ $(id -u) = " + nobody.uid() + " ] && [ $(id -g) = " + nobody.gid() + " ]"),
                 Optional.of("nobody"),
                 ScriptWritePolicy.GROUP,
                 false,
@@ -133,44 +138,46 @@ class ScriptRunnerTest {
 
     @Test
     void passesEnvironmentToScript() throws InterruptedException {
-        assertThat(run(sh("printenv HOME >&2"), LONG_TIMEOUT).errors())
+        assertThat(run(shellCommand("printenv HOME >&2"), LONG_TIMEOUT).stderrLines())
                 .containsExactlyElementsOf(
                         Stream.ofNullable(System.getenv("HOME")).toList());
     }
 
     @Test
     void keepsStderrOfSuccessfulScript() throws InterruptedException {
-        assertThat(run(sh("echo one >&2; echo two >&2"), LONG_TIMEOUT))
+        assertThat(run(shellCommand("echo one >&2; echo two >&2"), LONG_TIMEOUT))
                 .isEqualTo(new ScriptResult.Exited(0, List.of("one", "two")));
     }
 
     @Test
     void passesArgumentsVerbatim() throws InterruptedException {
         Path output = folder.resolve("said");
-        run(sh("printf %s \"$2\" >$1", output.toString(), "a  b'\"$HOME;`"), LONG_TIMEOUT);
-        assertThat(read(output)).isEqualTo("a  b'\"$HOME;`");
+        run(shellCommand("printf %s \"$2\" >$1", output.toString(), "a  b'\"$HOME;`"), LONG_TIMEOUT);
+        assertThat(readOrEmpty(output)).isEqualTo("a  b'\"$HOME;`");
     }
 
     @Test
     void sanitizesAndTruncatesStderr() throws InterruptedException {
         String script = "echo first >&2; printf '\\033[31mno\\tway\\007 out\\033[0m\\r\\n\\n' >&2; exit 3";
-        assertThat(run(sh(script), LONG_TIMEOUT).explain()).isEqualTo("exit status 3: no way out");
-        assertThat(run(sh("head -c 5000 /dev/zero | tr '\\0' x >&2; exit 3"), LONG_TIMEOUT)
-                        .errors()
+        assertThat(run(shellCommand(script), LONG_TIMEOUT).describeWithStderr()).isEqualTo("exit status 3: no way out");
+        assertThat(run(shellCommand("head -c 5000 /dev/zero | tr '\\0' x >&2; exit 3"), LONG_TIMEOUT)
+                        .stderrLines()
                         .getLast())
-                .hasSize(StderrTail.LONGEST_LINE)
+                .hasSize(StderrTail.MAX_LINE_LENGTH)
                 .endsWith("x...");
     }
 
     @Test
     void omitsStderrFromStatusAndFromSuccessMessage() throws InterruptedException {
-        assertThat(run(sh("echo s3cret >&2; exit 1"), LONG_TIMEOUT).describe()).isEqualTo("exit status 1");
-        assertThat(run(sh("echo s3cret >&2"), LONG_TIMEOUT).explain()).isEqualTo("exit status 0");
+        assertThat(run(shellCommand("echo s3cret >&2; exit 1"), LONG_TIMEOUT).describe())
+                .isEqualTo("exit status 1");
+        assertThat(run(shellCommand("echo s3cret >&2"), LONG_TIMEOUT).describeWithStderr())
+                .isEqualTo("exit status 0");
     }
 
     @Test
     void doesNotBlockScriptThatFloodsStderr() throws InterruptedException {
-        assertThat(run(sh("head -c 50000000 /dev/zero >&2; echo done >&2; exit 4"), LONG_TIMEOUT))
+        assertThat(run(shellCommand("head -c 50000000 /dev/zero >&2; echo done >&2; exit 4"), LONG_TIMEOUT))
                 .isEqualTo(new ScriptResult.Exited(4, List.of("done")));
     }
 
@@ -179,11 +186,13 @@ class ScriptRunnerTest {
         Path gate = folder.resolve("gate");
         Path output = folder.resolve("said");
         String service = "while [ ! -e $1 ]; do sleep 0.02; done; head -c 200000 /dev/zero >&2 && echo alive >$2";
-        assertThat(run(sh("(" + service + ") & echo started >&2; exit 1", gate.toString(), output.toString()),
+        assertThat(run(
+                        shellCommand(
+                                "(" + service + ") & echo started >&2; exit 1", gate.toString(), output.toString()),
                         LONG_TIMEOUT))
                 .isEqualTo(new ScriptResult.Exited(1, List.of("started")));
         assertThat(gate.toFile().mkdir()).isTrue();
-        await().until(() -> read(output).equals("alive\n"));
+        await().until(() -> readOrEmpty(output).equals("alive\n"));
     }
 
     @Test
@@ -191,7 +200,7 @@ class ScriptRunnerTest {
         assumeTrue(Libc.geteuid() == 0, "switching users requires root");
         AtomicReference<ScriptResult> result = new AtomicReference<>();
         ScriptRunner.run(
-                sh("echo me >/dev/stderr && exit 5"),
+                shellCommand("echo me >/dev/stderr && exit 5"),
                 Optional.of("nobody"),
                 ScriptWritePolicy.ROOT,
                 false,
@@ -211,7 +220,7 @@ class ScriptRunnerTest {
         assertThat(run(command, LONG_TIMEOUT))
                 .isEqualTo(new ScriptResult.Unsafe(
                         "not run as root: any user can change " + script + "; chmod o-w " + script));
-        assertThat(run(sh(script + " >/dev/null"), LONG_TIMEOUT)).isInstanceOf(ScriptResult.Unsafe.class);
+        assertThat(run(shellCommand(script + " >/dev/null"), LONG_TIMEOUT)).isInstanceOf(ScriptResult.Unsafe.class);
         AtomicReference<ScriptResult> result = new AtomicReference<>();
         ScriptRunner.run(command, Optional.of("nobody"), ScriptWritePolicy.ROOT, false, LONG_TIMEOUT, result::set);
         assertThat(result.get()).isEqualTo(new ScriptResult.Exited(0, List.of()));
@@ -227,7 +236,9 @@ class ScriptRunnerTest {
 
     private static boolean isGone(String pid) {
         // A zombie that its new parent has not reaped yet also counts as gone.
-        return read(Path.of("/proc", pid, "stat")).replaceFirst(".*\\) ", "").matches("(Z.*)?\\s*");
+        return readOrEmpty(Path.of("/proc", pid, "stat"))
+                .replaceFirst(".*\\) ", "")
+                .matches("(Z.*)?\\s*");
     }
 
     /** A {@link Tracer} keeps the killed script from being reaped, as if the script hung in the kernel. */
@@ -248,7 +259,7 @@ class ScriptRunnerTest {
         Thread runner = Thread.ofVirtual().start(() -> {
             try {
                 ScriptRunner.run(
-                        sh("echo $$ >$1; sleep 600", pid.toString()),
+                        shellCommand("echo $$ >$1; sleep 600", pid.toString()),
                         Optional.empty(),
                         ScriptWritePolicy.GROUP,
                         false,
@@ -259,18 +270,18 @@ class ScriptRunnerTest {
             }
         });
         try {
-            await().until(() -> read(pid).endsWith("\n"));
-            tracer.getOutputStream().write(read(pid).getBytes(StandardCharsets.US_ASCII));
+            await().until(() -> readOrEmpty(pid).endsWith("\n"));
+            tracer.getOutputStream().write(readOrEmpty(pid).getBytes(StandardCharsets.US_ASCII));
             tracer.getOutputStream().flush();
             // Skip the test in containers that forbid ptrace.
             assumeTrue(tracer.getInputStream().read() == Tracer.ATTACHED);
             assertThat(outcome).as("traced before the deadline").isNotDone();
             assertThat(outcome.get(20, TimeUnit.SECONDS)).isInstanceOf(ScriptResult.TimedOut.class);
             assertThat(runner.isAlive()).isTrue();
-            assertThat(Path.of("/proc", read(pid).strip())).exists();
+            assertThat(Path.of("/proc", readOrEmpty(pid).strip())).exists();
             tracer.getOutputStream().close();
             assertThat(runner.join(Duration.ofSeconds(20))).isTrue();
-            assertThat(Path.of("/proc", read(pid).strip())).doesNotExist();
+            assertThat(Path.of("/proc", readOrEmpty(pid).strip())).doesNotExist();
         } finally {
             tracer.destroyForcibly().waitFor();
             runner.interrupt();

@@ -36,10 +36,10 @@ class SystemdNotifierTest {
         try (NotifySocket socket = new NotifySocket(folder)) {
             SystemdNotifier notifier = SystemdNotifier.of(Map.of("NOTIFY_SOCKET", socket.name()), PID);
 
-            notifier.ready();
-            notifier.status("VI_1 MASTER\nREADY=0");
-            notifier.alive();
-            notifier.stopping();
+            notifier.notifyReady();
+            notifier.notifyStatus("VI_1 MASTER\nREADY=0");
+            notifier.sendKeepAlive();
+            notifier.notifyStopping();
 
             assertThat(notifier.isPresent()).isTrue();
             assertThat(socket.next()).isEqualTo("READY=1");
@@ -54,7 +54,7 @@ class SystemdNotifierTest {
     void stampsReloadWithMonotonicClock() throws Exception {
         try (NotifySocket socket = new NotifySocket(folder)) {
             long before = monotonicMicros();
-            SystemdNotifier.of(Map.of("NOTIFY_SOCKET", socket.name()), PID).reloading();
+            SystemdNotifier.of(Map.of("NOTIFY_SOCKET", socket.name()), PID).notifyReloading();
             long after = monotonicMicros();
 
             var message = RELOADING.matcher(socket.next());
@@ -92,7 +92,7 @@ class SystemdNotifierTest {
         Optional.ofNullable(micros).ifPresent(value -> environment.put("WATCHDOG_USEC", value));
         Optional.ofNullable(pid).ifPresent(value -> environment.put("WATCHDOG_PID", value));
 
-        assertThat(SystemdNotifier.of(environment, PID).watchdog())
+        assertThat(SystemdNotifier.of(environment, PID).watchdogTimeout())
                 .isEqualTo(Optional.ofNullable(millis).map(Duration::ofMillis));
     }
 
@@ -104,11 +104,11 @@ class SystemdNotifierTest {
         SystemdNotifier unsupportedSocket = SystemdNotifier.of(Map.of("NOTIFY_SOCKET", "vsock:2:1234"), PID);
 
         assertThat(withoutSocket.isPresent()).isFalse();
-        assertThat(withoutSocket.watchdog()).isEmpty();
+        assertThat(withoutSocket.watchdogTimeout()).isEmpty();
         assertThatCode(() -> {
-                    withoutSocket.ready();
-                    missingSocket.ready();
-                    unsupportedSocket.ready();
+                    withoutSocket.notifyReady();
+                    missingSocket.notifyReady();
+                    unsupportedSocket.notifyReady();
                 })
                 .doesNotThrowAnyException();
     }
@@ -138,12 +138,12 @@ class SystemdNotifierTest {
                 healthy.set(false);
                 failedHealthChecks.acquire();
                 statusLine.set("VI_1 MASTER");
-                watchdog.changed();
+                watchdog.onStatusChanged();
                 socket.next("STATUS=VI_1 MASTER"::equals);
                 failedHealthChecks.acquire(4);
                 assertThat(socket.pending()).isEmpty();
 
-                watchdog.stopping();
+                watchdog.onStopping();
                 socket.next("STOPPING=1"::equals);
                 socket.next("STATUS=leaving"::equals);
                 assertThat(socket.next()).isEqualTo("WATCHDOG=1");

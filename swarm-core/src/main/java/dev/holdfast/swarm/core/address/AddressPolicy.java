@@ -1,23 +1,23 @@
 package dev.holdfast.swarm.core.address;
 
 import dev.holdfast.swarm.core.cluster.Claimant.State;
+import dev.holdfast.swarm.core.peer.AddressReport;
+import dev.holdfast.swarm.core.peer.AddressReport.Claim;
+import dev.holdfast.swarm.core.peer.AddressReport.ElectionRole;
+import dev.holdfast.swarm.core.peer.AddressReport.Kind;
+import dev.holdfast.swarm.core.peer.AddressReport.Router;
 import dev.holdfast.swarm.core.peer.AgentReport;
-import dev.holdfast.swarm.core.peer.Serving;
-import dev.holdfast.swarm.core.peer.Serving.Claim;
-import dev.holdfast.swarm.core.peer.Serving.Kind;
-import dev.holdfast.swarm.core.peer.Serving.Part;
-import dev.holdfast.swarm.core.peer.Serving.Router;
-import dev.holdfast.swarm.core.rules.RejoinGossip;
-import dev.holdfast.swarm.core.time.Moment;
+import dev.holdfast.swarm.core.rules.RejoinGossipRule;
 import dev.holdfast.swarm.core.time.Timed;
-import dev.holdfast.swarm.core.world.Following;
-import dev.holdfast.swarm.core.world.Following.Comparison;
-import dev.holdfast.swarm.core.world.Following.Fitness;
-import dev.holdfast.swarm.core.world.Following.Lag;
-import dev.holdfast.swarm.core.world.Following.Standing;
-import dev.holdfast.swarm.core.world.Hosts;
-import dev.holdfast.swarm.core.world.Need;
-import dev.holdfast.swarm.core.world.Question;
+import dev.holdfast.swarm.core.time.Timestamp;
+import dev.holdfast.swarm.core.world.AddressTracking;
+import dev.holdfast.swarm.core.world.AddressTracking.Assessment;
+import dev.holdfast.swarm.core.world.AddressTracking.Fitness;
+import dev.holdfast.swarm.core.world.AddressTracking.PortComparison;
+import dev.holdfast.swarm.core.world.AddressTracking.PortStatus;
+import dev.holdfast.swarm.core.world.KnownPeers;
+import dev.holdfast.swarm.core.world.PollRequest;
+import dev.holdfast.swarm.core.world.Query;
 import dev.holdfast.swarm.core.world.World;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -33,8 +33,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Rates how well this host can serve each virtual address, so that VRRP moves an address to a host where clients
- * get an answer. The rating depends on the containers that claim the address ({@link Claims}), on the overlay
- * networks, and on the published ports ({@link PublishedPorts}).
+ * get an answer. The rating depends on the containers that claim the address ({@link AddressClaims}), on the overlay
+ * networks, and on the published ports ({@link PortRanking}).
  *
  * <p>The reconciler evaluates the policy in every round. The policy changes nothing in Docker, so it also works
  * on workers and without a quorum.
@@ -54,67 +54,73 @@ public final class AddressPolicy {
     private static final Duration FAST_POLL_INTERVAL = Duration.ofSeconds(2);
 
     private final World world;
-    private final Claims claims;
-    private final PublishedPorts ports;
-    private final Map<String, Serving> peers;
+    private final AddressClaims claims;
+    private final PortRanking ports;
+    private final Map<String, AddressReport> peers;
 
     private AddressPolicy(World world) {
         this.world = world;
-        this.peers = others(world);
-        this.claims = new Claims(world, peers);
-        this.ports = new PublishedPorts(world, peers);
+        this.peers = peerReports(world);
+        this.claims = new AddressClaims(world, peers);
+        this.ports = new PortRanking(world, peers);
     }
 
     /** Returns this host's rating for each address, and the report to send to its peers. */
-    public static Following follow(World world) {
-        return world.following().self().isEmpty() ? world.following() : new AddressPolicy(world).follow();
+    public static AddressTracking evaluate(World world) {
+        return world.addressTracking().agentName().isEmpty()
+                ? world.addressTracking()
+                : new AddressPolicy(world).evaluate();
     }
 
-    /** Returns the queries whose results {@link #follow} depends on. */
-    public static List<Need> needs(World world) {
-        if (world.following().self().isEmpty()) {
+    /** Returns the queries whose results {@link #evaluate} depends on. */
+    public static List<PollRequest> pollRequests(World world) {
+        if (world.addressTracking().agentName().isEmpty()) {
             return List.of();
         }
-        List<Need> requests = new ArrayList<>(Claims.needs(world));
-        PublishedPorts.need(world, others(world)).ifPresent(requests::add);
+        List<PollRequest> requests = new ArrayList<>(AddressClaims.pollRequests(world));
+        PortRanking.pollRequest(world, peerReports(world)).ifPresent(requests::add);
         // The track.swarm check changes state after a number of polls, so faster polling detects a drain sooner.
-        if (Claims.changed(world, Question.Change.NODE, FAST_POLL_WINDOW)) {
-            requests.add(new Need(new Question.Poll(), FAST_POLL_INTERVAL));
+        if (AddressClaims.hasRecentEvent(world, Query.EventType.NODE, FAST_POLL_WINDOW)) {
+            requests.add(new PollRequest(new Query.PollDocker(), FAST_POLL_INTERVAL));
         }
         return List.copyOf(requests);
     }
 
     /** Returns the address reports of the peers that are currently reachable, by agent name. */
-    static SortedMap<String, Serving> others(World world) {
-        SortedMap<String, Serving> peers = new TreeMap<>();
-        for (Hosts.Host peer : world.hosts().all()) {
-            if (peer.left() == null && peer.heard().isWithin(Hosts.PRESENT, world.now())) {
+    static SortedMap<String, AddressReport> peerReports(World world) {
+        SortedMap<String, AddressReport> peers = new TreeMap<>();
+        for (KnownPeers.Peer peer : world.peers().all()) {
+            if (peer.shutDownAt() == null && peer.reportedAt().isWithin(KnownPeers.PRESENCE_TIMEOUT, world.now())) {
                 peers.put(peer.name(), peer.report().serving());
             }
         }
         return peers;
     }
 
-    private Following follow() {
-        Following previous = world.following();
-        Map<String, Standing> ratings = new HashMap<>();
+    private AddressTracking evaluate() {
+        AddressTracking previous = world.addressTracking();
+        Map<String, Assessment> ratings = new HashMap<>();
         List<Claim> localClaims = new ArrayList<>();
         for (Router router : previous.routers()) {
-            Standing previousRating = previous.standings()
+            Assessment previousRating = previous.assessments()
                     .getOrDefault(
                             router.address(),
-                            new Standing(Fitness.UNPROVEN, "", null, null, PublishedPorts.unknown(world.now())));
-            Timed<String> owner = claims.owner(router, previousRating.owner());
-            localClaims.addAll(claims.here(router, owner));
+                            new Assessment(Fitness.UNPROVEN, "", null, null, PortRanking.initialState(world.now())));
+            Timed<String> owner = claims.chooseOwner(router, previousRating.owner());
+            localClaims.addAll(claims.localClaims(router, owner));
             ratings.put(router.address(), rate(router, owner, previousRating));
         }
-        return new Following(
-                previous.self(),
+        return new AddressTracking(
+                previous.agentName(),
                 previous.routers(),
                 claims.containers(),
-                ports.everywhere(),
+                ports.clusterPorts(),
                 Map.copyOf(ratings),
-                new Serving(previous.routers(), localClaims, PublishedPorts.byLeader(world), ports.ownSightings()));
+                new AddressReport(
+                        previous.routers(),
+                        localClaims,
+                        PortRanking.clusterPortsFromLeader(world),
+                        ports.localProbeResults()));
     }
 
     /**
@@ -125,26 +131,27 @@ public final class AddressPolicy {
      */
     private record Verdict(Fitness fitness, String explanation, boolean handOver) {}
 
-    private Standing rate(Router router, @Nullable Timed<String> owner, Standing previousRating) {
+    private Assessment rate(Router router, @Nullable Timed<String> owner, Assessment previousRating) {
         List<Claim> ownerClaims =
-                claims.here(router, owner).stream().filter(Claim::owns).toList();
-        State state = Serving.bestState(ownerClaims.stream());
-        List<Integer> claimedPorts = Serving.limited(ownerClaims.stream().flatMap(claim -> claim.ports().stream()));
-        Lag comparison =
-                ports.lag(router, owner == null ? ports.everywhere() : claimedPorts, state, previousRating.lag());
+                claims.localClaims(router, owner).stream().filter(Claim::owns).toList();
+        State state = AddressReport.bestState(ownerClaims.stream());
+        List<Integer> claimedPorts =
+                AddressReport.limitPorts(ownerClaims.stream().flatMap(claim -> claim.ports().stream()));
+        PortStatus comparison = ports.compareWithPeers(
+                router, owner == null ? ports.clusterPorts() : claimedPorts, state, previousRating.portStatus());
         Verdict verdict = rateByContainers(router, state, claimedPorts, owner, previousRating)
                 .or(() -> rateByOverlay(router))
                 .orElseGet(() -> rateByPorts(router, comparison));
-        Moment now = world.now();
+        Timestamp now = world.now();
         boolean fitnessChanged = verdict.fitness() != previousRating.fitness();
-        boolean handedOverRecently =
-                previousRating.handOver() != null && previousRating.handOver().isWithin(HAND_OVER_INTERVAL, now);
+        boolean handedOverRecently = previousRating.lastHandOver() != null
+                && previousRating.lastHandOver().isWithin(HAND_OVER_INTERVAL, now);
         boolean handsOver =
-                verdict.handOver() && router.part() == Part.HOLDS && (fitnessChanged || !handedOverRecently);
-        return new Standing(
+                verdict.handOver() && router.role() == ElectionRole.HOLDER && (fitnessChanged || !handedOverRecently);
+        return new Assessment(
                 verdict.fitness(),
                 verdict.explanation(),
-                handsOver ? now : previousRating.handOver(),
+                handsOver ? now : previousRating.lastHandOver(),
                 owner,
                 comparison);
     }
@@ -158,7 +165,7 @@ public final class AddressPolicy {
             State state,
             List<Integer> claimedPorts,
             @Nullable Timed<String> owner,
-            Standing previousRating) {
+            Assessment previousRating) {
         if (router.kind() == Kind.CONFIGURED || state == State.READY) {
             return Optional.empty();
         }
@@ -176,10 +183,10 @@ public final class AddressPolicy {
             }
         }
         boolean betterElsewhere = peers.values().stream()
-                .anyMatch(peer -> peer.state(router.address()).isBetterThan(state)
-                        && peer.part(router.address()).counts()
-                        && !ports.beats(peer, router, claimedPorts));
-        if (betterElsewhere && world.answer(new Question.Claimants()).isPresent()) {
+                .anyMatch(peer -> peer.claimStateFor(router.address()).isBetterThan(state)
+                        && peer.roleFor(router.address()).isCandidate()
+                        && !ports.hasBetterPortsThan(peer, router, claimedPorts));
+        if (betterElsewhere && world.result(new Query.ListClaimants()).isPresent()) {
             return Optional.of(new Verdict(Fitness.OUTDONE, describe(state), true));
         }
         return Optional.empty();
@@ -190,20 +197,20 @@ public final class AddressPolicy {
      * node still accepts connections, but cannot reach the restarted services.
      */
     private Optional<Verdict> rateByOverlay(Router router) {
-        List<Integer> clusterPorts = Objects.requireNonNullElse(ports.everywhere(), List.of());
-        return RejoinGossip.unreachedHealer(world)
+        List<Integer> clusterPorts = Objects.requireNonNullElse(ports.clusterPorts(), List.of());
+        return RejoinGossipRule.findHealerMissingFromGossip(world)
                 .map(AgentReport::serving)
                 .filter(_ -> router.kind() == Kind.CONFIGURED && !clusterPorts.isEmpty())
-                .filter(healer ->
-                        healer.part(router.address()) != Part.OUT && !ports.beats(healer, router, clusterPorts))
+                .filter(healer -> healer.roleFor(router.address()) != ElectionRole.OUT
+                        && !ports.hasBetterPortsThan(healer, router, clusterPorts))
                 .map(_ -> new Verdict(Fitness.OUTDONE, "a heal has cut it off from the overlay networks", true));
     }
 
     private boolean awaitsReplacement(Router router, @Nullable Timed<String> owner) {
-        return router.part() == Part.HOLDS
+        return router.role() == ElectionRole.HOLDER
                 && owner != null
-                && owner.seen().isWithin(REPLACEMENT_TIMEOUT, world.now())
-                && peers.values().stream().allMatch(peer -> peer.part(router.address()) == Part.OUT);
+                && owner.receivedAt().isWithin(REPLACEMENT_TIMEOUT, world.now())
+                && peers.values().stream().allMatch(peer -> peer.roleFor(router.address()) == ElectionRole.OUT);
     }
 
     private static String describe(State state) {
@@ -217,15 +224,15 @@ public final class AddressPolicy {
         };
     }
 
-    private static Verdict rateByPorts(Router router, Lag comparison) {
-        if (!comparison.missing().isEmpty()) {
+    private static Verdict rateByPorts(Router router, PortStatus comparison) {
+        if (!comparison.missingPorts().isEmpty()) {
             return new Verdict(
                     Fitness.OUTDONE,
                     "the other hosts get no answer at "
-                            + comparison.missing().stream()
+                            + comparison.missingPorts().stream()
                                     .map(port -> "port " + port)
                                     .collect(Collectors.joining(", ")),
-                    comparison.latest() == Comparison.BEHIND);
+                    comparison.comparison() == PortComparison.BEHIND);
         }
         if (comparison.proven() || router.kind() == Kind.SERVICE) {
             return new Verdict(Fitness.FIT, "it can serve", false);

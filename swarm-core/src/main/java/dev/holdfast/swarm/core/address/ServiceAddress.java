@@ -1,11 +1,11 @@
 package dev.holdfast.swarm.core.address;
 
 import dev.holdfast.swarm.core.cluster.Claimant;
-import dev.holdfast.swarm.core.peer.Serving;
-import dev.holdfast.swarm.core.peer.Serving.Claim;
-import dev.holdfast.swarm.core.peer.Serving.Kind;
-import dev.holdfast.swarm.core.peer.Serving.Part;
-import dev.holdfast.swarm.core.peer.Serving.Router;
+import dev.holdfast.swarm.core.peer.AddressReport;
+import dev.holdfast.swarm.core.peer.AddressReport.Claim;
+import dev.holdfast.swarm.core.peer.AddressReport.ElectionRole;
+import dev.holdfast.swarm.core.peer.AddressReport.Kind;
+import dev.holdfast.swarm.core.peer.AddressReport.Router;
 import dev.holdfast.swarm.core.world.World;
 import java.util.List;
 import java.util.Map;
@@ -24,37 +24,37 @@ import java.util.stream.Stream;
  */
 public record ServiceAddress(String address, String service, List<String> holders, List<String> ready) {
     /** Returns the status of every claimable address, based on the reports of this host and its reachable peers. */
-    public static List<ServiceAddress> all(World world) {
-        Map<String, Serving> reports = reportsByHost(world);
-        return world.following().routers().stream()
+    public static List<ServiceAddress> listAll(World world) {
+        Map<String, AddressReport> reports = reportsByHost(world);
+        return world.addressTracking().routers().stream()
                 .filter(router -> router.kind() != Kind.CONFIGURED)
                 .map(Router::address)
                 .map(address -> new ServiceAddress(
                         address,
                         findOwner(world, address).orElse(""),
-                        hostsMatching(reports, host -> host.part(address) == Part.HOLDS),
-                        hostsMatching(reports, host -> host.state(address) == Claimant.State.READY)))
+                        hostsMatching(reports, host -> host.roleFor(address) == ElectionRole.HOLDER),
+                        hostsMatching(reports, host -> host.claimStateFor(address) == Claimant.State.READY)))
                 .toList();
     }
 
     /** Returns the claims that containers on any host have on the address. */
-    public static Stream<Claim> claims(World world, String address) {
+    public static Stream<Claim> claimsOn(World world, String address) {
         return reportsByHost(world).values().stream()
                 .flatMap(host -> host.claims().stream())
                 .filter(claim -> claim.address().equals(address));
     }
 
     private static Optional<String> findOwner(World world, String address) {
-        return claims(world, address).filter(Claim::owns).map(Claim::service).findFirst();
+        return claimsOn(world, address).filter(Claim::owns).map(Claim::service).findFirst();
     }
 
-    private static Map<String, Serving> reportsByHost(World world) {
-        Map<String, Serving> reports = AddressPolicy.others(world);
-        reports.put(world.following().self(), world.following().report());
+    private static Map<String, AddressReport> reportsByHost(World world) {
+        Map<String, AddressReport> reports = AddressPolicy.peerReports(world);
+        reports.put(world.addressTracking().agentName(), world.addressTracking().report());
         return reports;
     }
 
-    private static List<String> hostsMatching(Map<String, Serving> reports, Predicate<Serving> condition) {
+    private static List<String> hostsMatching(Map<String, AddressReport> reports, Predicate<AddressReport> condition) {
         return reports.entrySet().stream()
                 .filter(host -> condition.test(host.getValue()))
                 .map(Map.Entry::getKey)

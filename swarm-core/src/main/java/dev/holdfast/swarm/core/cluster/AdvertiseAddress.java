@@ -29,7 +29,7 @@ public sealed interface AdvertiseAddress {
      */
     static AdvertiseAddress choose(
             @Nullable InetAddress configured, String nodeAddress, Set<InetAddress> local, Set<InetAddress> vips) {
-        InetAddress address = configured != null ? configured : literal(nodeAddress);
+        InetAddress address = configured != null ? configured : parseLiteral(nodeAddress);
         if (address == null) {
             return new Unusable(
                     Reason.ADVERTISE_ADDRESS_UNKNOWN,
@@ -53,7 +53,7 @@ public sealed interface AdvertiseAddress {
     }
 
     /** Parses an IP address without a DNS lookup. The result is empty if the text is not an IP literal. */
-    static @Nullable InetAddress literal(String text) {
+    static @Nullable InetAddress parseLiteral(String text) {
         try {
             return text.isEmpty() ? null : InetAddress.ofLiteral(text);
         } catch (IllegalArgumentException e) {

@@ -25,34 +25,34 @@ public sealed interface ApiReply<T> {
     record Failed<T>(ConnectionFault fault, String detail) implements ApiReply<T> {}
 
     /** The request was not sent. */
-    record NotAsked<T>(String why) implements ApiReply<T> {
-        public NotAsked() {
+    record NotSent<T>(String reason) implements ApiReply<T> {
+        public NotSent() {
             this("not asked");
         }
     }
 
     /** Applies {@code next} to a successful value. A failure is passed through unchanged. */
-    default <R> ApiReply<R> then(Function<T, ApiReply<R>> next) {
+    default <R> ApiReply<R> flatMap(Function<T, ApiReply<R>> next) {
         return switch (this) {
             case Ok<T>(T value) -> next.apply(value);
             case Refused<T>(int status, String message) -> new Refused<>(status, message);
             case Failed<T>(ConnectionFault fault, String detail) -> new Failed<>(fault, detail);
-            case NotAsked<T>(String why) -> new NotAsked<>(why);
+            case NotSent<T>(String why) -> new NotSent<>(why);
         };
     }
 
     /** Converts a successful value. A failure is passed through unchanged. */
     default <R> ApiReply<R> map(Function<T, R> convert) {
-        return then(value -> new Ok<>(convert.apply(value)));
+        return flatMap(value -> new Ok<>(convert.apply(value)));
     }
 
     /** Describes the value or the failure, for logs and messages. */
-    default String text() {
+    default String describe() {
         return switch (this) {
             case Ok<T>(T value) -> String.valueOf(value);
             case Refused<T>(int status, String message) -> "the engine answered " + status + ": " + message;
             case Failed<T>(ConnectionFault fault, String detail) -> fault.label() + ": " + detail;
-            case NotAsked<T>(String why) -> why;
+            case NotSent<T>(String why) -> why;
         };
     }
 }

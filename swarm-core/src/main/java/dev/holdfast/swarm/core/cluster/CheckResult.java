@@ -57,17 +57,17 @@ public record CheckResult(Kind kind, String service, String nodeId, State state,
     }
 
     /** Returns whether the check passed or was skipped. */
-    public boolean good() {
+    public boolean isOk() {
         return state == State.GOOD || state == State.NOT_CHECKED;
     }
 
     /** Returns whether the check concerns the number of running tasks of a service. */
-    public boolean countsTasks() {
+    public boolean concernsTaskCount() {
         return kind == Kind.TASKS || kind == Kind.PORT_WITHOUT_TASK;
     }
 
     /** Returns whether the check concerns the network path to the tasks, which Swarm does not repair by itself. */
-    public boolean concernsReach() {
-        return !countsTasks() && kind != Kind.NODE && kind != Kind.LIST;
+    public boolean concernsConnectivity() {
+        return !concernsTaskCount() && kind != Kind.NODE && kind != Kind.LIST;
     }
 }

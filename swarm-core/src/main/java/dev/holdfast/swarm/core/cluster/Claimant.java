@@ -49,7 +49,7 @@ public record Claimant(
         }
 
         /** Returns the worse of this state and {@code limit}. */
-        public State atBest(State limit) {
+        public State cappedAt(State limit) {
             return isBetterThan(limit) ? limit : this;
         }
     }
@@ -72,7 +72,7 @@ public record Claimant(
      * lowest one that is not bound to loopback. If the container publishes any port explicitly on the address, its
      * ports are taken as deliberate and the result is empty.
      */
-    public Optional<Integer> mainPortMissingAt(InetAddress address) {
+    public Optional<Integer> findUnreachableMainPort(InetAddress address) {
         if (bindings.stream().anyMatch(binding -> binding.host().equals(address))) {
             return Optional.empty();
         }
@@ -102,11 +102,11 @@ public record Claimant(
      * Splits a label value into addresses in the format of {@link InetAddress#getHostAddress}. Invalid items are
      * returned unchanged.
      */
-    public static List<String> addressesIn(String label) {
+    public static List<String> parseAddresses(String label) {
         return Stream.of(label.split(",", -1))
                 .map(String::strip)
                 .map(word -> {
-                    InetAddress address = AdvertiseAddress.literal(word);
+                    InetAddress address = AdvertiseAddress.parseLiteral(word);
                     return address == null ? word : address.getHostAddress();
                 })
                 .distinct()

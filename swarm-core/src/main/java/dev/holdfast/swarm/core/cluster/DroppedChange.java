@@ -7,7 +7,7 @@ import dev.holdfast.swarm.core.reason.LabelledEnum;
  * new cluster. Holdfast reports these changes to the operator. The record only names the object, because its
  * spec may contain passwords.
  */
-public record DroppedChange(Kind kind, String name, How how) {
+public record DroppedChange(Kind kind, String name, ChangeType type) {
 
     /** The kinds of Swarm objects, in dependency order: an object may refer to objects of earlier kinds. */
     public enum Kind implements LabelledEnum {
@@ -34,7 +34,7 @@ public record DroppedChange(Kind kind, String name, How how) {
     }
 
     /** What the lost change did to the object. */
-    public enum How implements LabelledEnum {
+    public enum ChangeType implements LabelledEnum {
         CREATED,
         CHANGED,
         REMOVED
@@ -44,7 +44,7 @@ public record DroppedChange(Kind kind, String name, How how) {
         return kind.subject(name);
     }
 
-    public String text() {
-        return subject() + " (" + how.label() + ")";
+    public String describe() {
+        return subject() + " (" + type.label() + ")";
     }
 }

@@ -52,7 +52,7 @@ public record Endpoint(String host, int port) {
 
     /** Returns the host as an IP address, or empty if it is a name. This method never queries DNS. */
     public @Nullable InetAddress address() {
-        return AdvertiseAddress.literal(host);
+        return AdvertiseAddress.parseLiteral(host);
     }
 
     @Override

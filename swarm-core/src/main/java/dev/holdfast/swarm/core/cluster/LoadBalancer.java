@@ -20,7 +20,7 @@ public record LoadBalancer(
         String network, String endpointId, Instant created, Set<String> gossipNames, Set<String> serviceIds) {
 
     /** Lists the networks of the load balancers for a message, for example "networks back, ingress". */
-    public static String networks(List<LoadBalancer> balancers) {
+    public static String describeNetworks(List<LoadBalancer> balancers) {
         return balancers.stream()
                 .map(LoadBalancer::network)
                 .sorted()

@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
 public record Manager(String id, String hostname, @Nullable Endpoint endpoint, String reachability, boolean leader) {
 
     /** Returns the display names of the managers, separated by commas. */
-    public static String names(List<Manager> managers) {
+    public static String displayNames(List<Manager> managers) {
         return String.join(", ", managers.stream().map(Manager::displayName).toList());
     }
 
@@ -31,7 +31,7 @@ public record Manager(String id, String hostname, @Nullable Endpoint endpoint, S
     }
 
     /** Returns whether the leader can reach this manager. */
-    public boolean isReached() {
+    public boolean isReachable() {
         return reachability.equals("reachable");
     }
 

@@ -32,7 +32,7 @@ public record OwnNode(
     }
 
     /** Returns this record updated from a poll of Docker. Without a leader, only a new node id changes the record. */
-    public OwnNode after(SwarmSnapshot snapshot, long currentEpoch) {
+    public OwnNode update(SwarmSnapshot snapshot, long currentEpoch) {
         SwarmNode self = snapshot.self().orElse(null);
         if (self == null || snapshot.cluster() == null) {
             boolean hasNewId =

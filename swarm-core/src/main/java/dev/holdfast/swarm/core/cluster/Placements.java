@@ -55,7 +55,7 @@ public record Placements(List<Node> nodes, List<Service> services) {
 
     /** The capacity of a node or the reservation of a task, in billionths of a CPU and bytes of memory. */
     public record Resources(long nanoCpus, long memoryBytes) {
-        public static final Resources NONE = new Resources(0, 0);
+        public static final Resources ZERO = new Resources(0, 0);
     }
 
     /** Builds the model from the services, tasks and nodes that the leader lists. */
@@ -97,7 +97,7 @@ public record Placements(List<Node> nodes, List<Service> services) {
      * Describes the first requirement of the service that the node does not meet. The result is empty if a new task
      * can start there.
      */
-    public Optional<String> obstacle(Service service, Node node) {
+    public Optional<String> findUnmetRequirement(Service service, Node node) {
         if (!node.takesTasks()) {
             return Optional.of("a node that is ready and active");
         }

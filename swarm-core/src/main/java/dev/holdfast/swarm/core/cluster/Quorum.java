@@ -17,35 +17,35 @@ public record Quorum(int members, int votes) {
     }
 
     /** Counts a vote for each member that the leader reports as reachable. */
-    public static Quorum reached(List<Manager> members) {
-        return of(members, Manager::isReached);
+    public static Quorum ofReachable(List<Manager> members) {
+        return of(members, Manager::isReachable);
     }
 
     /** Returns the number of votes that form a majority. */
-    public int needed() {
+    public int requiredVotes() {
         return members / 2 + 1;
     }
 
     /** Returns how many more managers may fail. The number is negative if the quorum is already lost. */
-    public int spare() {
-        return votes - needed();
+    public int spareVotes() {
+        return votes - requiredVotes();
     }
 
     /** Returns how many more votes a majority requires, or 0 if there is a majority. */
-    public int missing() {
-        return Math.max(0, -spare());
+    public int missingVotes() {
+        return Math.max(0, -spareVotes());
     }
 
-    public boolean holds() {
-        return spare() >= 0;
+    public boolean hasMajority() {
+        return spareVotes() >= 0;
     }
 
     /** Returns the quorum after one more manager has joined. */
-    public Quorum plus(boolean voting) {
+    public Quorum withExtraMember(boolean voting) {
         return new Quorum(members + 1, votes + (voting ? 1 : 0));
     }
 
-    public String text() {
-        return votes + " of " + members + " managers reached, quorum is " + needed();
+    public String describe() {
+        return votes + " of " + members + " managers reached, quorum is " + requiredVotes();
     }
 }

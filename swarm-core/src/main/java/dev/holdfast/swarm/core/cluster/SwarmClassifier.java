@@ -1,6 +1,6 @@
 package dev.holdfast.swarm.core.cluster;
 
-import dev.holdfast.swarm.core.cluster.EngineReplies.EngineInfo;
+import dev.holdfast.swarm.core.cluster.DockerReplies.SwarmInfo;
 import java.util.List;
 import java.util.Locale;
 import java.util.Objects;
@@ -22,27 +22,27 @@ public final class SwarmClassifier {
     private static final String PREPARING = "manager is being prepared";
     private static final String ENCRYPTED = "swarm is encrypted";
 
-    private final EngineInfo info;
+    private final SwarmInfo info;
     private final long observedNanos;
 
-    private SwarmClassifier(EngineInfo info, long observedNanos) {
+    private SwarmClassifier(SwarmInfo info, long observedNanos) {
         this.info = info;
         this.observedNanos = observedNanos;
     }
 
     /** Classifies the responses of one poll, which completed at {@code observedNanos} on the monotonic clock. */
-    public static SwarmSnapshot classify(EngineReplies replies, long observedNanos) {
+    public static SwarmSnapshot classify(DockerReplies replies, long observedNanos) {
         return switch (replies.info()) {
-            case ApiReply.Ok<EngineInfo>(EngineInfo info) ->
+            case ApiReply.Ok<SwarmInfo>(SwarmInfo info) ->
                 new SwarmClassifier(info, observedNanos).classifyNode(replies.nodes());
-            case ApiReply.Failed<EngineInfo>(ConnectionFault fault, String detail) ->
+            case ApiReply.Failed<SwarmInfo>(ConnectionFault fault, String detail) ->
                 dockerDown(fault, "engine " + fault.label() + ": " + detail, observedNanos);
-            case ApiReply.Refused<EngineInfo>(int status, String message) ->
+            case ApiReply.Refused<SwarmInfo>(int status, String message) ->
                 dockerDown(
                         ConnectionFault.NOT_UNDERSTOOD,
                         "engine refused GET /info with " + status + ": " + message,
                         observedNanos);
-            case ApiReply.NotAsked<EngineInfo> _ ->
+            case ApiReply.NotSent<SwarmInfo> _ ->
                 dockerDown(ConnectionFault.NO_ANSWER, "engine not asked", observedNanos);
         };
     }
@@ -87,7 +87,7 @@ public final class SwarmClassifier {
                     case NO_ANSWER, NOT_UNDERSTOOD, TOO_LARGE ->
                         snapshot(SwarmState.ELECTING, "no certain answer from the control plane: " + detail);
                 };
-            case ApiReply.NotAsked<List<SwarmNode>> _ ->
+            case ApiReply.NotSent<List<SwarmNode>> _ ->
                 snapshot(SwarmState.ELECTING, "no certain answer from the control plane: " + info.error());
         };
     }
@@ -143,7 +143,7 @@ public final class SwarmClassifier {
                 nodes,
                 info.cluster(),
                 observedNanos,
-                state == SwarmState.BROKEN ? findFault(detail) : EngineFault.NONE,
+                state == SwarmState.BROKEN ? findFault(detail) : DockerFault.NONE,
                 switch (info.localNodeState().toLowerCase(Locale.ROOT)) {
                     case "pending" -> SwarmSnapshot.LocalState.PENDING;
                     case "error" -> SwarmSnapshot.LocalState.ERROR;
@@ -151,12 +151,12 @@ public final class SwarmClassifier {
                 });
     }
 
-    private EngineFault findFault(String message) {
-        EngineFault fault = EngineFault.of(message);
-        return fault == EngineFault.NONE
+    private DockerFault findFault(String message) {
+        DockerFault fault = DockerFault.fromMessage(message);
+        return fault == DockerFault.NONE
                         && info.nodeId().isEmpty()
                         && info.localNodeState().equalsIgnoreCase("active")
-                ? EngineFault.NODE_LOST
+                ? DockerFault.NODE_LOST
                 : fault;
     }
 
@@ -171,7 +171,7 @@ public final class SwarmClassifier {
                 List.of(),
                 null,
                 observedNanos,
-                EngineFault.of(detail),
+                DockerFault.fromMessage(detail),
                 SwarmSnapshot.LocalState.OTHER);
     }
 

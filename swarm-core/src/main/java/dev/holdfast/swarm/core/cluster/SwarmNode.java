@@ -38,7 +38,7 @@ public record SwarmNode(
      * @param attributes the platform and the labels, by their keys in placement constraints
      */
     public record Traits(Map<String, String> attributes, Placements.Resources resources) {
-        public static final Traits NONE = new Traits(Map.of(), Placements.Resources.NONE);
+        public static final Traits EMPTY = new Traits(Map.of(), Placements.Resources.ZERO);
     }
 
     /** Returns a copy with another entry in the Raft group. */
@@ -90,7 +90,7 @@ public record SwarmNode(
 
     /** Returns whether the node is a reachable Raft member or, if it is not a member, is ready. */
     public boolean isHealthy() {
-        return manager != null ? manager.isReached() : isReady();
+        return manager != null ? manager.isReachable() : isReady();
     }
 
     public Membership membership() {

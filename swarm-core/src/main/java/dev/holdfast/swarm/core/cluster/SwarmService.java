@@ -15,10 +15,10 @@ import java.util.Set;
  *
  * @param id the Swarm service id
  * @param replicas the desired number of tasks, or {@link #GLOBAL} or {@link #JOB} for the other service modes
- * @param labels the service's {@code holdfast.*} labels, and the {@link #CLAIM} entry
+ * @param labels the service's {@code holdfast.*} labels, and the {@link #CLAIM_KEY} entry
  * @param ports the published ports
  * @param version the Raft index of the service's last change
- * @param changing whether an update is in progress or paused
+ * @param updating whether an update is in progress or paused
  * @param localData whether the service mounts data that exists on only one host
  * @param oneShot whether the restart policy is {@code none}, so that Swarm does not replace an ended task
  */
@@ -29,24 +29,24 @@ public record SwarmService(
         Map<String, String> labels,
         List<PublishedPort> ports,
         long version,
-        boolean changing,
+        boolean updating,
         boolean localData,
         boolean oneShot,
         Template template) {
 
     /** The label that marks a pin. Its value is the host name in the constraint. */
-    public static final String PIN = "holdfast.pin";
+    public static final String PIN_LABEL = "holdfast.pin";
 
     /**
      * The label with which an operator abandons the service's data on some hosts. Its value is a comma-separated
      * list of host names.
      */
-    public static final String ABANDON = "holdfast.abandon";
+    public static final String ABANDON_LABEL = "holdfast.abandon";
 
     /** The label that {@link #isMovable} reads. */
-    public static final String DATA = "holdfast.data";
+    public static final String DATA_LABEL = "holdfast.data";
     /** The label that {@link #isEssential} reads. */
-    public static final String ESSENTIAL = "holdfast.essential";
+    public static final String ESSENTIAL_LABEL = "holdfast.essential";
 
     /** The replica count that marks a global service. */
     public static final int GLOBAL = -1;
@@ -54,7 +54,7 @@ public record SwarmService(
     /** The replica count that marks a job, whose tasks end by themselves. */
     public static final int JOB = -2;
     /** The key under which {@link #labels} stores the containers' {@value Claimant#LABEL} label. */
-    public static final String CLAIM = "container:" + Claimant.LABEL;
+    public static final String CLAIM_KEY = "container:" + Claimant.LABEL;
 
     public SwarmService {
         labels = Map.copyOf(labels);
@@ -77,7 +77,7 @@ public record SwarmService(
 
         /** Returns a template with these constraints and Docker's defaults otherwise. */
         public static Template of(List<String> constraints) {
-            return new Template(constraints, List.of(), Placements.Resources.NONE, false, false);
+            return new Template(constraints, List.of(), Placements.Resources.ZERO, false, false);
         }
     }
 
@@ -92,8 +92,8 @@ public record SwarmService(
     public record PublishedPort(String protocol, int port, boolean ingress) {}
 
     /** Returns the value of the label with which the service's containers claim virtual addresses. */
-    public Optional<String> claim() {
-        return Optional.ofNullable(labels.get(CLAIM));
+    public Optional<String> addressLabel() {
+        return Optional.ofNullable(labels.get(CLAIM_KEY));
     }
 
     /** Returns whether the service should always have running tasks. */
@@ -102,13 +102,13 @@ public record SwarmService(
     }
 
     /** Returns whether Swarm could reschedule a task to a host without its data, unless a constraint prevents that. */
-    public boolean mayLeaveData() {
+    public boolean canMoveAwayFromData() {
         return localData && replicas > 0 && !oneShot;
     }
 
     /** Returns whether the labels allow a task to start without its predecessor's data. */
     public static boolean isMovable(Map<String, String> labels) {
-        return "movable".equals(labels.get(DATA));
+        return "movable".equals(labels.get(DATA_LABEL));
     }
 
     /**
@@ -117,7 +117,7 @@ public record SwarmService(
      */
     public boolean isEssential() {
         return !List.of("false", "no", "off", "0")
-                .contains(labels.getOrDefault(ESSENTIAL, "").toLowerCase(Locale.ROOT));
+                .contains(labels.getOrDefault(ESSENTIAL_LABEL, "").toLowerCase(Locale.ROOT));
     }
 
     /**
@@ -130,19 +130,20 @@ public record SwarmService(
 
     /** Returns whether the service has both the label and the constraint of a pin. */
     public boolean isPinned() {
-        String host = labels.get(PIN);
+        String host = labels.get(PIN_LABEL);
         return host != null && template.constraints().contains(constraintFor(host));
     }
 
     /** Returns whether an operator has removed a pin's constraint, leaving its label. A stack deploy removes both. */
-    public boolean isReleased() {
-        return labels.containsKey(PIN) && !isPinned();
+    public boolean isPinReleased() {
+        return labels.containsKey(PIN_LABEL) && !isPinned();
     }
 
     /** Returns whether an operator has abandoned the service's data on the host. */
-    public boolean abandons(String host) {
+    public boolean isDataAbandonedOn(String host) {
         return !host.isEmpty()
-                && List.of(labels.getOrDefault(ABANDON, "").split(",", -1)).contains(host);
+                && List.of(labels.getOrDefault(ABANDON_LABEL, "").split(",", -1))
+                        .contains(host);
     }
 
     /**
@@ -151,10 +152,10 @@ public record SwarmService(
      * @param hasLocalData the new value of {@link #localData}
      * @param finished whether the tasks have ended for good, which marks the copy as {@link #oneShot}
      */
-    public SwarmService brief(boolean hasLocalData, boolean finished) {
+    public SwarmService toPersistentForm(boolean hasLocalData, boolean finished) {
         Map<String, String> kept = new HashMap<>(labels);
-        kept.keySet().retainAll(Set.of(PIN, ABANDON, DATA, ESSENTIAL));
+        kept.keySet().retainAll(Set.of(PIN_LABEL, ABANDON_LABEL, DATA_LABEL, ESSENTIAL_LABEL));
         return new SwarmService(
-                id, name, replicas, kept, List.of(), 0, changing, hasLocalData, oneShot || finished, template);
+                id, name, replicas, kept, List.of(), 0, updating, hasLocalData, oneShot || finished, template);
     }
 }

@@ -11,7 +11,7 @@ import org.jspecify.annotations.Nullable;
  * This node's view of the Swarm after one poll of Docker, as classified by {@link SwarmClassifier}.
  *
  * @param detail an explanation of the state for operators, including Docker's error message
- * @param fault why Docker is unreachable; present only in the state {@link SwarmState#DOCKER_DOWN}
+ * @param connectionFault why Docker is unreachable; present only in the state {@link SwarmState#DOCKER_DOWN}
  * @param nodeId this node's id; empty if it is in no Swarm
  * @param nodeAddress the address under which the Swarm lists this node; empty if it is in no Swarm
  * @param managers the leader's list of managers or, without a leader, Docker's {@code RemoteManagers}
@@ -19,19 +19,19 @@ import org.jspecify.annotations.Nullable;
  * @param cluster the Swarm's settings; empty without a leader
  * @param observedNanos the monotonic time of the poll, by which {@code track.swarm} distinguishes and counts
  *     polls
- * @param engineFault the cause, if it is recognised, of a Docker daemon that is down or a node that is broken
+ * @param dockerFault the cause, if it is recognised, of a Docker daemon that is down or a node that is broken
  */
 public record SwarmSnapshot(
         SwarmState state,
         String detail,
-        @Nullable ConnectionFault fault,
+        @Nullable ConnectionFault connectionFault,
         String nodeId,
         String nodeAddress,
         List<Manager> managers,
         List<SwarmNode> nodes,
         @Nullable ClusterFacts cluster,
         long observedNanos,
-        EngineFault engineFault,
+        DockerFault dockerFault,
         LocalState localState) {
 
     /** The values of Docker's {@code LocalNodeState} that matter in addition to the {@link SwarmState}. */
@@ -57,7 +57,7 @@ public record SwarmSnapshot(
     /** Returns whether Docker has stopped its Swarm node, including all tasks, and cannot start it again. */
     public boolean isStuck() {
         return state == SwarmState.BROKEN
-                && (engineFault == EngineFault.NODE_LOST || engineFault == EngineFault.ADDRESS_NOT_LOCAL);
+                && (dockerFault == DockerFault.NODE_LOST || dockerFault == DockerFault.ADDRESS_NOT_LOCAL);
     }
     /** Returns this node's entry in the leader's list, or empty if there is no leader or no such entry. */
     public Optional<SwarmNode> self() {
@@ -75,7 +75,7 @@ public record SwarmSnapshot(
     }
 
     /** Returns the ids of the ready nodes. */
-    public Set<String> readyNodes() {
+    public Set<String> readyNodeIds() {
         return nodes.stream().filter(SwarmNode::isReady).map(SwarmNode::id).collect(Collectors.toSet());
     }
 
@@ -83,7 +83,7 @@ public record SwarmSnapshot(
      * Returns the highest Raft index of any node entry, or 0 without a leader. Within one cluster, a higher index is
      * newer.
      */
-    public long index() {
+    public long raftIndex() {
         return nodes.stream().mapToLong(SwarmNode::version).max().orElse(0);
     }
 

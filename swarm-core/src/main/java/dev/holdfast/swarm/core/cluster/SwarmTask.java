@@ -11,10 +11,10 @@ import java.util.stream.Collectors;
  *
  * @param nodeId the node to which the task is assigned; empty until it is scheduled
  * @param slot the replica number, starting at 1; 0 for a task of a global service
- * @param desired the state that the orchestrator wants the task to reach
+ * @param desiredState the state that the orchestrator wants the task to reach
  * @param state the state that the task's node last reported
- * @param message a sanitised summary of the task's error, if it has one
- * @param at the time of the last state, by the node's clock, capped so that it precedes the task's replacement
+ * @param error a sanitised summary of the task's error, if it has one
+ * @param timestamp the time of the last state, by the node's clock, capped so that it precedes the task's replacement
  * @param addresses whether the task has an address on an overlay network other than ingress
  */
 public record SwarmTask(
@@ -22,10 +22,10 @@ public record SwarmTask(
         String serviceId,
         String nodeId,
         int slot,
-        String desired,
+        String desiredState,
         String state,
-        String message,
-        Instant at,
+        String error,
+        Instant timestamp,
         Map<String, String> addresses) {
 
     /** Docker's error message for a task whose container is gone. */
@@ -52,8 +52,8 @@ public record SwarmTask(
     }
 
     /** Returns a copy with another timestamp. */
-    public SwarmTask withTime(Instant time) {
-        return new SwarmTask(id, serviceId, nodeId, slot, desired, state, message, time, addresses);
+    public SwarmTask withTimestamp(Instant time) {
+        return new SwarmTask(id, serviceId, nodeId, slot, desiredState, state, error, time, addresses);
     }
 
     /** Returns a key that a task shares with its replacements within one service. */
@@ -63,21 +63,21 @@ public record SwarmTask(
 
     /** Returns whether the orchestrator wants the task to run or to complete. */
     public boolean isWanted() {
-        return List.of("running", "ready", "complete").contains(desired);
+        return List.of("running", "ready", "complete").contains(desiredState);
     }
 
     /** Returns whether the task failed or was rejected after the given time. */
     public boolean hasFailedSince(Instant time) {
-        return (state.equals("failed") || state.equals("rejected")) && at.isAfter(time);
+        return (state.equals("failed") || state.equals("rejected")) && timestamp.isAfter(time);
     }
 
     /** Returns whether the task should run and was last reported as running. */
     public boolean isRunning() {
-        return desired.equals("running") && state.equals("running");
+        return desiredState.equals("running") && state.equals("running");
     }
 
     /** Returns whether the task failed because a restart of Docker removed its container. */
     public boolean hasLostContainer() {
-        return state.equals("failed") && message.contains(NO_CONTAINER);
+        return state.equals("failed") && error.contains(NO_CONTAINER);
     }
 }

@@ -10,22 +10,22 @@ import java.util.stream.Collectors;
  * A running container of a Swarm task on this host. Unlike tasks, containers can be listed without a leader, so
  * they show what still runs after the quorum is lost.
  *
- * @param container the container id
+ * @param containerId the container id
  * @param service the service's name
  * @param nodeId the id that this node had when the task started
  * @param paused whether the container is suspended by {@code docker pause}
  * @param data where the container's mounts store their data
- * @param unnamedVolume whether the container has an anonymous volume, which Docker deletes together with it
+ * @param hasAnonymousVolume whether the container has an anonymous volume, which Docker deletes together with it
  */
 public record TaskContainer(
-        String container,
+        String containerId,
         String taskId,
         String serviceId,
         String service,
         String nodeId,
         boolean paused,
         DataLocation data,
-        boolean unnamedVolume) {
+        boolean hasAnonymousVolume) {
 
     /** Creates a container without mounts. */
     public TaskContainer(
@@ -42,7 +42,7 @@ public record TaskContainer(
     }
 
     /** Returns the ids of the services to which the containers belong. */
-    public static Set<String> runningServices(List<TaskContainer> containers) {
+    public static Set<String> serviceIds(List<TaskContainer> containers) {
         return containers.stream().map(TaskContainer::serviceId).collect(Collectors.toSet());
     }
 }

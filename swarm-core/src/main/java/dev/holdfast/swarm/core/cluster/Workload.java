@@ -5,7 +5,7 @@ import java.util.List;
 /**
  * All services and tasks of the Swarm, as the leader lists them.
  *
- * @param withEndedTasks whether {@code tasks} includes ended tasks; false if the task history is too large to
+ * @param includesEndedTasks whether {@code tasks} includes ended tasks; false if the task history is too large to
  *     read
  */
-public record Workload(List<SwarmService> services, List<SwarmTask> tasks, boolean withEndedTasks) {}
+public record Workload(List<SwarmService> services, List<SwarmTask> tasks, boolean includesEndedTasks) {}

@@ -14,7 +14,7 @@ import java.util.List;
  * @param backoffMax the longest delay after a failed force; at least {@code backoffMin}
  * @param bootGrace how long to wait for the other managers if this manager has just started too; may be zero
  * @param patience how long to wait for the other managers while every service still runs; may be zero
- * @param restartEngine the command that restarts Docker, starting with an absolute path; empty disables restarts
+ * @param restartCommand the command that restarts Docker, starting with an absolute path; empty disables restarts
  * @param rejoin what a manager does after it has dropped out of the Swarm
  */
 public record HealConfig(
@@ -25,7 +25,7 @@ public record HealConfig(
         Duration backoffMax,
         Duration bootGrace,
         Duration patience,
-        List<String> restartEngine,
+        List<String> restartCommand,
         RejoinMode rejoin) {
 
     /** The values of {@code swarm.heal.rejoin}. */
@@ -42,7 +42,7 @@ public record HealConfig(
 
     public HealConfig {
         witnesses = List.copyOf(witnesses);
-        restartEngine = List.copyOf(restartEngine);
+        restartCommand = List.copyOf(restartCommand);
     }
 
     /**
@@ -64,7 +64,7 @@ public record HealConfig(
 
     HealConfig with(HealMode newMode, List<Witness> newWitnesses) {
         return new HealConfig(
-                newMode, hold, newWitnesses, backoffMin, backoffMax, bootGrace, patience, restartEngine, rejoin);
+                newMode, hold, newWitnesses, backoffMin, backoffMax, bootGrace, patience, restartCommand, rejoin);
     }
 
     /** Returns the configured witnesses, or the default gateway if there are none. */

@@ -19,7 +19,7 @@ public enum HealMode implements LabelledEnum {
      * Returns whether Holdfast repairs automatically. Use this only to word messages; the {@code Gate} enforces the
      * policy.
      */
-    public boolean acts() {
+    public boolean repairsAutomatically() {
         return this != OBSERVE;
     }
 }

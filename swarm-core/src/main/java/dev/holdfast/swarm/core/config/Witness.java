@@ -53,7 +53,7 @@ public sealed interface Witness {
             Endpoint endpoint = Endpoint.parse(value.substring("tcp:".length()), -1);
             return endpoint == null ? null : new Tcp(endpoint);
         }
-        InetAddress address = AdvertiseAddress.literal(value);
+        InetAddress address = AdvertiseAddress.parseLiteral(value);
         return address == null
                         || address.isAnyLocalAddress()
                         || address.isLoopbackAddress()
@@ -82,13 +82,13 @@ public sealed interface Witness {
      * @param detail a description for operators of how the witness responded or failed
      * @param address the probed address, if the witness could be resolved
      */
-    record Answer(
+    record ProbeResult(
             Witness witness,
             Outcome outcome,
             String detail,
             @Nullable InetAddress address) {
         /** Creates a result without a probed address. */
-        public Answer(Witness witness, Outcome outcome, String detail) {
+        public ProbeResult(Witness witness, Outcome outcome, String detail) {
             this(witness, outcome, detail, null);
         }
     }

@@ -4,10 +4,10 @@ import dev.holdfast.swarm.core.cluster.Excerpt;
 import dev.holdfast.swarm.core.cluster.Manager;
 import dev.holdfast.swarm.core.cluster.SwarmService;
 import dev.holdfast.swarm.core.peer.AgentReport;
-import dev.holdfast.swarm.core.time.Moment;
-import dev.holdfast.swarm.core.world.Hosts;
-import dev.holdfast.swarm.core.world.Need;
-import dev.holdfast.swarm.core.world.Question;
+import dev.holdfast.swarm.core.time.Timestamp;
+import dev.holdfast.swarm.core.world.KnownPeers;
+import dev.holdfast.swarm.core.world.PollRequest;
+import dev.holdfast.swarm.core.world.Query;
 import dev.holdfast.swarm.core.world.TaskMap;
 import dev.holdfast.swarm.core.world.World;
 import java.time.Duration;
@@ -26,22 +26,22 @@ import java.util.function.Predicate;
  * this record to decide whether a force is worth that interruption.
  *
  * @param known whether this agent knows where the tasks ran before the leader was lost
- * @param missing the names of the services that no longer have a running task
- * @param running the number of services that still have a running task
- * @param here the number of service containers on this host, if Docker has listed them
+ * @param stoppedServices the names of the services that no longer have a running task
+ * @param runningServices the number of services that still have a running task
+ * @param localContainers the number of service containers on this host, if Docker has listed them
  * @param expectedBack the unreachable managers that are probably in maintenance, each with the reason
  * @param unschedulable the stopped services that a leader could not start, because no surviving node is eligible
  *     and has their data, or because their restart policy is {@code none}
- * @param dispensable the remaining stopped services that are labelled as not essential
+ * @param nonEssential the remaining stopped services that are labelled as not essential
  */
 public record Outage(
         boolean known,
-        List<String> missing,
-        int running,
-        int here,
+        List<String> stoppedServices,
+        int runningServices,
+        int localContainers,
         List<String> expectedBack,
         List<String> unschedulable,
-        List<String> dispensable) {
+        List<String> nonEssential) {
 
     /** The engine did not say. */
     public static final int NOT_KNOWN = -1;
@@ -51,31 +51,33 @@ public record Outage(
 
     private static final Duration POLL_INTERVAL = Duration.ofSeconds(2);
 
-    /** The queries whose results {@link #of} and {@link DataCheck#ofForce} depend on. */
-    public static final List<Need> NEEDS = List.of(
-            new Need(new Question.LivingNodes(), POLL_INTERVAL), new Need(new Question.Containers(), POLL_INTERVAL));
+    /** The queries whose results {@link #of} and {@link DataSafety#checkForce} depend on. */
+    public static final List<PollRequest> POLL_REQUESTS = List.of(
+            new PollRequest(new Query.FindReachableNodes(), POLL_INTERVAL),
+            new PollRequest(new Query.ListTaskContainers(), POLL_INTERVAL));
 
     /** Returns the IDs of the unreachable nodes, or an empty set if this agent does not know the nodes. */
     public static Set<String> lostNodes(World world) {
-        Survivors survivors = Survivors.of(world);
+        SurvivingNodes survivors = SurvivingNodes.of(world);
         Set<String> lost = new TreeSet<>();
         if (survivors != null) {
-            lost.addAll(world.memory().tasks().nodes().keySet());
-            lost.removeAll(survivors.nodes());
+            lost.addAll(world.persistentState().taskMap().nodes().keySet());
+            lost.removeAll(survivors.nodeIds());
         }
         return lost;
     }
 
     /** Assesses the outage of a Swarm that lost its leader at the given time. */
-    public static Outage of(World world, Moment leaderLostAt) {
-        int localContainers =
-                world.value(new Question.Containers()).map(List::size).orElse(NOT_KNOWN);
-        Survivors survivors = Survivors.of(world);
+    public static Outage of(World world, Timestamp leaderLostAt) {
+        int localContainers = world.successfulResult(new Query.ListTaskContainers())
+                .map(List::size)
+                .orElse(NOT_KNOWN);
+        SurvivingNodes survivors = SurvivingNodes.of(world);
         if (survivors == null) {
             return new Outage(false, List.of(), 0, localContainers, List.of(), List.of(), List.of());
         }
-        TaskMap taskMap = world.memory().tasks();
-        Set<String> survivingNodes = survivors.nodes();
+        TaskMap taskMap = world.persistentState().taskMap();
+        Set<String> survivingNodes = survivors.nodeIds();
         Predicate<TaskMap.Service> stillRuns = stillRuns(world, survivors);
         List<String> stopped = new ArrayList<>();
         List<String> unschedulable = new ArrayList<>();
@@ -85,10 +87,10 @@ public record Outage(
             SwarmService spec = service.spec();
             // A surviving node starts an assigned task even without a leader.
             boolean wasStartingOnLostNode =
-                    !service.starting().isEmpty() && Collections.disjoint(service.starting(), survivingNodes);
+                    !service.startingOn().isEmpty() && Collections.disjoint(service.startingOn(), survivingNodes);
             if (stillRuns.test(service)) {
                 running++;
-            } else if (!service.nodes().isEmpty() || wasStartingOnLostNode) {
+            } else if (!service.runningOn().isEmpty() || wasStartingOnLostNode) {
                 stopped.add(spec.name());
                 if (!isSchedulable(service, survivingNodes, taskMap)) {
                     unschedulable.add(spec.name());
@@ -108,13 +110,14 @@ public record Outage(
     }
 
     /** Returns a test for whether a service has a running task, according to the agents or to the last placement. */
-    private static Predicate<TaskMap.Service> stillRuns(World world, Survivors survivors) {
-        String localNodeId = world.memory().tasks().nodeId();
-        Set<String> reportedServices = new HashSet<>(survivors.listed().getOrDefault(localNodeId, Set.of()));
+    private static Predicate<TaskMap.Service> stillRuns(World world, SurvivingNodes survivors) {
+        String localNodeId = world.persistentState().taskMap().nodeId();
+        Set<String> reportedServices =
+                new HashSet<>(survivors.runningServicesByNode().getOrDefault(localNodeId, Set.of()));
         // A reachable node that does not report its services is assumed to run what it ran under the last leader.
-        Set<String> nodesWithoutReport = new HashSet<>(survivors.answering());
-        nodesWithoutReport.removeAll(survivors.listed().keySet());
-        for (AgentReport report : world.heard(Hosts.PRESENT)) {
+        Set<String> nodesWithoutReport = new HashSet<>(survivors.reachableNodeIds());
+        nodesWithoutReport.removeAll(survivors.runningServicesByNode().keySet());
+        for (AgentReport report : world.peerReports(KnownPeers.PRESENCE_TIMEOUT)) {
             if (report.runningServices() == null) {
                 nodesWithoutReport.add(report.nodeId());
             } else {
@@ -122,33 +125,35 @@ public record Outage(
             }
         }
         return service -> reportedServices.contains(service.spec().id())
-                || world.timers().signs().has(service.spec().id(), world)
-                || !Collections.disjoint(service.nodes(), nodesWithoutReport);
+                || world.transientState().signsOfLife().isAlive(service.spec().id(), world)
+                || !Collections.disjoint(service.runningOn(), nodesWithoutReport);
     }
 
     private static boolean isSchedulable(TaskMap.Service service, Set<String> survivingNodes, TaskMap taskMap) {
         if (service.spec().oneShot()) {
             return false;
         }
-        List<String> dataHosts = taskMap.homes(service).current();
+        List<String> dataHosts = taskMap.dataNodesOf(service).current();
         return survivingNodes.stream()
                 .filter(node -> taskMap.mayStart(service, node))
-                .anyMatch(node -> dataHosts.isEmpty() || dataHosts.contains(taskMap.host(node)));
+                .anyMatch(node -> dataHosts.isEmpty() || dataHosts.contains(taskMap.hostOf(node)));
     }
 
-    private static List<String> findExpectedBack(World world, Survivors survivors, Moment leaderLostAt) {
+    private static List<String> findExpectedBack(World world, SurvivingNodes survivors, Timestamp leaderLostAt) {
         List<String> expected = new ArrayList<>();
         for (Manager manager : world.membership().others()) {
             // Only an answer from Docker's port proves that the manager is back. An agent's report could be false.
-            if (survivors.answering().contains(manager.id())) {
+            if (survivors.reachableNodeIds().contains(manager.id())) {
                 continue;
             }
-            Optional<TaskMap.Node> node =
-                    Optional.ofNullable(world.memory().tasks().nodes().get(manager.id()));
-            node.map(TaskMap.Node::drained)
+            Optional<TaskMap.Node> node = Optional.ofNullable(
+                    world.persistentState().taskMap().nodes().get(manager.id()));
+            node.map(TaskMap.Node::drainedSince)
                     .filter(drainedAt -> world.now().wall().isBefore(drainedAt.plus(RECENT_DRAIN)))
                     .map(_ -> "was drained")
-                    .or(() -> world.hosts().of(manager).flatMap(host -> host.expectedBack(leaderLostAt, world.now())))
+                    .or(() -> world.peers()
+                            .findByManager(manager)
+                            .flatMap(host -> host.describePlannedOutage(leaderLostAt, world.now())))
                     .ifPresent(reason ->
                             expected.add(node.map(TaskMap.Node::address).orElse(manager.id()) + " " + reason));
         }
@@ -157,14 +162,14 @@ public record Outage(
 
     /** Returns whether a leader could start an essential service that has stopped. */
     public boolean needsLeader() {
-        return missing.size() > unschedulable.size() + dispensable.size();
+        return stoppedServices.size() > unschedulable.size() + nonEssential.size();
     }
 
     /** Describes for users which services run, which have stopped, and what a force would stop. */
-    public String text() {
+    public String describe() {
         return describeServices()
                 + (unschedulable.isEmpty() ? "" : "; a leader could not start " + Excerpt.join(", ", unschedulable))
-                + (dispensable.isEmpty() ? "" : "; not essential: " + Excerpt.join(", ", dispensable))
+                + (nonEssential.isEmpty() ? "" : "; not essential: " + Excerpt.join(", ", nonEssential))
                 + "; a force would stop " + describeLocalContainers() + " here for half a minute, and restart Docker";
     }
 
@@ -172,16 +177,18 @@ public record Outage(
         if (!known) {
             return "not known what ran where";
         }
-        if (missing.isEmpty()) {
-            return running + (running == 1 ? " service ran before, and it runs" : " services ran before, and all run");
+        if (stoppedServices.isEmpty()) {
+            return runningServices
+                    + (runningServices == 1 ? " service ran before, and it runs" : " services ran before, and all run");
         }
-        return "without a running task: " + Excerpt.join(", ", missing) + "; other services that run: " + running;
+        return "without a running task: " + Excerpt.join(", ", stoppedServices) + "; other services that run: "
+                + runningServices;
     }
 
     private String describeLocalContainers() {
-        if (here == NOT_KNOWN) {
+        if (localContainers == NOT_KNOWN) {
             return "the service containers";
         }
-        return here == 1 ? "1 container" : here + " containers";
+        return localContainers == 1 ? "1 container" : localContainers + " containers";
     }
 }

@@ -6,13 +6,13 @@ import dev.holdfast.swarm.core.cluster.Claimant;
 import dev.holdfast.swarm.core.cluster.Claimant.State;
 import dev.holdfast.swarm.core.cluster.SwarmService;
 import dev.holdfast.swarm.core.cluster.SwarmState;
-import dev.holdfast.swarm.core.peer.Serving;
-import dev.holdfast.swarm.core.peer.Serving.Claim;
-import dev.holdfast.swarm.core.peer.Serving.Kind;
-import dev.holdfast.swarm.core.peer.Serving.Router;
-import dev.holdfast.swarm.core.world.Following;
-import dev.holdfast.swarm.core.world.Hosts;
-import dev.holdfast.swarm.core.world.Question;
+import dev.holdfast.swarm.core.peer.AddressReport;
+import dev.holdfast.swarm.core.peer.AddressReport.Claim;
+import dev.holdfast.swarm.core.peer.AddressReport.Kind;
+import dev.holdfast.swarm.core.peer.AddressReport.Router;
+import dev.holdfast.swarm.core.world.AddressTracking;
+import dev.holdfast.swarm.core.world.KnownPeers;
+import dev.holdfast.swarm.core.world.Query;
 import dev.holdfast.swarm.core.world.World;
 import java.net.InetAddress;
 import java.time.Duration;
@@ -36,29 +36,30 @@ public final class AddressFindings {
 
     /** Returns the current findings. Mistakes in a service's spec are only visible on a manager with a leader. */
     public static List<Finding> of(World world) {
-        List<ServiceAddress> addresses = ServiceAddress.all(world);
+        List<ServiceAddress> addresses = ServiceAddress.listAll(world);
         Set<String> allowed = addresses.stream().map(ServiceAddress::address).collect(Collectors.toSet());
-        Following local = world.following();
+        AddressTracking local = world.addressTracking();
         Stream<Finding> addressFindings = addresses.stream().flatMap(address -> checkAddress(address, world));
         Stream<Finding> routerFindings = local.routers().stream().flatMap(router -> checkRouter(router, world));
         Stream<Finding> containerFindings = local.containers().stream()
-                .flatMap(container ->
-                        checkContainer(container, allowed, world.following().self()));
+                .flatMap(container -> checkContainer(
+                        container, allowed, world.addressTracking().agentName()));
         Stream<Finding> serviceFindings = services(world).flatMap(service -> checkService(service, allowed));
         return Stream.of(addressFindings, routerFindings, containerFindings, serviceFindings)
                 .flatMap(Function.identity())
                 .distinct()
-                .limit(Serving.MAX_ADDRESSES)
+                .limit(AddressReport.MAX_ADDRESSES)
                 .toList();
     }
 
     private static Stream<SwarmService> services(World world) {
-        return world.value(new Question.Services()).stream().flatMap(workload -> workload.services().stream());
+        return world.successfulResult(new Query.ListServices()).stream()
+                .flatMap(workload -> workload.services().stream());
     }
 
     private static Stream<Finding> checkAddress(ServiceAddress status, World world) {
         String address = status.address();
-        List<String> services = ServiceAddress.claims(world, address)
+        List<String> services = ServiceAddress.claimsOn(world, address)
                 .map(Claim::service)
                 .distinct()
                 .sorted()
@@ -67,24 +68,25 @@ public final class AddressFindings {
         if (services.size() > 1) {
             findings.add(
                     new Finding(
-                            Code.ADDRESS_CLAIMED_TWICE,
+                            FindingCode.ADDRESS_CLAIMED_TWICE,
                             address,
                             String.join(" and ", services) + " claim the same address, " + address + ".",
                             List.of(
                                     "Give each service its own address in holdfast.address, after: sudo holdfast address allow ADDRESS")));
         }
-        State bestState = Serving.bestState(ServiceAddress.claims(world, address));
-        boolean agentJustStarted = world.timers().started().isWithin(Hosts.PRESENT, world.now());
+        State bestState = AddressReport.bestState(ServiceAddress.claimsOn(world, address));
+        boolean agentJustStarted =
+                world.transientState().startedAt().isWithin(KnownPeers.PRESENCE_TIMEOUT, world.now());
         if (bestState == State.UNHEALTHY) {
             findings.add(new Finding(
-                    Code.HEALTH_CHECK_FAILS,
+                    FindingCode.HEALTH_CHECK_FAILS,
                     address,
                     "The health check of " + status.service() + " fails on every host. " + address
                             + " stays on a host where it runs, but clients may get no answer.",
                     List.of("docker inspect --format '{{json .State.Health}}' CONTAINER   # shows why it fails")));
         } else if (State.UNHEALTHY.isBetterThan(bestState) && !agentJustStarted) {
             findings.add(new Finding(
-                    Code.ADDRESS_NOT_SERVED,
+                    FindingCode.ADDRESS_NOT_SERVED,
                     address,
                     "No container is ready for " + address + ".",
                     List.of(
@@ -96,11 +98,11 @@ public final class AddressFindings {
     }
 
     private static Stream<Finding> checkRouter(Router router, World world) {
-        Following local = world.following();
-        String host = local.self();
+        AddressTracking local = world.addressTracking();
+        String host = local.agentName();
         if (router.kind() == Kind.UNUSABLE) {
             return Stream.of(new Finding(
-                    Code.ADDRESS_UNUSABLE,
+                    FindingCode.ADDRESS_UNUSABLE,
                     router.address(),
                     router.address() + " can't follow a label on " + host
                             + ": another instance has the address or its router id, or none has its IP version.",
@@ -108,32 +110,32 @@ public final class AddressFindings {
                             "sudo holdfast address remove " + router.address(),
                             "sudo holdfast address allow " + router.address() + "   # on " + host)));
         }
-        return Stream.ofNullable(local.standings().get(router.address()))
-                .filter(rating -> hasLastingPortFailure(rating.lag(), world))
+        return Stream.ofNullable(local.assessments().get(router.address()))
+                .filter(rating -> hasLastingPortFailure(rating.portStatus(), world))
                 .filter(rating -> isExpectedToServe(router, rating, world))
                 .map(rating -> new Finding(
-                        Code.PORTS_SILENT,
+                        FindingCode.PORTS_SILENT,
                         host,
-                        host + " leaves " + router.address() + " to another host: " + rating.why() + ".",
+                        host + " leaves " + router.address() + " to another host: " + rating.explanation() + ".",
                         List.of(
                                 "docker ps   # on " + host + ": does the task run?",
                                 "sysctl net.ipv4.ip_forward   # must be 1; also check the firewall")));
     }
 
-    private static boolean hasLastingPortFailure(Following.Lag ports, World world) {
-        return ports.latest() == Following.Comparison.BEHIND
-                && !ports.missing().isEmpty()
+    private static boolean hasLastingPortFailure(AddressTracking.PortStatus ports, World world) {
+        return ports.comparison() == AddressTracking.PortComparison.BEHIND
+                && !ports.missingPorts().isEmpty()
                 && !ports.since().isWithin(PORT_GRACE_PERIOD, world.now());
     }
 
     /** Returns whether the unreachable ports should answer on this host. */
-    private static boolean isExpectedToServe(Router router, Following.Standing rating, World world) {
+    private static boolean isExpectedToServe(Router router, AddressTracking.Assessment rating, World world) {
         if (rating.owner() != null) {
-            return world.following().report().state(router.address()) == State.READY;
+            return world.addressTracking().report().claimStateFor(router.address()) == State.READY;
         }
         // Constraints may keep a global service off this node on purpose. Only a manager can read them.
-        return !world.engine().is(SwarmState.WORKER)
-                && !rating.lag().missing().stream().allMatch(port -> isExcludedByConstraints(port, world));
+        return !world.docker().is(SwarmState.WORKER)
+                && !rating.portStatus().missingPorts().stream().allMatch(port -> isExcludedByConstraints(port, world));
     }
 
     /** Returns whether services publish the port in host mode, but none of them may run on this node. */
@@ -143,17 +145,18 @@ public final class AddressFindings {
                 .map(SwarmService::id)
                 .collect(Collectors.toSet());
         return !serviceIds.isEmpty()
-                && world.memory().tasks().services().stream()
-                        .noneMatch(service -> serviceIds.contains(service.spec().id()) && service.fits(world.nodeId()));
+                && world.persistentState().taskMap().services().stream()
+                        .noneMatch(service ->
+                                serviceIds.contains(service.spec().id()) && service.isAllowedOn(world.nodeId()));
     }
 
     private static Stream<Finding> checkContainer(Claimant container, Set<String> allowed, String host) {
         String name = container.service();
         Stream<String> claimedAddresses =
-                Claimant.addressesIn(container.label()).stream().filter(allowed::contains);
+                Claimant.parseAddresses(container.label()).stream().filter(allowed::contains);
         if (container.inherited()) {
             return claimedAddresses.map(address -> new Finding(
-                    Code.ADDRESS_LABEL_MISPLACED,
+                    FindingCode.ADDRESS_LABEL_MISPLACED,
                     name,
                     name + " does not get " + address + ", because its label holdfast.address comes from its image.",
                     List.of("Build the image without that label. If it should get the address, label the container.")));
@@ -165,7 +168,7 @@ public final class AddressFindings {
 
     private static Optional<Finding> checkBindings(Claimant container, String address, String host) {
         InetAddress literal = InetAddress.ofLiteral(address);
-        Optional<Integer> missingPort = container.mainPortMissingAt(literal);
+        Optional<Integer> missingPort = container.findUnreachableMainPort(literal);
         // Docker removes the port bindings of a stopping container, so their absence is not a mistake.
         if (!container.state().isBetterThan(State.STOPPING)
                 || (missingPort.isEmpty() && container.isReachableAt(literal))) {
@@ -177,7 +180,7 @@ public final class AddressFindings {
             remedy = "Under ports, write \"" + port + ":TARGET\" with no address in front, or with " + address;
         }
         return Optional.of(new Finding(
-                Code.ADDRESS_NOT_PUBLISHED,
+                FindingCode.ADDRESS_NOT_PUBLISHED,
                 container.service(),
                 "Clients can't reach " + container.service() + " on " + host + " at " + address + ": "
                         + missingPort
@@ -188,21 +191,21 @@ public final class AddressFindings {
     }
 
     private static Stream<Finding> checkLabel(String service, String label, Set<String> allowed) {
-        return Claimant.addressesIn(label).stream()
+        return Claimant.parseAddresses(label).stream()
                 .filter(address -> !allowed.contains(address))
                 .map(address -> notAllowed(service, address));
     }
 
     private static Finding notAllowed(String service, String address) {
-        if (AdvertiseAddress.literal(address) == null) {
+        if (AdvertiseAddress.parseLiteral(address) == null) {
             return new Finding(
-                    Code.ADDRESS_NOT_ALLOWED,
+                    FindingCode.ADDRESS_NOT_ALLOWED,
                     service,
                     "The label holdfast.address of " + service + " is not an IP address.",
                     List.of("Write it without a prefix length or a port, as in holdfast.address: 10.0.0.53"));
         }
         return new Finding(
-                Code.ADDRESS_NOT_ALLOWED,
+                FindingCode.ADDRESS_NOT_ALLOWED,
                 service,
                 service + " claims " + address + ", which is not allowed.",
                 List.of("sudo holdfast address allow " + address + "   # if it is free; otherwise change the label"));
@@ -210,11 +213,11 @@ public final class AddressFindings {
 
     private static Stream<Finding> checkService(SwarmService service, Set<String> allowed) {
         String name = service.name();
-        if (service.claim().isEmpty()) {
+        if (service.addressLabel().isEmpty()) {
             return Stream.ofNullable(service.labels().get(Claimant.LABEL))
                     .map(
                             _ -> new Finding(
-                                    Code.ADDRESS_LABEL_MISPLACED,
+                                    FindingCode.ADDRESS_LABEL_MISPLACED,
                                     name,
                                     name + " has holdfast.address under deploy.labels, where workers can't see it.",
                                     List.of(
@@ -224,14 +227,14 @@ public final class AddressFindings {
                 .filter(SwarmService.PublishedPort::ingress)
                 .map(port -> "Under ports, write { target: PORT, published: " + port.port() + ", protocol: "
                         + port.protocol() + ", mode: host }")
-                .limit(Serving.MAX_PORTS)
+                .limit(AddressReport.MAX_PORTS)
                 .toList();
-        Stream<Finding> labelFindings = checkLabel(name, service.claim().get(), allowed);
+        Stream<Finding> labelFindings = checkLabel(name, service.addressLabel().get(), allowed);
         if (ingressPortRemedies.isEmpty()) {
             return labelFindings;
         }
         Finding hidesClients = new Finding(
-                Code.ADDRESS_HIDES_CLIENT,
+                FindingCode.ADDRESS_HIDES_CLIENT,
                 name,
                 name + " has its own address, but an ingress port hides its clients' addresses.",
                 ingressPortRemedies);

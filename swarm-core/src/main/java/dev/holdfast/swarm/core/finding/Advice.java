@@ -3,7 +3,7 @@ package dev.holdfast.swarm.core.finding;
 import java.util.Optional;
 
 /**
- * Generic texts for each {@link Code}: the impact on clients, and the remedy. Alerts and findings from other
+ * Generic texts for each {@link FindingCode}: the impact on clients, and the remedy. Alerts and findings from other
  * hosts use these remedies. They are constants because operators paste remedies into a shell, so a remedy must
  * never contain a command that another host supplied.
  */
@@ -25,12 +25,12 @@ public final class Advice {
     }
 
     /** Returns the generic remedy, followed by a pointer to the host whose status shows the exact commands. */
-    public static String remedy(Code code, String host) {
+    public static String remedy(FindingCode code, String host) {
         return remedy(code) + " Details: holdfast status on " + host + ".";
     }
 
     /** Returns the generic remedy for findings with the given code. */
-    public static String remedy(Code code) {
+    public static String remedy(FindingCode code) {
         return switch (code) {
             case TWO_MASTERS -> "Allow IP protocol 112 between the hosts, and give them the same VRRP settings.";
             case ADDRESS_CONFLICT ->

@@ -9,15 +9,15 @@ import dev.holdfast.swarm.core.cluster.TaskContainer;
 import dev.holdfast.swarm.core.cluster.Workload;
 import dev.holdfast.swarm.core.config.HealConfig;
 import dev.holdfast.swarm.core.config.SwarmConfig;
-import dev.holdfast.swarm.core.data.Exposure;
+import dev.holdfast.swarm.core.data.DataRisk;
 import dev.holdfast.swarm.core.plan.Action;
-import dev.holdfast.swarm.core.plan.Call;
-import dev.holdfast.swarm.core.time.Moment;
-import dev.holdfast.swarm.core.world.Engine;
-import dev.holdfast.swarm.core.world.Homes;
-import dev.holdfast.swarm.core.world.Memory;
+import dev.holdfast.swarm.core.plan.Operation;
+import dev.holdfast.swarm.core.time.Timestamp;
+import dev.holdfast.swarm.core.world.DataNodes;
+import dev.holdfast.swarm.core.world.DockerState;
 import dev.holdfast.swarm.core.world.Observation;
-import dev.holdfast.swarm.core.world.Question;
+import dev.holdfast.swarm.core.world.PersistentState;
+import dev.holdfast.swarm.core.world.Query;
 import dev.holdfast.swarm.core.world.Settings;
 import dev.holdfast.swarm.core.world.TaskMap;
 import dev.holdfast.swarm.core.world.World;
@@ -53,26 +53,29 @@ public final class DataFindings {
 
     /** Returns the findings for a single snapshot of Docker, for callers that run without an agent. */
     public static List<Finding> of(
-            SwarmSnapshot snapshot, ApiReply<Workload> workload, ApiReply<List<TaskContainer>> containers, Moment now) {
+            SwarmSnapshot snapshot,
+            ApiReply<Workload> workload,
+            ApiReply<List<TaskContainer>> containers,
+            Timestamp now) {
         SwarmConfig config =
                 new SwarmConfig(true, SwarmConfig.DEFAULT_DOCKER_HOST, null, HealConfig.defaults(), Set.of());
-        return of(World.start(now, Settings.of(config), Memory.EMPTY)
-                .after(new Observation.Answered<>(
-                        new Question.Poll(), new Engine.Reading(snapshot, "", false), now, now))
-                .after(new Observation.Answered<>(new Question.Containers(), containers, now, now))
-                .after(new Observation.Answered<>(new Question.Services(), workload, now, now)));
+        return of(World.initial(now, Settings.of(config), PersistentState.INITIAL)
+                .update(new Observation.QueryCompleted<>(
+                        new Query.PollDocker(), new DockerState.PollResult(snapshot, "", false), now, now))
+                .update(new Observation.QueryCompleted<>(new Query.ListTaskContainers(), containers, now, now))
+                .update(new Observation.QueryCompleted<>(new Query.ListServices(), workload, now, now)));
     }
 
     /** Returns the current findings. The list is empty unless this node is a manager with a leader. */
     public static List<Finding> of(World world) {
-        TaskMap taskMap = world.memory().tasks();
+        TaskMap taskMap = world.persistentState().taskMap();
         if (!taskMap.nodeId().equals(world.nodeId()) || !world.hasLeader()) {
             return List.of();
         }
         List<Finding> findings = new ArrayList<>(checkPlacements(world, taskMap));
         findings.addAll(checkDrainedNodes(world, taskMap));
         findings.addAll(checkUnpinnedServices(world, taskMap));
-        Map<Code, List<Finding>> byCode =
+        Map<FindingCode, List<Finding>> byCode =
                 findings.stream().collect(Collectors.groupingBy(Finding::code, TreeMap::new, Collectors.toList()));
         return byCode.values().stream().flatMap(DataFindings::truncate).toList();
     }
@@ -81,19 +84,19 @@ public final class DataFindings {
         // A new leader lists healthy nodes as "unknown" for some seconds, so these nodes count as available.
         List<String> availableHosts = world.nodes().stream()
                 .filter(node -> node.isUnknown() || (node.isReady() && node.isActive()))
-                .map(node -> taskMap.host(node.id()))
+                .map(node -> taskMap.hostOf(node.id()))
                 .toList();
         List<Finding> findings = new ArrayList<>();
         for (TaskMap.Service service : taskMap.services()) {
-            Homes dataHosts = taskMap.homes(service);
-            if (dataHosts.left().size() == 1
-                    && !taskMap.runs(service)
-                    && isConstrainedTo(service.spec(), dataHosts.left().getFirst())) {
+            DataNodes dataHosts = taskMap.dataNodesOf(service);
+            if (dataHosts.former().size() == 1
+                    && !taskMap.isRunning(service)
+                    && isConstrainedTo(service.spec(), dataHosts.former().getFirst())) {
                 // The operator has constrained the service back to the host with its original data.
-                findings.add(waitingFinding(service.spec(), dataHosts.left().getFirst(), taskMap));
+                findings.add(waitingFinding(service.spec(), dataHosts.former().getFirst(), taskMap));
                 continue;
             }
-            if (!dataHosts.left().isEmpty()) {
+            if (!dataHosts.former().isEmpty()) {
                 findings.add(movedFinding(service.spec(), dataHosts, taskMap));
             }
             if (isWaitingForHost(service, taskMap) && !availableHosts.containsAll(dataHosts.current())) {
@@ -110,9 +113,9 @@ public final class DataFindings {
                 .filter(SwarmNode::isDrainedByHoldfast)
                 // Skip the stale entry of a host that has rejoined under a new node ID.
                 .filter(node -> node.isReady()
-                        || findLiveNode(taskMap.host(node.id()), taskMap).isEmpty())
+                        || findLiveNode(taskMap.hostOf(node.id()), taskMap).isEmpty())
                 .map(node -> new Finding(
-                        Code.NODE_DRAINED,
+                        FindingCode.NODE_DRAINED,
                         node.hostname(),
                         "Holdfast has drained node " + node.hostname()
                                 + " until its old tasks have ended, so that no volume gets two writers.",
@@ -122,26 +125,26 @@ public final class DataFindings {
 
     private static Optional<TaskMap.Node> findLiveNode(String host, TaskMap taskMap) {
         return taskMap.nodes().values().stream()
-                .filter(node -> node.host().equals(host) && node.lost() == null)
+                .filter(node -> node.host().equals(host) && node.downSince() == null)
                 .findFirst();
     }
 
     private static List<Finding> checkUnpinnedServices(World world, TaskMap taskMap) {
         Set<String> aboutToBePinned = findServicesAboutToBePinned(world);
-        return Exposure.all(taskMap).stream()
+        return DataRisk.findAll(taskMap).stream()
                 .filter(risk -> risk.mayMoveTo(taskMap.nodes().keySet(), taskMap))
                 .filter(risk -> !aboutToBePinned.contains(risk.spec().id()))
                 // For a service that has already moved, the remedy would constrain it to the empty volume.
-                .filter(risk -> taskMap.homes(risk.service()).left().isEmpty())
+                .filter(risk -> taskMap.dataNodesOf(risk.service()).former().isEmpty())
                 .map(DataFindings::notPinnedFinding)
                 .toList();
     }
 
     private static Set<String> findServicesAboutToBePinned(World world) {
-        return world.history().last(Action.FORCE).stream()
-                .filter(force -> force.ended().isWithin(PIN_GRACE_PERIOD, world.now()))
-                .flatMap(force -> ((Call.Force) force.call()).pins().stream())
-                .map(Call.Tie::serviceId)
+        return world.history().lastExecuted(Action.FORCE).stream()
+                .filter(force -> force.endedAt().isWithin(PIN_GRACE_PERIOD, world.now()))
+                .flatMap(force -> ((Operation.Force) force.operation()).pins().stream())
+                .map(Operation.ServicePin::serviceId)
                 .collect(Collectors.toSet());
     }
 
@@ -160,7 +163,7 @@ public final class DataFindings {
         return Stream.concat(findings.stream().limit(MAX_DETAILED_FINDINGS), Stream.of(summary));
     }
 
-    private static Finding notPinnedFinding(Exposure risk) {
+    private static Finding notPinnedFinding(DataRisk risk) {
         List<String> remedy = new ArrayList<>();
         risk.constraint()
                 .ifPresent(constraint ->
@@ -168,37 +171,38 @@ public final class DataFindings {
         remedy.add(risk.remedy());
         remedy.add("or, if that data is shared or may go: deploy: { labels: [holdfast.data=movable] }");
         String effect;
-        if (risk.kind() == Exposure.Kind.PINNABLE) {
-            effect = " on " + risk.homes().getFirst()
+        if (risk.kind() == DataRisk.Kind.PINNABLE) {
+            effect = " on " + risk.dataHosts().getFirst()
                     + ". If that host fails while there is a quorum, Swarm starts it elsewhere without its data.";
         } else {
             effect = ". Swarm could start it without its data, so Holdfast may not heal a lost quorum by itself.";
         }
-        return new Finding(Code.DATA_NOT_PINNED, risk.spec().name(), "Service " + risk.text() + effect, remedy);
+        return new Finding(
+                FindingCode.DATA_NOT_PINNED, risk.spec().name(), "Service " + risk.describe() + effect, remedy);
     }
 
     private static Finding pinnedFinding(SwarmService spec) {
         return new Finding(
-                Code.DATA_PINNED,
+                FindingCode.DATA_PINNED,
                 spec.name(),
                 "Holdfast has pinned service " + spec.name() + " to "
-                        + spec.labels().get(SwarmService.PIN)
+                        + spec.labels().get(SwarmService.PIN_LABEL)
                         + ", which has its data, until the repair is over. That costs its docker service rollback. A docker stack deploy removes the pin too early.",
                 List.of("docker service update --force " + spec.name()
                         + "   # only if it stays Pending although its host is back"));
     }
 
     private static boolean isWaitingForHost(TaskMap.Service service, TaskMap taskMap) {
-        List<String> dataHosts = taskMap.homes(service).current();
-        boolean stopped = !taskMap.runs(service) && !service.spec().oneShot();
+        List<String> dataHosts = taskMap.dataNodesOf(service).current();
+        boolean stopped = !taskMap.isRunning(service) && !service.spec().oneShot();
         boolean boundToOneHost =
                 dataHosts.size() == 1 && !hostConstraints(service.spec()).isEmpty();
         if (!stopped || !boundToOneHost) {
             return false;
         }
         return taskMap.nodes().values().stream()
-                .filter(node -> node.lost() == null && node.active())
-                .noneMatch(node -> service.fits(node.id()) || dataHosts.contains(node.host()));
+                .filter(node -> node.downSince() == null && node.active())
+                .noneMatch(node -> service.isAllowedOn(node.id()) || dataHosts.contains(node.host()));
     }
 
     private static boolean isConstrainedTo(SwarmService spec, String host) {
@@ -214,32 +218,32 @@ public final class DataFindings {
             text +=
                     " Holdfast has pinned it there, which costs its docker service rollback. A docker stack deploy removes the pin.";
         }
-        return new Finding(Code.WAITS_FOR_HOST, spec.name(), text, remedy);
+        return new Finding(FindingCode.WAITS_FOR_HOST, spec.name(), text, remedy);
     }
 
     /**
      * Reports a service that has left data on another host. Any {@code docker service update} may restart the
      * service, so the suggested commands also constrain the service to the chosen host.
      */
-    private static Finding movedFinding(SwarmService spec, Homes dataHosts, TaskMap taskMap) {
-        String formerHosts = String.join(", ", dataHosts.left());
+    private static Finding movedFinding(SwarmService spec, DataNodes dataHosts, TaskMap taskMap) {
+        String formerHosts = String.join(", ", dataHosts.former());
         if (dataHosts.returned() && dataHosts.current().size() == 1) {
             String dataHost = dataHosts.current().getFirst();
             String constraint = hostConstraints(spec).isEmpty() ? constraintOption(dataHost, taskMap) : "";
             return new Finding(
-                    Code.DATA_LEFT_BEHIND,
+                    FindingCode.DATA_LEFT_BEHIND,
                     spec.name(),
                     "Service " + spec.name() + " is back with its data on " + dataHost
                             + ". What it wrote meanwhile is in a volume on " + formerHosts + ".",
                     List.of(
                             "copy what you need from there, then:",
-                            updateCommand(spec, List.of(), constraint + abandonOption(dataHosts.left()))));
+                            updateCommand(spec, List.of(), constraint + abandonOption(dataHosts.former()))));
         }
         List<String> remedy = new ArrayList<>();
         String stayOption = "";
 
         if (dataHosts.current().size() == 1) {
-            String dataHost = dataHosts.left().getFirst();
+            String dataHost = dataHosts.former().getFirst();
             remedy.add("to go back to the data on " + dataHost + ", without what was written since:");
             remedy.addAll(stepsToMakeAvailable(dataHost, taskMap));
             remedy.add(updateCommand(spec, hostConstraints(spec), constraintOption(dataHost, taskMap)));
@@ -248,9 +252,9 @@ public final class DataFindings {
                     : "";
         }
         remedy.add("to go on without the data on " + formerHosts + ":");
-        remedy.add(updateCommand(spec, List.of(), stayOption + abandonOption(dataHosts.left())));
+        remedy.add(updateCommand(spec, List.of(), stayOption + abandonOption(dataHosts.former())));
         return new Finding(
-                Code.DATA_LEFT_BEHIND,
+                FindingCode.DATA_LEFT_BEHIND,
                 spec.name(),
                 (spec.replicas() > 1 ? "A replica of service " : "Service ") + spec.name() + " was moved to "
                         + String.join(" or ", dataHosts.current()) + " without its data. The old volume is on "
@@ -269,7 +273,7 @@ public final class DataFindings {
     /** Returns the constraints that bind the service to particular hosts: its pin, or else the user's constraints. */
     private static List<String> hostConstraints(SwarmService spec) {
         if (spec.isPinned()) {
-            return List.of(SwarmService.constraintFor(spec.labels().getOrDefault(SwarmService.PIN, "")));
+            return List.of(SwarmService.constraintFor(spec.labels().getOrDefault(SwarmService.PIN_LABEL, "")));
         }
         return spec.template().constraints().stream()
                 .filter(HOST_CONSTRAINT.asMatchPredicate())
@@ -282,7 +286,7 @@ public final class DataFindings {
     }
 
     private static String abandonOption(List<String> hosts) {
-        return " --label-add " + SwarmService.ABANDON + "=" + String.join(",", hosts);
+        return " --label-add " + SwarmService.ABANDON_LABEL + "=" + String.join(",", hosts);
     }
 
     private static String updateCommand(SwarmService spec, List<String> constraintsToRemove, String options) {

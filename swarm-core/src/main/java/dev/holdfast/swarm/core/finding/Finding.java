@@ -14,10 +14,10 @@ import java.util.stream.Stream;
  * @param remedy the steps to take, one per line; empty if the problem resolves itself
  * @param host the host that reported the problem; empty if the problem only shows when hosts are compared
  * @param remote whether the text was received from another host
- * @param effects the findings that this problem causes; see {@link Causes}
+ * @param effects the findings that this problem causes; see {@link RootCauses}
  */
 public record Finding(
-        Code code,
+        FindingCode code,
         String subject,
         String text,
         List<String> remedy,
@@ -27,34 +27,35 @@ public record Finding(
     /** The subject of a finding about the whole Swarm. */
     public static final String SWARM = "swarm";
 
-    /** The subject of a finding about the local host. {@link #foundHere} replaces it with the host's name. */
+    /** The subject of a finding about the local host. {@link #asLocal} replaces it with the host's name. */
     public static final String THIS_HOST = "";
 
-    public Finding(Code code, String subject, String text, List<String> remedy) {
+    public Finding(FindingCode code, String subject, String text, List<String> remedy) {
         this(code, subject, text, remedy, "", false, List.of());
     }
 
-    public Finding(Code code, String subject, String text, String remedy) {
+    public Finding(FindingCode code, String subject, String text, String remedy) {
         this(code, subject, text, remedy.lines().toList());
     }
 
     /** Returns an identifier that is the same on all hosts and stays stable while the text changes. */
     public String key() {
-        return code.label() + "/" + subject + (code.scope() == Code.Scope.HOST && !host.isEmpty() ? "@" + host : "");
+        return code.label() + "/" + subject
+                + (code.scope() == FindingCode.Scope.HOST && !host.isEmpty() ? "@" + host : "");
     }
 
     /** Returns the severity of the code. None of the {@link #effects} is more severe. */
-    public Code.Severity severity() {
+    public FindingCode.Severity severity() {
         return code.severity();
     }
 
     /** Returns this finding followed by all its effects, each without nested effects. */
-    public Stream<Finding> withItsEffects() {
-        return Stream.concat(Stream.of(explaining(List.of())), effects.stream().flatMap(Finding::withItsEffects));
+    public Stream<Finding> flatten() {
+        return Stream.concat(Stream.of(withEffects(List.of())), effects.stream().flatMap(Finding::flatten));
     }
 
     /** Returns a copy that is attributed to the local host, which has the given name. */
-    public Finding foundHere(String hostName) {
+    public Finding asLocal(String hostName) {
         return new Finding(
                 code, subject.equals(THIS_HOST) ? hostName : subject, text, remedy, hostName, false, effects);
     }
@@ -63,11 +64,11 @@ public record Finding(
      * Returns a copy that is attributed to another host. The remedy is replaced with generic {@link Advice}, because
      * operators paste remedies into a shell and the other host may be compromised.
      */
-    public Finding toldBy(String hostName) {
+    public Finding asRemote(String hostName) {
         return new Finding(code, subject, text, List.of(Advice.remedy(code, hostName)), hostName, true, List.of());
     }
 
-    public Finding about(String newSubject, String newText) {
+    public Finding withSubjectAndText(String newSubject, String newText) {
         return new Finding(code, newSubject, newText, remedy, host, remote, effects);
     }
 
@@ -75,7 +76,7 @@ public record Finding(
         return new Finding(code, subject, text, newRemedy, host, remote, effects);
     }
 
-    Finding explaining(List<Finding> newEffects) {
+    Finding withEffects(List<Finding> newEffects) {
         return new Finding(code, subject, text, remedy, host, remote, List.copyOf(newEffects));
     }
 }

@@ -27,21 +27,22 @@ public final class Findings {
         World world = round.world();
         List<Finding> findings = new ArrayList<>();
         List<Function<World, List<Finding>>> checks = List.of(
-                _ -> EngineFindings.of(world, round.plan(Rules.FORCE), host),
+                _ -> DockerFindings.of(world, round.plan(Rules.FORCE), host),
                 AddressFindings::of,
                 ServiceFindings::of,
                 DataFindings::of,
                 ForceFindings::of,
                 _ -> ForceFindings.restartPending(world, host),
-                ManagerFindings::of);
+                PartitionFindings::of);
         for (var check : checks) {
             try {
                 findings.addAll(check.apply(world));
             } catch (RuntimeException e) {
                 findings.add(new Finding(
-                        Code.CHECK_FAILED,
+                        FindingCode.CHECK_FAILED,
                         Finding.THIS_HOST,
-                        "Some problems may be missing here: " + Plan.failed(e).explanation(),
+                        "Some problems may be missing here: "
+                                + Plan.internalError(e).explanation(),
                         List.of()));
             }
         }
@@ -55,10 +56,10 @@ public final class Findings {
         if (rule == Rules.FORCE || !(plan instanceof Plan.Refuse)) {
             return Optional.empty();
         }
-        return Optional.ofNullable(world.timers().refusals().get(plan.reason()))
+        return Optional.ofNullable(world.transientState().refusals().get(plan.reason()))
                 .filter(since -> !since.isWithin(REFUSAL_GRACE_PERIOD, world.now()))
                 .map(_ -> new Finding(
-                        Code.REPAIR_REFUSED,
+                        FindingCode.REPAIR_REFUSED,
                         rule.label(),
                         "Holdfast leaves a repair to you (" + rule.label() + "): " + plan.explanation(),
                         remedy(plan.reason(), world)));
@@ -66,9 +67,9 @@ public final class Findings {
 
     private static List<String> remedy(Reason reason, World world) {
         if (reason != Reason.JOIN_TOKEN_ROTATED && reason != Reason.JOIN_TOKEN_MISSING) {
-            return List.of(Advice.remedy(Code.REPAIR_REFUSED));
+            return List.of(Advice.remedy(FindingCode.REPAIR_REFUSED));
         }
-        OwnNode localNode = world.memory().roles().own();
+        OwnNode localNode = world.persistentState().nodeRoles().ownNode();
         return List.of(
                 "docker node ls   # on another manager; go on only if it shows a Leader, and this host is not Reachable",
                 "docker node demote " + localNode.id() + "   # there, if it is listed as Unreachable",

@@ -2,14 +2,14 @@ package dev.holdfast.swarm.core.finding;
 
 import dev.holdfast.swarm.core.cluster.SwarmState;
 import dev.holdfast.swarm.core.force.Diagnosis;
-import dev.holdfast.swarm.core.force.Obstacles;
+import dev.holdfast.swarm.core.force.HealBlockers;
 import dev.holdfast.swarm.core.peer.ForeignForce;
 import dev.holdfast.swarm.core.plan.Action;
 import dev.holdfast.swarm.core.plan.Plan;
 import dev.holdfast.swarm.core.reason.Reason;
 import dev.holdfast.swarm.core.services.Recovery;
-import dev.holdfast.swarm.core.world.Question;
-import dev.holdfast.swarm.core.world.Storage;
+import dev.holdfast.swarm.core.world.Query;
+import dev.holdfast.swarm.core.world.StorageStatus;
 import dev.holdfast.swarm.core.world.World;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -31,36 +31,36 @@ public final class ForceFindings {
         Diagnosis diagnosis = Diagnosis.of(world);
         if (diagnosis != null) {
             findings.add(new Finding(
-                    Code.SWARM_NODE_SICK, Finding.THIS_HOST, toSentence(diagnosis.text()), diagnosis.steps()));
+                    FindingCode.SWARM_NODE_SICK, Finding.THIS_HOST, toSentence(diagnosis.text()), diagnosis.steps()));
         }
         // A single manager has no quorum to lose, but its other repairs still need a writable journal.
-        boolean mayHaveToHeal = (world.hasLeader() || world.engine().is(SwarmState.NO_LEADER))
+        boolean mayHaveToHeal = (world.hasLeader() || world.docker().is(SwarmState.NO_LEADER))
                 && world.managers().size() > 1;
-        for (Plan blocker : Obstacles.ofManager(world)) {
-            boolean blocksAllRepairs =
-                    blocker.reason() == Reason.STATE_NOT_SAVED && world.memory().everInSwarm();
+        for (Plan blocker : HealBlockers.findForRunningManager(world)) {
+            boolean blocksAllRepairs = blocker.reason() == Reason.STATE_NOT_SAVED
+                    && world.persistentState().everInSwarm();
             if (mayHaveToHeal || blocksAllRepairs) {
                 findings.add(new Finding(
-                        Code.HEALING_BLOCKED,
+                        FindingCode.HEALING_BLOCKED,
                         blocker.reasonLabel(),
                         "This host could not heal the Swarm: " + blocker.explanation() + ".",
                         List.of(remedy(blocker.reason()))));
             }
         }
-        world.answer(new Question.Disk())
-                .filter(disk -> disk.state() == Storage.State.ON_RESERVE)
+        world.result(new Query.CheckStorage())
+                .filter(disk -> disk.state() == StorageStatus.State.ON_RESERVE)
                 .ifPresent(disk -> findings.add(new Finding(
-                        Code.HEALING_BLOCKED,
+                        FindingCode.HEALING_BLOCKED,
                         Reason.STATE_NOT_SAVED.label(),
                         disk.detail() + ". Healing ends when the journal's reserve is used up.",
                         List.of("Free some space there."))));
-        ForeignForce force = world.memory().foreignForce();
+        ForeignForce force = world.persistentState().foreignForce();
         if (force != null
-                && world.now().wall().minus(MANUAL_FORCE_REPORT_PERIOD).isBefore(force.at())) {
+                && world.now().wall().minus(MANUAL_FORCE_REPORT_PERIOD).isBefore(force.noticedAt())) {
             findings.add(new Finding(
-                    Code.FORCED_BY_OTHERS,
+                    FindingCode.FORCED_BY_OTHERS,
                     force.host(),
-                    toSentence(force.text()),
+                    toSentence(force.describe()),
                     List.of(
                             "Check the services: docker service ls",
                             "If a script did it, remove that script. By hand, use: holdfast heal now")));
@@ -74,15 +74,15 @@ public final class ForceFindings {
      * restart, so it serves as the indicator.
      */
     static List<Finding> restartPending(World world, String host) {
-        if (world.memory().announcements().stale().isEmpty()
+        if (world.persistentState().loadBalancerGossip().staleEndpointIds().isEmpty()
                 || Recovery.of(world).isPresent()) {
             return List.of();
         }
-        if (world.history().last(Action.FORCE).isEmpty() && !wasForcedManually(world)) {
+        if (world.history().lastExecuted(Action.FORCE).isEmpty() && !wasForcedManually(world)) {
             return List.of();
         }
         return List.of(new Finding(
-                Code.RESTART_PENDING,
+                FindingCode.RESTART_PENDING,
                 host,
                 "Restart Docker on " + host
                         + " once the other managers are back: it was forced, and until then a disk error makes it force again.",
@@ -94,7 +94,7 @@ public final class ForceFindings {
     }
 
     private static boolean wasForcedManually(World world) {
-        ForeignForce force = world.memory().foreignForce();
+        ForeignForce force = world.persistentState().foreignForce();
         return force != null
                 && world.ownManager()
                         .filter(manager -> manager.hostname().equals(force.host()))

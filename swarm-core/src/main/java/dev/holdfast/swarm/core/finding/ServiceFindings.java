@@ -11,8 +11,8 @@ import dev.holdfast.swarm.core.cluster.Workload;
 import dev.holdfast.swarm.core.peer.AgentReport;
 import dev.holdfast.swarm.core.services.ServiceHealth;
 import dev.holdfast.swarm.core.services.TaskCheck;
-import dev.holdfast.swarm.core.world.Hosts;
-import dev.holdfast.swarm.core.world.Question;
+import dev.holdfast.swarm.core.world.KnownPeers;
+import dev.holdfast.swarm.core.world.Query;
 import dev.holdfast.swarm.core.world.World;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -29,12 +29,12 @@ import java.util.stream.Collectors;
 public final class ServiceFindings {
 
     /** Identifies the failed checks that are merged into one finding. */
-    private record Key(Code code, String subject) {}
+    private record Key(FindingCode code, String subject) {}
 
     private ServiceFindings() {}
 
     public static List<Finding> of(World world) {
-        SwarmSnapshot snapshot = world.engine().snapshot();
+        SwarmSnapshot snapshot = world.docker().snapshot();
         ServiceHealth health = ServiceHealth.of(world).orElse(null);
         if (snapshot == null || health == null) {
             return List.of();
@@ -47,13 +47,13 @@ public final class ServiceFindings {
         List<Finding> findings = new ArrayList<>();
         messagesByKey.forEach((key, messages) -> findings.add(
                 new Finding(key.code(), key.subject(), Excerpt.join("; ", messages), List.of(remedy(key)))));
-        List<String> remotePorts = world.value(new Question.Services())
+        List<String> remotePorts = world.successfulResult(new Query.ListServices())
                 .filter(_ -> holdsAllAddresses(world))
                 .map(workload -> describeRemotePorts(snapshot, workload))
                 .orElse(List.of());
         if (!remotePorts.isEmpty()) {
             findings.add(new Finding(
-                    Code.PORT_NOT_AT_VIP,
+                    FindingCode.PORT_NOT_AT_VIP,
                     Finding.THIS_HOST,
                     Excerpt.join("; ", remotePorts) + " (host mode), but "
                             + snapshot.self().map(SwarmNode::hostname).orElse("this host")
@@ -79,21 +79,22 @@ public final class ServiceFindings {
 
     private static Key keyOf(CheckResult fault, SwarmSnapshot snapshot) {
         if (fault.state() == CheckResult.State.NOT_KNOWN_YET) {
-            return new Key(Code.SERVICES_UNKNOWN, Finding.SWARM);
+            return new Key(FindingCode.SERVICES_UNKNOWN, Finding.SWARM);
         }
         String host = snapshot.node(fault.nodeId()).map(SwarmNode::hostname).orElse(Finding.THIS_HOST);
         return switch (fault.kind()) {
-            case LIST -> new Key(Code.SERVICES_NOT_WHOLE, Finding.SWARM);
-            case NODE -> new Key(Code.NODE_DOWN, host);
-            case TASKS, PORT_WITHOUT_TASK -> new Key(Code.SERVICES_NOT_WHOLE, fault.service());
-            case NETWORK, OVERLAY -> new Key(Code.NETWORK_BROKEN, host);
-            case PORT, CONTAINER -> new Key(Code.SERVICE_UNREACHED, fault.service());
+            case LIST -> new Key(FindingCode.SERVICES_NOT_WHOLE, Finding.SWARM);
+            case NODE -> new Key(FindingCode.NODE_DOWN, host);
+            case TASKS, PORT_WITHOUT_TASK -> new Key(FindingCode.SERVICES_NOT_WHOLE, fault.service());
+            case NETWORK, OVERLAY -> new Key(FindingCode.NETWORK_BROKEN, host);
+            case PORT, CONTAINER -> new Key(FindingCode.SERVICE_UNREACHED, fault.service());
         };
     }
 
     /** Returns whether this host is the only MASTER. Otherwise, a port may be meant for another host's address. */
     private static boolean holdsAllAddresses(World world) {
-        return world.role().isMaster() && world.agents(Hosts.PRESENT).stream().noneMatch(AgentReport::master);
+        return world.responsibilities().isMaster()
+                && world.clusterReports(KnownPeers.PRESENCE_TIMEOUT).stream().noneMatch(AgentReport::master);
     }
 
     /**
@@ -111,7 +112,9 @@ public final class ServiceFindings {
         for (SwarmService service : workload.services()) {
             for (SwarmService.PublishedPort port : service.ports()) {
                 boolean hostModeTcp = !port.ingress() && port.protocol().equals("tcp");
-                if (!hostModeTcp || localPorts.contains(port) || service.claim().isPresent()) {
+                if (!hostModeTcp
+                        || localPorts.contains(port)
+                        || service.addressLabel().isPresent()) {
                     continue;
                 }
                 Workload serviceWorkload = new Workload(List.of(service), tasksOf.apply(service), true);
@@ -130,7 +133,7 @@ public final class ServiceFindings {
     }
 
     private static List<String> hostsRunning(Workload workload, SwarmSnapshot snapshot) {
-        return TaskCheck.running(snapshot, workload).stream()
+        return TaskCheck.runningTasks(snapshot, workload).stream()
                 .flatMap(task -> snapshot.node(task.nodeId()).stream())
                 .map(SwarmNode::hostname)
                 .distinct()

@@ -1,7 +1,7 @@
 package dev.holdfast.swarm.core.force;
 
 import dev.holdfast.swarm.core.cluster.SwarmState;
-import dev.holdfast.swarm.core.data.DataCheck;
+import dev.holdfast.swarm.core.data.DataSafety;
 import dev.holdfast.swarm.core.plan.Plan;
 import dev.holdfast.swarm.core.world.World;
 import java.util.Optional;
@@ -9,19 +9,19 @@ import java.util.Optional;
 /**
  * Refuses {@code docker swarm init --force-new-cluster} if a service could then start on a node that does not
  * have its data. The new leader schedules a task on any eligible node, and Docker creates an empty volume there.
- * Waiting does not remove that risk, so the refusal has no timeout. {@link DataCheck} does the analysis.
+ * Waiting does not remove that risk, so the refusal has no timeout. {@link DataSafety} does the analysis.
  */
 final class DataStaysWithServices implements OverridableCondition {
     @Override
-    public String sentence() {
+    public String description() {
         return "No service could start without its data.";
     }
 
     @Override
-    public Optional<Plan> objection(World world) {
-        if (!world.engine().is(SwarmState.NO_LEADER)) {
+    public Optional<Plan> findObjection(World world) {
+        if (!world.docker().is(SwarmState.NO_LEADER)) {
             return Optional.empty();
         }
-        return Optional.ofNullable(DataCheck.ofForce(world));
+        return Optional.ofNullable(DataSafety.checkForce(world));
     }
 }

@@ -1,7 +1,7 @@
 package dev.holdfast.swarm.core.force;
 
+import dev.holdfast.swarm.core.cluster.DockerFault;
 import dev.holdfast.swarm.core.cluster.Endpoint;
-import dev.holdfast.swarm.core.cluster.EngineFault;
 import dev.holdfast.swarm.core.cluster.Manager;
 import dev.holdfast.swarm.core.cluster.SwarmSnapshot;
 import dev.holdfast.swarm.core.cluster.SwarmState;
@@ -41,8 +41,8 @@ public record Diagnosis(Reason reason, String detail, List<String> steps) {
 
     /** Diagnoses this node. Returns empty if no known problem matches. */
     public static Optional<Diagnosis> find(World world) {
-        SwarmSnapshot snapshot = world.engine().snapshot();
-        if (snapshot == null || NodeFacts.areHarmless(world)) {
+        SwarmSnapshot snapshot = world.docker().snapshot();
+        if (snapshot == null || NodeFacts.hasNoSymptoms(world)) {
             return Optional.empty();
         }
         return find(snapshot, NodeFacts.of(world));
@@ -64,18 +64,18 @@ public record Diagnosis(Reason reason, String detail, List<String> steps) {
     }
 
     private static Optional<Diagnosis> diagnoseBrokenNode(SwarmSnapshot snapshot, NodeFacts facts) {
-        EngineFault fault = snapshot.engineFault();
-        if (fault == EngineFault.CERTIFICATE_EXPIRED) {
+        DockerFault fault = snapshot.dockerFault();
+        if (fault == DockerFault.CERTIFICATE_EXPIRED) {
             return Optional.of(new Diagnosis(Reason.CERTIFICATE_EXPIRED, "", renewCertificateSteps(facts)));
         }
-        if (fault == EngineFault.CLOCK_WRONG) {
+        if (fault == DockerFault.CLOCK_WRONG) {
             List<String> steps = List.of("timedatectl set-ntp true   # or set it by hand: date --set", RESTART_DOCKER);
             return Optional.of(new Diagnosis(Reason.CLOCK_WRONG, "", steps));
         }
-        if (fault == EngineFault.COPY_DAMAGED) {
+        if (fault == DockerFault.COPY_DAMAGED) {
             return Optional.of(new Diagnosis(Reason.COPY_DAMAGED, "", replaceRaftStateSteps(facts)));
         }
-        boolean isAddressFault = fault == EngineFault.ADDRESS_NOT_REACHED || fault == EngineFault.ADDRESS_NOT_LOCAL;
+        boolean isAddressFault = fault == DockerFault.ADDRESS_NOT_REACHED || fault == DockerFault.ADDRESS_NOT_LOCAL;
         if (isAddressFault && facts.addressChange().isPresent()) {
             return Optional.of(addressChanged(facts.addressChange().get(), facts));
         }
@@ -89,7 +89,7 @@ public record Diagnosis(Reason reason, String detail, List<String> steps) {
         }
         return facts.addressChange()
                 .map(change -> new Diagnosis(
-                        Reason.ADDRESS_CHANGED, change.text(), rejoinAsWorkerSteps(facts, snapshot.nodeId())));
+                        Reason.ADDRESS_CHANGED, change.describe(), rejoinAsWorkerSteps(facts, snapshot.nodeId())));
     }
 
     private static Optional<Diagnosis> diagnoseRunningManager(SwarmSnapshot snapshot, NodeFacts facts) {
@@ -147,7 +147,7 @@ public record Diagnosis(Reason reason, String detail, List<String> steps) {
         boolean alone = isOnlyManager(facts);
         String others = facts.otherManagers().isEmpty()
                 ? "the other managers, if there are any"
-                : Manager.names(facts.otherManagers());
+                : Manager.displayNames(facts.otherManagers());
         if (!alone) {
             steps.add("docker node ls   # on " + others
                     + ": continue only if this fails on all of them, and this host was the last one running."
@@ -195,7 +195,7 @@ public record Diagnosis(Reason reason, String detail, List<String> steps) {
                 Reason.COPY_OLD,
                 facts.missingRaftEntries() + " changes are missing",
                 List.of(
-                        START_DOCKER + "   # on " + Manager.names(facts.otherManagers())
+                        START_DOCKER + "   # on " + Manager.displayNames(facts.otherManagers())
                                 + ": each of them may have what is missing here",
                         "holdfast heal now   # only if they are lost for good: it gives up what is missing"));
     }
@@ -204,18 +204,18 @@ public record Diagnosis(Reason reason, String detail, List<String> steps) {
         List<String> steps = facts.agentWithLeader().isPresent()
                 ? rejoinSteps(facts, LEAVE_SWARM)
                 : restoreAddressSteps(change, facts);
-        return new Diagnosis(Reason.ADDRESS_CHANGED, change.text(), steps);
+        return new Diagnosis(Reason.ADDRESS_CHANGED, change.describe(), steps);
     }
 
     private static List<String> restoreAddressSteps(LocalFacts.AddressChange change, NodeFacts facts) {
-        String prefixLength = change.lost() instanceof Inet6Address ? "/64" : "/24";
-        String addAddress = "ip addr add " + change.lost().getHostAddress() + prefixLength + " dev "
+        String prefixLength = change.oldAddress() instanceof Inet6Address ? "/64" : "/24";
+        String addAddress = "ip addr add " + change.oldAddress().getHostAddress() + prefixLength + " dev "
                 + change.interfaceName() + "   # with the prefix length that it had";
         if (facts.otherManagers().isEmpty()) {
             return List.of(addAddress);
         }
         return List.of(
-                addAddress + "; and its old address on each of " + Manager.names(facts.otherManagers())
+                addAddress + "; and its old address on each of " + Manager.displayNames(facts.otherManagers())
                         + " that has a new one, too",
                 "docker node ls   # the leader comes back by itself within a minute");
     }
@@ -255,7 +255,7 @@ public record Diagnosis(Reason reason, String detail, List<String> steps) {
 
     private static String addressOrPlaceholder(NodeFacts facts) {
         return facts.addressChange()
-                .map(change -> change.now().getHostAddress())
+                .map(change -> change.newAddress().getHostAddress())
                 .or(() -> facts.self().map(Manager::endpoint).map(Endpoint::host))
                 .orElse("ADDRESS");
     }

@@ -5,12 +5,12 @@ import dev.holdfast.swarm.core.cluster.SwarmState;
 import dev.holdfast.swarm.core.plan.Action;
 import dev.holdfast.swarm.core.plan.Plan;
 import dev.holdfast.swarm.core.reason.Reason;
-import dev.holdfast.swarm.core.time.Moment;
 import dev.holdfast.swarm.core.time.Timed;
-import dev.holdfast.swarm.core.world.Engine;
-import dev.holdfast.swarm.core.world.History;
-import dev.holdfast.swarm.core.world.Hosts;
-import dev.holdfast.swarm.core.world.Sightings;
+import dev.holdfast.swarm.core.time.Timestamp;
+import dev.holdfast.swarm.core.world.ActionHistory;
+import dev.holdfast.swarm.core.world.DockerState;
+import dev.holdfast.swarm.core.world.KnownPeers;
+import dev.holdfast.swarm.core.world.ProbeHistory;
 import dev.holdfast.swarm.core.world.World;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -33,35 +33,37 @@ final class HoldElapsed implements OverridableCondition {
     private static final Duration ELECTION_TIMEOUT = Duration.ofSeconds(20);
 
     @Override
-    public String sentence() {
+    public String description() {
         return "The other managers have been gone for the whole hold time.";
     }
 
     @Override
-    public Optional<Plan> objection(World world) {
-        Timed<Engine.Reading> poll = world.engine().poll();
+    public Optional<Plan> findObjection(World world) {
+        Timed<DockerState.PollResult> poll = world.docker().lastPoll();
         if (poll == null) {
             return Optional.empty();
         }
-        Moment start = holdStart(poll, world);
+        Timestamp start = holdStart(poll, world);
         Duration hold = world.settings().heal().hold();
-        if (!start.isWithin(hold, poll.seen())) {
+        if (!start.isWithin(hold, poll.receivedAt())) {
             return Optional.empty();
         }
-        long elapsedSeconds = Math.max(0, poll.seen().since(start).toSeconds());
+        long elapsedSeconds = Math.max(0, poll.receivedAt().since(start).toSeconds());
         String detail = "for " + elapsedSeconds + " of " + hold.toSeconds() + " s";
         return Optional.of(new Plan.Wait(Reason.HOLD, detail, start.plus(hold)));
     }
 
-    private static Moment holdStart(Timed<Engine.Reading> poll, World world) {
-        Moment leaderlessSince =
-                Moment.later(poll.since(), world.timers().waiting().since());
-        Moment startByDocker =
-                Moment.later(leaderlessSince, Healers.since(world).orElse(leaderlessSince));
-        Moment start = Moment.earlier(startByDocker, holdStartByProbes(world).orElse(startByDocker));
+    private static Timestamp holdStart(Timed<DockerState.PollResult> poll, World world) {
+        Timestamp leaderlessSince = Timestamp.later(
+                poll.unchangedSince(), world.transientState().leaderWait().since());
+        Timestamp startByDocker = Timestamp.later(
+                leaderlessSince, HealerSelection.responsibleSince(world).orElse(leaderlessSince));
+        Timestamp start =
+                Timestamp.earlier(startByDocker, holdStartByProbes(world).orElse(startByDocker));
         // A force restarts the hold, because even a failed force changes the node.
-        Optional<Moment> lastForce = world.history().last(Action.FORCE).map(History.Entry::ended);
-        return Moment.later(start, lastForce.orElse(start));
+        Optional<Timestamp> lastForce =
+                world.history().lastExecuted(Action.FORCE).map(ActionHistory.Entry::endedAt);
+        return Timestamp.later(start, lastForce.orElse(start));
     }
 
     /**
@@ -69,11 +71,11 @@ final class HoldElapsed implements OverridableCondition {
      * than Docker does. Returns empty until all other survivors report the loss, because one of them may have a newer
      * Raft state.
      */
-    private static Optional<Moment> holdStartByProbes(World world) {
+    private static Optional<Timestamp> holdStartByProbes(World world) {
         List<Manager> otherManagers = world.membership().others();
-        List<Moment> lossTimes = new ArrayList<>();
+        List<Timestamp> lossTimes = new ArrayList<>();
         for (Manager manager : otherManagers) {
-            Optional<Moment> lostAt = unreachableSince(manager, world);
+            Optional<Timestamp> lostAt = unreachableSince(manager, world);
             if (lostAt.isPresent()) {
                 lossTimes.add(lostAt.get());
             } else if (!reportsNoLeader(manager, world)) {
@@ -83,33 +85,37 @@ final class HoldElapsed implements OverridableCondition {
         if (lossTimes.isEmpty()) {
             return Optional.empty();
         }
-        Moment quorumLost = Moment.later(Collections.max(lossTimes), lastSignOfQuorum(world));
+        Timestamp quorumLost = Timestamp.later(Collections.max(lossTimes), lastSignOfQuorum(world));
 
         // A MASTER's request to heal restarts the hold only if the MASTER could still choose another survivor.
         boolean onlySurvivor = lossTimes.size() == otherManagers.size();
-        Optional<Moment> responsibleSince =
-                onlySurvivor ? Optional.ofNullable(world.role().masterSince()) : Healers.since(world);
+        Optional<Timestamp> responsibleSince = onlySurvivor
+                ? Optional.ofNullable(world.responsibilities().masterSince())
+                : HealerSelection.responsibleSince(world);
         // The loss itself moves the VIP. Only a later move shows that the network has changed again.
-        Optional<Moment> laterMove = responsibleSince.filter(time -> !quorumLost.isWithin(DETECTION_DELAY, time));
+        Optional<Timestamp> laterMove = responsibleSince.filter(time -> !quorumLost.isWithin(DETECTION_DELAY, time));
         return Optional.of(laterMove.orElse(quorumLost));
     }
 
-    private static Optional<Moment> unreachableSince(Manager manager, World world) {
-        Moment firstFailedProbe = Evidence.sighting(manager, world)
-                .map(Sightings.Sighting::silentSince)
+    private static Optional<Timestamp> unreachableSince(Manager manager, World world) {
+        Timestamp firstFailedProbe = ForceEvidence.findProbeHistory(manager, world)
+                .map(ProbeHistory.ManagerHistory::unreachableSince)
                 .orElse(null);
         if (firstFailedProbe == null) {
             return Optional.empty();
         }
-        Moment lastReport = world.hosts().of(manager).map(Hosts.Host::heard).orElse(firstFailedProbe);
-        Moment earliest = Moment.earlier(firstFailedProbe, lastReport);
+        Timestamp lastReport = world.peers()
+                .findByManager(manager)
+                .map(KnownPeers.Peer::reportedAt)
+                .orElse(firstFailedProbe);
+        Timestamp earliest = Timestamp.earlier(firstFailedProbe, lastReport);
         // A manager can outlive its agent, so the agent's last report counts only if a probe failed right after it.
         return Optional.of(earliest.isWithin(DETECTION_DELAY, firstFailedProbe) ? earliest : firstFailedProbe);
     }
 
     private static boolean reportsNoLeader(Manager manager, World world) {
-        return world.hosts()
-                .of(manager)
+        return world.peers()
+                .findByManager(manager)
                 .filter(host -> host.report().state() == SwarmState.NO_LEADER)
                 .isPresent();
     }
@@ -118,8 +124,8 @@ final class HoldElapsed implements OverridableCondition {
      * Returns when the wait for a leader began. If it began with Docker's last report of a leader, the time is moved
      * back by {@link #ELECTION_TIMEOUT}, because that leader may already have lost its quorum.
      */
-    private static Moment lastSignOfQuorum(World world) {
-        Moment waitingSince = world.timers().waiting().since();
-        return waitingSince.equals(world.engine().leaderSeen()) ? waitingSince.minus(ELECTION_TIMEOUT) : waitingSince;
+    private static Timestamp lastSignOfQuorum(World world) {
+        Timestamp waitingSince = world.transientState().leaderWait().since();
+        return waitingSince.equals(world.docker().leaderSeenAt()) ? waitingSince.minus(ELECTION_TIMEOUT) : waitingSince;
     }
 }

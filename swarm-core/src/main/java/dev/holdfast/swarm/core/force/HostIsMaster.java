@@ -7,19 +7,19 @@ import java.util.Optional;
 
 /**
  * Allows {@code docker swarm init --force-new-cluster} only on the VRRP MASTER, or on the host to which a MASTER
- * has delegated the heal (see {@link Healers}). The VRRP election thus keeps several surviving managers from
+ * has delegated the heal (see {@link HealerSelection}). The VRRP election thus keeps several surviving managers from
  * each forming their own cluster.
  */
 final class HostIsMaster implements OverridableCondition {
 
     @Override
-    public String sentence() {
+    public String description() {
         return "This host is MASTER.";
     }
 
     @Override
-    public Optional<Plan> objection(World world) {
-        if (Healers.since(world).isPresent()) {
+    public Optional<Plan> findObjection(World world) {
+        if (HealerSelection.responsibleSince(world).isPresent()) {
             return Optional.empty();
         }
         return Optional.of(new Plan.Nothing(Reason.NOT_MASTER, ""));

@@ -12,16 +12,16 @@ import java.util.Optional;
  * leader. Any other response, including a timeout, does not prove that the quorum is lost: the daemon may merely
  * be overloaded.
  */
-final class LeaderLost implements Condition {
+final class LeaderLost implements ForceCondition {
 
     @Override
-    public String sentence() {
+    public String description() {
         return "The engine says that the Swarm has no leader.";
     }
 
     @Override
-    public Optional<Plan> objection(World world) {
-        SwarmSnapshot snapshot = world.engine().snapshot();
+    public Optional<Plan> findObjection(World world) {
+        SwarmSnapshot snapshot = world.docker().snapshot();
         if (snapshot == null) {
             return Optional.of(new Plan.Wait(Reason.FIRST_LOOK, "", world.now()));
         }
@@ -29,7 +29,7 @@ final class LeaderLost implements Condition {
             case NO_LEADER -> Optional.empty();
             case HAS_LEADER -> Optional.of(new Plan.Nothing(Reason.HAS_LEADER, snapshot.detail()));
             case DOCKER_DOWN -> {
-                boolean permissionDenied = snapshot.fault() == ConnectionFault.PERMISSION_DENIED;
+                boolean permissionDenied = snapshot.connectionFault() == ConnectionFault.PERMISSION_DENIED;
                 yield refuse(permissionDenied ? Reason.SOCKET_NOT_PERMITTED : Reason.ENGINE_DOWN, snapshot);
             }
             case INACTIVE -> refuse(Reason.NOT_IN_SWARM, snapshot);

@@ -2,8 +2,8 @@ package dev.holdfast.swarm.core.force;
 
 import dev.holdfast.swarm.core.plan.Plan;
 import dev.holdfast.swarm.core.reason.Reason;
-import dev.holdfast.swarm.core.time.Moment;
-import dev.holdfast.swarm.core.world.Sightings;
+import dev.holdfast.swarm.core.time.Timestamp;
+import dev.holdfast.swarm.core.world.ProbeHistory;
 import dev.holdfast.swarm.core.world.World;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -20,17 +20,18 @@ import java.util.function.Function;
 final class ManagersAreStable implements OverridableCondition {
 
     @Override
-    public String sentence() {
+    public String description() {
         return "No other manager has just come back or gone.";
     }
 
     @Override
-    public Optional<Plan> objection(World world) {
+    public Optional<Plan> findObjection(World world) {
         Duration hold = world.settings().heal().hold();
-        List<Sightings.Sighting> reachable = new ArrayList<>();
-        List<Sightings.Sighting> unreachable = new ArrayList<>();
-        for (Sightings.Sighting manager : world.timers().sightings().managers().values()) {
-            if (manager.answeredWithin(hold, world.now())) {
+        List<ProbeHistory.ManagerHistory> reachable = new ArrayList<>();
+        List<ProbeHistory.ManagerHistory> unreachable = new ArrayList<>();
+        for (ProbeHistory.ManagerHistory manager :
+                world.transientState().probeHistory().managers().values()) {
+            if (manager.wasReachedWithin(hold, world.now())) {
                 reachable.add(manager);
             } else {
                 unreachable.add(manager);
@@ -40,28 +41,28 @@ final class ManagersAreStable implements OverridableCondition {
             return Optional.empty();
         }
         // A manager that has just returned may have joined a cluster that was forced elsewhere.
-        Optional<Plan> afterReturn =
-                waitAfterLatest(reachable, manager -> Optional.ofNullable(manager.back()), Reason.RETURN_GRACE, world);
+        Optional<Plan> afterReturn = waitAfterLatest(
+                reachable, manager -> Optional.ofNullable(manager.returnedAt()), Reason.RETURN_GRACE, world);
         if (afterReturn.isPresent()) {
             return afterReturn;
         }
         // After a force elsewhere, the old managers close their ports for most of a minute before they rejoin.
         return waitAfterLatest(
-                unreachable, manager -> Optional.ofNullable(manager.answered()), Reason.GONE_GRACE, world);
+                unreachable, manager -> Optional.ofNullable(manager.reachedAt()), Reason.GONE_GRACE, world);
     }
 
     /** Returns a wait until {@code boot-grace} after the latest event of any manager, or empty if that has passed. */
     private static Optional<Plan> waitAfterLatest(
-            List<Sightings.Sighting> managers,
-            Function<Sightings.Sighting, Optional<Moment>> eventTime,
+            List<ProbeHistory.ManagerHistory> managers,
+            Function<ProbeHistory.ManagerHistory, Optional<Timestamp>> eventTime,
             Reason reason,
             World world) {
         List<Plan.Wait> waits = new ArrayList<>();
-        for (Sightings.Sighting manager : managers) {
-            String source = manager.reporter().isEmpty() ? "" : ", as " + manager.reporter() + " says";
+        for (ProbeHistory.ManagerHistory manager : managers) {
+            String source = manager.reachedBy().isEmpty() ? "" : ", as " + manager.reachedBy() + " says";
             eventTime
                     .apply(manager)
-                    .flatMap(time -> OthersHadTimeToBoot.graceAfter(time, reason, source, world))
+                    .flatMap(time -> BootGraceElapsed.waitForGraceAfter(time, reason, source, world))
                     .ifPresent(waits::add);
         }
         return waits.stream().max(Comparator.comparing(Plan.Wait::until)).map(Plan.class::cast);

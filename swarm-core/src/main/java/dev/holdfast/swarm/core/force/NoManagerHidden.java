@@ -19,23 +19,24 @@ import java.util.Optional;
 final class NoManagerHidden implements OverridableCondition {
 
     @Override
-    public String sentence() {
+    public String description() {
         return "No firewall or route can be hiding a quorum of managers.";
     }
 
     @Override
-    public Optional<Plan> objection(World world) {
+    public Optional<Plan> findObjection(World world) {
         // The last leader and the local Docker daemon may list different managers, so check both lists.
         for (List<Manager> otherManagers : world.membership().views()) {
             List<Manager> hidden = otherManagers.stream()
-                    .filter(manager -> Evidence.isHidden(manager, world))
+                    .filter(manager -> ForceEvidence.isHidden(manager, world))
                     .toList();
             Quorum possiblyAlive = Quorum.of(
                     otherManagers,
-                    manager -> hidden.contains(manager) || Evidence.answer(manager, world) != Evidence.Answer.SILENT);
-            Quorum includingThisNode = possiblyAlive.plus(true);
-            if (!hidden.isEmpty() && includingThisNode.holds()) {
-                return Optional.of(new Plan.Refuse(Reason.MANAGER_HIDDEN, Manager.names(hidden)));
+                    manager -> hidden.contains(manager)
+                            || ForceEvidence.livenessOf(manager, world) != ForceEvidence.Liveness.SILENT);
+            Quorum includingThisNode = possiblyAlive.withExtraMember(true);
+            if (!hidden.isEmpty() && includingThisNode.hasMajority()) {
+                return Optional.of(new Plan.Refuse(Reason.MANAGER_HIDDEN, Manager.displayNames(hidden)));
             }
         }
         return Optional.empty();

@@ -9,15 +9,15 @@ import java.util.Optional;
  * Refuses {@code docker swarm init --force-new-cluster} while this node has a problem that needs a manual repair
  * (a {@link Diagnosis}). The command makes some of these problems worse, above all a changed host address.
  */
-final class NoManualRepairNeeded implements Condition {
+final class NoManualRepairNeeded implements ForceCondition {
 
     @Override
-    public String sentence() {
+    public String description() {
         return "This host has the address, the certificate and the data that the Swarm knows of it.";
     }
 
     @Override
-    public Optional<Plan> objection(World world) {
+    public Optional<Plan> findObjection(World world) {
         if (world.hasLeader()) {
             return Optional.empty();
         }

@@ -36,16 +36,16 @@ import java.util.stream.Collectors;
  * <p><b>Limits.</b> Managers on the far side of a network partition appear dead, even if they form a quorum
  * there. {@link WitnessesAnswer} covers that case, provided that its witness host is on the majority's side.
  */
-final class NoQuorumAlive implements Condition {
+final class NoQuorumAlive implements ForceCondition {
 
     @Override
-    public String sentence() {
+    public String description() {
         return "Too few managers answer to elect a leader without a force.";
     }
 
     @Override
-    public Optional<Plan> objection(World world) {
-        if (!world.knows(Evidence.needs(world))) {
+    public Optional<Plan> findObjection(World world) {
+        if (!world.hasResults(ForceEvidence.healerPollRequests(world))) {
             return Optional.of(
                     new Plan.Wait(Reason.STALE_EVIDENCE, "the other managers were not asked yet", world.now()));
         }
@@ -55,16 +55,16 @@ final class NoQuorumAlive implements Condition {
             return Optional.of(new Plan.Refuse(Reason.MANAGERS_UNKNOWN, ""));
         }
         List<Manager> unprobed = others.stream()
-                .filter(manager -> Evidence.answer(manager, world) == Evidence.Answer.NOT_ASKED)
+                .filter(manager -> ForceEvidence.livenessOf(manager, world) == ForceEvidence.Liveness.NOT_ASKED)
                 .toList();
         if (!unprobed.isEmpty()) {
-            return Optional.of(new Plan.Refuse(Reason.MANAGER_NOT_PROBED, Manager.names(unprobed)));
+            return Optional.of(new Plan.Refuse(Reason.MANAGER_NOT_PROBED, Manager.displayNames(unprobed)));
         }
         for (List<Manager> managers : world.membership().views()) {
             Quorum otherVotes =
                     new Quorum(managers.size(), findAlive(managers, world).size());
-            boolean quorumWithOwnVote = otherVotes.plus(true).holds();
-            boolean quorumWithoutOwnVote = otherVotes.plus(false).holds();
+            boolean quorumWithOwnVote = otherVotes.withExtraMember(true).hasMajority();
+            boolean quorumWithoutOwnVote = otherVotes.withExtraMember(false).hasMajority();
             if (quorumWithOwnVote) {
                 Reason reason = quorumWithoutOwnVote ? Reason.QUORUM_WITHOUT_US : Reason.QUORUM_STILL_POSSIBLE;
                 return Optional.of(new Plan.Refuse(reason, describeCounts(managers, world)));
@@ -83,15 +83,16 @@ final class NoQuorumAlive implements Condition {
 
     private static String describeCounts(List<Manager> managers, World world) {
         List<Manager> alive = findAlive(managers, world);
-        String names =
-                alive.stream().map(manager -> Evidence.name(manager, world)).collect(Collectors.joining(", "));
-        Quorum quorum = new Quorum(managers.size(), alive.size()).plus(true);
+        String names = alive.stream()
+                .map(manager -> ForceEvidence.describeManager(manager, world))
+                .collect(Collectors.joining(", "));
+        Quorum quorum = new Quorum(managers.size(), alive.size()).withExtraMember(true);
         return "%d of %d other managers answer%s, quorum is %d of %d"
                 .formatted(
                         alive.size(),
                         managers.size(),
                         alive.isEmpty() ? "" : ": " + names,
-                        quorum.needed(),
+                        quorum.requiredVotes(),
                         quorum.members());
     }
 
@@ -99,7 +100,7 @@ final class NoQuorumAlive implements Condition {
     private static List<Manager> findAlive(List<Manager> managers, World world) {
         Set<Object> addresses = new HashSet<>();
         return managers.stream()
-                .filter(manager -> Evidence.answer(manager, world) != Evidence.Answer.SILENT)
+                .filter(manager -> ForceEvidence.livenessOf(manager, world) != ForceEvidence.Liveness.SILENT)
                 .filter(manager -> addresses.add(manager.endpoint() == null ? manager.id() : manager.endpoint()))
                 .toList();
     }

@@ -4,7 +4,7 @@ import dev.holdfast.swarm.core.cluster.SwarmSnapshot;
 import dev.holdfast.swarm.core.peer.AgentReport;
 import dev.holdfast.swarm.core.plan.Plan;
 import dev.holdfast.swarm.core.reason.Reason;
-import dev.holdfast.swarm.core.world.Order;
+import dev.holdfast.swarm.core.world.OperatorRequest;
 import dev.holdfast.swarm.core.world.World;
 import java.util.Optional;
 import java.util.stream.Collectors;
@@ -14,17 +14,17 @@ import java.util.stream.Collectors;
  * because then only this node has lost contact with the quorum. Against {@code holdfast heal now} only the
  * agents of known managers count, so that a worker cannot block the operator.
  */
-final class NobodySeesLeader implements Condition {
+final class NobodySeesLeader implements ForceCondition {
 
     @Override
-    public String sentence() {
+    public String description() {
         return "No other agent sees a leader.";
     }
 
     @Override
-    public Optional<Plan> objection(World world) {
-        boolean operatorRequested = world.timers().order() == Order.HEAL;
-        String agentsWithLeader = world.agents(SwarmSnapshot.MAX_AGE).stream()
+    public Optional<Plan> findObjection(World world) {
+        boolean operatorRequested = world.transientState().operatorRequest() == OperatorRequest.HEAL;
+        String agentsWithLeader = world.clusterReports(SwarmSnapshot.MAX_AGE).stream()
                 .filter(AgentReport::seesLeader)
                 .map(AgentReport::agent)
                 .filter(agent -> !operatorRequested || world.isManagerAgent(agent))

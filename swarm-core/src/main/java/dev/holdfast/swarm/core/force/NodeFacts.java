@@ -1,6 +1,6 @@
 package dev.holdfast.swarm.core.force;
 
-import dev.holdfast.swarm.core.cluster.EngineFault;
+import dev.holdfast.swarm.core.cluster.DockerFault;
 import dev.holdfast.swarm.core.cluster.Manager;
 import dev.holdfast.swarm.core.cluster.SwarmSnapshot;
 import dev.holdfast.swarm.core.cluster.SwarmState;
@@ -9,9 +9,9 @@ import dev.holdfast.swarm.core.peer.StateVersion;
 import dev.holdfast.swarm.core.plan.Action;
 import dev.holdfast.swarm.core.plan.Result;
 import dev.holdfast.swarm.core.time.Timed;
-import dev.holdfast.swarm.core.world.Copy;
-import dev.holdfast.swarm.core.world.Engine;
+import dev.holdfast.swarm.core.world.DockerState;
 import dev.holdfast.swarm.core.world.LocalFacts;
+import dev.holdfast.swarm.core.world.RaftState;
 import dev.holdfast.swarm.core.world.World;
 import java.time.Duration;
 import java.util.List;
@@ -59,27 +59,31 @@ record NodeFacts(
      * Returns true if there is certainly nothing to diagnose. This is a fast path, because the diagnosis runs
      * several times in each reconciliation round.
      */
-    static boolean areHarmless(World world) {
-        Engine.Reading poll = Objects.requireNonNull(world.engine().poll()).value();
+    static boolean hasNoSymptoms(World world) {
+        DockerState.PollResult poll =
+                Objects.requireNonNull(world.docker().lastPoll()).value();
         LocalFacts local = LocalFacts.of(world);
         if (SwarmState.isOutOfOrder(poll.snapshot().state())) {
-            return poll.snapshot().engineFault() == EngineFault.NONE;
+            return poll.snapshot().dockerFault() == DockerFault.NONE;
         }
         return !poll.liveRestore()
-                && local.moved() == null
+                && local.addressChange() == null
                 && local.freeBytes() >= RAFT_FILE_BYTES
-                && world.memory().copy().missingIn(local.lastIndex()) == 0
+                && world.persistentState().raftState().countMissingEntries(local.lastIndex()) == 0
                 && !hasLastForceFailed(world);
     }
 
     static NodeFacts of(World world) {
-        Timed<Engine.Reading> poll = Objects.requireNonNull(world.engine().poll());
+        Timed<DockerState.PollResult> poll =
+                Objects.requireNonNull(world.docker().lastPoll());
         LocalFacts local = LocalFacts.of(world);
-        Copy raftState = world.memory().copy();
-        long missingRaftEntries = world.engine().is(SwarmState.NO_LEADER) ? raftState.missingIn(local.lastIndex()) : 0;
+        RaftState raftState = world.persistentState().raftState();
+        long missingRaftEntries =
+                world.docker().is(SwarmState.NO_LEADER) ? raftState.countMissingEntries(local.lastIndex()) : 0;
         // An inactive node without Raft data has left the Swarm on purpose.
-        boolean seemsStuck =
-                world.engine().is(SwarmState.INACTIVE) ? local.lastIndex() > 0 : poll.heldFor(FORCE_SETTLE_TIME);
+        boolean seemsStuck = world.docker().is(SwarmState.INACTIVE)
+                ? local.lastIndex() > 0
+                : poll.wasUnchangedFor(FORCE_SETTLE_TIME);
         boolean forceFailed = hasLastForceFailed(world) && seemsStuck;
         boolean diskFull = local.freeBytes() < RAFT_FILE_BYTES;
         return new NodeFacts(
@@ -88,13 +92,13 @@ record NodeFacts(
                 findAgentIfLeaderless(world, AgentReport::seesLeader),
                 findAgentIfLeaderless(
                         world,
-                        report -> report.runsWithoutLeader() && mayBeNewer(report.lineage(), raftState.version())),
-                Optional.ofNullable(local.moved()),
+                        report -> report.runsWithoutLeader() && mayBeNewer(report.stateVersion(), raftState.version())),
+                Optional.ofNullable(local.addressChange()),
                 missingRaftEntries,
                 forceFailed,
                 diskFull,
                 poll.value().liveRestore(),
-                world.memory().dataFolder());
+                world.persistentState().dataFolder());
     }
 
     /** Also compares the bare Raft index, because a manager's agent may have missed that a force raised the epoch. */
@@ -104,9 +108,9 @@ record NodeFacts(
 
     private static boolean hasLastForceFailed(World world) {
         return world.history()
-                .last(Action.FORCE)
+                .lastExecuted(Action.FORCE)
                 .filter(last -> last.result() == Result.FAILURE
-                        && !last.ended().isBefore(world.engine().leaderSeen()))
+                        && !last.endedAt().isBefore(world.docker().leaderSeenAt()))
                 .isPresent();
     }
 
@@ -114,7 +118,7 @@ record NodeFacts(
         if (world.hasLeader()) {
             return Optional.empty();
         }
-        return world.agents(SwarmSnapshot.MAX_AGE).stream()
+        return world.clusterReports(SwarmSnapshot.MAX_AGE).stream()
                 .filter(filter)
                 .map(AgentReport::agent)
                 .findFirst();

@@ -11,15 +11,15 @@ import java.util.Optional;
  * Refuses {@code docker swarm init --force-new-cluster} on a Swarm with autolock enabled. Docker would fail the
  * command and remove the node from the Swarm.
  */
-final class NotAutolocked implements Condition {
+final class NotAutolocked implements ForceCondition {
 
     @Override
-    public String sentence() {
+    public String description() {
         return "The Swarm is not autolocked.";
     }
 
     @Override
-    public Optional<Plan> objection(World world) {
+    public Optional<Plan> findObjection(World world) {
         ClusterFacts cluster = world.cluster();
         // Docker reports the setting only while there is a leader. An agent that has never seen a leader checks
         // whether the node's key is encrypted instead.

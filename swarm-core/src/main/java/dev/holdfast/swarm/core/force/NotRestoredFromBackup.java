@@ -13,12 +13,12 @@ import java.util.Optional;
 final class NotRestoredFromBackup implements OverridableCondition {
 
     @Override
-    public String sentence() {
+    public String description() {
         return "This host's copy of the Swarm is as new as the one that its agent has seen.";
     }
 
     @Override
-    public Optional<Plan> objection(World world) {
+    public Optional<Plan> findObjection(World world) {
         return Diagnosis.find(world)
                 .filter(diagnosis -> diagnosis.reason() == Reason.COPY_OLD)
                 .map(diagnosis -> new Plan.Refuse(diagnosis.reason(), diagnosis.detail()));

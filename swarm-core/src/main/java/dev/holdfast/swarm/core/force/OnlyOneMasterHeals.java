@@ -20,35 +20,36 @@ import java.util.Optional;
 final class OnlyOneMasterHeals implements OverridableCondition {
 
     @Override
-    public String sentence() {
+    public String description() {
         return "No other MASTER takes precedence in healing this Swarm.";
     }
 
     @Override
-    public Optional<Plan> objection(World world) {
-        for (AgentReport other : world.agents(SwarmSnapshot.MAX_AGE)) {
-            if (Healers.isHealer(other) && takesPrecedence(other, world.version(), world.nodeId())) {
+    public Optional<Plan> findObjection(World world) {
+        for (AgentReport other : world.clusterReports(SwarmSnapshot.MAX_AGE)) {
+            if (HealerSelection.isHealer(other) && takesPrecedence(other, world.stateVersion(), world.nodeId())) {
                 return Optional.of(new Plan.Refuse(Reason.OTHER_MASTER, other.agent()));
             }
         }
         for (Manager manager : world.membership().others()) {
-            if (Evidence.answers(manager, world) && !hasReportingAgent(manager, world)) {
-                return Optional.of(new Plan.Refuse(Reason.AGENT_NOT_ASKED, Evidence.name(manager, world)));
+            if (ForceEvidence.isAlive(manager, world) && !hasReportingAgent(manager, world)) {
+                return Optional.of(
+                        new Plan.Refuse(Reason.AGENT_NOT_ASKED, ForceEvidence.describeManager(manager, world)));
             }
         }
         return Optional.empty();
     }
 
     private static boolean hasReportingAgent(Manager manager, World world) {
-        return world.hosts()
-                .of(manager)
-                .filter(host -> host.heard().isWithin(SwarmSnapshot.MAX_AGE, world.now()))
-                .filter(host -> Evidence.isAt(manager, host.report().nodeId(), world))
+        return world.peers()
+                .findByManager(manager)
+                .filter(host -> host.reportedAt().isWithin(SwarmSnapshot.MAX_AGE, world.now()))
+                .filter(host -> ForceEvidence.isSameHost(manager, host.report().nodeId(), world))
                 .isPresent();
     }
 
     private static boolean takesPrecedence(AgentReport other, StateVersion ownVersion, String ownNodeId) {
-        int comparison = other.lineage().compareTo(ownVersion);
+        int comparison = other.stateVersion().compareTo(ownVersion);
         return comparison > 0 || (comparison == 0 && other.nodeId().compareTo(ownNodeId) < 0);
     }
 }

@@ -3,7 +3,7 @@ package dev.holdfast.swarm.core.force;
 import dev.holdfast.swarm.core.config.Witness;
 import dev.holdfast.swarm.core.plan.Plan;
 import dev.holdfast.swarm.core.reason.Reason;
-import dev.holdfast.swarm.core.world.Question;
+import dev.holdfast.swarm.core.world.Query;
 import dev.holdfast.swarm.core.world.World;
 import java.util.Optional;
 
@@ -15,15 +15,15 @@ import java.util.Optional;
 final class WitnessesAnswer implements OverridableCondition {
 
     @Override
-    public String sentence() {
+    public String description() {
         return "Every witness on the Swarm's network answers, so it is not this host that is cut off.";
     }
 
     @Override
-    public Optional<Plan> objection(World world) {
+    public Optional<Plan> findObjection(World world) {
         for (Witness witness : world.settings().heal().effectiveWitnesses()) {
-            Witness.Answer answer =
-                    world.answer(new Question.AskWitness(witness)).orElse(null);
+            Witness.ProbeResult answer =
+                    world.result(new Query.ProbeWitness(witness)).orElse(null);
             if (answer == null) {
                 return Optional.of(new Plan.Wait(Reason.STALE_EVIDENCE, witness + " was not asked", world.now()));
             }

@@ -5,7 +5,7 @@ import dev.holdfast.swarm.core.cluster.SwarmState;
 import dev.holdfast.swarm.core.data.Outage;
 import dev.holdfast.swarm.core.plan.Plan;
 import dev.holdfast.swarm.core.reason.Reason;
-import dev.holdfast.swarm.core.time.Moment;
+import dev.holdfast.swarm.core.time.Timestamp;
 import dev.holdfast.swarm.core.world.World;
 import java.util.List;
 import java.util.Optional;
@@ -20,41 +20,42 @@ import java.util.Optional;
 final class WorthTheOutage implements OverridableCondition {
 
     @Override
-    public String sentence() {
+    public String description() {
         return "A service has stopped that only a leader can start again, or the other managers had enough time to return.";
     }
 
     @Override
-    public Optional<Plan> objection(World world) {
-        if (!world.engine().is(SwarmState.NO_LEADER)) {
+    public Optional<Plan> findObjection(World world) {
+        if (!world.docker().is(SwarmState.NO_LEADER)) {
             return Optional.empty();
         }
-        Outage outage = Outage.of(world, world.engine().leaderSeen());
+        Outage outage = Outage.of(world, world.docker().leaderSeenAt());
         List<String> hostsExpectedBack = outage.expectedBack();
-        Moment since = world.timers().waiting().since();
+        Timestamp since = world.transientState().leaderWait().since();
         if (!hostsExpectedBack.isEmpty()) {
             // If the previous MASTER was stopped on purpose, count from the takeover, even if this host lost its
             // leader long before.
-            since = Moment.later(since, Healers.since(world).orElse(since));
+            since = Timestamp.later(
+                    since, HealerSelection.responsibleSince(world).orElse(since));
         }
-        Moment until = since.plus(world.settings().heal().patience());
+        Timestamp until = since.plus(world.settings().heal().patience());
         if (!world.now().isBefore(until)) {
             return Optional.empty();
         }
         if (!hostsExpectedBack.isEmpty()) {
             return Optional.of(new Plan.Wait(Reason.EXPECTED_BACK, String.join(", ", hostsExpectedBack), until));
         }
-        boolean nothingToInterrupt = outage.running() == 0 && outage.here() == 0;
+        boolean nothingToInterrupt = outage.runningServices() == 0 && outage.localContainers() == 0;
         if (nothingToInterrupt || outage.needsLeader()) {
             return Optional.empty();
         }
         return Optional.of(
-                new Plan.Wait(Reason.SERVICES_RUN, outage.text() + describeUnreachableManagers(world), until));
+                new Plan.Wait(Reason.SERVICES_RUN, outage.describe() + describeUnreachableManagers(world), until));
     }
 
     private static String describeUnreachableManagers(World world) {
-        String names = Manager.names(world.membership().others().stream()
-                .filter(manager -> !Evidence.answers(manager, world))
+        String names = Manager.displayNames(world.membership().others().stream()
+                .filter(manager -> !ForceEvidence.isAlive(manager, world))
                 .toList());
         return names.isEmpty() ? "" : "; waiting for " + names;
     }

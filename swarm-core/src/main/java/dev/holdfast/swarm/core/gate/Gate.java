@@ -6,18 +6,18 @@ import dev.holdfast.swarm.core.cluster.SwarmSnapshot;
 import dev.holdfast.swarm.core.cluster.SwarmState;
 import dev.holdfast.swarm.core.config.HealConfig;
 import dev.holdfast.swarm.core.config.HealMode;
-import dev.holdfast.swarm.core.data.DataCheck;
+import dev.holdfast.swarm.core.data.DataSafety;
 import dev.holdfast.swarm.core.peer.AgentReport;
 import dev.holdfast.swarm.core.plan.Action;
 import dev.holdfast.swarm.core.plan.Plan;
 import dev.holdfast.swarm.core.reason.Reason;
 import dev.holdfast.swarm.core.rules.Rule;
-import dev.holdfast.swarm.core.time.Moment;
 import dev.holdfast.swarm.core.time.Timed;
-import dev.holdfast.swarm.core.world.Hosts;
-import dev.holdfast.swarm.core.world.Need;
-import dev.holdfast.swarm.core.world.Question;
-import dev.holdfast.swarm.core.world.Storage;
+import dev.holdfast.swarm.core.time.Timestamp;
+import dev.holdfast.swarm.core.world.KnownPeers;
+import dev.holdfast.swarm.core.world.PollRequest;
+import dev.holdfast.swarm.core.world.Query;
+import dev.holdfast.swarm.core.world.StorageStatus;
 import dev.holdfast.swarm.core.world.World;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -40,14 +40,14 @@ import org.jspecify.annotations.Nullable;
  * right before it is executed.
  *
  * @param checks the checks to apply; only tests use a subset
- * @param wishes obtains a rule's proposal; tests replace it to disable a rule or a condition
+ * @param ruleEvaluator obtains a rule's proposal; tests replace it to disable a rule or a condition
  */
-public record Gate(List<Check> checks, BiFunction<Rule, World, Plan> wishes) {
+public record Gate(List<Check> checks, BiFunction<Rule, World, Plan> ruleEvaluator) {
 
     public static final Gate ALL = new Gate(List.of(Check.values()));
 
     /** The maximum age of a query result in the final check: longer than a probe, shorter than an election. */
-    public static final Duration LAST_LOOK = Duration.ofSeconds(6);
+    public static final Duration FINAL_CHECK_MAX_AGE = Duration.ofSeconds(6);
 
     /** The checks that must pass before peers are asked for consent. The omitted checks cause only short delays. */
     private static final Gate BEFORE_CONSENT =
@@ -83,7 +83,7 @@ public record Gate(List<Check> checks, BiFunction<Rule, World, Plan> wishes) {
 
     /** Evaluates the rule and, if it proposes an action, applies the checks to that action. */
     public Plan decide(Rule rule, World world) {
-        Plan proposal = wishes.apply(rule, world);
+        Plan proposal = ruleEvaluator.apply(rule, world);
         return proposal instanceof Plan.Act act ? admit(act, rule, world) : proposal;
     }
 
@@ -98,20 +98,21 @@ public record Gate(List<Check> checks, BiFunction<Rule, World, Plan> wishes) {
             Plan objection = switch (check) {
                 case GRACE -> checkGracePeriod(proposal, rule, world);
                 case SWITCH -> checkEnabled(proposal, world.settings().heal());
-                case LIMIT -> byOperator ? null : world.history().overLimit(proposal.call(), world.now());
+                case LIMIT -> byOperator ? null : world.history().checkRateLimit(proposal.operation(), world.now());
                 case JOURNAL -> checkJournal(world);
                 case FRESH ->
-                    stale(proposal, rule, world).isEmpty()
+                    staleQueries(proposal, rule, world).isEmpty()
                             ? null
                             : new Plan.Wait(Reason.STALE_EVIDENCE, "", world.now());
                 case QUORUM -> checkQuorum(proposal, world);
-                case DATA -> DataCheck.of(proposal, world);
+                case DATA -> DataSafety.checkAction(proposal, world);
                 case TURN -> byOperator ? null : checkTurn(proposal, world);
-                case OBSERVE -> !byOperator && onlyObserves(proposal, world) ? new Plan.Would(proposal) : null;
+                case OBSERVE -> !byOperator && isObserveOnly(proposal, world) ? new Plan.WouldAct(proposal) : null;
                 case CONSENT -> checkConsent(proposal, rule, world);
             };
             if (objection instanceof Plan.Act pin) {
-                admitted = Objects.requireNonNullElse(world.history().overLimit(pin.call(), world.now()), pin);
+                admitted =
+                        Objects.requireNonNullElse(world.history().checkRateLimit(pin.operation(), world.now()), pin);
             } else if (objection != null) {
                 return objection;
             }
@@ -120,49 +121,51 @@ public record Gate(List<Check> checks, BiFunction<Rule, World, Plan> wishes) {
     }
 
     /** Returns the queries that the rule and the checks need in order to decide on the proposal. */
-    public static List<Need> needs(Plan.Act proposal, Rule rule, World world) {
-        List<Need> requests = new ArrayList<>(rule.needs(world));
+    public static List<PollRequest> pollRequests(Plan.Act proposal, Rule rule, World world) {
+        List<PollRequest> requests = new ArrayList<>(rule.pollRequests(world));
         // A pin action that the gate substituted for the rule's proposal needs the same data as that proposal.
         Plan.Act original =
                 proposal.action() == Action.PIN && rule.decide(world) instanceof Plan.Act act ? act : proposal;
-        requests.addAll(DataCheck.needs(original, world));
+        requests.addAll(DataSafety.pollRequests(original, world));
         if (isAnnounced(proposal, world) && proposal.action().scope() == Action.Scope.CLUSTER) {
-            contenders(Hosts.PRESENT, world)
-                    .forEach(peer -> requests.add(new Need(new Question.Report(peer.agent()), LAST_LOOK)));
+            contenders(KnownPeers.PRESENCE_TIMEOUT, world)
+                    .forEach(peer ->
+                            requests.add(new PollRequest(new Query.GetPeerReport(peer.agent()), FINAL_CHECK_MAX_AGE)));
         }
-        rule.consent(proposal, world)
-                .filter(_ -> world.engine().isFresh(world.now())
+        rule.consentQuery(proposal, world)
+                .filter(_ -> world.docker().isFresh(world.now())
                         && BEFORE_CONSENT.admit(proposal, rule, world).equals(proposal))
-                .ifPresent(query -> requests.add(new Need(query, LAST_LOOK)));
+                .ifPresent(query -> requests.add(new PollRequest(query, FINAL_CHECK_MAX_AGE)));
         if (proposal.action().scope() != Action.Scope.KERNEL) {
-            requests.add(new Need(new Question.Poll(), LAST_LOOK));
+            requests.add(new PollRequest(new Query.PollDocker(), FINAL_CHECK_MAX_AGE));
         }
         return requests;
     }
 
     /** Returns the queries whose results are missing or too old to act on. */
-    public static List<Question<?>> stale(Plan.Act proposal, Rule rule, World world) {
-        List<Question<?>> stale = new ArrayList<>();
-        for (Need request : needs(proposal, rule, world)) {
-            Duration maxAge =
-                    isAnnounced(proposal, world) ? LAST_LOOK : request.every().plus(SwarmSnapshot.MAX_AGE);
-            Timed<?> result = world.answers().to(request.question()).orElse(null);
+    public static List<Query<?>> staleQueries(Plan.Act proposal, Rule rule, World world) {
+        List<Query<?>> stale = new ArrayList<>();
+        for (PollRequest request : pollRequests(proposal, rule, world)) {
+            Duration maxAge = isAnnounced(proposal, world)
+                    ? FINAL_CHECK_MAX_AGE
+                    : request.interval().plus(SwarmSnapshot.MAX_AGE);
+            Timed<?> result = world.queryResults().get(request.query()).orElse(null);
             if (result == null
-                    || !result.seen().isFresh(maxAge, world.now())
-                    || world.history().hasChangedSince(result.asked())) {
-                stale.add(request.question());
+                    || !result.receivedAt().isFresh(maxAge, world.now())
+                    || world.history().hasChangedSince(result.requestedAt())) {
+                stale.add(request.query());
             }
         }
         return stale;
     }
 
     /** A Docker restart after another host's force starts a new procedure on this host, just as a force does. */
-    private static boolean onlyObserves(Plan.Act proposal, World world) {
-        return onlyObserves(proposal.reason() == Reason.OVERLAY_SPLIT ? Action.FORCE : proposal.action(), world);
+    private static boolean isObserveOnly(Plan.Act proposal, World world) {
+        return isObserveOnly(proposal.reason() == Reason.OVERLAY_SPLIT ? Action.FORCE : proposal.action(), world);
     }
 
     /** Returns whether the policy lets the agent only report the action, not execute it. */
-    public static boolean onlyObserves(Action action, World world) {
+    public static boolean isObserveOnly(Action action, World world) {
         return action.step() == Action.Step.BEGINS && world.settings().heal().mode() == HealMode.OBSERVE;
     }
 
@@ -175,12 +178,13 @@ public record Gate(List<Check> checks, BiFunction<Rule, World, Plan> wishes) {
     private static boolean isAnnounced(Plan.Act proposal, World world) {
         return world.history()
                 .running()
-                .filter(entry -> entry.act().sameAs(proposal))
+                .filter(entry -> entry.act().isSameDecision(proposal))
                 .isPresent();
     }
 
     private static @Nullable Plan checkGracePeriod(Plan.Act proposal, Rule rule, World world) {
-        Moment until = world.timers().wantedSince(proposal, world.now()).plus(rule.grace(proposal, world));
+        Timestamp until =
+                world.transientState().pendingSince(proposal, world.now()).plus(rule.gracePeriod(proposal, world));
         return world.now().isBefore(until) ? new Plan.Wait(Reason.GRACE, proposal.explanation(), until) : null;
     }
 
@@ -192,11 +196,11 @@ public record Gate(List<Check> checks, BiFunction<Rule, World, Plan> wishes) {
     }
 
     private static @Nullable Plan checkJournal(World world) {
-        Storage storage = world.answer(new Question.Disk()).orElse(null);
+        StorageStatus storage = world.result(new Query.CheckStorage()).orElse(null);
         if (storage == null) {
             return new Plan.Wait(Reason.STALE_EVIDENCE, "the journal is not read yet", world.now());
         }
-        return storage.state() == Storage.State.UNUSABLE
+        return storage.state() == StorageStatus.State.UNUSABLE
                 ? new Plan.Refuse(Reason.STATE_NOT_SAVED, storage.detail())
                 : null;
     }
@@ -207,23 +211,23 @@ public record Gate(List<Check> checks, BiFunction<Rule, World, Plan> wishes) {
         if (!world.hasLeader()) {
             // Forcing and leaving are meant for a node without a leader, and their rules check the quorum themselves.
             boolean mayVote =
-                    world.engine().is(SwarmState.ELECTING) || world.engine().is(SwarmState.NO_LEADER);
+                    world.docker().is(SwarmState.ELECTING) || world.docker().is(SwarmState.NO_LEADER);
             boolean unsafe = risks.contains(Action.Risk.CHANGES_MANAGERS)
                     || (mayVote && proposal.action() == Action.RESTART_ENGINE);
             return unsafe ? new Plan.Refuse(Reason.NO_LEADER, proposal.explanation()) : null;
         }
         Quorum remaining;
         if (proposal.action() == Action.DEMOTE) {
-            remaining = Quorum.reached(Manager.without(managers, proposal.subject()));
+            remaining = Quorum.ofReachable(Manager.without(managers, proposal.subject()));
         } else if (risks.contains(Action.Risk.COSTS_A_VOTE) && managers.size() > 1 && !discardsFork(proposal, world)) {
-            remaining = Quorum.of(managers, manager -> manager.isReached() && keepsVoting(manager, proposal, world));
+            remaining = Quorum.of(managers, manager -> manager.isReachable() && keepsVoting(manager, proposal, world));
         } else {
             return null;
         }
-        return remaining.holds()
+        return remaining.hasMajority()
                 ? null
                 : new Plan.Refuse(
-                        Reason.WOULD_LOSE_QUORUM, "after " + proposal.action().label() + ": " + remaining.text());
+                        Reason.WOULD_LOSE_QUORUM, "after " + proposal.action().label() + ": " + remaining.describe());
     }
 
     /** Returns whether the node leaves the outdated half of a split cluster, whose quorum may be sacrificed. */
@@ -238,7 +242,7 @@ public record Gate(List<Check> checks, BiFunction<Rule, World, Plan> wishes) {
      */
     private static boolean keepsVoting(Manager manager, Plan.Act proposal, World world) {
         return !manager.id().equals(world.nodeId())
-                && world.agents(Hosts.PRESENT).stream()
+                && world.clusterReports(KnownPeers.PRESENCE_TIMEOUT).stream()
                         .flatMap(cached -> isAnnounced(proposal, world)
                                 ? fetchedReport(cached, world).stream()
                                 : Stream.of(cached))
@@ -246,7 +250,7 @@ public record Gate(List<Check> checks, BiFunction<Rule, World, Plan> wishes) {
     }
 
     private static Optional<AgentReport> fetchedReport(AgentReport cached, World world) {
-        return world.answer(new Question.Report(cached.agent())).flatMap(report -> report);
+        return world.result(new Query.GetPeerReport(cached.agent())).flatMap(report -> report);
     }
 
     /**
@@ -266,8 +270,8 @@ public record Gate(List<Check> checks, BiFunction<Rule, World, Plan> wishes) {
         if (contender == null) {
             return null;
         }
-        Moment until =
-                contender.nodeId().compareTo(world.nodeId()) < 0 ? world.now().plus(LAST_LOOK) : world.now();
+        Timestamp until =
+                contender.nodeId().compareTo(world.nodeId()) < 0 ? world.now().plus(FINAL_CHECK_MAX_AGE) : world.now();
         return new Plan.Wait(
                 Reason.OTHER_HOST_ACTS,
                 contender.agent() + ": "
@@ -277,15 +281,15 @@ public record Gate(List<Check> checks, BiFunction<Rule, World, Plan> wishes) {
 
     /** Returns the peers that might act on this cluster. A stopped node has no id and may belong to any cluster. */
     private static Stream<AgentReport> contenders(Duration maxAge, World world) {
-        return world.heard(maxAge).stream()
+        return world.peerReports(maxAge).stream()
                 .filter(peer -> world.isSameCluster(peer)
                         || peer.nodeId().isEmpty()
                         || world.nodeId().isEmpty());
     }
 
     private static @Nullable Plan checkConsent(Plan.Act proposal, Rule rule, World world) {
-        return rule.consent(proposal, world)
-                .flatMap(query -> world.answer(query)
+        return rule.consentQuery(proposal, world)
+                .flatMap(query -> world.result(query)
                         .orElseGet(() -> Optional.of(new Plan.Wait(Reason.STALE_EVIDENCE, "", world.now()))))
                 .orElse(null);
     }

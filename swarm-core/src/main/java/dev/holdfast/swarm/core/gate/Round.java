@@ -3,11 +3,11 @@ package dev.holdfast.swarm.core.gate;
 import dev.holdfast.swarm.core.address.AddressPolicy;
 import dev.holdfast.swarm.core.plan.Plan;
 import dev.holdfast.swarm.core.reason.Reason;
+import dev.holdfast.swarm.core.rules.BackgroundPolling;
 import dev.holdfast.swarm.core.rules.Rules;
-import dev.holdfast.swarm.core.rules.Watch;
-import dev.holdfast.swarm.core.world.Need;
 import dev.holdfast.swarm.core.world.Observation;
-import dev.holdfast.swarm.core.world.Question;
+import dev.holdfast.swarm.core.world.PollRequest;
+import dev.holdfast.swarm.core.world.Query;
 import dev.holdfast.swarm.core.world.World;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -25,35 +25,36 @@ import java.util.function.BinaryOperator;
  * action passed through the {@link Gate}. Computing a round has no side effects; the reconciler acts on it.
  *
  * @param plans the plan of each rule, after the gate's checks
- * @param wishes the actions that the rules propose, before the gate's checks
- * @param needs every query to keep running, with the shortest interval requested for it
+ * @param pendingActions the actions that the rules propose, before the gate's checks
+ * @param pollIntervals every query to keep running, with the shortest interval requested for it
  */
-public record Round(World world, Map<Rules, Plan> plans, List<Plan.Act> wishes, Map<Question.Key, Duration> needs) {
+public record Round(
+        World world, Map<Rules, Plan> plans, List<Plan.Act> pendingActions, Map<Query.Key, Duration> pollIntervals) {
 
-    public static Round of(World world, Gate gate) {
+    public static Round evaluate(World world, Gate gate) {
         Map<Rules, Plan> plans = new EnumMap<>(Rules.class);
         List<Plan.Act> proposals = new ArrayList<>();
-        List<Need> requests = new ArrayList<>(Watch.needs(world));
-        requests.addAll(AddressPolicy.needs(world));
+        List<PollRequest> requests = new ArrayList<>(BackgroundPolling.pollRequests(world));
+        requests.addAll(AddressPolicy.pollRequests(world));
         for (Rules rule : Rules.values()) {
             try {
-                Plan plan = gate.wishes().apply(rule, world);
+                Plan plan = gate.ruleEvaluator().apply(rule, world);
                 if (plan instanceof Plan.Act proposal) {
                     proposals.add(proposal);
-                    requests.addAll(Gate.needs(proposal, rule, world));
+                    requests.addAll(Gate.pollRequests(proposal, rule, world));
                     plans.put(rule, gate.admit(proposal, rule, world));
                 } else {
-                    requests.addAll(rule.needs(world));
+                    requests.addAll(rule.pollRequests(world));
                     plans.put(rule, plan);
                 }
             } catch (RuntimeException e) {
                 // The round must complete. Otherwise no query would run, and the same world would fail forever.
-                plans.put(rule, Plan.failed(e));
+                plans.put(rule, Plan.internalError(e));
             }
         }
-        Map<Question.Key, Duration> intervals = new LinkedHashMap<>();
+        Map<Query.Key, Duration> intervals = new LinkedHashMap<>();
         requests.forEach(request ->
-                intervals.merge(request.question().key(), request.every(), BinaryOperator.minBy(Duration::compareTo)));
+                intervals.merge(request.query().key(), request.interval(), BinaryOperator.minBy(Duration::compareTo)));
         return new Round(world, plans, proposals, intervals);
     }
 
@@ -62,20 +63,20 @@ public record Round(World world, Map<Rules, Plan> plans, List<Plan.Act> wishes, 
     }
 
     /** Returns a copy of this round with the plan of one rule replaced. */
-    public Round with(Rules rule, Plan plan) {
+    public Round withPlan(Rules rule, Plan plan) {
         Map<Rules, Plan> changed = new EnumMap<>(plans);
         changed.put(rule, plan);
-        return new Round(world, changed, wishes, needs);
+        return new Round(world, changed, pendingActions, pollIntervals);
     }
 
     /** Returns the observation that feeds this round's outcome back into the world. */
-    public Observation planned() {
+    public Observation toObservation() {
         Set<Reason> refusals = EnumSet.noneOf(Reason.class);
         for (Plan plan : plans.values()) {
             if (plan instanceof Plan.Refuse) {
                 refusals.add(plan.reason());
             }
         }
-        return new Observation.Planned(needs.keySet(), wishes, refusals);
+        return new Observation.RoundCompleted(pollIntervals.keySet(), pendingActions, refusals);
     }
 }

@@ -20,14 +20,14 @@ import org.jspecify.annotations.Nullable;
  * @param nodeAddress the address the Swarm knows that node by
  * @param clusterId empty if not known
  * @param leaderId the node id of the leader it sees, empty without one
- * @param lineage how new its copy of the cluster is
- * @param observes whether it only says what it would do
+ * @param stateVersion how new its copy of the cluster is
+ * @param observeOnly whether it only says what it would do
  * @param runningServices the ids of the services that have a container on its host; null if not reported, e.g. by a manager with a leader
  * @param intent what it is doing to the cluster, or has just done; the others wait for it
  * @param dataLocations by service id, where the containers on its host keep their data; null if not known
- * @param obstacle why it could not heal now; null if it could
+ * @param blocker why it could not heal now; null if it could
  * @param foreignForce the last one that it knows of
- * @param logEnd the last raft index on its disk; 0 if not known, and unless its leader is lost
+ * @param lastLogIndex the last raft index on its disk; 0 if not known, and unless its leader is lost
  */
 public record AgentReport(
         String agent,
@@ -38,16 +38,16 @@ public record AgentReport(
         String nodeAddress,
         String clusterId,
         String leaderId,
-        StateVersion lineage,
-        boolean observes,
+        StateVersion stateVersion,
+        boolean observeOnly,
         @Nullable Set<String> runningServices,
         @Nullable Action intent,
-        Serving serving,
+        AddressReport serving,
         @Nullable Map<String, DataLocation> dataLocations,
-        @Nullable Reason obstacle,
+        @Nullable Reason blocker,
         @Nullable ForeignForce foreignForce,
-        ForceNews forces,
-        long logEnd) {
+        ForceReport forces,
+        long lastLogIndex) {
 
     /** A host with more services does not list them. */
     public static final int MAX_SERVICES = 200;
@@ -78,6 +78,6 @@ public record AgentReport(
 
     /** {@return whether it may heal because it holds a virtual address} */
     public boolean mayHeal() {
-        return master && !observes && obstacle == null;
+        return master && !observeOnly && blocker == null;
     }
 }

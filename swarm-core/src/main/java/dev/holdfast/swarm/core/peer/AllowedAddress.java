@@ -13,7 +13,7 @@ import java.net.InetAddress;
  */
 public record AllowedAddress(String address, int routerId, long generation) {
     /** The maximum number of addresses that are allowed at the same time. */
-    public static final int MAX = 32;
+    public static final int MAX_ALLOWED = 32;
 
     public AllowedAddress {
         address = InetAddress.ofLiteral(address).getHostAddress();
@@ -23,7 +23,7 @@ public record AllowedAddress(String address, int routerId, long generation) {
     }
 
     /** Returns whether the address is currently allowed. */
-    public boolean present() {
+    public boolean isAllowed() {
         return generation % 2 == 1;
     }
 

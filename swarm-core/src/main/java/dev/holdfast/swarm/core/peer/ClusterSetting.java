@@ -14,7 +14,7 @@ public record ClusterSetting(SettingKey key, String value, long generation, Stri
      * Orders the versions of a setting. The host and the value only break ties, so that all hosts choose the same
      * version.
      */
-    static final Comparator<ClusterSetting> AGE = Comparator.comparingLong(ClusterSetting::generation)
+    static final Comparator<ClusterSetting> OLDEST_FIRST = Comparator.comparingLong(ClusterSetting::generation)
             .thenComparing(ClusterSetting::setBy)
             .thenComparing(ClusterSetting::value);
 

@@ -16,11 +16,11 @@ public record ForeignForce(String host, long epochSecond) {
         }
     }
 
-    public Instant at() {
+    public Instant noticedAt() {
         return Instant.ofEpochSecond(epochSecond);
     }
 
-    public String text() {
-        return "somebody else forced a new cluster on " + host + ", noticed at " + at();
+    public String describe() {
+        return "somebody else forced a new cluster on " + host + ", noticed at " + noticedAt();
     }
 }

@@ -60,7 +60,7 @@ public record Member(String name, long generation, long revision, Details detail
             return InetAddress.ofLiteral(address.split("%", 2)[0]).getHostAddress();
         }
 
-        public boolean has(InetAddress address) {
+        public boolean hasAddress(InetAddress address) {
             return addresses.contains(canonical(address.getHostAddress()));
         }
 
@@ -77,13 +77,13 @@ public record Member(String name, long generation, long revision, Details detail
         }
 
         /** Returns whether the other agent listens on this agent's first address and port. */
-        public boolean samePlaceAs(Details other) {
+        public boolean hasSameEndpointAs(Details other) {
             return port == other.port && !addresses.isEmpty() && other.addresses.contains(addresses.getFirst());
         }
     }
 
     /** Returns whether the host is a member, as opposed to a tombstone. */
-    public boolean present() {
+    public boolean isMember() {
         return generation % 2 == 1;
     }
 

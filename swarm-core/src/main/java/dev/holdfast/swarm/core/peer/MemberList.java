@@ -46,7 +46,7 @@ public record MemberList(
     public MemberList {
         entries = mergeByKey(entries, Member::name, Member::merge);
         addresses = mergeByKey(addresses, AllowedAddress::address, AllowedAddress::merge);
-        settings = mergeByKey(settings, ClusterSetting::key, BinaryOperator.maxBy(ClusterSetting.AGE));
+        settings = mergeByKey(settings, ClusterSetting::key, BinaryOperator.maxBy(ClusterSetting.OLDEST_FIRST));
     }
 
     private static <T, K extends Comparable<K>> List<T> mergeByKey(
@@ -91,12 +91,12 @@ public record MemberList(
      *
      * @param epochMillis the current time; a setting keeps its generation unless that lies in the future
      */
-    public MemberList renewed(Set<String> names, long epochMillis) {
+    public MemberList resetTo(Set<String> names, long epochMillis) {
         List<Member> keptMembers = members().stream()
                 .filter(member -> names.contains(member.name()))
                 .map(member -> new Member(member.name(), 1, 0, member.details(), member.maintenance()))
                 .toList();
-        List<AllowedAddress> keptAddresses = allowed().stream()
+        List<AllowedAddress> keptAddresses = allowedAddresses().stream()
                 .map(entry -> new AllowedAddress(entry.address(), entry.routerId(), 1))
                 .toList();
         List<ClusterSetting> keptSettings = settings.stream()
@@ -121,21 +121,23 @@ public record MemberList(
     }
 
     /** Returns the addresses that containers may claim. */
-    public List<AllowedAddress> allowed() {
+    public List<AllowedAddress> allowedAddresses() {
         return addresses.stream()
-                .filter(AllowedAddress::present)
-                .limit(AllowedAddress.MAX)
+                .filter(AllowedAddress::isAllowed)
+                .limit(AllowedAddress.MAX_ALLOWED)
                 .toList();
     }
 
     /** Returns whether containers may claim the address. */
     public boolean allows(InetAddress address) {
-        return allowed().stream().anyMatch(entry -> entry.address().equals(address.getHostAddress()));
+        return allowedAddresses().stream().anyMatch(entry -> entry.address().equals(address.getHostAddress()));
     }
 
     /** Returns a copy in which containers may claim the address, or this list if the limit of addresses is reached. */
     public MemberList allow(InetAddress address, int routerId) {
-        return allows(address) || allowed().size() == AllowedAddress.MAX ? this : toggle(address, routerId);
+        return allows(address) || allowedAddresses().size() == AllowedAddress.MAX_ALLOWED
+                ? this
+                : toggle(address, routerId);
     }
 
     /** Returns a copy in which the address is revoked. */
@@ -157,7 +159,7 @@ public record MemberList(
 
     /** Returns the current members, without tombstones. */
     public List<Member> members() {
-        return entries.stream().filter(Member::present).toList();
+        return entries.stream().filter(Member::isMember).toList();
     }
 
     /** Returns the entry with this name, which may be a tombstone. */
@@ -166,19 +168,19 @@ public record MemberList(
     }
 
     /** Returns whether a current member has this name. */
-    public boolean has(String name) {
-        return entry(name).filter(Member::present).isPresent();
+    public boolean hasMember(String name) {
+        return entry(name).filter(Member::isMember).isPresent();
     }
 
     /** Returns whether a member or a forgotten host has this address. */
-    public boolean knows(InetAddress address) {
-        return entries.stream().anyMatch(entry -> entry.details().has(address));
+    public boolean containsAddress(InetAddress address) {
+        return entries.stream().anyMatch(entry -> entry.details().hasAddress(address));
     }
 
     /** Returns whether only forgotten hosts have this address. */
-    public boolean forgot(InetAddress address) {
-        return knows(address)
-                && members().stream().noneMatch(member -> member.details().has(address));
+    public boolean isForgottenAddress(InetAddress address) {
+        return containsAddress(address)
+                && members().stream().noneMatch(member -> member.details().hasAddress(address));
     }
 
     /** Returns the union of both lists, with the newer version of each entry. */
@@ -188,7 +190,7 @@ public record MemberList(
                 signing,
                 concat(addresses, other.addresses),
                 concat(settings, other.settings));
-        return merged.atLeast(other.signing);
+        return merged.advanceSigningTo(other.signing);
     }
 
     private static <T> List<T> concat(List<T> first, List<T> second) {
@@ -199,7 +201,7 @@ public record MemberList(
     public MemberList join(String name, Member.Details details) {
         MemberList next = this;
         for (Member member : members()) {
-            if (member.details().samePlaceAs(details)) {
+            if (member.details().hasSameEndpointAs(details)) {
                 next = next.forget(member.name());
             }
         }
@@ -209,18 +211,18 @@ public record MemberList(
     /** Adds the host with the next odd generation, which supersedes every earlier entry of that name. */
     private MemberList admit(String name, Member.Details details) {
         long generation = entry(name)
-                .map(old -> increment(old.present() ? increment(old.generation()) : old.generation()))
+                .map(old -> increment(old.isMember() ? increment(old.generation()) : old.generation()))
                 .orElse(1L);
         return with(new Member(name, generation, 0, details, false));
     }
 
     /** Returns a copy with the current details of a running agent. An unknown or forgotten host becomes a member. */
-    public MemberList describe(String name, Member.Details details) {
+    public MemberList withDetails(String name, Member.Details details) {
         Member old = entry(name).orElse(null);
         if (old == null) {
             return join(name, details);
         }
-        if (!old.present()) {
+        if (!old.isMember()) {
             return admit(name, details);
         }
         if (old.details().equals(details)) {
@@ -232,7 +234,7 @@ public record MemberList(
     /** Returns a copy in which the member is replaced by a tombstone. */
     public MemberList forget(String name) {
         return entry(name)
-                .filter(Member::present)
+                .filter(Member::isMember)
                 .map(old -> with(new Member(name, increment(old.generation()), 0, old.details(), false)))
                 .orElse(this);
     }
@@ -242,13 +244,13 @@ public record MemberList(
     }
 
     /** Returns a copy at the given stage of signing, or this list if it has reached that stage already. */
-    public MemberList atLeast(Signing stage) {
+    public MemberList advanceSigningTo(Signing stage) {
         return stage.compareTo(signing) > 0 ? new MemberList(entries, stage, addresses, settings) : this;
     }
 
     /** Returns a copy that requires signed adverts if all members send them, and otherwise this list. */
     public MemberList finishSigning() {
         boolean allSign = members().stream().allMatch(member -> member.details().signs());
-        return signing == Signing.STARTED && allSign ? atLeast(Signing.REQUIRED) : this;
+        return signing == Signing.STARTED && allSign ? advanceSigningTo(Signing.REQUIRED) : this;
     }
 }

@@ -1,7 +1,7 @@
 package dev.holdfast.swarm.core.peer;
 
 import dev.holdfast.swarm.core.cluster.Endpoint;
-import dev.holdfast.swarm.core.cluster.SwarmObjects;
+import dev.holdfast.swarm.core.cluster.SwarmInventory;
 import dev.holdfast.swarm.core.reason.LabelledEnum;
 import dev.holdfast.swarm.core.reason.Reason;
 import java.util.List;
@@ -20,7 +20,7 @@ public sealed interface PeerReply {
     }
 
     /** Describes the failure, for a caller that did not get the reply type that it expected. */
-    default String objection() {
+    default String describeFailure() {
         return switch (this) {
             case Refused(String reason, String detail) -> reason + (detail.isEmpty() ? "" : ", " + detail);
             case NoAnswer(String detail) -> "no answer, " + detail;
@@ -29,13 +29,13 @@ public sealed interface PeerReply {
     }
 
     /** The peer's current report. */
-    record Report(AgentReport theirs) implements PeerReply {}
+    record Report(AgentReport report) implements PeerReply {}
 
     /** The peer's status, and the time on its clock. */
     record Status(Document status, long epochSecond) implements PeerReply {}
 
     /** The entries of the event log that the caller lacks. */
-    record Notes(Document letter) implements PeerReply {}
+    record Notes(Document events) implements PeerReply {}
 
     /** A JSON document that may exceed the message size limit, and is therefore compressed on the wire. */
     record Document(String json) {}
@@ -53,10 +53,10 @@ public sealed interface PeerReply {
     }
 
     /** Whether the peer reached the manager. */
-    record Reached(boolean answers) implements PeerReply {}
+    record Reached(boolean reachable) implements PeerReply {}
 
     /** The status of the requested node according to the leader of the peer's Swarm. */
-    record Standing(String clusterId, NodeStatus standing) implements PeerReply {}
+    record Standing(String clusterId, NodeStatus status) implements PeerReply {}
 
     /**
      * Permission for the caller to rejoin the Swarm with its saved join token.
@@ -73,7 +73,7 @@ public sealed interface PeerReply {
     }
 
     /** The user-created objects in the peer's Swarm. */
-    record Inventory(String clusterId, SwarmObjects inventory) implements PeerReply {}
+    record Inventory(String clusterId, SwarmInventory inventory) implements PeerReply {}
 
     /** The peer has accepted or carried out the request. */
     record Done(String detail) implements PeerReply {}
@@ -96,7 +96,7 @@ public sealed interface PeerReply {
          * Returns whether the leader lists the node as a reachable manager or as a worker, in which case it must not
          * leave the Swarm.
          */
-        public boolean belongs() {
+        public boolean isWorkingMember() {
             return kind == Kind.REACHABLE || kind == Kind.WORKER;
         }
 
@@ -116,7 +116,7 @@ public sealed interface PeerReply {
     }
 
     /** The peer's member list, after it has merged the caller's. */
-    record Members(MemberList theirs, Set<String> tokenIds) implements PeerReply {}
+    record Members(MemberList members, Set<String> tokenIds) implements PeerReply {}
 
     /**
      * The configuration that a new host needs for {@code holdfast join}.
@@ -136,15 +136,15 @@ public sealed interface PeerReply {
      *
      * @param afterSeconds the time from the failure to the force
      * @param delay the reason, if any, for waiting longer than {@code swarm.heal.hold}
-     * @param asks the agent, if any, that the peer would ask to heal instead
+     * @param delegate the agent, if any, that the peer would ask to heal instead
      */
     record Forecast(
-            Verdict kind,
+            Verdict verdict,
             Reason reason,
             String explanation,
             long afterSeconds,
             @Nullable Reason delay,
-            @Nullable String asks)
+            @Nullable String delegate)
             implements PeerReply {
         /** The predicted decision. The labels match the plans in {@code holdfast heal status}. */
         public enum Verdict implements LabelledEnum {

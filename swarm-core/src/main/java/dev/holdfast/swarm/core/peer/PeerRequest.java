@@ -12,7 +12,7 @@ import org.jspecify.annotations.Nullable;
 public sealed interface PeerRequest {
 
     /** Sends the caller's report. The reply is the peer's {@link PeerReply.Report}. */
-    record Report(AgentReport mine) implements PeerRequest {}
+    record Report(AgentReport report) implements PeerRequest {}
 
     /** Announces that the caller is shutting down on purpose, possibly together with its host. */
     record Leaving() implements PeerRequest {}
@@ -80,14 +80,14 @@ public sealed interface PeerRequest {
     record TasksEnd(List<String> tasks) implements PeerRequest {}
 
     /** Exchanges entries of the replicated event log. The reply is {@link PeerReply.Notes}. */
-    record Notes(PeerReply.Document letter) implements PeerRequest {}
+    record Notes(PeerReply.Document events) implements PeerRequest {}
 
     /**
      * Exchanges member lists. The reply is {@link PeerReply.Members}.
      *
      * @param tokenIds the ids of the cluster tokens whose holders could have written to the list
      */
-    record Members(MemberList mine, Set<String> tokenIds) implements PeerRequest {}
+    record Members(MemberList members, Set<String> tokenIds) implements PeerRequest {}
 
     /** Requests the configuration for a new host. The reply is {@link PeerReply.Settings}. */
     record Settings() implements PeerRequest {}
@@ -102,5 +102,6 @@ public sealed interface PeerRequest {
      * @param master whether the peer would hold a virtual address
      * @param askedBy the VRRP MASTER, if any, that would ask the peer to heal
      */
-    record WhatIf(Loss loss, boolean master, @Nullable String askedBy) implements PeerRequest {}
+    record WhatIf(
+            HypotheticalLoss loss, boolean master, @Nullable String askedBy) implements PeerRequest {}
 }

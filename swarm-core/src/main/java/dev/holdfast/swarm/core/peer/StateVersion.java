@@ -11,7 +11,7 @@ package dev.holdfast.swarm.core.peer;
 public record StateVersion(long epoch, long index) implements Comparable<StateVersion> {
 
     /** The lowest version, which a node has before it first sees a leader. */
-    public static final StateVersion NONE = new StateVersion(0, 0);
+    public static final StateVersion INITIAL = new StateVersion(0, 0);
 
     /** The greatest epoch that an agent adopts, so that adding one cannot overflow. */
     public static final long MAX_EPOCH = 1L << 53;

@@ -10,7 +10,7 @@ import java.util.stream.Stream;
 
 /**
  * The kinds of change that Holdfast makes to Docker and the kernel, each with the scope, rate limit and risks
- * that the gate enforces for it. A {@link Call} is an action with its arguments.
+ * that the gate enforces for it. A {@link Operation} is an action with its arguments.
  *
  * <p>The comments on the constants also appear in the user reference. There, a "force" is
  * {@code docker swarm init --force-new-cluster}, and a "pin" is a placement constraint that keeps a service on
@@ -18,30 +18,30 @@ import java.util.stream.Stream;
  */
 public enum Action implements LabelledEnum {
     /** Makes this node the only manager, after the quorum is lost. */
-    FORCE(Call.Force.class, Scope.CLUSTER, new Limit(30, Duration.ZERO), Step.BEGINS, Risk.STOPS_TASKS),
+    FORCE(Operation.Force.class, Scope.CLUSTER, new Limit(30, Duration.ZERO), Step.BEGINS, Risk.STOPS_TASKS),
 
     // After a force.
     /** Drains the lost nodes, and a node whose Docker is about to restart. */
-    DRAIN(Call.Drain.class, Scope.ENGINE, new Limit(60, Duration.ofMillis(250)), Step.FINISHES, Risk.STOPS_TASKS),
+    DRAIN(Operation.Drain.class, Scope.ENGINE, new Limit(60, Duration.ofMillis(250)), Step.FINISHES, Risk.STOPS_TASKS),
     /** Sets the Swarm's snapshot interval to 1 and back. The snapshot saves an election after the restart. */
-    SNAPSHOT(Call.Snapshot.class, Scope.ENGINE, new Limit(60, Duration.ofMillis(250)), Step.FINISHES),
+    SNAPSHOT(Operation.Snapshot.class, Scope.ENGINE, new Limit(60, Duration.ofMillis(250)), Step.FINISHES),
     /** Restarts Docker on the host that has forced, and on a node that the force has cut off. */
     RESTART_ENGINE(
-            Call.RestartEngine.class,
+            Operation.RestartDocker.class,
             Scope.CLUSTER,
             new Limit(30, Duration.ofSeconds(2)),
             Step.FINISHES,
             Risk.STOPS_TASKS,
             Risk.COSTS_A_VOTE),
     /** Makes a drained node active again, once its old tasks have ended. */
-    ACTIVATE(Call.Activate.class, Scope.ENGINE, new Limit(60, Duration.ofMillis(250)), Step.FINISHES),
+    ACTIVATE(Operation.Activate.class, Scope.ENGINE, new Limit(60, Duration.ofMillis(250)), Step.FINISHES),
     /** Starts a container that the restart has left stopped. */
-    START_CONTAINER(Call.StartContainer.class, Scope.ENGINE, new Limit(20, Duration.ofSeconds(2)), Step.FINISHES),
+    START_CONTAINER(Operation.StartContainer.class, Scope.ENGINE, new Limit(20, Duration.ofSeconds(2)), Step.FINISHES),
     /** Stops a stopped container that the restart has started. */
-    STOP_CONTAINER(Call.StopContainer.class, Scope.ENGINE, new Limit(20, Duration.ofSeconds(2)), Step.FINISHES),
+    STOP_CONTAINER(Operation.StopContainer.class, Scope.ENGINE, new Limit(20, Duration.ofSeconds(2)), Step.FINISHES),
     /** Starts a service that healing has stopped, if Swarm does not. */
     START_SERVICE(
-            Call.StartService.class,
+            Operation.StartService.class,
             Scope.ENGINE,
             new Limit(6, Duration.ofSeconds(10)),
             Step.FINISHES,
@@ -49,35 +49,35 @@ public enum Action implements LabelledEnum {
 
     // The kernel.
     /** Resets stalled connections to a manager that is back. */
-    RECONNECT(Call.Reconnect.class, Scope.KERNEL, Limit.perHour(20), Step.BEGINS),
+    RECONNECT(Operation.Reconnect.class, Scope.KERNEL, Limit.perHour(20), Step.BEGINS),
     /** Deletes a VXLAN link that Docker has left behind. */
-    REMOVE_LINK(Call.RemoveLink.class, Scope.KERNEL, Limit.perHour(3), Step.BEGINS),
+    REMOVE_LINK(Operation.RemoveLink.class, Scope.KERNEL, Limit.perHour(3), Step.BEGINS),
 
     // This node.
     /** Takes a manager that has dropped out off the Swarm, to join again. */
-    LEAVE(Call.Leave.class, Scope.CLUSTER, Limit.perHour(3), Step.BEGINS, Risk.STOPS_TASKS, Risk.COSTS_A_VOTE),
+    LEAVE(Operation.Leave.class, Scope.CLUSTER, Limit.perHour(3), Step.BEGINS, Risk.STOPS_TASKS, Risk.COSTS_A_VOTE),
     /** Joins again. */
-    JOIN(Call.Join.class, Scope.ENGINE, Limit.perHour(12), Step.FINISHES),
+    JOIN(Operation.Join.class, Scope.ENGINE, Limit.perHour(12), Step.FINISHES),
     /** Ends a join that hangs. */
-    ABORT_JOIN(Call.AbortJoin.class, Scope.ENGINE, Limit.perHour(12), Step.FINISHES),
+    ABORT_JOIN(Operation.AbortJoin.class, Scope.ENGINE, Limit.perHour(12), Step.FINISHES),
     /** Gives the new node the labels of the old one. */
-    LABEL(Call.Label.class, Scope.ENGINE, new Limit(10, Duration.ofSeconds(2)), Step.FINISHES),
+    LABEL(Operation.Label.class, Scope.ENGINE, new Limit(10, Duration.ofSeconds(2)), Step.FINISHES),
     /** Connects a container to its overlay network again. */
-    ATTACH(Call.Attach.class, Scope.ENGINE, Limit.perHour(6), Step.FINISHES),
+    ATTACH(Operation.Attach.class, Scope.ENGINE, Limit.perHour(6), Step.FINISHES),
     /** Only notes that the node is back. */
-    END_REJOIN(Call.EndRejoin.class, Scope.ENGINE, Limit.perHour(6), Step.FINISHES),
+    END_REJOIN(Operation.EndRejoin.class, Scope.ENGINE, Limit.perHour(6), Step.FINISHES),
 
     // Other nodes.
     /** Makes a worker of a manager that is gone. */
-    DEMOTE(Call.Demote.class, Scope.CLUSTER, Limit.perHour(3), Step.BEGINS, Risk.CHANGES_MANAGERS),
+    DEMOTE(Operation.Demote.class, Scope.CLUSTER, Limit.perHour(3), Step.BEGINS, Risk.CHANGES_MANAGERS),
     /** Removes the old entry of a node that has joined again. */
-    REMOVE(Call.Remove.class, Scope.ENGINE, Limit.perHour(3), Step.BEGINS),
+    REMOVE(Operation.Remove.class, Scope.ENGINE, Limit.perHour(3), Step.BEGINS),
 
     // Data.
     /** Ties services to the hosts with their data. */
-    PIN(Call.Pin.class, Scope.ENGINE, new Limit(240, Duration.ofMillis(250)), Step.FINISHES),
+    PIN(Operation.Pin.class, Scope.ENGINE, new Limit(240, Duration.ofMillis(250)), Step.FINISHES),
     /** Removes these pins. It takes its turn, because another host may be relying on them. */
-    UNPIN(Call.Unpin.class, Scope.CLUSTER, Limit.perHour(20), Step.FINISHES),
+    UNPIN(Operation.Unpin.class, Scope.CLUSTER, Limit.perHour(20), Step.FINISHES),
     ;
 
     /** How far the effect of an action reaches, which determines the coordination that it needs. */
@@ -111,7 +111,7 @@ public enum Action implements LabelledEnum {
     }
 
     /**
-     * The rate limit of an action, which applies per host and per {@linkplain Call#subject subject}.
+     * The rate limit of an action, which applies per host and per {@linkplain Operation#subject subject}.
      *
      * @param perHour the maximum number of executions within an hour
      * @param backoff the delay after a failure, which doubles with each consecutive failure
@@ -123,9 +123,9 @@ public enum Action implements LabelledEnum {
     }
 
     private static final Map<Class<?>, Action> BY_OPERATION_TYPE =
-            Stream.of(values()).collect(Collectors.toMap(Action::callType, action -> action));
+            Stream.of(values()).collect(Collectors.toMap(Action::operationType, action -> action));
 
-    private final Class<? extends Call> callType;
+    private final Class<? extends Operation> operationType;
     private final Scope scope;
     private final Step step;
 
@@ -135,20 +135,20 @@ public enum Action implements LabelledEnum {
     @SuppressWarnings("ImmutableEnumChecker")
     private final List<Risk> risks;
 
-    Action(Class<? extends Call> callType, Scope scope, Limit limit, Step step, Risk... risks) {
-        this.callType = callType;
+    Action(Class<? extends Operation> callType, Scope scope, Limit limit, Step step, Risk... risks) {
+        this.operationType = callType;
         this.scope = scope;
         this.limit = limit;
         this.step = step;
         this.risks = List.of(risks);
     }
 
-    static Action of(Call operation) {
+    static Action of(Operation operation) {
         return Objects.requireNonNull(BY_OPERATION_TYPE.get(operation.getClass()));
     }
 
-    public Class<? extends Call> callType() {
-        return callType;
+    public Class<? extends Operation> operationType() {
+        return operationType;
     }
 
     public Scope scope() {

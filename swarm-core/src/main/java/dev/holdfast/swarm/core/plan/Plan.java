@@ -1,7 +1,7 @@
 package dev.holdfast.swarm.core.plan;
 
 import dev.holdfast.swarm.core.reason.Reason;
-import dev.holdfast.swarm.core.time.Moment;
+import dev.holdfast.swarm.core.time.Timestamp;
 import java.util.stream.Stream;
 
 /**
@@ -12,12 +12,12 @@ import java.util.stream.Stream;
 public sealed interface Plan {
 
     /** Returns the plan of a rule that finds nothing wrong. */
-    static Plan allWell() {
+    static Plan nothingToDo() {
         return new Nothing(Reason.AS_IT_SHOULD_BE, "");
     }
 
     /** Returns the refusal that stands in for a rule that threw an exception. */
-    static Plan failed(RuntimeException error) {
+    static Plan internalError(RuntimeException error) {
         return new Refuse(
                 Reason.INTERNAL_ERROR,
                 error + " at " + Stream.of(error.getStackTrace()).limit(3).toList());
@@ -35,7 +35,7 @@ public sealed interface Plan {
             case Wait _ -> "wait";
             case Refuse _ -> "refuse";
             case Act act -> act.action().label();
-            case Would would -> "would-" + would.act().kind();
+            case WouldAct would -> "would-" + would.act().kind();
         };
     }
 
@@ -49,12 +49,12 @@ public sealed interface Plan {
     }
 
     /** Returns the explanation, followed by the reason's label in brackets. */
-    default String withLabel() {
+    default String labelledExplanation() {
         return explanation() + " [" + reasonLabel() + "]";
     }
 
     /** Returns whether two plans are equal apart from their details. */
-    default boolean sameAs(Plan other) {
+    default boolean isSameDecision(Plan other) {
         return getClass() == other.getClass() && reason() == other.reason();
     }
 
@@ -66,30 +66,30 @@ public sealed interface Plan {
      *
      * @param until the earliest time at which another plan is possible
      */
-    record Wait(Reason reason, String detail, Moment until) implements Plan {}
+    record Wait(Reason reason, String detail, Timestamp until) implements Plan {}
 
     /** Something is wrong, but acting would be unsafe or is not allowed. */
     record Refuse(Reason reason, String detail) implements Plan {}
 
     /** An operation to execute. A rule returns it as a proposal; once the gate returns it, it may run. */
-    record Act(Call call, Reason reason, String detail) implements Plan {
+    record Act(Operation operation, Reason reason, String detail) implements Plan {
 
         public Action action() {
-            return call.action();
+            return operation.action();
         }
 
         public String subject() {
-            return call.subject();
+            return operation.subject();
         }
 
         @Override
-        public boolean sameAs(Plan other) {
-            return other instanceof Act act && act.reason == reason && act.call.sameAs(call);
+        public boolean isSameDecision(Plan other) {
+            return other instanceof Act act && act.reason == reason && act.operation.hasSameTarget(operation);
         }
     }
 
     /** The action that would run now if the policy were not {@code observe}. */
-    record Would(Act act) implements Plan {
+    record WouldAct(Act act) implements Plan {
 
         @Override
         public Reason reason() {
@@ -102,8 +102,8 @@ public sealed interface Plan {
         }
 
         @Override
-        public boolean sameAs(Plan other) {
-            return other instanceof Would would && would.act.sameAs(act);
+        public boolean isSameDecision(Plan other) {
+            return other instanceof WouldAct would && would.act.isSameDecision(act);
         }
     }
 }

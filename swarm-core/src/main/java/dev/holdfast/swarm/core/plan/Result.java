@@ -2,7 +2,7 @@ package dev.holdfast.swarm.core.plan;
 
 import dev.holdfast.swarm.core.reason.LabelledEnum;
 
-/** The outcome of an attempt to execute an {@link Call}, as recorded in the journal. */
+/** The outcome of an attempt to execute an {@link Operation}, as recorded in the journal. */
 public enum Result implements LabelledEnum {
     /** The operation has been recorded and has not ended yet. */
     RUNNING,

@@ -1,8 +1,8 @@
 package dev.holdfast.swarm.core.rules;
 
 import dev.holdfast.swarm.core.plan.Plan;
-import dev.holdfast.swarm.core.world.Need;
-import dev.holdfast.swarm.core.world.Question;
+import dev.holdfast.swarm.core.world.PollRequest;
+import dev.holdfast.swarm.core.world.Query;
 import dev.holdfast.swarm.core.world.World;
 import java.time.Duration;
 import java.util.List;
@@ -26,7 +26,7 @@ public interface Rule {
      * Returns the queries whose results this rule needs now, besides Docker's Swarm state. All of them are repeated
      * right before the rule's action runs.
      */
-    default List<Need> needs(World world) {
+    default List<PollRequest> pollRequests(World world) {
         return List.of();
     }
 
@@ -34,7 +34,7 @@ public interface Rule {
      * Returns how long the rule must have proposed the action without interruption before it runs. The delay gives
      * transient faults time to end.
      */
-    default Duration grace(Plan.Act action, World world) {
+    default Duration gracePeriod(Plan.Act action, World world) {
         return Duration.ZERO;
     }
 
@@ -43,7 +43,7 @@ public interface Rule {
      * query's result is their objection, if any. The other hosts may act on the query, so it is sent only after all
      * other checks of the gate have passed.
      */
-    default Optional<Question<Optional<Plan>>> consent(Plan.Act action, World world) {
+    default Optional<Query<Optional<Plan>>> consentQuery(Plan.Act action, World world) {
         return Optional.empty();
     }
 
@@ -53,10 +53,10 @@ public interface Rule {
      */
     static Plan firstWithinLimit(List<Plan.Act> actions, World world) {
         if (actions.isEmpty()) {
-            return Plan.allWell();
+            return Plan.nothingToDo();
         }
         return actions.stream()
-                .filter(action -> !world.isOverLimit(action.call()))
+                .filter(action -> !world.isRateLimited(action.operation()))
                 .findFirst()
                 .orElse(actions.getFirst());
     }

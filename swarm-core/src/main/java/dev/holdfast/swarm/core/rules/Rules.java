@@ -1,10 +1,10 @@
 package dev.holdfast.swarm.core.rules;
 
-import dev.holdfast.swarm.core.force.Conditions;
+import dev.holdfast.swarm.core.force.ForceConditions;
 import dev.holdfast.swarm.core.plan.Plan;
 import dev.holdfast.swarm.core.reason.LabelledEnum;
-import dev.holdfast.swarm.core.world.Need;
-import dev.holdfast.swarm.core.world.Question;
+import dev.holdfast.swarm.core.world.PollRequest;
+import dev.holdfast.swarm.core.world.Query;
 import dev.holdfast.swarm.core.world.World;
 import java.time.Duration;
 import java.util.List;
@@ -16,28 +16,28 @@ import java.util.Optional;
  */
 public enum Rules implements LabelledEnum, Rule {
     // Pinning services to the hosts with their data comes first, because Swarm moves tasks within seconds of a force.
-    PIN(new Pin()),
+    PIN(new PinRule()),
 
     // A force (docker swarm init --force-new-cluster) restores a lost quorum.
-    FORCE(new ForceNewCluster(Conditions.ALL)),
+    FORCE(new ForceNewClusterRule(ForceConditions.ALL)),
 
     // These rules repair the side effects of a force.
-    RECOVER(new Recover()),
-    RESTORE_CONTAINERS(new RestoreContainers()),
-    ACTIVATE(new Activate()),
-    START_SERVICE(new StartService()),
-    REJOIN_GOSSIP(new RejoinGossip()),
+    RECOVER(new RecoverRule()),
+    RESTORE_CONTAINERS(new RestoreContainersRule()),
+    ACTIVATE(new ActivateNodeRule()),
+    START_SERVICE(new StartServiceRule()),
+    REJOIN_GOSSIP(new RejoinGossipRule()),
 
     // These rules repair the kernel's network state.
-    RECONNECT(new Reconnect()),
-    REMOVE_LINK(new RemoveLink()),
+    RECONNECT(new ReconnectRule()),
+    REMOVE_LINK(new RemoveLinkRule()),
 
     // These rules bring back managers that have dropped out of the Swarm.
-    REJOIN(new Rejoin()),
-    OLD_ENTRIES(new OldEntries()),
+    REJOIN(new RejoinRule()),
+    OLD_ENTRIES(new RemoveOldNodeRule()),
 
     // Unpinning comes last, because any other action may need the pins.
-    UNPIN(new Unpin());
+    UNPIN(new UnpinRule());
 
     @SuppressWarnings("ImmutableEnumChecker")
     private final Rule rule;
@@ -52,17 +52,17 @@ public enum Rules implements LabelledEnum, Rule {
     }
 
     @Override
-    public List<Need> needs(World world) {
-        return rule.needs(world);
+    public List<PollRequest> pollRequests(World world) {
+        return rule.pollRequests(world);
     }
 
     @Override
-    public Duration grace(Plan.Act action, World world) {
-        return rule.grace(action, world);
+    public Duration gracePeriod(Plan.Act action, World world) {
+        return rule.gracePeriod(action, world);
     }
 
     @Override
-    public Optional<Question<Optional<Plan>>> consent(Plan.Act action, World world) {
-        return rule.consent(action, world);
+    public Optional<Query<Optional<Plan>>> consentQuery(Plan.Act action, World world) {
+        return rule.consentQuery(action, world);
     }
 }

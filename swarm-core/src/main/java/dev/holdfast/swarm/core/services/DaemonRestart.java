@@ -1,13 +1,13 @@
 package dev.holdfast.swarm.core.services;
 
 import dev.holdfast.swarm.core.cluster.ClusterFacts;
-import dev.holdfast.swarm.core.cluster.Daemon;
+import dev.holdfast.swarm.core.cluster.DaemonInfo;
 import dev.holdfast.swarm.core.cluster.StandaloneContainer;
-import dev.holdfast.swarm.core.plan.Call;
+import dev.holdfast.swarm.core.plan.Operation;
 import dev.holdfast.swarm.core.plan.Plan;
 import dev.holdfast.swarm.core.reason.Reason;
-import dev.holdfast.swarm.core.world.Need;
-import dev.holdfast.swarm.core.world.Question;
+import dev.holdfast.swarm.core.world.PollRequest;
+import dev.holdfast.swarm.core.world.Query;
 import dev.holdfast.swarm.core.world.World;
 import java.time.Duration;
 import java.util.List;
@@ -21,27 +21,27 @@ public final class DaemonRestart {
     private DaemonRestart() {}
 
     /** Returns the queries whose results {@link #plan} needs. */
-    public static List<Need> needs(Duration interval) {
+    public static List<PollRequest> pollRequests(Duration interval) {
         return List.of(
-                new Need(new Question.DaemonStatus(), interval),
-                new Need(new Question.Containers(), interval),
-                new Need(new Question.Standalone(), interval));
+                new PollRequest(new Query.InspectDaemon(), interval),
+                new PollRequest(new Query.ListTaskContainers(), interval),
+                new PollRequest(new Query.ListStandaloneContainers(), interval));
     }
 
     /** Returns a refusal if the daemon cannot be restarted or would not work afterwards. */
-    static Optional<Plan> obstacle(World world) {
+    static Optional<Plan> findBlocker(World world) {
         return describeBlocker(world).map(text -> new Plan.Refuse(Reason.CANNOT_RESTART, text));
     }
 
     private static Optional<String> describeBlocker(World world) {
-        if (world.settings().heal().restartEngine().isEmpty()) {
+        if (world.settings().heal().restartCommand().isEmpty()) {
             return Optional.of("swarm.heal.restart-engine names no command");
         }
         ClusterFacts cluster = world.cluster();
         if (cluster != null && cluster.autolock()) {
             return Optional.of("it would start locked");
         }
-        return world.value(new Question.DaemonStatus()).map(Daemon::startError);
+        return world.successfulResult(new Query.InspectDaemon()).map(DaemonInfo::startError);
     }
 
     /**
@@ -50,14 +50,16 @@ public final class DaemonRestart {
      */
     public static Plan plan(World world, Reason reason) {
         List<StandaloneContainer> containers =
-                world.value(new Question.Standalone()).orElse(null);
-        if (containers == null || world.value(new Question.DaemonStatus()).isEmpty()) {
+                world.successfulResult(new Query.ListStandaloneContainers()).orElse(null);
+        if (containers == null
+                || world.successfulResult(new Query.InspectDaemon()).isEmpty()) {
             return new Plan.Wait(Reason.STALE_EVIDENCE, "", world.now());
         }
         List<StandaloneContainer> affected = containers.stream()
                 .filter(container -> container.running() || container.startsWithDaemon())
                 .toList();
-        return obstacle(world)
-                .orElseGet(() -> new Plan.Act(new Call.RestartEngine(StoppedTasks.here(world), affected), reason, ""));
+        return findBlocker(world)
+                .orElseGet(() -> new Plan.Act(
+                        new Operation.RestartDocker(StoppedTasks.localTaskIds(world), affected), reason, ""));
     }
 }

@@ -8,7 +8,7 @@ import dev.holdfast.swarm.core.cluster.SwarmNode;
 import dev.holdfast.swarm.core.cluster.SwarmService;
 import dev.holdfast.swarm.core.cluster.SwarmSnapshot;
 import dev.holdfast.swarm.core.cluster.Workload;
-import dev.holdfast.swarm.core.world.Question;
+import dev.holdfast.swarm.core.world.Query;
 import dev.holdfast.swarm.core.world.World;
 import java.util.ArrayList;
 import java.util.HashSet;
@@ -27,20 +27,22 @@ public final class NetworkCheck {
     private NetworkCheck() {}
 
     /** Returns the results of all checks whose data has been polled. The results for this node come first. */
-    public static List<CheckResult> of(World world, SwarmSnapshot snapshot) {
+    public static List<CheckResult> checkAll(World world, SwarmSnapshot snapshot) {
         List<CheckResult> checks = new ArrayList<>();
-        world.answer(new Question.Listens()).ifPresent(open -> checks.add(ownPort(snapshot, open)));
-        Optional<Set<String>> reachableNodeIds = world.answer(new Question.LivingNodes());
-        Overlay overlay = world.value(new Question.Networks()).orElse(null);
-        Workload workload = world.value(new Question.Services()).orElse(null);
+        world.result(new Query.CheckGossipPort()).ifPresent(open -> checks.add(checkOwnGossipPort(snapshot, open)));
+        Optional<Set<String>> reachableNodeIds = world.result(new Query.FindReachableNodes());
+        Overlay overlay = world.successfulResult(new Query.InspectOverlay()).orElse(null);
+        Workload workload = world.successfulResult(new Query.ListServices()).orElse(null);
         if (overlay != null && workload != null) {
             checkLoadBalancers(
-                            snapshot, workload, world.memory().announcements().staleIn(overlay))
+                            snapshot,
+                            workload,
+                            world.persistentState().loadBalancerGossip().findStale(overlay))
                     .ifPresent(checks::add);
             if (usesOverlay(workload)) {
-                checks.addAll(gossip(snapshot, overlay, reachableNodeIds.orElse(Set.of())));
+                checks.addAll(checkGossipPeers(snapshot, overlay, reachableNodeIds.orElse(Set.of())));
             }
-        } else if (overlay == null && world.answer(new Question.Networks()).isPresent()) {
+        } else if (overlay == null && world.result(new Query.InspectOverlay()).isPresent()) {
             checks.add(CheckResult.notChecked(
                     Kind.OVERLAY, "load balancers, because the engine does not list its networks"));
         }
@@ -48,7 +50,7 @@ public final class NetworkCheck {
         return checks;
     }
 
-    static CheckResult ownPort(SwarmSnapshot snapshot, boolean open) {
+    static CheckResult checkOwnGossipPort(SwarmSnapshot snapshot, boolean open) {
         if (!open) {
             String text = "the overlay network of this node is dead: nothing listens on port 7946;"
                     + " while the Swarm has a leader, systemctl restart docker ends that";
@@ -100,7 +102,7 @@ public final class NetworkCheck {
     private static Optional<CheckResult> checkLoadBalancers(
             SwarmSnapshot snapshot, Workload workload, List<LoadBalancer> stale) {
         List<LoadBalancer> failing = stale.stream()
-                .filter(balancer -> TaskCheck.running(snapshot, workload).stream()
+                .filter(balancer -> TaskCheck.runningTasks(snapshot, workload).stream()
                         .anyMatch(task -> !task.nodeId().equals(snapshot.nodeId())
                                 && balancer.serviceIds().contains(task.serviceId())))
                 .toList();
@@ -108,7 +110,7 @@ public final class NetworkCheck {
             return Optional.empty();
         }
         String text = "since a force, connections through this node to tasks on other nodes hang ("
-                + LoadBalancer.networks(failing)
+                + LoadBalancer.describeNetworks(failing)
                 + "); a restart of Docker on this node ends that: systemctl restart docker";
         return Optional.of(CheckResult.ofNode(Kind.OVERLAY, snapshot.nodeId(), false, text));
     }
@@ -120,7 +122,7 @@ public final class NetworkCheck {
      *
      * @param reachableNodeIds the ids of the nodes whose gossip port accepts connections
      */
-    static List<CheckResult> gossip(SwarmSnapshot snapshot, Overlay overlay, Set<String> reachableNodeIds) {
+    static List<CheckResult> checkGossipPeers(SwarmSnapshot snapshot, Overlay overlay, Set<String> reachableNodeIds) {
         if (overlay.lacksGossip()) {
             String text =
                     "this engine has no gossip, so it finds no name and no other node; systemctl restart docker on this node ends that";

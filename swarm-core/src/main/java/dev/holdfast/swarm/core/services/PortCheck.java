@@ -16,16 +16,16 @@ import java.util.Optional;
  * sensor makes the connection and converts its {@link Outcome} with {@link #result}.
  *
  * @param service the name of the service
- * @param tasks the number of the service's running tasks on all nodes
+ * @param runningTasks the number of the service's running tasks on all nodes
  */
-public record PortCheck(String service, SwarmService.PublishedPort port, SwarmNode node, int tasks) {
+public record PortCheck(String service, SwarmService.PublishedPort port, SwarmNode node, int runningTasks) {
 
     /** What a client experiences when it connects to the port. */
     public enum Outcome {
         ACCEPTS("accepts connections"),
-        SILENT("does not answer"),
+        UNREACHABLE("does not answer"),
         LOSSY("answers only some connections"),
-        ENDS_HERE("does not lead to the service, because Docker's firewall rule is gone; restart Docker there");
+        NOT_FORWARDED("does not lead to the service, because Docker's firewall rule is gone; restart Docker there");
 
         private final String text;
 
@@ -38,8 +38,8 @@ public record PortCheck(String service, SwarmService.PublishedPort port, SwarmNo
      * Lists the tests for all running services: an ingress port on every ready node, and a host-mode port on the
      * nodes that run a task.
      */
-    public static List<PortCheck> of(SwarmSnapshot snapshot, Workload workload) {
-        var tasksOf = SwarmTask.byService(TaskCheck.running(snapshot, workload));
+    public static List<PortCheck> listAll(SwarmSnapshot snapshot, Workload workload) {
+        var tasksOf = SwarmTask.byService(TaskCheck.runningTasks(snapshot, workload));
         List<PortCheck> checks = new ArrayList<>();
         for (SwarmService service : workload.services()) {
             List<String> taskNodeIds =
@@ -57,7 +57,7 @@ public record PortCheck(String service, SwarmService.PublishedPort port, SwarmNo
     }
 
     /** Returns a "not checked" result if the port cannot be tested, or empty if it can. */
-    public Optional<CheckResult> obstacle() {
+    public Optional<CheckResult> resultIfSkipped() {
         if (!port.protocol().equals("tcp")) {
             return Optional.of(CheckResult.notChecked(
                     Kind.PORT,

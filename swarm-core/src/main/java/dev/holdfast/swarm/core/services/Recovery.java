@@ -4,14 +4,14 @@ import dev.holdfast.swarm.core.cluster.SwarmNode;
 import dev.holdfast.swarm.core.cluster.SwarmSnapshot;
 import dev.holdfast.swarm.core.peer.AgentReport;
 import dev.holdfast.swarm.core.plan.Action;
-import dev.holdfast.swarm.core.plan.Call;
+import dev.holdfast.swarm.core.plan.Operation;
 import dev.holdfast.swarm.core.plan.Plan;
 import dev.holdfast.swarm.core.plan.Result;
 import dev.holdfast.swarm.core.reason.Reason;
-import dev.holdfast.swarm.core.time.Moment;
-import dev.holdfast.swarm.core.world.History;
-import dev.holdfast.swarm.core.world.Hosts;
-import dev.holdfast.swarm.core.world.Question;
+import dev.holdfast.swarm.core.time.Timestamp;
+import dev.holdfast.swarm.core.world.ActionHistory;
+import dev.holdfast.swarm.core.world.KnownPeers;
+import dev.holdfast.swarm.core.world.Query;
 import dev.holdfast.swarm.core.world.World;
 import java.time.Duration;
 import java.util.Collections;
@@ -31,11 +31,11 @@ import java.util.Set;
  * task starts only to be stopped again, and the restarted leader replaces the lost tasks at once instead of
  * waiting 30 s for their nodes.
  *
- * @param entry the journal entry of the force
+ * @param forceEntry the journal entry of the force
  * @param force the operation of that entry
  * @param steps the journal entries since the force
  */
-public record Recovery(World world, History.Entry entry, Call.Force force, History steps) {
+public record Recovery(World world, ActionHistory.Entry forceEntry, Operation.Force force, ActionHistory steps) {
     /** Time after which unfinished steps are left to the operator. */
     public static final Duration MAX_DURATION = Duration.ofHours(1);
     /** A node that goes down within this time after the force counts as lost, and is drained too. */
@@ -66,16 +66,19 @@ public record Recovery(World world, History.Entry entry, Call.Force force, Histo
      */
     public static Optional<Recovery> of(World world) {
         return world.history()
-                .last(Action.FORCE)
-                .filter(entry -> entry.ended().isWithin(MAX_DURATION, world.now()))
+                .lastExecuted(Action.FORCE)
+                .filter(entry -> entry.endedAt().isWithin(MAX_DURATION, world.now()))
                 .map(entry -> new Recovery(
-                        world, entry, (Call.Force) entry.call(), world.history().after(entry)))
+                        world,
+                        entry,
+                        (Operation.Force) entry.operation(),
+                        world.history().after(entry)))
                 .filter(recovery -> recovery.hadEffect()
-                        && recovery.steps.last(Action.LEAVE).isEmpty());
+                        && recovery.steps.lastExecuted(Action.LEAVE).isEmpty());
     }
 
     /** Returns whether a recovery is making progress, so that a further step may stop or start this host's tasks. */
-    public static boolean isUnderWay(World world) {
+    public static boolean isInProgress(World world) {
         return of(world)
                 .filter(recovery ->
                         recovery.lastProgress().isWithin(STALL_TIMEOUT, world.now()) && recovery.phase() != Phase.DONE)
@@ -86,22 +89,22 @@ public record Recovery(World world, History.Entry entry, Call.Force force, Histo
      * Returns whether this host should keep its VIPs although Docker is unhealthy: the outage is caused by its own
      * force or recovery, and no other agent has a leader.
      */
-    public static boolean keepsAddress(World world) {
+    public static boolean shouldKeepVip(World world) {
         boolean forcing = world.history()
                 .running()
                 .filter(running -> running.action() == Action.FORCE)
                 .isPresent();
         return !world.hasLeader()
-                && (forcing || isUnderWay(world))
-                && world.agents(Hosts.PRESENT).stream().noneMatch(AgentReport::seesLeader);
+                && (forcing || isInProgress(world))
+                && world.clusterReports(KnownPeers.PRESENCE_TIMEOUT).stream().noneMatch(AgentReport::seesLeader);
     }
 
     /** Returns whether the force changed the node. Docker can report an error for a force that has worked. */
     private boolean hadEffect() {
-        return entry.result() == Result.SUCCESS
-                || world.engine().leadsAlone()
+        return forceEntry.result() == Result.SUCCESS
+                || world.docker().isSoleManager()
                 || isStuck()
-                || steps.last(Action.DRAIN).isPresent()
+                || steps.lastExecuted(Action.DRAIN).isPresent()
                 || succeededDuringCrash();
     }
 
@@ -110,18 +113,18 @@ public record Recovery(World world, History.Entry entry, Call.Force force, Histo
      * now, so the signs are that this node is the leader and that its earlier tasks are gone.
      */
     private boolean succeededDuringCrash() {
-        return entry.result() == Result.UNKNOWN
-                && world.engine()
-                        .withLeader()
+        return forceEntry.result() == Result.UNKNOWN
+                && world.docker()
+                        .snapshotWithLeader()
                         .filter(SwarmSnapshot::selfIsLeader)
                         .isPresent()
-                && world.value(new Question.Containers()).isPresent()
-                && Collections.disjoint(force.tasks(), StoppedTasks.here(world));
+                && world.successfulResult(new Query.ListTaskContainers()).isPresent()
+                && Collections.disjoint(force.tasks(), StoppedTasks.localTaskIds(world));
     }
 
     /** Returns whether the force stopped the Swarm node without starting a new one, which only a restart repairs. */
     public boolean isStuck() {
-        SwarmSnapshot snapshot = world.engine().snapshot();
+        SwarmSnapshot snapshot = world.docker().snapshot();
         return snapshot != null && snapshot.isStuck();
     }
 
@@ -150,7 +153,7 @@ public record Recovery(World world, History.Entry entry, Call.Force force, Histo
     public List<SwarmNode> nodesToDrain() {
         return world.nodes().stream()
                 .filter(node -> node.isActive() && !node.isDrainedByHoldfast())
-                .filter(node -> isSelf(node) ? willRestart() && world.engine().leadsAlone() : isLost(node))
+                .filter(node -> isSelf(node) ? willRestart() && world.docker().isSoleManager() : isLost(node))
                 .filter(node -> !wasDrained(node))
                 .sorted(Comparator.comparing(node -> !isSelf(node)))
                 .toList();
@@ -164,7 +167,7 @@ public record Recovery(World world, History.Entry entry, Call.Force force, Histo
         if (force.lostNodes().contains(node.id())) {
             return !node.isReady();
         }
-        return node.state().equals("down") && entry.ended().isWithin(NODE_LOSS_WINDOW, world.now());
+        return node.state().equals("down") && forceEntry.endedAt().isWithin(NODE_LOSS_WINDOW, world.now());
     }
 
     /**
@@ -174,8 +177,8 @@ public record Recovery(World world, History.Entry entry, Call.Force force, Histo
     private boolean wasDrained(SwarmNode node) {
         return steps.entries().stream()
                 .filter(step -> step.result() == Result.SUCCESS)
-                .anyMatch(step -> step.call().equals(new Call.Activate(node.id()))
-                        || (step.call() instanceof Call.Drain drain
+                .anyMatch(step -> step.operation().equals(new Operation.Activate(node.id()))
+                        || (step.operation() instanceof Operation.Drain drain
                                 && drain.nodeIds().contains(node.id())));
     }
 
@@ -184,9 +187,9 @@ public record Recovery(World world, History.Entry entry, Call.Force force, Histo
      * interrupted attempt is repeated to restore the interval, even if no restart follows.
      */
     private boolean needsSnapshot() {
-        List<History.Entry> attempts = steps.of(Action.SNAPSHOT);
+        List<ActionHistory.Entry> attempts = steps.executed(Action.SNAPSHOT);
         if (attempts.isEmpty()) {
-            return world.engine().leadsAlone() && willRestart();
+            return world.docker().isSoleManager() && willRestart();
         }
         return world.hasLeader()
                 && attempts.getLast().result() != Result.SUCCESS
@@ -199,14 +202,14 @@ public record Recovery(World world, History.Entry entry, Call.Force force, Histo
     private boolean awaitsRestart() {
         return !force.daemonRunId().isEmpty()
                 && !hasDaemonRestarted()
-                && steps.last(Action.RESTART_ENGINE)
+                && steps.lastExecuted(Action.RESTART_ENGINE)
                         .filter(restart -> restart.result() != Result.FAILURE
-                                && restart.ended().isWithin(DAEMON_STOP_TIMEOUT, world.now()))
+                                && restart.endedAt().isWithin(DAEMON_STOP_TIMEOUT, world.now()))
                         .isPresent();
     }
 
     private boolean willRestart() {
-        return needsRestart() && restartObstacle().isEmpty();
+        return needsRestart() && findRestartBlocker().isEmpty();
     }
 
     /**
@@ -215,7 +218,7 @@ public record Recovery(World world, History.Entry entry, Call.Force force, Histo
      */
     public boolean needsRestart() {
         return !hasDaemonRestarted()
-                && steps.of(Action.RESTART_ENGINE).stream()
+                && steps.executed(Action.RESTART_ENGINE).stream()
                         .noneMatch(restart -> restart.result() == Result.SUCCESS
                                 || (restart.result() == Result.UNKNOWN
                                         && force.daemonRunId().isEmpty()));
@@ -223,29 +226,29 @@ public record Recovery(World world, History.Entry entry, Call.Force force, Histo
 
     private boolean hasDaemonRestarted() {
         return !force.daemonRunId().isEmpty()
-                && world.value(new Question.DaemonStatus())
+                && world.successfulResult(new Query.InspectDaemon())
                         .filter(daemon -> !daemon.runId().equals(force.daemonRunId()))
                         .isPresent();
     }
 
     /** Returns a refusal if the restart is impossible or has failed too often, and so is left to the operator. */
-    public Optional<Plan> restartObstacle() {
-        List<History.Entry> failed = steps.of(Action.RESTART_ENGINE).stream()
+    public Optional<Plan> findRestartBlocker() {
+        List<ActionHistory.Entry> failed = steps.executed(Action.RESTART_ENGINE).stream()
                 .filter(attempt -> attempt.result() == Result.FAILURE)
                 .toList();
         if (failed.size() >= MAX_ATTEMPTS) {
             return Optional.of(
-                    new Plan.Refuse(Reason.CANNOT_RESTART, failed.getLast().answer()));
+                    new Plan.Refuse(Reason.CANNOT_RESTART, failed.getLast().message()));
         }
-        return DaemonRestart.obstacle(world);
+        return DaemonRestart.findBlocker(world);
     }
 
     /** Returns when the latest step ended, or when the force ended if there is no step yet. */
-    public Moment lastProgress() {
+    public Timestamp lastProgress() {
         return steps.entries().reversed().stream()
-                .filter(step -> step.wasMade() && STEP_ACTIONS.contains(step.action()))
+                .filter(step -> step.wasExecuted() && STEP_ACTIONS.contains(step.action()))
                 .findFirst()
-                .orElse(entry)
-                .ended();
+                .orElse(forceEntry)
+                .endedAt();
     }
 }

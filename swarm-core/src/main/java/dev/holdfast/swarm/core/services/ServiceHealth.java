@@ -10,9 +10,9 @@ import dev.holdfast.swarm.core.cluster.SwarmSnapshot;
 import dev.holdfast.swarm.core.cluster.SwarmState;
 import dev.holdfast.swarm.core.cluster.TaskContainer;
 import dev.holdfast.swarm.core.cluster.Workload;
-import dev.holdfast.swarm.core.time.Moment;
-import dev.holdfast.swarm.core.world.Calm;
-import dev.holdfast.swarm.core.world.Question;
+import dev.holdfast.swarm.core.time.Timestamp;
+import dev.holdfast.swarm.core.world.Query;
+import dev.holdfast.swarm.core.world.StableSince;
 import dev.holdfast.swarm.core.world.World;
 import java.time.Duration;
 import java.time.Instant;
@@ -51,22 +51,23 @@ public record ServiceHealth(
      * services, so it has a result only if its own overlay network is dead.
      */
     public static Optional<ServiceHealth> of(World world) {
-        SwarmSnapshot snapshot = world.engine().snapshot();
+        SwarmSnapshot snapshot = world.docker().snapshot();
         if (snapshot != null && snapshot.state() == SwarmState.WORKER) {
-            return world.answers()
-                    .to(new Question.Listens())
-                    .filter(open -> !open.value() && open.heldFor(GOSSIP_PORT_TIMEOUT))
-                    .map(_ -> withSingleFault(NetworkCheck.ownPort(snapshot, false)));
+            return world.queryResults()
+                    .get(new Query.CheckGossipPort())
+                    .filter(open -> !open.value() && open.wasUnchangedFor(GOSSIP_PORT_TIMEOUT))
+                    .map(_ -> withSingleFault(NetworkCheck.checkOwnGossipPort(snapshot, false)));
         }
         if (snapshot == null || snapshot.state() != SwarmState.HAS_LEADER) {
             return Optional.empty();
         }
-        Workload workload = world.value(new Question.Services()).orElse(null);
+        Workload workload = world.successfulResult(new Query.ListServices()).orElse(null);
         if (workload == null) {
-            Calm stableSince = world.timers().calm();
+            StableSince stableSince = world.transientState().stableSince();
             String text = "the engine does not list the services or their tasks, so nothing is checked";
-            Moment unlistedSince =
-                    Moment.later(stableSince.specs().seen(), stableSince.nodes().since());
+            Timestamp unlistedSince = Timestamp.later(
+                    stableSince.replicaCounts().receivedAt(),
+                    stableSince.readyNodes().unchangedSince());
             if (unlistedSince.isWithin(SERVICE_LIST_TIMEOUT, world.now())) {
                 return Optional.empty();
             }
@@ -76,14 +77,14 @@ public record ServiceHealth(
         int serviceCount = (int)
                 workload.services().stream().filter(SwarmService::wantsTasks).count();
         List<CheckResult> faults =
-                checks.stream().filter(check -> !check.good()).toList();
+                checks.stream().filter(check -> !check.isOk()).toList();
         List<String> notChecked = checks.stream()
                 .filter(check -> check.state() == State.NOT_CHECKED)
                 .map(CheckResult::text)
                 .distinct()
                 .toList();
         return Optional.of(new ServiceHealth(
-                serviceCount, faults, notChecked, lastRound(world).orElse(null)));
+                serviceCount, faults, notChecked, lastCheckTime(world).orElse(null)));
     }
 
     private static ServiceHealth withSingleFault(CheckResult fault) {
@@ -94,39 +95,40 @@ public record ServiceHealth(
      * Returns when the ports and networks were last checked, or empty if a result is missing. This is the start of
      * the oldest query, so the time advances only when all results are new.
      */
-    public static Optional<Instant> lastRound(World world) {
+    public static Optional<Instant> lastCheckTime(World world) {
         List<Instant> startTimes = new ArrayList<>();
-        for (Question<?> query : CheckSchedule.QUESTIONS) {
-            world.answers()
-                    .to(query)
-                    .ifPresent(result -> startTimes.add(result.asked().wall()));
+        for (Query<?> query : ServiceCheckSchedule.QUERIES) {
+            world.queryResults()
+                    .get(query)
+                    .ifPresent(result -> startTimes.add(result.requestedAt().wall()));
         }
-        return startTimes.size() < CheckSchedule.QUESTIONS.size()
+        return startTimes.size() < ServiceCheckSchedule.QUERIES.size()
                 ? Optional.empty()
                 : Optional.of(Collections.min(startTimes));
     }
 
     /** Returns the results of all checks, including those that pass. */
     private static List<CheckResult> collectResults(World world, SwarmSnapshot snapshot, Workload workload) {
-        List<CheckResult> checks = new ArrayList<>(TaskCheck.of(world, snapshot, workload));
+        List<CheckResult> checks = new ArrayList<>(TaskCheck.checkAll(world, snapshot, workload));
         snapshot.nodes().stream()
                 .filter(node -> !node.isReady())
                 .map(node -> unreadyNodeResult(node, node.id().equals(snapshot.nodeId())))
                 .forEach(checks::add);
-        checks.addAll(NetworkCheck.of(world, snapshot));
+        checks.addAll(NetworkCheck.checkAll(world, snapshot));
         Set<String> activeServices = workload.services().stream()
                 .filter(SwarmService::wantsTasks)
                 .map(SwarmService::name)
                 .collect(Collectors.toSet());
         // Ignore the failed ports of services that were removed or scaled to zero after the ports were checked.
-        world.value(new Question.Clients()).orElse(List.of()).stream()
-                .filter(check -> check.kind() != Kind.PORT || check.good() || activeServices.contains(check.service()))
+        world.successfulResult(new Query.CheckServicesAsClient()).orElse(List.of()).stream()
+                .filter(check -> check.kind() != Kind.PORT || check.isOk() || activeServices.contains(check.service()))
                 .forEach(checks::add);
-        if (lastRound(world).isEmpty() || world.value(new Question.Clients()).isEmpty()) {
+        if (lastCheckTime(world).isEmpty()
+                || world.successfulResult(new Query.CheckServicesAsClient()).isEmpty()) {
             String text = "not checked yet: ports and networks, since the last change";
             checks.add(new CheckResult(Kind.PORT, "", "", State.NOT_CHECKED, text));
         }
-        if (!workload.withEndedTasks()) {
+        if (!workload.includesEndedTasks()) {
             checks.add(
                     CheckResult.notChecked(
                             Kind.TASKS,
@@ -137,7 +139,7 @@ public record ServiceHealth(
         for (TaskContainer task : world.containers()) {
             if (task.paused()) {
                 String text = "a task of %s is paused; docker unpause %.12s resumes it"
-                        .formatted(task.service(), task.container());
+                        .formatted(task.service(), task.containerId());
                 checks.add(CheckResult.ofService(Kind.CONTAINER, task.service(), false, text));
             }
         }
@@ -164,21 +166,21 @@ public record ServiceHealth(
     }
 
     /** Describes each service that lacks running tasks, for example {@code web 1/2}. */
-    public List<String> missing() {
+    public List<String> describeMissingTasks() {
         return faults.stream()
-                .filter(CheckResult::countsTasks)
+                .filter(CheckResult::concernsTaskCount)
                 .map(CheckResult::text)
                 .toList();
     }
 
     /** Returns whether this node's part of the overlay networks is alive. */
-    public boolean networkUp() {
+    public boolean isNetworkUp() {
         return faults.stream().noneMatch(fault -> fault.kind() == Kind.NETWORK);
     }
 
     /** Counts the faults that keep clients from reaching running tasks, such as dead ports or networks. */
-    public long unreached() {
-        return faults.stream().filter(CheckResult::concernsReach).count();
+    public long countReachabilityFaults() {
+        return faults.stream().filter(CheckResult::concernsConnectivity).count();
     }
 
     /** Returns a one-line summary for the operator. */

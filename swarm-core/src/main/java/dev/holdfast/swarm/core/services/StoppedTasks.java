@@ -3,7 +3,7 @@ package dev.holdfast.swarm.core.services;
 import dev.holdfast.swarm.core.cluster.SwarmService;
 import dev.holdfast.swarm.core.cluster.SwarmTask;
 import dev.holdfast.swarm.core.cluster.TaskContainer;
-import dev.holdfast.swarm.core.world.History;
+import dev.holdfast.swarm.core.world.ActionHistory;
 import dev.holdfast.swarm.core.world.World;
 import java.time.Duration;
 import java.util.Comparator;
@@ -24,23 +24,23 @@ import java.util.stream.Collectors;
 public final class StoppedTasks {
 
     /** How long after the start of an action the end of a task is attributed to that action. */
-    public static final Duration ENDS_WITHIN = Duration.ofMinutes(3);
+    public static final Duration STOP_WINDOW = Duration.ofMinutes(3);
 
     private static final Duration RETENTION = Duration.ofDays(30);
 
     private StoppedTasks() {}
 
     /** Returns the ids of the tasks on this host. An action that stops them records the ids in the journal. */
-    public static Set<String> here(World world) {
+    public static Set<String> localTaskIds(World world) {
         return world.containers().stream().map(TaskContainer::taskId).collect(Collectors.toCollection(TreeSet::new));
     }
 
     /** Returns the tasks that were stopped and not replaced, each with the journal entry of the responsible action. */
-    public static Map<SwarmTask, History.Entry> left(World world, List<SwarmTask> tasks) {
-        Map<String, History.Entry> entriesByTaskId = new HashMap<>();
-        for (History.Entry entry : world.history().entries()) {
-            if (entry.wasMade() && entry.ended().isWithin(RETENTION, world.now())) {
-                entry.call().tasks().forEach(id -> entriesByTaskId.put(id, entry));
+    public static Map<SwarmTask, ActionHistory.Entry> findUnreplaced(World world, List<SwarmTask> tasks) {
+        Map<String, ActionHistory.Entry> entriesByTaskId = new HashMap<>();
+        for (ActionHistory.Entry entry : world.history().entries()) {
+            if (entry.wasExecuted() && entry.endedAt().isWithin(RETENTION, world.now())) {
+                entry.operation().tasks().forEach(id -> entriesByTaskId.put(id, entry));
             }
         }
         if (entriesByTaskId.isEmpty()) {
@@ -54,7 +54,7 @@ public final class StoppedTasks {
                 .filter(task -> affectedServiceIds.contains(task.serviceId()))
                 .toList();
         var slotOf = SwarmTask.bySlot(affectedTasks);
-        Map<SwarmTask, History.Entry> unreplaced = new HashMap<>();
+        Map<SwarmTask, ActionHistory.Entry> unreplaced = new HashMap<>();
         for (SwarmTask task : affectedTasks) {
             List<SwarmTask> slot = slotOf.apply(task);
             if (hasEnded(task) && isLastInSlot(task, slot)) {
@@ -64,8 +64,9 @@ public final class StoppedTasks {
                 candidates.stream()
                         .map(stopped -> entriesByTaskId.get(stopped.id()))
                         .filter(Objects::nonNull)
-                        .max(Comparator.comparing(History.Entry::begun))
-                        .filter(entry -> task.at().isBefore(entry.begun().wall().plus(ENDS_WITHIN)))
+                        .max(Comparator.comparing(ActionHistory.Entry::startedAt))
+                        .filter(entry -> task.timestamp()
+                                .isBefore(entry.startedAt().wall().plus(STOP_WINDOW)))
                         .ifPresent(entry -> unreplaced.put(task, entry));
             }
         }
@@ -86,7 +87,7 @@ public final class StoppedTasks {
     }
 
     private static boolean hasEnded(SwarmTask task) {
-        return task.desired().equals("shutdown")
+        return task.desiredState().equals("shutdown")
                 && (List.of("complete", "failed").contains(task.state()) || wasDrained(task));
     }
 
@@ -101,7 +102,7 @@ public final class StoppedTasks {
     private static boolean isLastInSlot(SwarmTask task, List<SwarmTask> slot) {
         return slot.stream()
                 .filter(other -> !isDelayed(other))
-                .noneMatch(other -> other.isWanted() || other.at().isAfter(task.at()));
+                .noneMatch(other -> other.isWanted() || other.timestamp().isAfter(task.timestamp()));
     }
 
     /**

@@ -25,10 +25,10 @@ import java.util.stream.Collectors;
  * shortfall. Unlike the replica count of {@code docker service ls}, the check accepts completed and periodic
  * tasks, and detects crash loops.
  *
- * @param unready the nodes that are not ready, by id; the state of their tasks is stale
- * @param stopped the tasks that Holdfast stopped and Swarm has not replaced; see {@link StoppedTasks}
+ * @param unreadyNodes the nodes that are not ready, by id; the state of their tasks is stale
+ * @param stoppedByHealing the tasks that Holdfast stopped and Swarm has not replaced; see {@link StoppedTasks}
  */
-public record TaskCheck(Map<String, SwarmNode> unready, Set<SwarmTask> stopped, Instant now) {
+public record TaskCheck(Map<String, SwarmNode> unreadyNodes, Set<SwarmTask> stoppedByHealing, Instant now) {
 
     private static final Duration START_TIMEOUT = Duration.ofSeconds(30);
     private static final Duration FAILURE_WINDOW = Duration.ofMinutes(1);
@@ -40,25 +40,25 @@ public record TaskCheck(Map<String, SwarmNode> unready, Set<SwarmTask> stopped, 
     private static final int MAX_AGE_IN_MINUTES = 120;
 
     /** Returns one result for each service that should have tasks, and for each job that fails. */
-    public static List<CheckResult> of(World world, SwarmSnapshot snapshot, Workload workload) {
+    public static List<CheckResult> checkAll(World world, SwarmSnapshot snapshot, Workload workload) {
         TaskCheck check = new TaskCheck(
                 snapshot.nodes().stream()
                         .filter(node -> !node.isReady())
                         .collect(Collectors.toMap(SwarmNode::id, node -> node)),
-                StoppedTasks.left(world, workload.tasks()).keySet(),
+                StoppedTasks.findUnreplaced(world, workload.tasks()).keySet(),
                 world.now().wall());
         var tasksOf = SwarmTask.byService(workload.tasks());
         return workload.services().stream()
                 // Without the ended tasks, a service that has completed would look like one that lacks its task.
                 .filter(service ->
-                        workload.withEndedTasks() || !tasksOf.apply(service).isEmpty())
+                        workload.includesEndedTasks() || !tasksOf.apply(service).isEmpty())
                 .flatMap(service -> check.check(service, tasksOf.apply(service)).stream())
                 .toList();
     }
 
     /** Returns the tasks that run on ready nodes. */
-    public static List<SwarmTask> running(SwarmSnapshot snapshot, Workload workload) {
-        Set<String> ready = snapshot.readyNodes();
+    public static List<SwarmTask> runningTasks(SwarmSnapshot snapshot, Workload workload) {
+        Set<String> ready = snapshot.readyNodeIds();
         return workload.tasks().stream()
                 .filter(task -> task.isRunning() && ready.contains(task.nodeId()))
                 .toList();
@@ -139,7 +139,7 @@ public record TaskCheck(Map<String, SwarmNode> unready, Set<SwarmTask> stopped, 
         boolean global = service.replicas() == SwarmService.GLOBAL;
         boolean globalOrJob = service.replicas() < 0;
         long running = tasks.stream()
-                .filter(task -> task.isRunning() && !unready.containsKey(task.nodeId()))
+                .filter(task -> task.isRunning() && !unreadyNodes.containsKey(task.nodeId()))
                 .count();
         long scheduled = tasks.stream().filter(SwarmTask::isWanted).count();
         long betweenRuns = tasks.stream()
@@ -155,12 +155,12 @@ public record TaskCheck(Map<String, SwarmNode> unready, Set<SwarmTask> stopped, 
         boolean portDead =
                 (done || unplaced) && service.wantsTasks() && !service.ports().isEmpty();
         boolean hasAbandonedSlot = service.replicas() > scheduled && newest.size() > scheduled;
-        boolean givenUp = hasAbandonedSlot && !done && !service.changing();
+        boolean givenUp = hasAbandonedSlot && !done && !service.updating();
         return new TaskSummary(running, desired, betweenRuns, failed, done, crashLooping, unplaced, portDead, givenUp);
     }
 
     private static Collection<SwarmTask> newestPerSlot(List<SwarmTask> tasks) {
-        BinaryOperator<SwarmTask> newer = BinaryOperator.maxBy(Comparator.comparing(SwarmTask::at));
+        BinaryOperator<SwarmTask> newer = BinaryOperator.maxBy(Comparator.comparing(SwarmTask::timestamp));
         return tasks.stream()
                 .collect(Collectors.toMap(SwarmTask::slotKey, task -> task, newer))
                 .values();
@@ -168,8 +168,8 @@ public record TaskCheck(Map<String, SwarmNode> unready, Set<SwarmTask> stopped, 
 
     private boolean hasLastTaskFailed(Collection<SwarmTask> tasks) {
         return tasks.stream()
-                .max(Comparator.comparing(SwarmTask::at))
-                .filter(task -> task.hasFailedSince(Instant.EPOCH) || stopped.contains(task))
+                .max(Comparator.comparing(SwarmTask::timestamp))
+                .filter(task -> task.hasFailedSince(Instant.EPOCH) || stoppedByHealing.contains(task))
                 .isPresent();
     }
 
@@ -204,7 +204,7 @@ public record TaskCheck(Map<String, SwarmNode> unready, Set<SwarmTask> stopped, 
     private CheckResult failedResult(String name, TaskSummary summary, List<SwarmTask> tasks) {
         String advice = "docker service update --force " + name + " does";
         String text = summary.describe(name);
-        if (tasks.stream().anyMatch(stopped::contains)) {
+        if (tasks.stream().anyMatch(stoppedByHealing::contains)) {
             text += " (healing stopped it, and Swarm does not restart it; " + advice + ")";
         } else {
             text += describeLastError(tasks, summary).orElse("");
@@ -219,16 +219,16 @@ public record TaskCheck(Map<String, SwarmNode> unready, Set<SwarmTask> stopped, 
         return task.isWanted()
                 && !task.isRunning()
                 && !task.state().equals("waiting")
-                && Duration.between(task.at(), now).abs().compareTo(START_TIMEOUT) < 0;
+                && Duration.between(task.timestamp(), now).abs().compareTo(START_TIMEOUT) < 0;
     }
 
     private boolean hasCompleted(SwarmTask task) {
-        return task.state().equals("complete") && !stopped.contains(task);
+        return task.state().equals("complete") && !stoppedByHealing.contains(task);
     }
 
     /** Returns the task's node if the task is listed as running although the node is not ready. */
     private Optional<SwarmNode> findLostNode(SwarmTask task) {
-        return task.isRunning() ? Optional.ofNullable(unready.get(task.nodeId())) : Optional.empty();
+        return task.isRunning() ? Optional.ofNullable(unreadyNodes.get(task.nodeId())) : Optional.empty();
     }
 
     private static String describeLostNode(SwarmNode node) {
@@ -255,10 +255,10 @@ public record TaskCheck(Map<String, SwarmNode> unready, Set<SwarmTask> stopped, 
         return tasks.stream()
                 .filter(this::hasError)
                 .filter(task -> summary.crashLooping() || !hasRunSince(task, slotOf.apply(task)))
-                .max(Comparator.comparing(SwarmTask::at))
+                .max(Comparator.comparing(SwarmTask::timestamp))
                 .map(task -> findLostNode(task)
                         .map(node -> ": " + describeLostNode(node))
-                        .orElse(describeAge(task) + ": " + task.message()))
+                        .orElse(describeAge(task) + ": " + task.error()))
                 .map(error -> " (last error" + error + ")");
     }
 
@@ -266,12 +266,12 @@ public record TaskCheck(Map<String, SwarmNode> unready, Set<SwarmTask> stopped, 
         if (task.isRunning()) {
             return findLostNode(task).isPresent();
         }
-        return !task.message().isEmpty();
+        return !task.error().isEmpty();
     }
 
     private static boolean hasRunSince(SwarmTask failed, List<SwarmTask> slot) {
         return slot.stream()
-                .anyMatch(later -> later.at().isAfter(failed.at())
+                .anyMatch(later -> later.timestamp().isAfter(failed.timestamp())
                         && Set.of("running", "shutdown", "orphaned").contains(later.state()));
     }
 
@@ -282,7 +282,7 @@ public record TaskCheck(Map<String, SwarmNode> unready, Set<SwarmTask> stopped, 
     private long countDesiredGlobalTasks(List<SwarmTask> tasks, long scheduled) {
         return scheduled
                 + tasks.stream()
-                        .filter(task -> stopped.contains(task)
+                        .filter(task -> stoppedByHealing.contains(task)
                                 || (scheduled == 0
                                         && Set.of("running", "orphaned").contains(task.state())))
                         .map(SwarmTask::slotKey)
@@ -294,13 +294,13 @@ public record TaskCheck(Map<String, SwarmNode> unready, Set<SwarmTask> stopped, 
         return next.state().equals("waiting")
                 && slot.stream()
                         .filter(task -> !task.isWanted())
-                        .max(Comparator.comparing(SwarmTask::at))
+                        .max(Comparator.comparing(SwarmTask::timestamp))
                         .filter(this::hasCompleted)
                         .isPresent();
     }
 
     private String describeAge(SwarmTask task) {
-        Duration age = Duration.between(task.at(), now);
+        Duration age = Duration.between(task.timestamp(), now);
         if (age.toMinutes() < 1) {
             return "";
         }

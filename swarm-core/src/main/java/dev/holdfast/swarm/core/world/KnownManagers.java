@@ -9,7 +9,7 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The managers and cluster settings from the last poll that showed a leader. They are kept in the {@link Memory}
+ * The managers and cluster settings from the last poll that showed a leader. They are kept in the {@link PersistentState}
  * because Docker reports little of them once the leader is lost, which is when healing needs them.
  *
  * @param nodeId this node's id at that time; the other components are valid only while the node has this id
@@ -18,14 +18,14 @@ import org.jspecify.annotations.Nullable;
  */
 public record KnownManagers(String nodeId, @Nullable ClusterFacts cluster, List<Manager> managers) {
 
-    static final KnownManagers NONE = new KnownManagers("", null, List.of());
+    static final KnownManagers INITIAL = new KnownManagers("", null, List.of());
 
     /** Returns the managers if they were recorded under the given node id, otherwise an empty list. */
     public List<Manager> managersFor(String id) {
         return nodeId.equals(id) ? managers : List.of();
     }
 
-    KnownManagers after(SwarmSnapshot snapshot) {
+    KnownManagers update(SwarmSnapshot snapshot) {
         if (snapshot.state() != SwarmState.HAS_LEADER || snapshot.managers().isEmpty()) {
             return this;
         }

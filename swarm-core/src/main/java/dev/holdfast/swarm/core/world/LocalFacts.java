@@ -13,7 +13,7 @@ import org.jspecify.annotations.Nullable;
  * @param lastIndex the last index in the Raft log on disk; 0 if no entry could be read
  * @param freeBytes the free space on Docker's disk
  * @param keyEncrypted whether the node's TLS key is encrypted, as it is in a Swarm with autolock
- * @param moved present if this host no longer has the address under which the Swarm knows it
+ * @param addressChange present if this host no longer has the address under which the Swarm knows it
  * @param detours the routes to other managers that do not use the Swarm's network interface
  */
 public record LocalFacts(
@@ -21,20 +21,20 @@ public record LocalFacts(
         long lastIndex,
         long freeBytes,
         boolean keyEncrypted,
-        @Nullable AddressChange moved,
-        List<Sightings.Route> detours) {
+        @Nullable AddressChange addressChange,
+        List<ProbeHistory.Route> detours) {
     private static final LocalFacts UNKNOWN = new LocalFacts(Duration.ZERO, 0, Long.MAX_VALUE, false, null, List.of());
 
     /** A change of this host's address. The Swarm still uses the old address. */
-    public record AddressChange(InetAddress lost, InetAddress now, String interfaceName) {
-        public String text() {
-            return lost.getHostAddress() + " is gone, it has " + now.getHostAddress()
+    public record AddressChange(InetAddress oldAddress, InetAddress newAddress, String interfaceName) {
+        public String describe() {
+            return oldAddress.getHostAddress() + " is gone, it has " + newAddress.getHostAddress()
                     + "; if only a VPN or a second card is down, bring that up and change nothing else";
         }
     }
 
     /** Returns the latest facts, or defaults that indicate no fault if none have been read yet. */
     public static LocalFacts of(World world) {
-        return world.answer(new Question.Local()).orElse(UNKNOWN);
+        return world.result(new Query.GetLocalFacts()).orElse(UNKNOWN);
     }
 }

@@ -2,7 +2,7 @@ package dev.holdfast.swarm.core.world;
 
 import dev.holdfast.swarm.core.cluster.SwarmNode;
 import dev.holdfast.swarm.core.cluster.SwarmSnapshot;
-import dev.holdfast.swarm.core.time.Moment;
+import dev.holdfast.swarm.core.time.Timestamp;
 import java.time.Duration;
 import java.util.Collections;
 import java.util.HashMap;
@@ -15,34 +15,38 @@ import java.util.Map;
  *
  * @param nodes the timers by node id
  * @param membersSince since when the set of nodes, their roles and their Raft membership have been unchanged
- * @param polled when the latest poll completed
+ * @param polledAt when the latest poll completed
  */
-public record NodeTimers(Map<String, Seen> nodes, Moment membersSince, Moment polled) {
+public record NodeTimers(Map<String, NodeTimer> nodes, Timestamp membersSince, Timestamp polledAt) {
 
     /** The health and membership of one node, each with the time of its last change. */
-    public record Seen(boolean healthy, Moment healthSince, SwarmNode.Membership membership, Moment membershipSince) {}
+    public record NodeTimer(
+            boolean healthy, Timestamp healthSince, SwarmNode.Membership membership, Timestamp membershipSince) {}
 
-    static NodeTimers start(Moment now) {
+    static NodeTimers initial(Timestamp now) {
         return new NodeTimers(Map.of(), now, now);
     }
 
-    NodeTimers after(Observation observation) {
-        return observation.answerTo(new Question.Poll()).map(this::withPoll).orElse(this);
+    NodeTimers update(Observation observation) {
+        return observation
+                .asResultOf(new Query.PollDocker())
+                .map(this::withPoll)
+                .orElse(this);
     }
 
-    private NodeTimers withPoll(Observation.Answered<Engine.Reading> poll) {
-        Moment now = poll.seen();
-        Map<String, Seen> known = polled.isWithin(SwarmSnapshot.MAX_AGE, poll.asked()) ? nodes : Map.of();
-        Map<String, Seen> next = new HashMap<>();
+    private NodeTimers withPoll(Observation.QueryCompleted<DockerState.PollResult> poll) {
+        Timestamp now = poll.receivedAt();
+        Map<String, NodeTimer> known = polledAt.isWithin(SwarmSnapshot.MAX_AGE, poll.requestedAt()) ? nodes : Map.of();
+        Map<String, NodeTimer> next = new HashMap<>();
         boolean sameMembers = true;
         for (SwarmNode node : poll.value().snapshot().nodes()) {
-            Seen previous = known.get(node.id());
+            NodeTimer previous = known.get(node.id());
             boolean sameHealth = previous != null && previous.healthy() == node.isHealthy();
             boolean sameMembership = previous != null && previous.membership() == node.membership();
             sameMembers &= sameMembership;
-            Moment healthSince = sameHealth ? healthSince(node) : now;
-            Moment membershipSince = sameMembership ? membershipSince(node) : now;
-            next.put(node.id(), new Seen(node.isHealthy(), healthSince, node.membership(), membershipSince));
+            Timestamp healthSince = sameHealth ? healthSince(node) : now;
+            Timestamp membershipSince = sameMembership ? membershipSince(node) : now;
+            next.put(node.id(), new NodeTimer(node.isHealthy(), healthSince, node.membership(), membershipSince));
         }
         return new NodeTimers(
                 Collections.unmodifiableMap(next),
@@ -51,21 +55,21 @@ public record NodeTimers(Map<String, Seen> nodes, Moment membersSince, Moment po
     }
 
     /** Returns since when the node has been continuously healthy, or continuously unhealthy. */
-    public Moment healthSince(SwarmNode node) {
-        Seen timer = nodes.get(node.id());
-        return timer == null ? polled : timer.healthSince();
+    public Timestamp healthSince(SwarmNode node) {
+        NodeTimer timer = nodes.get(node.id());
+        return timer == null ? polledAt : timer.healthSince();
     }
 
-    public Moment membershipSince(SwarmNode node) {
-        Seen timer = nodes.get(node.id());
-        return timer == null ? polled : timer.membershipSince();
+    public Timestamp membershipSince(SwarmNode node) {
+        NodeTimer timer = nodes.get(node.id());
+        return timer == null ? polledAt : timer.membershipSince();
     }
 
     public boolean wasHealthyFor(SwarmNode node, Duration duration) {
-        return node.isHealthy() && !healthSince(node).isWithin(duration, polled);
+        return node.isHealthy() && !healthSince(node).isWithin(duration, polledAt);
     }
 
-    public boolean wasGoneFor(SwarmNode node, Duration duration) {
-        return !node.isHealthy() && !healthSince(node).isWithin(duration, polled);
+    public boolean wasUnhealthyFor(SwarmNode node, Duration duration) {
+        return !node.isHealthy() && !healthSince(node).isWithin(duration, polledAt);
     }
 }

@@ -18,16 +18,17 @@ import java.util.TreeSet;
 public final class Readmission {
     private Readmission() {}
 
-    /** Returns the ids of the nodes whose agents request readmission and that {@linkplain #mayReturn may rejoin}. */
-    public static Set<String> leaving(World world) {
-        Set<String> ids = asking(world);
-        ids.removeIf(id -> !mayReturn(world, id));
+    /** Returns the ids of the nodes whose agents request readmission and that {@linkplain #mayRejoin may rejoin}. */
+    public static Set<String> rejoiningNodeIds(World world) {
+        Set<String> ids = requestingNodeIds(world);
+        ids.removeIf(id -> !mayRejoin(world, id));
         return ids;
     }
 
-    static Set<String> asking(World world) {
+    static Set<String> requestingNodeIds(World world) {
         Set<String> ids = new TreeSet<>();
-        for (Timed<Observation.Requested> received : world.role().requests()) {
+        for (Timed<Observation.PeerRequested> received :
+                world.responsibilities().peerRequests()) {
             if (received.value().request() instanceof PeerRequest.Readmit request) {
                 ids.add(request.formerNodeId());
             }
@@ -36,24 +37,25 @@ public final class Readmission {
     }
 
     /** Returns whether the node is or was part of this Swarm, and is not currently a reachable manager. */
-    public static boolean mayReturn(World world, String nodeId) {
+    public static boolean mayRejoin(World world, String nodeId) {
         Optional<SwarmNode> node = world.node(nodeId);
-        boolean known = node.isPresent() || world.memory().roles().listed().containsKey(nodeId);
+        boolean known = node.isPresent()
+                || world.persistentState().nodeRoles().byNodeId().containsKey(nodeId);
         boolean reachableManager = node.filter(SwarmNode::isManagerByRole)
                 .map(SwarmNode::manager)
-                .filter(Manager::isReached)
+                .filter(Manager::isReachable)
                 .isPresent();
         return world.hasLeader() && known && !reachableManager;
     }
 
     /** Returns the node's status in the leader's node list, and whether it was demoted on purpose. */
-    public static NodeStatus standing(World world, String nodeId) {
-        Roles roles = world.memory().roles();
+    public static NodeStatus nodeStatus(World world, String nodeId) {
+        NodeRoles roles = world.persistentState().nodeRoles();
         SwarmNode node = world.node(nodeId).orElse(null);
         if (node == null) {
-            return new NodeStatus(NodeStatus.Kind.ABSENT, roles.listed().get(nodeId) == Roles.Listed.WORKER);
+            return new NodeStatus(NodeStatus.Kind.ABSENT, roles.byNodeId().get(nodeId) == NodeRoles.ListedRole.WORKER);
         }
-        if (roles.roleOf(node, world) == Roles.Listed.WORKER) {
+        if (roles.roleOf(node, world) == NodeRoles.ListedRole.WORKER) {
             return new NodeStatus(NodeStatus.Kind.WORKER, true);
         }
         if (node.membership() != SwarmNode.Membership.MANAGER) {
@@ -66,9 +68,9 @@ public final class Readmission {
      * Returns whether the host's former node must leave Raft before the host joins again. The Swarm must keep its
      * quorum even if the new manager fails right after joining.
      */
-    public static boolean isInTheWay(World world, String nodeId) {
-        return !standing(world, nodeId).demoted()
+    public static boolean mustDemoteFirst(World world, String nodeId) {
+        return !nodeStatus(world, nodeId).demoted()
                 && world.node(nodeId).map(SwarmNode::manager).isPresent()
-                && !Quorum.reached(world.managers()).plus(false).holds();
+                && !Quorum.ofReachable(world.managers()).withExtraMember(false).hasMajority();
     }
 }

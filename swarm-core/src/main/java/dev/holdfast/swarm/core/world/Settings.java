@@ -14,6 +14,6 @@ public record Settings(SwarmConfig swarm) {
     }
 
     Settings after(Observation seen) {
-        return seen instanceof Observation.Configured changed ? of(changed.swarm()) : this;
+        return seen instanceof Observation.ConfigReloaded changed ? of(changed.config()) : this;
     }
 }

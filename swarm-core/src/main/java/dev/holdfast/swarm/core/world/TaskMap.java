@@ -30,17 +30,18 @@ import org.jspecify.annotations.Nullable;
 /**
  * Records which services ran on which nodes when the Swarm last had a leader. Docker lists no tasks without a
  * leader, but that is when the agent must know which services are down and where their data is. Part of the
- * {@link Memory}.
+ * {@link PersistentState}.
  *
  * @param nodeId this node's id at that time; if the id has changed since, only the data nodes are still valid
  * @param nodes the nodes by id
  * @param services the services that should have tasks, sorted by name
- * @param data the nodes with local data, by service name rather than id, because volumes survive
+ * @param dataNodes the nodes with local data, by service name rather than id, because volumes survive
  *     {@code docker stack rm}
  */
-public record TaskMap(String nodeId, Map<String, Node> nodes, List<Service> services, Map<String, Homes> data) {
+public record TaskMap(
+        String nodeId, Map<String, Node> nodes, List<Service> services, Map<String, DataNodes> dataNodes) {
 
-    static final TaskMap NONE = new TaskMap("", Map.of(), List.of(), Map.of());
+    static final TaskMap EMPTY = new TaskMap("", Map.of(), List.of(), Map.of());
 
     /** If a leader has not started a lost node's service in this time, a new leader won't either. */
     private static final Duration RESCHEDULE_TIMEOUT = Duration.ofMinutes(10);
@@ -63,9 +64,9 @@ public record TaskMap(String nodeId, Map<String, Node> nodes, List<Service> serv
      * @param address the node's IP address
      * @param version the version index of the node object
      * @param active whether the node is neither drained nor paused
-     * @param listed when this agent first observed the node
-     * @param drained since when the node has been drained
-     * @param lost since when the leader has listed the node as not ready
+     * @param firstListedAt when this agent first observed the node
+     * @param drainedSince since when the node has been drained
+     * @param downSince since when the leader has listed the node as not ready
      */
     public record Node(
             String id,
@@ -73,9 +74,9 @@ public record TaskMap(String nodeId, Map<String, Node> nodes, List<Service> serv
             String address,
             long version,
             boolean active,
-            Instant listed,
-            @Nullable Instant drained,
-            @Nullable Instant lost) {
+            Instant firstListedAt,
+            @Nullable Instant drainedSince,
+            @Nullable Instant downSince) {
 
         /**
          * Returns whether two different hosts share a name. A host that rejoins at a new address also has two entries,
@@ -86,79 +87,84 @@ public record TaskMap(String nodeId, Map<String, Node> nodes, List<Service> serv
             if (!host.equalsIgnoreCase(other.host) || address.equals(other.address)) {
                 return false;
             }
-            Instant overlapDeadline = listed.equals(other.listed)
-                    ? listed
-                    : Collections.max(List.of(listed, other.listed)).plus(STALE_READY_TIME);
+            Instant overlapDeadline = firstListedAt.equals(other.firstListedAt)
+                    ? firstListedAt
+                    : Collections.max(List.of(firstListedAt, other.firstListedAt))
+                            .plus(STALE_READY_TIME);
             return !now.isBefore(overlapDeadline)
-                    && Stream.of(lost, other.lost).allMatch(at -> at == null || at.isAfter(overlapDeadline));
+                    && Stream.of(downSince, other.downSince).allMatch(at -> at == null || at.isAfter(overlapDeadline));
         }
 
         private Node namedById() {
-            return new Node(id, id, address, version, active, listed, drained, lost);
+            return new Node(id, id, address, version, active, firstListedAt, drainedSince, downSince);
         }
     }
 
     /**
      * Where a service ran. All sets contain node ids.
      *
-     * @param nodes the nodes where a task ran, including nodes that have just been lost
-     * @param starting the nodes where a task was about to run
-     * @param eligible the nodes that the placement constraints allow; absent if they allow every node
-     * @param reported where the service keeps its data, as reported by the hosts that last ran it
+     * @param runningOn the nodes where a task ran, including nodes that have just been lost
+     * @param startingOn the nodes where a task was about to run
+     * @param eligibleNodes the nodes that the placement constraints allow; absent if they allow every node
+     * @param dataLocation where the service keeps its data, as reported by the hosts that last ran it
      */
     public record Service(
             SwarmService spec,
-            Set<String> nodes,
-            Set<String> starting,
-            @Nullable Set<String> eligible,
-            DataLocation reported) {
+            Set<String> runningOn,
+            Set<String> startingOn,
+            @Nullable Set<String> eligibleNodes,
+            DataLocation dataLocation) {
 
         /**
          * Returns whether the placement constraints allow the node. If the service already runs on a node that they seem
          * to exclude, Holdfast has misread a constraint and treats every node as allowed.
          */
-        public boolean fits(String node) {
-            return eligible == null || eligible.contains(node) || (!spec.isPinned() && !eligible.containsAll(nodes));
+        public boolean isAllowedOn(String node) {
+            return eligibleNodes == null
+                    || eligibleNodes.contains(node)
+                    || (!spec.isPinned() && !eligibleNodes.containsAll(runningOn));
         }
     }
 
     /** Returns the {@linkplain Node#host host name} of a node, or its id if the node is unknown. */
-    public String host(String id) {
+    public String hostOf(String id) {
         Node node = nodes.get(id);
         return node == null ? id : node.host();
     }
 
-    public Homes homes(Service service) {
-        return data.getOrDefault(service.spec().name(), Homes.NONE);
+    public DataNodes dataNodesOf(Service service) {
+        return dataNodes.getOrDefault(service.spec().name(), DataNodes.EMPTY);
     }
 
     /** Returns whether a leader could start the service on the given node. */
     public boolean mayStart(Service service, String id) {
         Node node = nodes.get(id);
-        return node != null && node.active() && service.fits(id);
+        return node != null && node.active() && service.isAllowedOn(id);
     }
 
     /** Returns whether the service runs, only on nodes that are ready, and has no task that is still starting. */
-    public boolean runs(Service service) {
-        return !service.nodes().isEmpty()
-                && service.starting().isEmpty()
-                && service.nodes().stream().map(nodes::get).allMatch(node -> node != null && node.lost() == null);
+    public boolean isRunning(Service service) {
+        return !service.runningOn().isEmpty()
+                && service.startingOn().isEmpty()
+                && service.runningOn().stream()
+                        .map(nodes::get)
+                        .allMatch(node -> node != null && node.downSince() == null);
     }
 
-    TaskMap after(Question<?> completedQuery, World world) {
-        boolean isPoll = completedQuery instanceof Question.Poll;
+    TaskMap update(Query<?> completedQuery, World world) {
+        boolean isPoll = completedQuery instanceof Query.PollDocker;
         if (!isPoll
-                && !(completedQuery instanceof Question.Services)
-                && !(completedQuery instanceof Question.Containers)) {
+                && !(completedQuery instanceof Query.ListServices)
+                && !(completedQuery instanceof Query.ListTaskContainers)) {
             return this;
         }
-        SwarmSnapshot snapshot = world.engine().withLeader().orElse(null);
-        Workload workload = world.value(new Question.Services()).orElse(null);
+        SwarmSnapshot snapshot = world.docker().snapshotWithLeader().orElse(null);
+        Workload workload = world.successfulResult(new Query.ListServices()).orElse(null);
         if (snapshot == null || snapshot.nodes().isEmpty() || workload == null) {
             return this;
         }
         TaskMap next = new TaskMap(
-                snapshot.nodeId(), buildNodes(snapshot.nodes(), world.now().wall()), services, data);
+                snapshot.nodeId(), buildNodes(snapshot.nodes(), world.now().wall()), services, dataNodes);
         if (isPoll && next.equals(this)) {
             return this;
         }
@@ -173,9 +179,10 @@ public record TaskMap(String nodeId, Map<String, Node> nodes, List<Service> serv
         for (SwarmNode node : listed) {
             Optional<Node> previous = Optional.ofNullable(nodes.get(node.id()));
             boolean isDrained = node.availability().equals("drain");
-            Instant firstListedAt = previous.map(Node::listed).orElse(now);
-            Instant drainedSince = isDrained ? previous.map(Node::drained).orElse(now) : null;
-            Instant downSince = node.isReady() ? null : previous.map(Node::lost).orElse(now);
+            Instant firstListedAt = previous.map(Node::firstListedAt).orElse(now);
+            Instant drainedSince = isDrained ? previous.map(Node::drainedSince).orElse(now) : null;
+            Instant downSince =
+                    node.isReady() ? null : previous.map(Node::downSince).orElse(now);
             result.put(
                     node.id(),
                     new Node(
@@ -222,17 +229,17 @@ public record TaskMap(String nodeId, Map<String, Node> nodes, List<Service> serv
                     .map(node -> reports.getOrDefault(node, Map.of()).get(spec.id()))
                     .filter(Objects::nonNull)
                     .max(Comparator.naturalOrder())
-                    .orElse(previous == null ? DataLocation.NONE : previous.reported());
+                    .orElse(previous == null ? DataLocation.NONE : previous.dataLocation());
             boolean mayStartHere =
                     eligible.getOrDefault(spec.id(), nodes.keySet()).contains(nodeId)
                             && snapshot.self().filter(SwarmNode::isActive).isPresent();
             if (running.isEmpty()
                     && previous != null
                     && hasJustLostNode(previous, world.now().wall())) {
-                running = previous.nodes();
+                running = previous.runningOn();
             }
             result.add(new Service(
-                    spec.brief(hasLocalData(spec, reported, mayStartHere), hasFinished(tasksOf.apply(spec))),
+                    spec.toPersistentForm(hasLocalData(spec, reported, mayStartHere), hasFinished(tasksOf.apply(spec))),
                     running,
                     startingNodes(tasksOf.apply(spec)),
                     eligible.get(spec.id()),
@@ -258,7 +265,7 @@ public record TaskMap(String nodeId, Map<String, Node> nodes, List<Service> serv
     private static boolean hasFinished(List<SwarmTask> tasks) {
         return tasks.stream().noneMatch(SwarmTask::isWanted)
                 && tasks.stream()
-                        .max(Comparator.comparing(SwarmTask::at))
+                        .max(Comparator.comparing(SwarmTask::timestamp))
                         .filter(last -> last.state().equals("complete"))
                         .isPresent();
     }
@@ -266,12 +273,12 @@ public record TaskMap(String nodeId, Map<String, Node> nodes, List<Service> serv
     /** Returns where the running containers keep their data, by node id and then by service id. */
     private Map<String, Map<String, DataLocation>> dataLocations(World world) {
         Map<String, Map<String, DataLocation>> byNode = new HashMap<>();
-        for (AgentReport report : world.heard(Hosts.PRESENT)) {
+        for (AgentReport report : world.peerReports(KnownPeers.PRESENCE_TIMEOUT)) {
             if (report.dataLocations() != null) {
                 byNode.put(report.nodeId(), report.dataLocations());
             }
         }
-        world.value(new Question.Containers())
+        world.successfulResult(new Query.ListTaskContainers())
                 .ifPresent(containers -> byNode.put(nodeId, TaskContainer.dataByService(containers)));
         return byNode;
     }
@@ -281,45 +288,48 @@ public record TaskMap(String nodeId, Map<String, Node> nodes, List<Service> serv
      * back; it would not help a service that stopped on healthy nodes or whose nodes were removed.
      */
     private boolean hasJustLostNode(Service service, Instant now) {
-        return service.nodes().stream()
+        return service.runningOn().stream()
                 .map(nodes::get)
                 .anyMatch(node -> node != null
-                        && node.lost() != null
-                        && now.isBefore(node.lost().plus(RESCHEDULE_TIMEOUT)));
+                        && node.downSince() != null
+                        && now.isBefore(node.downSince().plus(RESCHEDULE_TIMEOUT)));
     }
 
     /** Returns the nodes with a starting task. A service that failed recently has none, as it may never come up. */
     private static Set<String> startingNodes(List<SwarmTask> tasks) {
-        Instant latest =
-                tasks.stream().map(SwarmTask::at).reduce(Instant.EPOCH, BinaryOperator.maxBy(Instant::compareTo));
+        Instant latest = tasks.stream()
+                .map(SwarmTask::timestamp)
+                .reduce(Instant.EPOCH, BinaryOperator.maxBy(Instant::compareTo));
         if (tasks.stream().anyMatch(task -> task.hasFailedSince(latest.minus(RECENT_FAILURE)))) {
             return Set.of();
         }
         return tasks.stream()
-                .filter(task -> task.desired().equals("running") && STARTING_STATES.contains(task.state()))
+                .filter(task -> task.desiredState().equals("running") && STARTING_STATES.contains(task.state()))
                 .map(SwarmTask::nodeId)
                 .collect(Collectors.toSet());
     }
 
     /** Updates the data nodes of each replicated service with local data, and retains those of removed services. */
-    private Map<String, Homes> buildDataNodes(Workload workload, List<Service> activeServices, TaskMap next) {
+    private Map<String, DataNodes> buildDataNodes(Workload workload, List<Service> activeServices, TaskMap next) {
         Map<String, Boolean> hasLocalDataById = new HashMap<>();
         activeServices.forEach(service ->
                 hasLocalDataById.put(service.spec().id(), service.spec().localData()));
         Map<String, String> newHostNames = new HashMap<>();
         nodes.values().stream()
                 .filter(node -> next.nodes.containsKey(node.id()))
-                .sorted(Comparator.comparing(Node::listed))
-                .forEach(node -> newHostNames.putIfAbsent(node.host(), next.host(node.id())));
+                .sorted(Comparator.comparing(Node::firstListedAt))
+                .forEach(node -> newHostNames.putIfAbsent(node.host(), next.hostOf(node.id())));
         var tasksOf = SwarmTask.byService(workload.tasks().stream()
                 .filter(task -> next.nodes.containsKey(task.nodeId()))
                 .toList());
-        Map<String, Homes> removed = new TreeMap<>(data);
-        Map<String, Homes> result = new TreeMap<>();
+        Map<String, DataNodes> removed = new TreeMap<>(dataNodes);
+        Map<String, DataNodes> result = new TreeMap<>();
         for (SwarmService spec : workload.services()) {
-            Homes previous = Objects.requireNonNullElse(removed.remove(spec.name()), Homes.NONE);
+            DataNodes previous = Objects.requireNonNullElse(removed.remove(spec.name()), DataNodes.EMPTY);
             if (hasLocalDataById.getOrDefault(spec.id(), spec.localData()) && spec.replicas() >= 0) {
-                result.put(spec.name(), previous.renamed(newHostNames).after(spec, tasksOf.apply(spec), next::host));
+                result.put(
+                        spec.name(),
+                        previous.withRenamedHosts(newHostNames).update(spec, tasksOf.apply(spec), next::hostOf));
             }
         }
         removed.entrySet().stream()

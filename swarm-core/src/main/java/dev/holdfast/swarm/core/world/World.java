@@ -10,11 +10,11 @@ import dev.holdfast.swarm.core.cluster.SwarmState;
 import dev.holdfast.swarm.core.cluster.TaskContainer;
 import dev.holdfast.swarm.core.cluster.Workload;
 import dev.holdfast.swarm.core.peer.AgentReport;
-import dev.holdfast.swarm.core.peer.Loss;
+import dev.holdfast.swarm.core.peer.HypotheticalLoss;
 import dev.holdfast.swarm.core.peer.StateVersion;
-import dev.holdfast.swarm.core.plan.Call;
-import dev.holdfast.swarm.core.time.Moment;
+import dev.holdfast.swarm.core.plan.Operation;
 import dev.holdfast.swarm.core.time.Timed;
+import dev.holdfast.swarm.core.time.Timestamp;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -24,141 +24,144 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * An immutable snapshot of everything that the healer knows. Rules, the gate and findings are pure functions of
- * it, and {@link #after} derives the next snapshot from an {@link Observation}.
+ * it, and {@link #update} derives the next snapshot from an {@link Observation}.
  *
  * @param now the time of the snapshot
  * @param settings the configuration in effect
- * @param role whether this host is the VRRP MASTER, and what other agents have asked it to do
- * @param hosts the other agents and their latest reports
- * @param answers the latest result of each query
+ * @param responsibilities whether this host is the VRRP MASTER, and what other agents have asked it to do
+ * @param peers the other agents and their latest reports
+ * @param queryResults the latest result of each query
  * @param history the operations that this agent has executed
- * @param engine the Swarm state of the local Docker daemon
- * @param memory derived state that survives a restart of the agent
- * @param timers derived state that starts afresh with the agent
+ * @param docker the Swarm state of the local Docker daemon
+ * @param persistentState derived state that survives a restart of the agent
+ * @param transientState derived state that starts afresh with the agent
  */
 public record World(
-        Moment now,
+        Timestamp now,
         Settings settings,
-        Role role,
-        Hosts hosts,
-        Answers answers,
-        History history,
-        Engine engine,
-        Memory memory,
-        Timers timers) {
+        Responsibilities responsibilities,
+        KnownPeers peers,
+        QueryResults queryResults,
+        ActionHistory history,
+        DockerState docker,
+        PersistentState persistentState,
+        TransientState transientState) {
 
     /** Returns the world of an agent that has just started. */
-    public static World start(Moment now, Settings settings, Memory memory) {
+    public static World initial(Timestamp now, Settings settings, PersistentState memory) {
         return new World(
                 now,
                 settings,
-                Role.NONE,
-                Hosts.NONE,
-                Answers.NONE,
-                History.EMPTY,
-                new Engine(null, now, ""),
+                Responsibilities.INITIAL,
+                KnownPeers.DISABLED,
+                QueryResults.EMPTY,
+                ActionHistory.EMPTY,
+                new DockerState(null, now, ""),
                 memory,
-                Timers.start(now, memory));
+                TransientState.initial(now, memory));
     }
 
     /** Returns the world after an observation. All state changes, including the start of timers, happen here. */
-    public World after(Observation observation) {
-        if (engine.knowsBetter(observation)) {
+    public World update(Observation observation) {
+        if (docker.isOutdatedPoll(observation)) {
             return this;
         }
-        Moment time = observation instanceof Observation.Tick tick ? tick.now() : now;
+        Timestamp time = observation instanceof Observation.Tick tick ? tick.now() : now;
         World next = new World(
                 time,
                 settings.after(observation),
-                role.after(observation, time),
-                observation instanceof Observation.Tick tick ? tick.hosts() : hosts,
-                answers.after(observation),
-                observation instanceof Observation.Recorded(History.Entry entry) ? history.with(entry) : history,
-                engine.after(observation),
-                memory,
-                timers);
+                responsibilities.update(observation, time),
+                observation instanceof Observation.Tick tick ? tick.peers() : peers,
+                queryResults.update(observation),
+                observation instanceof Observation.ActionRecorded(ActionHistory.Entry entry)
+                        ? history.with(entry)
+                        : history,
+                docker.update(observation),
+                persistentState,
+                transientState);
         // The derived state is updated second, because it reads the components that were updated above.
         return new World(
                 time,
                 next.settings,
-                next.role,
-                next.hosts,
-                next.answers,
+                next.responsibilities,
+                next.peers,
+                next.queryResults,
                 next.history,
-                next.engine,
-                memory.after(observation, next),
-                timers.after(observation, next));
+                next.docker,
+                persistentState.update(observation, next),
+                transientState.update(observation, next));
     }
 
     /** Returns how well this host can serve its virtual addresses. */
-    public Following following() {
-        return timers.following();
+    public AddressTracking addressTracking() {
+        return transientState.addressTracking();
     }
 
     /** Returns the latest result of the query, or empty if none has arrived yet. */
-    public <T> Optional<T> answer(Question<T> query) {
-        return answers.to(query).map(Timed::value);
+    public <T> Optional<T> result(Query<T> query) {
+        return queryResults.get(query).map(Timed::value);
     }
 
     /** Returns the value from the latest Docker API reply, or empty if there is no reply or the call failed. */
-    public <T> Optional<T> value(Question<ApiReply<T>> query) {
-        return answer(query).orElse(null) instanceof ApiReply.Ok<T>(T value) ? Optional.of(value) : Optional.empty();
+    public <T> Optional<T> successfulResult(Query<ApiReply<T>> query) {
+        return result(query).orElse(null) instanceof ApiReply.Ok<T>(T value) ? Optional.of(value) : Optional.empty();
     }
 
     /** Returns whether every requested query has a result, however old. */
-    public boolean knows(List<Need> requests) {
+    public boolean hasResults(List<PollRequest> requests) {
         return requests.isEmpty()
-                || requests.stream()
-                        .allMatch(request -> answer(request.question()).isPresent());
+                || requests.stream().allMatch(request -> result(request.query()).isPresent());
     }
 
     public boolean hasLeader() {
-        return engine.is(SwarmState.HAS_LEADER);
+        return docker.is(SwarmState.HAS_LEADER);
     }
 
     /** Returns the Swarm's nodes, or an empty list without a leader. */
     public List<SwarmNode> nodes() {
-        return engine.withLeader().map(SwarmSnapshot::nodes).orElse(List.of());
+        return docker.snapshotWithLeader().map(SwarmSnapshot::nodes).orElse(List.of());
     }
 
     /** Returns the node with the given id among {@link #nodes}. */
     public Optional<SwarmNode> node(String id) {
-        return engine.withLeader().flatMap(snapshot -> snapshot.node(id));
+        return docker.snapshotWithLeader().flatMap(snapshot -> snapshot.node(id));
     }
 
     /** Returns the services and their tasks, if there is a leader and they have been listed. */
     public Optional<Workload> workload() {
-        return hasLeader() ? value(new Question.Services()) : Optional.empty();
+        return hasLeader() ? successfulResult(new Query.ListServices()) : Optional.empty();
     }
 
     /** Returns the service containers on this host, or an empty list if Docker has not listed them. */
     public List<TaskContainer> containers() {
-        return value(new Question.Containers()).orElse(List.of());
+        return successfulResult(new Query.ListTaskContainers()).orElse(List.of());
     }
 
     /** Returns the version of this node's Raft state. */
-    public StateVersion version() {
-        return memory.copy().version();
+    public StateVersion stateVersion() {
+        return persistentState.raftState().version();
     }
 
     /** Returns whether the rate limit or a backoff blocks the operation, so that a rule can prefer another one. */
-    public boolean isOverLimit(Call operation) {
-        return history.overLimit(operation, now) != null;
+    public boolean isRateLimited(Operation operation) {
+        return history.checkRateLimit(operation, now) != null;
     }
 
     /** Returns this node's id, if it has one. While Docker is down or broken, returns the last known id. */
     public String nodeId() {
-        SwarmSnapshot snapshot = engine.snapshot();
+        SwarmSnapshot snapshot = docker.snapshot();
         if (snapshot == null) {
             return "";
         }
         boolean idUnavailable = snapshot.nodeId().isEmpty() && SwarmState.isOutOfOrder(snapshot.state());
-        return idUnavailable ? memory.known().nodeId() : snapshot.nodeId();
+        return idUnavailable ? persistentState.knownManagers().nodeId() : snapshot.nodeId();
     }
 
     /** Returns the cluster's id and settings from when this node last had a leader, if it ever had one. */
     public @Nullable ClusterFacts cluster() {
-        return memory.known().nodeId().equals(nodeId()) ? memory.known().cluster() : null;
+        return persistentState.knownManagers().nodeId().equals(nodeId())
+                ? persistentState.knownManagers().cluster()
+                : null;
     }
 
     /** Returns the id of the {@link #cluster}, if known. */
@@ -169,8 +172,8 @@ public record World(
 
     /** Returns the managers as listed by the current leader, else by the last leader, else by the local daemon. */
     public List<Manager> managers() {
-        SwarmSnapshot snapshot = engine.snapshot();
-        List<Manager> known = memory.known().managersFor(nodeId());
+        SwarmSnapshot snapshot = docker.snapshot();
+        List<Manager> known = persistentState.knownManagers().managersFor(nodeId());
         return snapshot != null && (snapshot.state() == SwarmState.HAS_LEADER || known.isEmpty())
                 ? snapshot.managers()
                 : known;
@@ -185,48 +188,52 @@ public record World(
 
     /** Returns the other managers, according to both the last leader and the local daemon. */
     public RaftMembership membership() {
-        SwarmSnapshot snapshot = engine.snapshot();
+        SwarmSnapshot snapshot = docker.snapshot();
         if (snapshot == null || snapshot.nodeId().isEmpty()) {
             return RaftMembership.UNKNOWN;
         }
-        return RaftMembership.of(snapshot.nodeId(), memory.known().managersFor(snapshot.nodeId()), snapshot.managers());
+        return RaftMembership.of(
+                snapshot.nodeId(), persistentState.knownManagers().managersFor(snapshot.nodeId()), snapshot.managers());
     }
 
     /** Returns whether the agent runs at the address of another manager. An agent's own claim is not trusted. */
     public boolean isManagerAgent(String agent) {
-        return Manager.endpoints(membership().others()).map(hosts::agentAt).anyMatch(agent::equals);
+        return Manager.endpoints(membership().others()).map(peers::agentAt).anyMatch(agent::equals);
     }
 
     /** Returns whether the reporting agent's node belongs to this node's cluster. */
     public boolean isSameCluster(AgentReport report) {
-        String ownClusterId = clusterId().isEmpty() ? memory.copy().clusterId() : clusterId();
+        String ownClusterId =
+                clusterId().isEmpty() ? persistentState.raftState().clusterId() : clusterId();
         return (!ownClusterId.isEmpty() && ownClusterId.equals(report.clusterId())) || isOtherManager(report.nodeId());
     }
 
     /** Returns whether {@link #membership} contains the node, without the cost of building it. */
     private boolean isOtherManager(String id) {
-        SwarmSnapshot snapshot = engine.snapshot();
+        SwarmSnapshot snapshot = docker.snapshot();
         return snapshot != null
                 && !snapshot.nodeId().isEmpty()
                 && !snapshot.nodeId().equals(id)
-                && Stream.concat(memory.known().managersFor(snapshot.nodeId()).stream(), snapshot.managers().stream())
+                && Stream.concat(
+                                persistentState.knownManagers().managersFor(snapshot.nodeId()).stream(),
+                                snapshot.managers().stream())
                         .anyMatch(manager -> manager.id().equals(id));
     }
 
     /** Returns the reports younger than {@code maxAge} from all peers, including peers outside this cluster. */
-    public List<AgentReport> heard(Duration maxAge) {
-        return hosts.heardWithin(maxAge, now);
+    public List<AgentReport> peerReports(Duration maxAge) {
+        return peers.reportsWithin(maxAge, now);
     }
 
     /** Returns the reports younger than {@code maxAge} from the peers in this node's cluster. */
-    public List<AgentReport> agents(Duration maxAge) {
-        List<AgentReport> reports = new ArrayList<>(heard(maxAge));
+    public List<AgentReport> clusterReports(Duration maxAge) {
+        List<AgentReport> reports = new ArrayList<>(peerReports(maxAge));
         reports.removeIf(report -> !isSameCluster(report));
         return reports;
     }
 
     /** Starts a simulation of what would happen if the given hosts, and with them the quorum, were lost now. */
-    public Rehearsal without(Loss loss) {
-        return Rehearsal.begin(this, loss);
+    public DryRun simulateLoss(HypotheticalLoss loss) {
+        return DryRun.begin(this, loss);
     }
 }

@@ -1,16 +1,16 @@
 package dev.holdfast.swarm.core.address;
 
-import static dev.holdfast.swarm.core.world.Following.Fitness.FIT;
-import static dev.holdfast.swarm.core.world.Following.Fitness.OUTDONE;
-import static dev.holdfast.swarm.core.world.Following.Fitness.UNFIT;
+import static dev.holdfast.swarm.core.world.AddressTracking.Fitness.FIT;
+import static dev.holdfast.swarm.core.world.AddressTracking.Fitness.OUTDONE;
+import static dev.holdfast.swarm.core.world.AddressTracking.Fitness.UNFIT;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.holdfast.swarm.core.Scene;
+import dev.holdfast.swarm.core.WorldBuilder;
 import dev.holdfast.swarm.core.cluster.ApiReply;
 import dev.holdfast.swarm.core.cluster.Claimant;
 import dev.holdfast.swarm.core.cluster.Claimant.State;
 import dev.holdfast.swarm.core.cluster.ConnectionFault;
-import dev.holdfast.swarm.core.cluster.EngineFault;
+import dev.holdfast.swarm.core.cluster.DockerFault;
 import dev.holdfast.swarm.core.cluster.SwarmService;
 import dev.holdfast.swarm.core.cluster.SwarmService.PublishedPort;
 import dev.holdfast.swarm.core.cluster.SwarmSnapshot;
@@ -18,22 +18,22 @@ import dev.holdfast.swarm.core.cluster.SwarmState;
 import dev.holdfast.swarm.core.cluster.SwarmTask;
 import dev.holdfast.swarm.core.cluster.Workload;
 import dev.holdfast.swarm.core.finding.AddressFindings;
-import dev.holdfast.swarm.core.finding.Code;
 import dev.holdfast.swarm.core.finding.Finding;
-import dev.holdfast.swarm.core.gate.OwnReport;
+import dev.holdfast.swarm.core.finding.FindingCode;
+import dev.holdfast.swarm.core.gate.AgentReportFactory;
+import dev.holdfast.swarm.core.peer.AddressReport;
+import dev.holdfast.swarm.core.peer.AddressReport.ElectionRole;
+import dev.holdfast.swarm.core.peer.AddressReport.Kind;
 import dev.holdfast.swarm.core.peer.PeerReply;
 import dev.holdfast.swarm.core.peer.PeerRequest;
-import dev.holdfast.swarm.core.peer.Serving;
-import dev.holdfast.swarm.core.peer.Serving.Kind;
-import dev.holdfast.swarm.core.peer.Serving.Part;
-import dev.holdfast.swarm.core.plan.Call;
+import dev.holdfast.swarm.core.plan.Operation;
 import dev.holdfast.swarm.core.plan.Plan;
 import dev.holdfast.swarm.core.plan.Result;
 import dev.holdfast.swarm.core.reason.Reason;
-import dev.holdfast.swarm.core.world.Following;
-import dev.holdfast.swarm.core.world.Following.Fitness;
+import dev.holdfast.swarm.core.world.AddressTracking;
+import dev.holdfast.swarm.core.world.AddressTracking.Fitness;
 import dev.holdfast.swarm.core.world.Observation;
-import dev.holdfast.swarm.core.world.Question;
+import dev.holdfast.swarm.core.world.Query;
 import java.net.InetAddress;
 import java.time.Duration;
 import java.time.Instant;
@@ -69,9 +69,9 @@ class AddressPolicyTest {
 
     /** One host with its agent's view of the cluster. */
     private final class Node {
-        final Scene builder = new Scene();
+        final WorldBuilder builder = new WorldBuilder();
         final String name;
-        Part role;
+        ElectionRole role;
         Set<Integer> openPorts = ALL_PORTS;
         boolean probesFail;
         /** The host's address in the network of the virtual address. The Swarm itself runs over a VPN. */
@@ -80,8 +80,8 @@ class AddressPolicyTest {
         Node(String name, int number) {
             this.name = name;
             lanAddress = "10.0.0.6" + number;
-            role = number == 1 ? Part.HOLDS : Part.STANDS_BY;
-            builder.engine(new SwarmSnapshot(
+            role = number == 1 ? ElectionRole.HOLDER : ElectionRole.STANDBY;
+            builder.withDocker(new SwarmSnapshot(
                     SwarmState.WORKER,
                     "",
                     null,
@@ -91,21 +91,21 @@ class AddressPolicyTest {
                     List.of(),
                     null,
                     0,
-                    EngineFault.NONE,
+                    DockerFault.NONE,
                     SwarmSnapshot.LocalState.OTHER));
             setContainers();
-            builder.sensor(question -> switch (question) {
-                case Question.OpenPorts ports ->
+            builder.addSensor(question -> switch (question) {
+                case Query.ProbePublishedPorts ports ->
                     ports.hosts().stream().map(this::probe).toList();
-                case Question.Ask(String agent, PeerRequest.TasksEnd request) -> {
-                    node(agent).builder.tell(new Observation.Requested(name, request));
+                case Query.AskPeer(String agent, PeerRequest.TasksEnd request) -> {
+                    node(agent).builder.apply(new Observation.PeerRequested(name, request));
                     yield new PeerReply.Done("");
                 }
                 default -> null;
             });
         }
 
-        Serving.Sighting probe(Question.OpenPorts.Target host) {
+        AddressReport.PortProbeResult probe(Query.ProbePublishedPorts.Target host) {
             // All ports answer over the VPN, so probing the wrong network would hide every failure.
             Set<Integer> openPorts = nodes.stream()
                     .filter(node -> node.lanAddress.equals(host.address()))
@@ -114,18 +114,18 @@ class AddressPolicyTest {
                     .orElse(ALL_PORTS);
             var ports = host.ports().stream()
                     .collect(Collectors.partitioningBy(port -> !probesFail && openPorts.contains(port)));
-            return new Serving.Sighting(host.address(), ports.get(true), ports.get(false));
+            return new AddressReport.PortProbeResult(host.address(), ports.get(true), ports.get(false));
         }
 
         void setContainers(Claimant... containers) {
-            builder.fact(new Question.Claimants(), new ApiReply.Ok<>(List.of(containers)));
+            builder.stub(new Query.ListClaimants(), new ApiReply.Ok<>(List.of(containers)));
         }
 
-        Following.Standing assessment() {
-            return builder.world().following().standings().get(VIP);
+        AddressTracking.Assessment assessment() {
+            return builder.world().addressTracking().assessments().get(VIP);
         }
 
-        List<Code> findings() {
+        List<FindingCode> findings() {
             return AddressFindings.of(builder.world()).stream()
                     .map(Finding::code)
                     .toList();
@@ -140,14 +140,15 @@ class AddressPolicyTest {
     private List<Fitness> runSeconds(int seconds) {
         for (int i = 0; i < seconds; i++) {
             for (Node node : nodes) {
-                Scene builder = node.builder.tick(Duration.ofSeconds(1));
+                WorldBuilder builder = node.builder.advanceClock(Duration.ofSeconds(1));
                 nodes.stream()
                         .filter(other -> !other.equals(node))
-                        .forEach(other -> builder.hears(OwnReport.of(other.name, other.builder.world())));
-                builder.tell(new Observation.Routers(
-                                node.name, List.of(new Serving.Router(VIP, kind, node.role, node.lanAddress))))
-                        .round();
-                builder.tell(new Observation.Followed(AddressPolicy.follow(builder.world())));
+                        .forEach(other ->
+                                builder.receiveReports(AgentReportFactory.create(other.name, other.builder.world())));
+                builder.apply(new Observation.RoutersChanged(
+                                node.name, List.of(new AddressReport.Router(VIP, kind, node.role, node.lanAddress))))
+                        .runRound();
+                builder.apply(new Observation.AddressesAssessed(AddressPolicy.evaluate(builder.world())));
             }
         }
         return nodes.stream().map(node -> node.assessment().fitness()).toList();
@@ -158,7 +159,7 @@ class AddressPolicyTest {
                 List.of(new PublishedPort("tcp", 80, ingress), new PublishedPort("tcp", 443, ingress));
         SwarmService web = new SwarmService(
                 "s", "web", replicas, labels, ports, 1, false, false, false, SwarmService.Template.of(constraints));
-        a.builder.fact(new Question.Services(), new ApiReply.Ok<>(new Workload(List.of(web), List.of(tasks), true)));
+        a.builder.stub(new Query.ListServices(), new ApiReply.Ok<>(new Workload(List.of(web), List.of(tasks), true)));
     }
 
     private static Claimant readyContainer(String service, String taskId) {
@@ -180,19 +181,19 @@ class AddressPolicyTest {
     /** Makes the address claimable, and starts a ready container that claims the address on every host. */
     private void claimAddressOnAllHosts(Kind addressKind) {
         kind = addressKind;
-        deployWeb(SwarmService.GLOBAL, false, Map.of(SwarmService.CLAIM, VIP));
+        deployWeb(SwarmService.GLOBAL, false, Map.of(SwarmService.CLAIM_KEY, VIP));
         nodes.forEach(node -> node.setContainers(readyContainer("web", node.name)));
         assertThat(runSeconds(5)).containsExactly(FIT, FIT, FIT);
         assertThat(a.findings()).isEmpty();
     }
 
     private void moveAddressTo(Node holder) {
-        nodes.forEach(node -> node.role = node.equals(holder) ? Part.HOLDS : Part.STANDS_BY);
+        nodes.forEach(node -> node.role = node.equals(holder) ? ElectionRole.HOLDER : ElectionRole.STANDBY);
     }
 
     @BeforeEach
     void startHealthyCluster() {
-        a.builder.leader(Scene.manager(1, true), Scene.worker(2, true), Scene.worker(3, true));
+        a.builder.withLeader(WorldBuilder.manager(1, true), WorldBuilder.worker(2, true), WorldBuilder.worker(3, true));
         deployWeb(SwarmService.GLOBAL, false, Map.of());
         assertThat(runSeconds(5)).containsExactly(FIT, FIT, FIT);
     }
@@ -223,7 +224,7 @@ class AddressPolicyTest {
         assertThat(runSeconds(2)).isEqualTo(expected);
         assertThat(a.findings()).isEmpty();
         assertThat(runSeconds(8)).isEqualTo(expected);
-        assertThat(a.findings().contains(Code.PORTS_SILENT)).isEqualTo(expected.getFirst() == OUTDONE);
+        assertThat(a.findings().contains(FindingCode.PORTS_SILENT)).isEqualTo(expected.getFirst() == OUTDONE);
     }
 
     @Test
@@ -254,13 +255,13 @@ class AddressPolicyTest {
     void downgradesWorkerCutOffFromOverlayOnceForcedManagerServes() {
         moveAddressTo(b);
         a.openPorts = NO_PORTS;
-        a.builder.did(
+        a.builder.recordAction(
                 new Plan.Act(
-                        new Call.Force(null, "m1", 1, "", Set.of(), Set.of(), List.of(), false),
+                        new Operation.Force(null, "m1", 1, "", Set.of(), Set.of(), List.of(), false),
                         Reason.QUORUM_LOST,
                         ""),
                 Result.SUCCESS);
-        b.builder.engine(new SwarmSnapshot(
+        b.builder.withDocker(new SwarmSnapshot(
                 SwarmState.WORKER,
                 "",
                 null,
@@ -270,15 +271,15 @@ class AddressPolicyTest {
                 List.of(),
                 null,
                 0,
-                EngineFault.NONE,
+                DockerFault.NONE,
                 SwarmSnapshot.LocalState.OTHER));
-        b.builder.fact(new Question.GossipPeers(), new ApiReply.Ok<>(Set.of("10.0.0.2")));
+        b.builder.stub(new Query.ListGossipPeers(), new ApiReply.Ok<>(Set.of("10.0.0.2")));
         assertThat(runSeconds(10)).containsExactly(OUTDONE, FIT, FIT);
 
         a.openPorts = ALL_PORTS;
         assertThat(runSeconds(3)).endsWith(OUTDONE, FIT);
 
-        b.builder.fact(new Question.GossipPeers(), new ApiReply.Ok<>(Set.of("10.0.0.1", "10.0.0.2")));
+        b.builder.stub(new Query.ListGossipPeers(), new ApiReply.Ok<>(Set.of("10.0.0.1", "10.0.0.2")));
         assertThat(runSeconds(2)).endsWith(FIT, FIT);
     }
 
@@ -291,17 +292,17 @@ class AddressPolicyTest {
     @Test
     void ignoresHostsThatCannotTakeAddress() {
         a.openPorts = NO_PORTS;
-        b.role = Part.OUT;
-        c.role = Part.LAST_RESORT;
+        b.role = ElectionRole.OUT;
+        c.role = ElectionRole.LAST_RESORT;
         assertThat(runSeconds(30)).startsWith(FIT);
     }
 
     @Test
     void handsOverOnPortFailureEvenWithoutQuorum() {
-        a.builder.engine(SwarmState.NO_LEADER);
+        a.builder.withDocker(SwarmState.NO_LEADER);
         a.openPorts = NO_PORTS;
         assertThat(runSeconds(4)).startsWith(OUTDONE);
-        assertThat(a.assessment().handOver()).isNotNull();
+        assertThat(a.assessment().lastHandOver()).isNotNull();
     }
 
     @Test
@@ -330,7 +331,7 @@ class AddressPolicyTest {
     void becomesFitAfterBootOnlyWhenPortsAnswer() {
         c.openPorts = NO_PORTS;
         runSeconds(2);
-        c.builder.restart();
+        c.builder.restartAgent();
         for (int i = 0; i < 60; i++) {
             assertThat(runSeconds(1).getLast()).isNotIn(FIT, UNFIT);
         }
@@ -352,7 +353,7 @@ class AddressPolicyTest {
         claimAddressOnAllHosts(addressKind);
         a.setContainers(webContainer("a", state));
         assertThat(runSeconds(1)).containsExactly(expected, FIT, FIT);
-        assertThat(a.assessment().handOver() != null).isEqualTo(expected == OUTDONE);
+        assertThat(a.assessment().lastHandOver() != null).isEqualTo(expected == OUTDONE);
     }
 
     @ParameterizedTest
@@ -361,27 +362,30 @@ class AddressPolicyTest {
         claimAddressOnAllHosts(addressKind);
         nodes.forEach(Node::setContainers);
         assertThat(runSeconds(3)).containsOnly(expected);
-        assertThat(b.findings()).containsExactly(Code.ADDRESS_NOT_SERVED);
+        assertThat(b.findings()).containsExactly(FindingCode.ADDRESS_NOT_SERVED);
     }
 
     @Test
     void keepsHostAsLastResortIfDockerOrPortIsUnreachable() {
         claimAddressOnAllHosts(Kind.SERVICE);
         a.openPorts = NO_PORTS;
-        b.builder.fact(new Question.Claimants(), new ApiReply.Failed<>(ConnectionFault.NOT_RUNNING, ""));
+        b.builder.stub(new Query.ListClaimants(), new ApiReply.Failed<>(ConnectionFault.NOT_RUNNING, ""));
         assertThat(runSeconds(12)).containsExactly(OUTDONE, OUTDONE, FIT);
-        assertThat(a.assessment().handOver()).isNotNull();
+        assertThat(a.assessment().lastHandOver()).isNotNull();
     }
 
     @Test
     void handsOverWhenRequestBlocksDuringDockerRestart() {
         claimAddressOnAllHosts(Kind.SERVICE);
-        a.builder.tick(Duration.ofMillis(1));
+        a.builder.advanceClock(Duration.ofMillis(1));
         a.builder
-                .tell(new Observation.Changed(
-                        Question.Change.ENGINE, a.builder.world().now()))
-                .tick(Duration.ofSeconds(2));
-        assertThat(AddressPolicy.follow(a.builder.world()).standings().get(VIP).handOver())
+                .apply(new Observation.DockerEvent(
+                        Query.EventType.DAEMON, a.builder.world().now()))
+                .advanceClock(Duration.ofSeconds(2));
+        assertThat(AddressPolicy.evaluate(a.builder.world())
+                        .assessments()
+                        .get(VIP)
+                        .lastHandOver())
                 .isNotNull();
     }
 
@@ -392,21 +396,21 @@ class AddressPolicyTest {
         deployWeb(
                 SwarmService.GLOBAL,
                 false,
-                Map.of(SwarmService.CLAIM, VIP),
+                Map.of(SwarmService.CLAIM_KEY, VIP),
                 new SwarmTask("b", "s", "m2", 0, "shutdown", "running", "", Instant.EPOCH, Map.of()));
         assertThat(runSeconds(1)).containsExactly(FIT, OUTDONE, FIT);
-        assertThat(b.assessment().handOver()).isNotNull();
-        assertThat(ServiceAddress.all(c.builder.world()))
+        assertThat(b.assessment().lastHandOver()).isNotNull();
+        assertThat(ServiceAddress.listAll(c.builder.world()))
                 .containsExactly(new ServiceAddress(VIP, "web", List.of("b"), List.of("a", "c")));
     }
 
     @Test
     void givesAddressToSecondServiceOnlyAfterFirstIsGone() {
         claimAddressOnAllHosts(Kind.SERVICE);
-        c.builder.restart();
+        c.builder.restartAgent();
         c.setContainers(new Claimant("other", "c", VIP, false, State.READY, 1, false, List.of()));
         assertThat(runSeconds(60)).containsExactly(FIT, FIT, UNFIT);
-        assertThat(a.findings()).containsExactly(Code.ADDRESS_CLAIMED_TWICE);
+        assertThat(a.findings()).containsExactly(FindingCode.ADDRESS_CLAIMED_TWICE);
         a.setContainers();
         b.setContainers();
         assertThat(runSeconds(20)).containsExactly(UNFIT, UNFIT, UNFIT);
@@ -428,7 +432,8 @@ class AddressPolicyTest {
         "container:holdfast.address, 10.0.0.1, false, ADDRESS_NOT_ALLOWED",
         "container:holdfast.address, 10.0.0.70/24, false, ADDRESS_NOT_ALLOWED"
     })
-    void reportsMisconfiguredLabelWithoutMovingAddress(String key, String value, boolean ingress, Code expected) {
+    void reportsMisconfiguredLabelWithoutMovingAddress(
+            String key, String value, boolean ingress, FindingCode expected) {
         claimAddressOnAllHosts(Kind.SERVICE);
         deployWeb(1, ingress, Map.of(key, value));
         assertThat(runSeconds(15)).containsExactly(FIT, FIT, FIT);
@@ -439,7 +444,7 @@ class AddressPolicyTest {
     void ignoresClaimOnAddressThatIsNotAllowed() {
         b.setContainers(readyContainer("web", "b"));
         assertThat(runSeconds(15)).containsExactly(FIT, FIT, FIT);
-        assertThat(b.findings()).containsExactly(Code.ADDRESS_NOT_ALLOWED);
+        assertThat(b.findings()).containsExactly(FindingCode.ADDRESS_NOT_ALLOWED);
     }
 
     @ParameterizedTest
@@ -487,8 +492,8 @@ class AddressPolicyTest {
     void keepsAddressBrieflyWhileLastContainerIsReplaced() {
         claimAddressOnAllHosts(Kind.SERVICE);
         nodes.forEach(Node::setContainers);
-        b.role = Part.OUT;
-        c.role = Part.OUT;
+        b.role = ElectionRole.OUT;
+        c.role = ElectionRole.OUT;
         assertThat(runSeconds(4)).containsExactly(OUTDONE, UNFIT, UNFIT);
         assertThat(runSeconds(4)).containsExactly(UNFIT, UNFIT, UNFIT);
     }
@@ -514,9 +519,9 @@ class AddressPolicyTest {
         a.setContainers(container("web", "a", State.READY, published));
         assertThat(runSeconds(30)).containsExactly(expected, FIT, FIT);
         boolean ready = expected == FIT;
-        assertThat(ServiceAddress.all(b.builder.world()).getFirst().ready().contains("a"))
+        assertThat(ServiceAddress.listAll(b.builder.world()).getFirst().ready().contains("a"))
                 .isEqualTo(ready);
-        assertThat(a.findings()).isEqualTo(ready ? List.of() : List.of(Code.ADDRESS_NOT_PUBLISHED));
+        assertThat(a.findings()).isEqualTo(ready ? List.of() : List.of(FindingCode.ADDRESS_NOT_PUBLISHED));
     }
 
     @Test
@@ -524,6 +529,6 @@ class AddressPolicyTest {
         claimAddressOnAllHosts(Kind.SERVICE);
         a.setContainers(new Claimant("web", "a", VIP + ",10.0.0.1", true, State.READY, 1, false, List.of()));
         assertThat(runSeconds(1)).containsExactly(UNFIT, FIT, FIT);
-        assertThat(a.findings()).containsExactly(Code.ADDRESS_LABEL_MISPLACED);
+        assertThat(a.findings()).containsExactly(FindingCode.ADDRESS_LABEL_MISPLACED);
     }
 }

@@ -2,15 +2,15 @@ package dev.holdfast.swarm.core.data;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.holdfast.swarm.core.Scene;
+import dev.holdfast.swarm.core.WorldBuilder;
 import dev.holdfast.swarm.core.cluster.ApiReply;
 import dev.holdfast.swarm.core.cluster.SwarmNode;
 import dev.holdfast.swarm.core.cluster.SwarmState;
 import dev.holdfast.swarm.core.reason.Reason;
-import dev.holdfast.swarm.core.time.Moment;
-import dev.holdfast.swarm.core.world.Hosts;
+import dev.holdfast.swarm.core.time.Timestamp;
+import dev.holdfast.swarm.core.world.KnownPeers;
 import dev.holdfast.swarm.core.world.Observation;
-import dev.holdfast.swarm.core.world.Question;
+import dev.holdfast.swarm.core.world.Query;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -22,28 +22,28 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 /**
  * Tests which services count as stopped after the Swarm has lost its leader, and whether a new leader would
- * help. In the {@link Shop}, the agent runs on host1 (node m1), web runs on m1 and m2, and db runs only on m3.
+ * help. In the {@link DataFixture}, the agent runs on host1 (node m1), web runs on m1 and m2, and db runs only on m3.
  */
 class OutageTest {
-    private final Shop swarm = new Shop();
+    private final DataFixture swarm = new DataFixture();
 
     @BeforeEach
     void makeDbStateless() {
-        swarm.data = false;
+        swarm.localVolume = false;
     }
 
     @Test
     void countsServiceAsStoppedOnlyIfAllItsNodesAreLost() {
-        Outage outage = swarm.look().lose().outage();
+        Outage outage = swarm.poll().loseLeader().outage();
         assertThat(outage.known()).isTrue();
-        assertThat(outage.missing()).containsExactly("db");
-        assertThat(outage.running()).isEqualTo(1);
-        assertThat(outage.here()).isEqualTo(1);
+        assertThat(outage.stoppedServices()).containsExactly("db");
+        assertThat(outage.runningServices()).isEqualTo(1);
+        assertThat(outage.localContainers()).isEqualTo(1);
         assertThat(outage.expectedBack()).isEmpty();
         assertThat(outage.unschedulable()).isEmpty();
-        assertThat(outage.dispensable()).isEmpty();
-        assertThat(swarm.outage().text()).contains("without a running task: db", "stop 1 container here");
-        assertThat(swarm.answer("m3").outage().running()).isEqualTo(2);
+        assertThat(outage.nonEssential()).isEmpty();
+        assertThat(swarm.outage().describe()).contains("without a running task: db", "stop 1 container here");
+        assertThat(swarm.reachable("m3").outage().runningServices()).isEqualTo(2);
     }
 
     @ParameterizedTest(name = "{0}")
@@ -65,7 +65,7 @@ class OutageTest {
             String reachableNode,
             boolean needsLeader) {
         swarm.constraints.add("node.id!=m1");
-        swarm.look().loseLeaderButReach(reachableNode);
+        swarm.poll().loseLeaderButReach(reachableNode);
         if (runningService == null) {
             swarm.agentReports(reportingHost, nodeId);
         } else {
@@ -77,10 +77,10 @@ class OutageTest {
     @ParameterizedTest
     @CsvSource({"db,", "web, m3"})
     void countsServiceAsRunningForThirtySecondsAfterLastEvidence(String reportedService, String reachableNode) {
-        swarm.look().agentReportsRunning(2, "m2", reportedService).loseLeaderButReach(reachableNode);
-        swarm.scene.silent("a2").tick(Duration.ofSeconds(29));
-        assertThat(swarm.answer().outage().needsLeader()).isFalse();
-        swarm.scene.tick(Duration.ofSeconds(1));
+        swarm.poll().agentReportsRunning(2, "m2", reportedService).loseLeaderButReach(reachableNode);
+        swarm.builder.stopReports("a2").advanceClock(Duration.ofSeconds(29));
+        assertThat(swarm.reachable().outage().needsLeader()).isFalse();
+        swarm.builder.advanceClock(Duration.ofSeconds(1));
         assertThat(swarm.outage().needsLeader()).isTrue();
     }
 
@@ -102,7 +102,7 @@ class OutageTest {
     void needsLeaderOnlyIfSurvivingNodeCanRunService(
             String constraint, int host, String availability, String reachableNode, boolean needsLeader) {
         swarm.constraints.add(constraint);
-        swarm.availability(host, availability).look().loseLeaderButReach(reachableNode);
+        swarm.availability(host, availability).poll().loseLeaderButReach(reachableNode);
         assertThat(swarm.outage().needsLeader()).isEqualTo(needsLeader);
     }
 
@@ -115,57 +115,58 @@ class OutageTest {
     void needsNoLeaderForUnschedulableOrNonEssentialService(
             boolean oneShot, boolean hasVolume, String essential, String expectedText) {
         swarm.oneShot = oneShot;
-        swarm.data = hasVolume;
+        swarm.localVolume = hasVolume;
         swarm.labels.put("holdfast.essential", essential);
-        assertThat(swarm.look().loseLeaderButReach("m2").outage().needsLeader()).isFalse();
-        assertThat(swarm.outage().text()).contains("without a running task: db", expectedText);
+        assertThat(swarm.poll().loseLeaderButReach("m2").outage().needsLeader()).isFalse();
+        assertThat(swarm.outage().describe()).contains("without a running task: db", expectedText);
     }
 
     @Test
     void needsLeaderIfServiceStoppedOnReachableDataHost() {
-        swarm.data = true;
-        swarm.look().loseLeaderButReach("m3").agentReportsRunning(3, "m3");
+        swarm.localVolume = true;
+        swarm.poll().loseLeaderButReach("m3").agentReportsRunning(3, "m3");
         assertThat(swarm.outage().needsLeader()).isTrue();
     }
 
     @Test
     void expectsRecentlyDrainedOrShutDownManagerBack() {
         // Polling only the node list is enough for the agent to persist the drain.
-        swarm.look().availability(2, "drain");
-        swarm.scene.leader(swarm.nodes.toArray(SwarmNode[]::new));
-        Moment now = swarm.lose().scene.world().now();
-        var shutDownPeer =
-                Hosts.Host.of(Scene.report(3, SwarmState.NO_LEADER, null), now).leaves(now);
-        swarm.scene.tell(new Observation.Tick(now, new Hosts(false, 3, List.of(shutDownPeer), Set.of("a3"), Map.of())));
+        swarm.poll().availability(2, "drain");
+        swarm.builder.withLeader(swarm.nodes.toArray(SwarmNode[]::new));
+        Timestamp now = swarm.loseLeader().builder.world().now();
+        var shutDownPeer = KnownPeers.Peer.of(WorldBuilder.report(3, SwarmState.NO_LEADER, null), now)
+                .withShutdown(now);
+        swarm.builder.apply(
+                new Observation.Tick(now, new KnownPeers(false, 3, List.of(shutDownPeer), Set.of("a3"), Map.of())));
         assertThat(swarm.outage().expectedBack()).containsExactly("10.0.0.2 was drained", "10.0.0.3 was shut down");
-        assertThat(swarm.answer("m2", "m3").outage().expectedBack()).isEmpty();
-        swarm.scene.tick(Duration.ofHours(1));
-        assertThat(swarm.look().lose().outage().expectedBack())
+        assertThat(swarm.reachable("m2", "m3").outage().expectedBack()).isEmpty();
+        swarm.builder.advanceClock(Duration.ofHours(1));
+        assertThat(swarm.poll().loseLeader().outage().expectedBack())
                 .as("a drain that is an hour old counts as permanent")
                 .isEmpty();
     }
 
     @Test
     void reportsUnknownWithoutSavedTasksOrContainerList() {
-        assertThat(swarm.lose().outage().known()).isFalse();
-        assertThat(DataCheck.ofForce(swarm.scene.world()).reason()).isEqualTo(Reason.DATA_UNKNOWN);
-        swarm.look().lose();
-        swarm.scene.fact(new Question.Containers(), new ApiReply.NotAsked<>());
-        assertThat(swarm.outage().text()).contains("not known", "would stop the service containers here");
+        assertThat(swarm.loseLeader().outage().known()).isFalse();
+        assertThat(DataSafety.checkForce(swarm.builder.world()).reason()).isEqualTo(Reason.DATA_UNKNOWN);
+        swarm.poll().loseLeader();
+        swarm.builder.stub(new Query.ListTaskContainers(), new ApiReply.NotSent<>());
+        assertThat(swarm.outage().describe()).contains("not known", "would stop the service containers here");
     }
 
     @Test
     void keepsLastPlacementIfListingServicesFails() {
-        swarm.look();
-        swarm.scene.fact(new Question.Services(), new ApiReply.NotAsked<>());
-        assertThat(swarm.lose().outage().missing()).containsExactly("db");
+        swarm.poll();
+        swarm.builder.stub(new Query.ListServices(), new ApiReply.NotSent<>());
+        assertThat(swarm.loseLeader().outage().stoppedServices()).containsExactly("db");
     }
 
     @Test
     void doesNotCountServiceWhoseNodeWasRemoved() {
-        swarm.look().removeTasks();
+        swarm.poll().removeTasks();
         swarm.nodes.removeLast();
-        assertThat(swarm.look().lose().outage().missing()).isEmpty();
+        assertThat(swarm.poll().loseLeader().outage().stoppedServices()).isEmpty();
     }
 
     @ParameterizedTest
@@ -175,14 +176,14 @@ class OutageTest {
         swarm.removeTasks()
                 .task(1, nodeId, "shutdown", previousTaskFailed ? "failed" : "shutdown")
                 .task(1, nodeId, "running", "starting");
-        assertThat(swarm.look().loseLeaderButReach("m2").outage().needsLeader()).isEqualTo(needsLeader);
+        assertThat(swarm.poll().loseLeaderButReach("m2").outage().needsLeader()).isEqualTo(needsLeader);
     }
 
     @ParameterizedTest
     @CsvSource({"1, true", "11, false"})
     void needsNoLeaderIfPreviousLeaderFailedToReplaceTaskForTenMinutes(int minutes, boolean needsLeader) {
-        swarm.look().removeTasks().down(3).look();
-        swarm.scene.tick(Duration.ofMinutes(minutes));
-        assertThat(swarm.look().lose().outage().needsLeader()).isEqualTo(needsLeader);
+        swarm.poll().removeTasks().nodeDown(3).poll();
+        swarm.builder.advanceClock(Duration.ofMinutes(minutes));
+        assertThat(swarm.poll().loseLeader().outage().needsLeader()).isEqualTo(needsLeader);
     }
 }

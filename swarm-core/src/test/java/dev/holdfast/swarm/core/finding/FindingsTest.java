@@ -2,7 +2,7 @@ package dev.holdfast.swarm.core.finding;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.holdfast.swarm.core.Scene;
+import dev.holdfast.swarm.core.WorldBuilder;
 import dev.holdfast.swarm.core.cluster.ApiReply;
 import dev.holdfast.swarm.core.cluster.SwarmNode;
 import dev.holdfast.swarm.core.cluster.SwarmState;
@@ -12,7 +12,7 @@ import dev.holdfast.swarm.core.gate.Round;
 import dev.holdfast.swarm.core.plan.Plan;
 import dev.holdfast.swarm.core.reason.Reason;
 import dev.holdfast.swarm.core.rules.Rules;
-import dev.holdfast.swarm.core.world.Question;
+import dev.holdfast.swarm.core.world.Query;
 import java.time.Duration;
 import java.util.List;
 import java.util.Set;
@@ -28,31 +28,37 @@ class FindingsTest {
     @EnumSource(value = Rules.class, names = "FORCE", mode = EnumSource.Mode.EXCLUDE)
     void reportsRefusalThatLastsLongerThanOneMinute(Rules rule) {
         Plan refusal = new Plan.Refuse(Reason.LIMIT_REACHED, "");
-        Scene builder = new Scene();
+        WorldBuilder builder = new WorldBuilder();
         for (int seconds = 0; seconds < 100; seconds += 25) {
-            Round round = Round.of(builder.world(), Gate.ALL).with(rule, refusal);
+            Round round = Round.evaluate(builder.world(), Gate.ALL).withPlan(rule, refusal);
             assertThat(Findings.of(round, HOST))
-                    .filteredOn(finding -> finding.code() == Code.REPAIR_REFUSED)
+                    .filteredOn(finding -> finding.code() == FindingCode.REPAIR_REFUSED)
                     .hasSize(seconds > 60 ? 1 : 0);
-            builder.tell(round.planned()).tick(Duration.ofSeconds(25));
+            builder.apply(round.toObservation()).advanceClock(Duration.ofSeconds(25));
         }
     }
 
     @ParameterizedTest
     @EnumSource(names = {"WORKER", "INACTIVE"})
     void reportsNothingOnHostThatIsNotManager(SwarmState state) {
-        Round round = new Scene().engine(state).master().pass(90).round();
+        Round round = new WorldBuilder()
+                .withDocker(state)
+                .becomeMaster()
+                .runSeconds(90)
+                .runRound();
         assertThat(Findings.of(round, HOST)).isEmpty();
     }
 
     @ParameterizedTest
     @CsvSource({"unknown, SERVICES_UNKNOWN", "down, NODE_DOWN"})
-    void distinguishesUnknownNodeFromDownNode(String state, Code expected) {
+    void distinguishesUnknownNodeFromDownNode(String state, FindingCode expected) {
         SwarmNode worker = new SwarmNode(
-                "w", "w", "worker", "active", state, "10.0.0.9", 1, Set.of(), null, SwarmNode.Traits.NONE);
-        Scene builder = new Scene()
-                .leader(Scene.manager(1, true), worker)
-                .fact(new Question.Services(), new ApiReply.Ok<>(new Workload(List.of(), List.of(), true)));
-        assertThat(Findings.of(builder.round(), HOST)).extracting(Finding::code).containsExactly(expected);
+                "w", "w", "worker", "active", state, "10.0.0.9", 1, Set.of(), null, SwarmNode.Traits.EMPTY);
+        WorldBuilder builder = new WorldBuilder()
+                .withLeader(WorldBuilder.manager(1, true), worker)
+                .stub(new Query.ListServices(), new ApiReply.Ok<>(new Workload(List.of(), List.of(), true)));
+        assertThat(Findings.of(builder.runRound(), HOST))
+                .extracting(Finding::code)
+                .containsExactly(expected);
     }
 }

@@ -11,7 +11,7 @@ import org.junit.jupiter.api.extension.ParameterContext;
 import org.junit.jupiter.api.extension.ParameterResolver;
 
 /**
- * Marks a test method that takes a healthy {@link Site} as its parameter. {@link ForceCoverageTest} also finds the
+ * Marks a test method that takes a healthy {@link FakeCluster} as its parameter. {@link ForceCoverageTest} also finds the
  * tests by this annotation.
  */
 @Target(ElementType.METHOD)
@@ -26,13 +26,13 @@ import org.junit.jupiter.api.extension.ParameterResolver;
     final class Resolver implements ParameterResolver {
         @Override
         public boolean supportsParameter(ParameterContext parameter, ExtensionContext context) {
-            return parameter.getParameter().getType() == Site.class;
+            return parameter.getParameter().getType() == FakeCluster.class;
         }
 
         @Override
-        public Site resolveParameter(ParameterContext parameter, ExtensionContext context) {
+        public FakeCluster resolveParameter(ParameterContext parameter, ExtensionContext context) {
             ClusterTest test = context.getRequiredTestMethod().getAnnotation(ClusterTest.class);
-            return Site.of(test.managers());
+            return FakeCluster.withManagers(test.managers());
         }
     }
 }

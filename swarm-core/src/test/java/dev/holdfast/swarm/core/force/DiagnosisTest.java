@@ -5,8 +5,8 @@ import static org.junit.jupiter.params.provider.Arguments.arguments;
 
 import dev.holdfast.swarm.core.SnapshotBuilder;
 import dev.holdfast.swarm.core.cluster.ApiReply;
-import dev.holdfast.swarm.core.cluster.EngineFault;
-import dev.holdfast.swarm.core.cluster.EngineReplies;
+import dev.holdfast.swarm.core.cluster.DockerFault;
+import dev.holdfast.swarm.core.cluster.DockerReplies;
 import dev.holdfast.swarm.core.cluster.Manager;
 import dev.holdfast.swarm.core.cluster.SwarmClassifier;
 import dev.holdfast.swarm.core.cluster.SwarmSnapshot;
@@ -65,7 +65,7 @@ class DiagnosisTest {
 
         /** Changes the host's address from 10.0.0.1 to 10.0.0.99. */
         FactsBuilder withNewAddress() {
-            addressChange = Optional.of(new LocalFacts.AddressChange(Site.ip(1), Site.ip(99), "eth0"));
+            addressChange = Optional.of(new LocalFacts.AddressChange(FakeCluster.ip(1), FakeCluster.ip(99), "eth0"));
             return this;
         }
 
@@ -93,7 +93,7 @@ class DiagnosisTest {
         return new SnapshotBuilder(state)
                 .nodeId(nodeId)
                 .detail(detail)
-                .dockerFault(EngineFault.of(detail))
+                .dockerFault(DockerFault.fromMessage(detail))
                 .build();
     }
 
@@ -114,8 +114,8 @@ class DiagnosisTest {
     }
 
     private static SwarmSnapshot activeWithoutNodeId() {
-        var info = new EngineReplies.EngineInfo("active", false, "", "", "", List.of(), null);
-        return SwarmClassifier.classify(new EngineReplies(new ApiReply.Ok<>(info), new ApiReply.NotAsked<>()), 0);
+        var info = new DockerReplies.SwarmInfo("active", false, "", "", "", List.of(), null);
+        return SwarmClassifier.classify(new DockerReplies(new ApiReply.Ok<>(info), new ApiReply.NotSent<>()), 0);
     }
 
     private static FactsBuilder unknownRole() {
@@ -124,19 +124,19 @@ class DiagnosisTest {
 
     private static FactsBuilder onlyManager() {
         FactsBuilder facts = new FactsBuilder();
-        facts.self = Optional.of(Site.manager(1, false));
+        facts.self = Optional.of(FakeCluster.manager(1, false));
         return facts;
     }
 
     private static FactsBuilder manager() {
         FactsBuilder facts = onlyManager();
-        facts.otherManagers = List.of(Site.manager(2, false), Site.manager(3, false));
+        facts.otherManagers = List.of(FakeCluster.manager(2, false), FakeCluster.manager(3, false));
         return facts;
     }
 
     private static FactsBuilder worker() {
         FactsBuilder facts = new FactsBuilder();
-        facts.otherManagers = Site.managers(3);
+        facts.otherManagers = FakeCluster.managers(3);
         return facts;
     }
 

@@ -14,14 +14,14 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 /**
  * Verifies that no safeguard against a wrong {@code docker swarm init --force-new-cluster} is untested: every
- * {@link Condition} and every related {@link Reason} must decide the plan in at least one test of this package.
+ * {@link ForceCondition} and every related {@link Reason} must decide the plan in at least one test of this package.
  */
 class ForceCoverageTest {
     @Test
     void coversEveryConditionAndReason() throws ReflectiveOperationException {
         Set<Reason> reasons = new HashSet<>();
-        Set<Condition> conditions = new HashSet<>();
-        for (Site cluster : replayClusterTests()) {
+        Set<ForceCondition> conditions = new HashSet<>();
+        for (FakeCluster cluster : replayClusterTests()) {
             reasons.addAll(cluster.reasons);
             conditions.addAll(cluster.decidingConditions);
         }
@@ -31,18 +31,19 @@ class ForceCoverageTest {
         // This reason lies in the range, but belongs to another rule.
         forceReasons.remove(Reason.PEER_CHANNEL_MISSING);
         assertThat(reasons).containsAll(forceReasons);
-        assertThat(conditions).containsAll(Conditions.ALL);
+        assertThat(conditions).containsAll(ForceConditions.ALL);
     }
 
     /** Runs every {@link ClusterTest} and returns the clusters, which have recorded their decisions. */
-    private static List<Site> replayClusterTests() throws ReflectiveOperationException {
-        List<Site> clusters = new ArrayList<>();
-        List<Object> suites = List.of(new ConditionsTest(), new HealersTest(), new CopyTest(), new ForecastsTest());
+    private static List<FakeCluster> replayClusterTests() throws ReflectiveOperationException {
+        List<FakeCluster> clusters = new ArrayList<>();
+        List<Object> suites = List.of(
+                new ForceConditionsTest(), new HealerSelectionTest(), new RaftStateVersionTest(), new ForecasterTest());
         for (Object suite : suites) {
             for (Method method : suite.getClass().getDeclaredMethods()) {
                 ClusterTest test = method.getAnnotation(ClusterTest.class);
                 if (test != null) {
-                    Site cluster = Site.of(test.managers());
+                    FakeCluster cluster = FakeCluster.withManagers(test.managers());
                     method.invoke(suite, cluster);
                     clusters.add(cluster);
                 }
@@ -51,10 +52,10 @@ class ForceCoverageTest {
         return clusters;
     }
 
-    /** Returns the expected reasons in the last column of the CSV tables of {@link ConditionsTest}. */
+    /** Returns the expected reasons in the last column of the CSV tables of {@link ForceConditionsTest}. */
     private static List<Reason> reasonsInParameterizedTests() {
         List<Reason> reasons = new ArrayList<>();
-        for (Method method : ConditionsTest.class.getDeclaredMethods()) {
+        for (Method method : ForceConditionsTest.class.getDeclaredMethods()) {
             CsvSource table = method.getAnnotation(CsvSource.class);
             if (table != null && List.of(method.getParameterTypes()).getLast() == Reason.class) {
                 for (String row : table.value()) {

@@ -1,10 +1,10 @@
 package dev.holdfast.swarm.core.gate;
 
-import static dev.holdfast.swarm.core.Scene.manager;
-import static dev.holdfast.swarm.core.Scene.report;
+import static dev.holdfast.swarm.core.WorldBuilder.manager;
+import static dev.holdfast.swarm.core.WorldBuilder.report;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.holdfast.swarm.core.Scene;
+import dev.holdfast.swarm.core.WorldBuilder;
 import dev.holdfast.swarm.core.cluster.ApiReply;
 import dev.holdfast.swarm.core.cluster.SwarmState;
 import dev.holdfast.swarm.core.cluster.Workload;
@@ -13,15 +13,15 @@ import dev.holdfast.swarm.core.config.HealMode;
 import dev.holdfast.swarm.core.gate.Gate.Check;
 import dev.holdfast.swarm.core.peer.AgentReport;
 import dev.holdfast.swarm.core.plan.Action;
-import dev.holdfast.swarm.core.plan.Call;
+import dev.holdfast.swarm.core.plan.Operation;
 import dev.holdfast.swarm.core.plan.Plan;
 import dev.holdfast.swarm.core.plan.Result;
 import dev.holdfast.swarm.core.reason.Reason;
 import dev.holdfast.swarm.core.rules.Rule;
-import dev.holdfast.swarm.core.time.Moment;
+import dev.holdfast.swarm.core.time.Timestamp;
 import dev.holdfast.swarm.core.world.Observation;
-import dev.holdfast.swarm.core.world.Question;
-import dev.holdfast.swarm.core.world.Storage;
+import dev.holdfast.swarm.core.world.Query;
+import dev.holdfast.swarm.core.world.StorageStatus;
 import dev.holdfast.swarm.core.world.World;
 import java.time.Duration;
 import java.util.List;
@@ -39,19 +39,19 @@ import org.junit.jupiter.params.provider.MethodSource;
  */
 class GateTest {
 
-    private static final Plan.Act RESTART = propose(new Call.RestartEngine(Set.of(), List.of()));
-    private static final Plan.Act DEMOTE = propose(new Call.Demote("m3"));
-    private static final Plan.Act REMOVE = propose(new Call.Remove("m9"));
-    private static final Plan.Act WITH_GRACE_PERIOD = propose(new Call.Remove("after a minute"));
+    private static final Plan.Act RESTART = propose(new Operation.RestartDocker(Set.of(), List.of()));
+    private static final Plan.Act DEMOTE = propose(new Operation.Demote("m3"));
+    private static final Plan.Act REMOVE = propose(new Operation.Remove("m9"));
+    private static final Plan.Act WITH_GRACE_PERIOD = propose(new Operation.Remove("after a minute"));
 
-    private static final Plan.Act NEEDS_CONSENT = propose(new Call.Remove("with consent"));
+    private static final Plan.Act NEEDS_CONSENT = propose(new Operation.Remove("with consent"));
 
     /**
      * A situation in which {@code check} blocks the proposal.
      *
      * @param expected the kind and reason of the resulting plan, as they appear in the log
      */
-    record Row(String name, Check check, Plan.Act proposal, String expected, UnaryOperator<Scene> setup) {
+    record Row(String name, Check check, Plan.Act proposal, String expected, UnaryOperator<WorldBuilder> setup) {
         @Override
         public String toString() {
             return check + ": " + name;
@@ -61,9 +61,9 @@ class GateTest {
     /** A rule that always proposes the same action. */
     private record FixedRule(Plan.Act proposal) implements Rule {
         @Override
-        public Optional<Question<Optional<Plan>>> consent(Plan.Act act, World world) {
+        public Optional<Query<Optional<Plan>>> consentQuery(Plan.Act act, World world) {
             return act.equals(NEEDS_CONSENT)
-                    ? Optional.of(new Question.WayBack(null, List.of(), List.of()))
+                    ? Optional.of(new Query.RequestReadmission(null, List.of(), List.of()))
                     : Optional.empty();
         }
 
@@ -73,29 +73,29 @@ class GateTest {
         }
 
         @Override
-        public Duration grace(Plan.Act act, World world) {
+        public Duration gracePeriod(Plan.Act act, World world) {
             return act.equals(WITH_GRACE_PERIOD) ? Duration.ofMinutes(1) : Duration.ZERO;
         }
     }
 
-    private static Plan.Act propose(Call operation) {
+    private static Plan.Act propose(Operation operation) {
         return new Plan.Act(operation, Reason.OVERLAY_SPLIT, "");
     }
 
-    private static Scene healthy() {
-        return new Scene()
-                .leader(manager(1, true), manager(2, true), manager(3, true))
-                .fact(new Question.Services(), new ApiReply.Ok<>(new Workload(List.of(), List.of(), true)))
-                .hears(report(2, SwarmState.HAS_LEADER, null))
-                .hears(report(3, SwarmState.HAS_LEADER, null))
-                .pass(1);
+    private static WorldBuilder healthy() {
+        return new WorldBuilder()
+                .withLeader(manager(1, true), manager(2, true), manager(3, true))
+                .stub(new Query.ListServices(), new ApiReply.Ok<>(new Workload(List.of(), List.of(), true)))
+                .receiveReports(report(2, SwarmState.HAS_LEADER, null))
+                .receiveReports(report(3, SwarmState.HAS_LEADER, null))
+                .runSeconds(1);
     }
 
     /** Sets up the executor's final check of a restart, in which m3's agent has replied with the given report. */
-    private static Scene atFinalCheck(Scene builder, AgentReport reportOfM3) {
-        return builder.did(RESTART, Result.RUNNING)
-                .fact(new Question.Report("a2"), Optional.of(report(2, SwarmState.HAS_LEADER, null)))
-                .fact(new Question.Report("a3"), Optional.ofNullable(reportOfM3));
+    private static WorldBuilder atFinalCheck(WorldBuilder builder, AgentReport reportOfM3) {
+        return builder.recordAction(RESTART, Result.RUNNING)
+                .stub(new Query.GetPeerReport("a2"), Optional.of(report(2, SwarmState.HAS_LEADER, null)))
+                .stub(new Query.GetPeerReport("a3"), Optional.ofNullable(reportOfM3));
     }
 
     static Stream<Row> rows() {
@@ -114,39 +114,41 @@ class GateTest {
                 new Row(
                         "refuses to rejoin when rejoining is disabled",
                         Check.SWITCH,
-                        propose(new Call.AbortJoin()),
+                        propose(new Operation.AbortJoin()),
                         "refuse rejoin-off",
-                        builder -> builder.rejoin(RejoinMode.OFF)),
+                        builder -> builder.withRejoinMode(RejoinMode.OFF)),
                 new Row(
                         "counts attempts from before an agent restart",
                         Check.LIMIT,
                         REMOVE,
                         "refuse limit-reached",
-                        builder -> builder.did(REMOVE, Result.SUCCESS)
-                                .did(REMOVE, Result.UNKNOWN)
-                                .did(REMOVE, Result.FAILURE)
-                                .restart()
-                                .pass(3500)),
+                        builder -> builder.recordAction(REMOVE, Result.SUCCESS)
+                                .recordAction(REMOVE, Result.UNKNOWN)
+                                .recordAction(REMOVE, Result.FAILURE)
+                                .restartAgent()
+                                .runSeconds(3500)),
                 new Row(
                         "doubles the backoff after the second failure",
                         Check.LIMIT,
                         REMOVE,
                         "wait backoff",
-                        builder -> builder.did(REMOVE, Result.FAILURE)
-                                .did(REMOVE, Result.FAILURE)
-                                .pass(59)),
+                        builder -> builder.recordAction(REMOVE, Result.FAILURE)
+                                .recordAction(REMOVE, Result.FAILURE)
+                                .runSeconds(59)),
                 new Row(
                         "backs off after a cancellation",
                         Check.LIMIT,
                         REMOVE,
                         "wait backoff",
-                        builder -> builder.did(REMOVE, Result.CANCELLED).pass(9)),
+                        builder ->
+                                builder.recordAction(REMOVE, Result.CANCELLED).runSeconds(9)),
                 new Row(
                         "refuses when the journal is not writable",
                         Check.JOURNAL,
                         REMOVE,
                         "refuse state-not-saved",
-                        builder -> builder.fact(new Question.Disk(), new Storage(Storage.State.UNUSABLE, ""))));
+                        builder -> builder.stub(
+                                new Query.CheckStorage(), new StorageStatus(StorageStatus.State.UNUSABLE, ""))));
     }
 
     private static Stream<Row> freshnessCases() {
@@ -156,24 +158,24 @@ class GateTest {
                         Check.FRESH,
                         REMOVE,
                         "wait stale-evidence",
-                        builder -> builder.tick(Duration.ofSeconds(30))),
+                        builder -> builder.advanceClock(Duration.ofSeconds(30))),
                 new Row(
                         "waits for a poll newer than the last action",
                         Check.FRESH,
                         REMOVE,
                         "wait stale-evidence",
-                        builder -> builder.tick(Duration.ofMillis(1)).did(DEMOTE, Result.SUCCESS)),
+                        builder -> builder.advanceClock(Duration.ofMillis(1)).recordAction(DEMOTE, Result.SUCCESS)),
                 new Row(
                         "waits when the final check was slow",
                         Check.FRESH,
                         REMOVE,
                         "wait stale-evidence",
-                        builder -> builder.did(REMOVE, Result.RUNNING).tick(Duration.ofSeconds(7))),
+                        builder -> builder.recordAction(REMOVE, Result.RUNNING).advanceClock(Duration.ofSeconds(7))),
                 new Row("waits after a suspend", Check.FRESH, REMOVE, "wait stale-evidence", builder -> {
-                    Moment now = builder.world().now();
-                    return builder.tell(new Observation.Tick(
-                            new Moment(now.nanos(), now.wall().plusSeconds(60)),
-                            builder.world().hosts()));
+                    Timestamp now = builder.world().now();
+                    return builder.apply(new Observation.Tick(
+                            new Timestamp(now.nanos(), now.wall().plusSeconds(60)),
+                            builder.world().peers()));
                 }));
     }
 
@@ -184,25 +186,25 @@ class GateTest {
                         Check.QUORUM,
                         RESTART,
                         "refuse would-lose-quorum",
-                        builder -> builder.leader(manager(1, true), manager(2, true), manager(3, false))),
+                        builder -> builder.withLeader(manager(1, true), manager(2, true), manager(3, false))),
                 new Row(
                         "refuses a restart with only two managers",
                         Check.QUORUM,
                         RESTART,
                         "refuse would-lose-quorum",
-                        builder -> builder.leader(manager(1, true), manager(2, true))),
+                        builder -> builder.withLeader(manager(1, true), manager(2, true))),
                 new Row(
                         "refuses a restart when only a peer reports its Docker down",
                         Check.QUORUM,
                         RESTART,
                         "refuse would-lose-quorum",
-                        builder -> builder.hears(report(3, SwarmState.DOCKER_DOWN, null))),
+                        builder -> builder.receiveReports(report(3, SwarmState.DOCKER_DOWN, null))),
                 new Row(
                         "refuses a restart when a peer has stopped reporting",
                         Check.QUORUM,
                         RESTART,
                         "refuse would-lose-quorum",
-                        builder -> builder.silent("a3").pass(6)),
+                        builder -> builder.stopReports("a3").runSeconds(6)),
                 new Row(
                         "refuses a restart when a peer misses the final check",
                         Check.QUORUM,
@@ -214,13 +216,13 @@ class GateTest {
                         Check.QUORUM,
                         DEMOTE,
                         "refuse would-lose-quorum",
-                        builder -> builder.leader(manager(1, true), manager(2, false), manager(3, true))),
+                        builder -> builder.withLeader(manager(1, true), manager(2, false), manager(3, true))),
                 new Row(
                         "refuses to demote during an election",
                         Check.QUORUM,
                         DEMOTE,
                         "refuse no-leader",
-                        builder -> builder.engine(SwarmState.ELECTING)));
+                        builder -> builder.withDocker(SwarmState.ELECTING)));
     }
 
     private static Stream<Row> dataAndCoordinationCases() {
@@ -230,16 +232,16 @@ class GateTest {
                         Check.DATA,
                         RESTART,
                         "refuse data-unknown",
-                        _ -> new Scene()
-                                .leader(manager(1, true), Scene.worker(2, true))
-                                .fact(new Question.Services(), new ApiReply.Refused<>(500, ""))
-                                .pass(1)),
+                        _ -> new WorldBuilder()
+                                .withLeader(manager(1, true), WorldBuilder.worker(2, true))
+                                .stub(new Query.ListServices(), new ApiReply.Refused<>(500, ""))
+                                .runSeconds(1)),
                 new Row(
                         "waits while another manager restarts",
                         Check.TURN,
                         RESTART,
                         "wait other-host-acts",
-                        builder -> builder.hears(report(3, SwarmState.HAS_LEADER, Action.RESTART_ENGINE))),
+                        builder -> builder.receiveReports(report(3, SwarmState.HAS_LEADER, Action.RESTART_ENGINE))),
                 new Row(
                         "waits when the final check reveals a simultaneous restart",
                         Check.TURN,
@@ -251,14 +253,14 @@ class GateTest {
                         Check.OBSERVE,
                         REMOVE,
                         "would-remove overlay-split",
-                        builder -> builder.policy(HealMode.OBSERVE)),
+                        builder -> builder.withHealMode(HealMode.OBSERVE)),
                 new Row(
                         "refuses when a peer withholds consent",
                         Check.CONSENT,
                         NEEDS_CONSENT,
                         "refuse not-readmitted",
-                        builder -> builder.fact(
-                                new Question.WayBack(null, List.of(), List.of()),
+                        builder -> builder.stub(
+                                new Query.RequestReadmission(null, List.of(), List.of()),
                                 Optional.of(new Plan.Refuse(Reason.NOT_READMITTED, "")))));
     }
 
@@ -281,27 +283,31 @@ class GateTest {
 
     @Test
     void appliesRateLimitPerSubjectForOneHour() {
-        Scene builder = healthy()
-                .did(REMOVE, Result.SUCCESS)
-                .did(REMOVE, Result.SUCCESS)
-                .did(REMOVE, Result.SUCCESS);
-        assertThat(Gate.ALL.decide(new FixedRule(propose(new Call.Remove("m8"))), builder.world()))
+        WorldBuilder builder = healthy()
+                .recordAction(REMOVE, Result.SUCCESS)
+                .recordAction(REMOVE, Result.SUCCESS)
+                .recordAction(REMOVE, Result.SUCCESS);
+        assertThat(Gate.ALL.decide(new FixedRule(propose(new Operation.Remove("m8"))), builder.world()))
                 .isInstanceOf(Plan.Act.class);
-        assertThat(Gate.ALL.decide(new FixedRule(REMOVE), builder.pass(3600).world()))
+        assertThat(Gate.ALL.decide(
+                        new FixedRule(REMOVE), builder.runSeconds(3600).world()))
                 .isEqualTo(REMOVE);
     }
 
     @Test
     void announcesActionFromJournalingUntilClusterHasSettled() {
-        assertThat(announcedAction(healthy().did(RESTART, Result.RUNNING).pass(90)))
+        assertThat(announcedAction(
+                        healthy().recordAction(RESTART, Result.RUNNING).runSeconds(90)))
                 .contains(Action.RESTART_ENGINE);
-        assertThat(announcedAction(healthy().did(RESTART, Result.CANCELLED))).isEmpty();
-        Scene crashed = healthy().did(RESTART, Result.UNKNOWN).restart();
-        assertThat(announcedAction(crashed.pass(29))).contains(Action.RESTART_ENGINE);
-        assertThat(announcedAction(crashed.pass(1))).isEmpty();
+        assertThat(announcedAction(healthy().recordAction(RESTART, Result.CANCELLED)))
+                .isEmpty();
+        WorldBuilder crashed = healthy().recordAction(RESTART, Result.UNKNOWN).restartAgent();
+        assertThat(announcedAction(crashed.runSeconds(29))).contains(Action.RESTART_ENGINE);
+        assertThat(announcedAction(crashed.runSeconds(1))).isEmpty();
     }
 
-    private static Optional<Action> announcedAction(Scene builder) {
-        return Optional.ofNullable(OwnReport.of("a1", builder.world()).intent());
+    private static Optional<Action> announcedAction(WorldBuilder builder) {
+        return Optional.ofNullable(
+                AgentReportFactory.create("a1", builder.world()).intent());
     }
 }

@@ -30,8 +30,8 @@ class MemberListTest {
 
         assertThat(MemberList.EMPTY.merge(allowed).allows(address)).isTrue();
         assertThat(allowed.merge(removed)).isEqualTo(removed.merge(allowed));
-        assertThat(removed.merge(allowed).allowed()).isEmpty();
-        assertThat(removed.allow(address, 7).merge(removed).merge(allowed).allowed())
+        assertThat(removed.merge(allowed).allowedAddresses()).isEmpty();
+        assertThat(removed.allow(address, 7).merge(removed).merge(allowed).allowedAddresses())
                 .containsExactly(new AllowedAddress("10.0.0.53", 7, 3));
         MemberList otherRouterId = MemberList.EMPTY.allow(address, 54);
         assertThat(allowed.merge(otherRouterId)).isEqualTo(otherRouterId.merge(allowed));
@@ -40,25 +40,25 @@ class MemberListTest {
     @Test
     void ignoresForgottenHostAndEarlierSigningStageOfStaleList() {
         MemberList stale = TWO_HOSTS.join("c", HOST_C);
-        MemberList current = stale.forget("c").atLeast(MemberList.Signing.REQUIRED);
+        MemberList current = stale.forget("c").advanceSigningTo(MemberList.Signing.REQUIRED);
         assertThat(current.merge(stale)).isEqualTo(stale.merge(current)).isEqualTo(current);
-        assertThat(current.describe("c", HOST_C).merge(current).has("c"))
+        assertThat(current.withDetails("c", HOST_C).merge(current).hasMember("c"))
                 .as("a forgotten host that runs again is a member")
                 .isTrue();
     }
 
     @Test
     void replacesEntryOfRenamedHost() {
-        assertThat(TWO_HOSTS.describe("z", HOST_B).members())
+        assertThat(TWO_HOSTS.withDetails("z", HOST_B).members())
                 .extracting(Member::name)
                 .containsExactly("a", "z");
     }
 
     @Test
     void requiresSignaturesOnlyOnceAllMembersSign() {
-        MemberList list = TWO_HOSTS.atLeast(MemberList.Signing.STARTED).describe("a", signing(HOST_A));
+        MemberList list = TWO_HOSTS.advanceSigningTo(MemberList.Signing.STARTED).withDetails("a", signing(HOST_A));
         assertThat(list.finishSigning().signing()).isEqualTo(MemberList.Signing.STARTED);
-        assertThat(list.describe("b", signing(HOST_B)).finishSigning().signing())
+        assertThat(list.withDetails("b", signing(HOST_B)).finishSigning().signing())
                 .isEqualTo(MemberList.Signing.REQUIRED);
     }
 }

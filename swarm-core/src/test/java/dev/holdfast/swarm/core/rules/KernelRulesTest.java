@@ -2,28 +2,28 @@ package dev.holdfast.swarm.core.rules;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.holdfast.swarm.core.Scene;
+import dev.holdfast.swarm.core.WorldBuilder;
 import dev.holdfast.swarm.core.cluster.Endpoint;
 import dev.holdfast.swarm.core.cluster.SwarmState;
 import dev.holdfast.swarm.core.config.HealMode;
 import dev.holdfast.swarm.core.plan.Action;
 import dev.holdfast.swarm.core.plan.Result;
-import dev.holdfast.swarm.core.world.Question;
+import dev.holdfast.swarm.core.world.Query;
 import java.util.Map;
 import java.util.Set;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /**
- * Tests the two rules that repair the kernel's network state: {@link RemoveLink} deletes VXLAN links that Docker has
- * leaked, and {@link Reconnect} resets stalled TCP connections to other managers. The agent runs on m1, one of three
+ * Tests the two rules that repair the kernel's network state: {@link RemoveLinkRule} deletes VXLAN links that Docker has
+ * leaked, and {@link ReconnectRule} resets stalled TCP connections to other managers. The agent runs on m1, one of three
  * managers.
  */
 class KernelRulesTest {
 
     private static final Endpoint M2_ENDPOINT = new Endpoint("10.0.0.2", 2377);
 
-    private final ForcedHost host = new ForcedHost();
+    private final RecoveryFixture host = new RecoveryFixture();
 
     @ParameterizedTest
     @CsvSource(textBlock = """
@@ -34,15 +34,15 @@ class KernelRulesTest {
             vx-office,       100, GUARDED, 0
             """)
     void removesOnlyDockerLinksThatStayDown(String name, int lifetime, HealMode mode, int attempts) {
-        host.result = Result.FAILURE;
-        host.scene.policy(mode);
+        host.actionResult = Result.FAILURE;
+        host.builder.withHealMode(mode);
         for (int second = 0; second < 39; second++) {
             // A recreated link has a new interface index.
             int linkIndex = second / lifetime;
-            host.scene
-                    .fact(new Question.LinksDown(), Map.of(linkIndex, name))
-                    .fact(new Question.LinkDown(linkIndex), true);
-            host.run(1);
+            host.builder
+                    .stub(new Query.ListDownLinks(), Map.of(linkIndex, name))
+                    .stub(new Query.CheckLinkDown(linkIndex), true);
+            host.runSeconds(1);
         }
         assertThat(host.count(Action.REMOVE_LINK)).isEqualTo(attempts);
     }
@@ -60,12 +60,12 @@ class KernelRulesTest {
             """)
     void resetsStalledConnectionToReachableManagerWithinRateLimit(
             boolean stalled, boolean acceptsConnections, HealMode mode, int seconds, int resets) {
-        host.scene
-                .policy(mode)
-                .engine(SwarmState.ELECTING)
-                .fact(new Question.Stalled(), stalled ? Set.of(M2_ENDPOINT) : Set.of())
-                .fact(new Question.Connect(M2_ENDPOINT), acceptsConnections);
-        assertThat(host.run(seconds).count(Action.RECONNECT)).isEqualTo(resets);
+        host.builder
+                .withHealMode(mode)
+                .withDocker(SwarmState.ELECTING)
+                .stub(new Query.FindStalledConnections(), stalled ? Set.of(M2_ENDPOINT) : Set.of())
+                .stub(new Query.ProbeTcpPort(M2_ENDPOINT), acceptsConnections);
+        assertThat(host.runSeconds(seconds).count(Action.RECONNECT)).isEqualTo(resets);
     }
 
     @ParameterizedTest
@@ -78,12 +78,12 @@ class KernelRulesTest {
             """)
     void doesNotReconnectLeaderlessManagersWhileLeaderExistsElsewhere(
             SwarmState m1State, SwarmState m2State, SwarmState m3State, int resets) {
-        host.scene
-                .engine(m1State)
-                .hears(Scene.report(2, m2State))
-                .hears(Scene.report(3, m3State))
-                .fact(new Question.Stalled(), Set.of(M2_ENDPOINT))
-                .fact(new Question.Connect(M2_ENDPOINT), true);
-        assertThat(host.run(1).count(Action.RECONNECT)).isEqualTo(resets);
+        host.builder
+                .withDocker(m1State)
+                .receiveReports(WorldBuilder.report(2, m2State))
+                .receiveReports(WorldBuilder.report(3, m3State))
+                .stub(new Query.FindStalledConnections(), Set.of(M2_ENDPOINT))
+                .stub(new Query.ProbeTcpPort(M2_ENDPOINT), true);
+        assertThat(host.runSeconds(1).count(Action.RECONNECT)).isEqualTo(resets);
     }
 }

@@ -7,22 +7,22 @@ import static dev.holdfast.swarm.core.NodeBuilder.unreachable;
 import static dev.holdfast.swarm.core.NodeBuilder.worker;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.holdfast.swarm.core.Scene;
 import dev.holdfast.swarm.core.SnapshotBuilder;
+import dev.holdfast.swarm.core.WorldBuilder;
 import dev.holdfast.swarm.core.cluster.ConnectionFault;
 import dev.holdfast.swarm.core.cluster.Endpoint;
-import dev.holdfast.swarm.core.cluster.Reach;
+import dev.holdfast.swarm.core.cluster.ProbeOutcome;
 import dev.holdfast.swarm.core.cluster.SwarmNode;
 import dev.holdfast.swarm.core.cluster.SwarmSnapshot;
 import dev.holdfast.swarm.core.cluster.SwarmState;
 import dev.holdfast.swarm.core.config.HealMode;
 import dev.holdfast.swarm.core.config.Witness;
-import dev.holdfast.swarm.core.finding.Code;
 import dev.holdfast.swarm.core.finding.Finding;
-import dev.holdfast.swarm.core.finding.ManagerFindings;
+import dev.holdfast.swarm.core.finding.FindingCode;
+import dev.holdfast.swarm.core.finding.PartitionFindings;
 import dev.holdfast.swarm.core.world.Observation;
-import dev.holdfast.swarm.core.world.Partition;
-import dev.holdfast.swarm.core.world.Question;
+import dev.holdfast.swarm.core.world.PartitionDetector;
+import dev.holdfast.swarm.core.world.Query;
 import dev.holdfast.swarm.core.world.Settings;
 import java.net.InetAddress;
 import java.time.Duration;
@@ -34,7 +34,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /**
- * Tests how {@link Partition} detects a <em>rival</em>: an unreachable manager that may have forced a new cluster on
+ * Tests how {@link PartitionDetector} detects a <em>rival</em>: an unreachable manager that may have forced a new cluster on
  * the other side of a network split. A manager forces only if it reaches all witnesses (outside hosts, by default
  * the gateway), so it becomes a rival when it disappears together with the witnesses.
  *
@@ -54,22 +54,22 @@ class PartitionTest {
     private boolean dockerRuns = true;
     private boolean m2IsManager = true;
     private String clusterId = "c1";
-    private final Scene builder = Nodes.scene().sensor(query -> switch (query) {
-        case Question.AskWitness(Witness witness) ->
-            new Witness.Answer(
+    private final WorldBuilder builder = RuleFixtures.worldWithoutServices().addSensor(query -> switch (query) {
+        case Query.ProbeWitness(Witness witness) ->
+            new Witness.ProbeResult(
                     witness,
                     reachableWitnesses.contains(witness) ? Witness.Outcome.ANSWERED : Witness.Outcome.SILENT,
                     "");
-        case Question.Port(Endpoint manager) -> probe(manager);
+        case Query.ProbeManagerDirectly(Endpoint manager) -> probe(manager);
         default -> null;
     });
 
-    private Reach probe(Endpoint manager) {
+    private ProbeOutcome probe(Endpoint manager) {
         boolean isM3 = manager.host().equals("10.0.0.3");
         if (isM3 || m2PortOpen) {
-            return Reach.ANSWERS;
+            return ProbeOutcome.ANSWERS;
         }
-        return m2HostResponds ? Reach.HIDDEN : Reach.SILENT;
+        return m2HostResponds ? ProbeOutcome.HIDDEN : ProbeOutcome.SILENT;
     }
 
     private SwarmSnapshot snapshot() {
@@ -79,7 +79,7 @@ class PartitionTest {
                     .build();
         }
         return SnapshotBuilder.withLeader(manager(1), leader(3), worker(4), entryOfM2())
-                .cluster(Nodes.with(Scene.CLUSTER, "id", clusterId))
+                .cluster(RuleFixtures.with(WorldBuilder.CLUSTER, "id", clusterId))
                 .build();
     }
 
@@ -93,24 +93,24 @@ class PartitionTest {
     /** Applies the current field values, lets the time pass, and returns whether m1 then has a rival. */
     private boolean hasRivalAfter(int seconds) {
         Settings old = builder.world().settings();
-        builder.tell(new Observation.Configured(
-                Nodes.with(old.swarm(), "heal", Nodes.with(old.heal(), "witnesses", witnesses))
+        builder.apply(new Observation.ConfigReloaded(
+                RuleFixtures.with(old.swarm(), "heal", RuleFixtures.with(old.heal(), "witnesses", witnesses))
                         .withMode(mode)));
-        builder.engine(snapshot());
+        builder.withDocker(snapshot());
         for (int i = 0; i < seconds; i++) {
-            builder.tick(Duration.ofSeconds(1)).round();
+            builder.advanceClock(Duration.ofSeconds(1)).runRound();
         }
-        return Partition.hasRival(builder.world());
+        return PartitionDetector.hasRival(builder.world());
     }
 
     @Test
     void warnsThatChangesMayBeDroppedWhileRivalExists() {
         splitNetwork();
-        assertThat(ManagerFindings.of(builder.master().world())).isEmpty();
+        assertThat(PartitionFindings.of(builder.becomeMaster().world())).isEmpty();
         assertThat(hasRivalAfter(400)).isTrue();
-        assertThat(ManagerFindings.of(builder.world()))
+        assertThat(PartitionFindings.of(builder.world()))
                 .extracting(Finding::code)
-                .containsExactly(Code.CHANGES_MAY_BE_DROPPED);
+                .containsExactly(FindingCode.CHANGES_MAY_BE_DROPPED);
     }
 
     /** Runs the healthy cluster briefly, and then cuts m1 off from the gateway and from m2. */
@@ -221,7 +221,7 @@ class PartitionTest {
     void detectsRivalAtStartupBeforeDockerResponds() {
         splitNetwork();
         dockerRuns = false;
-        builder.restart();
+        builder.restartAgent();
         assertThat(hasRivalAfter(1)).isTrue();
     }
 
@@ -244,9 +244,9 @@ class PartitionTest {
     @Test
     void remembersWitnessAndRivalAcrossAgentRestart() {
         splitNetwork();
-        builder.restart();
+        builder.restartAgent();
         assertThat(hasRivalAfter(9)).isTrue();
-        builder.restart();
+        builder.restartAgent();
         assertThat(hasRivalAfter(0)).isTrue();
         assertThat(hasRivalAfter(600)).isTrue();
     }

@@ -2,15 +2,15 @@ package dev.holdfast.swarm.core.rules;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.holdfast.swarm.core.Scene;
 import dev.holdfast.swarm.core.SnapshotBuilder;
+import dev.holdfast.swarm.core.WorldBuilder;
 import dev.holdfast.swarm.core.cluster.ApiReply;
-import dev.holdfast.swarm.core.cluster.Daemon;
-import dev.holdfast.swarm.core.cluster.EngineFault;
+import dev.holdfast.swarm.core.cluster.DaemonInfo;
+import dev.holdfast.swarm.core.cluster.DockerFault;
 import dev.holdfast.swarm.core.cluster.SwarmState;
 import dev.holdfast.swarm.core.cluster.TaskContainer;
-import dev.holdfast.swarm.core.finding.Code;
 import dev.holdfast.swarm.core.finding.Finding;
+import dev.holdfast.swarm.core.finding.FindingCode;
 import dev.holdfast.swarm.core.finding.Findings;
 import dev.holdfast.swarm.core.peer.PeerReply;
 import dev.holdfast.swarm.core.peer.PeerRequest;
@@ -19,7 +19,7 @@ import dev.holdfast.swarm.core.plan.Plan;
 import dev.holdfast.swarm.core.plan.Result;
 import dev.holdfast.swarm.core.services.Recovery;
 import dev.holdfast.swarm.core.world.Observation;
-import dev.holdfast.swarm.core.world.Question;
+import dev.holdfast.swarm.core.world.Query;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
@@ -32,29 +32,33 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /**
  * Tests the {@link Recovery} that follows a force ({@code docker swarm init --force-new-cluster}): drain the nodes,
- * write a Raft snapshot, restart Docker and activate the node again. In the {@link ForcedHost}, host 1 forces after
+ * write a Raft snapshot, restart Docker and activate the node again. In the {@link RecoveryFixture}, host 1 forces after
  * losing hosts 2 and 3, and executes at most one action per second.
  */
 class RecoveryTest {
     private static final String FULL_RECOVERY = "drain host1, host2, host3; snapshot; restart-engine; activate host1";
 
-    private final ForcedHost host = new ForcedHost();
+    private final RecoveryFixture host = new RecoveryFixture();
 
     @ParameterizedTest
     @EnumSource(names = {"SUCCESS", "FAILURE", "UNKNOWN"})
     void recoversOnceWhateverTheResultOfTheForce(Result forceResult) {
-        assertThat(host.force(forceResult).run(4).calls()).isEqualTo(FULL_RECOVERY);
-        assertThat(host.run(400).calls()).isEqualTo(FULL_RECOVERY);
+        assertThat(host.force(forceResult).runSeconds(4).actionLog()).isEqualTo(FULL_RECOVERY);
+        assertThat(host.runSeconds(400).actionLog()).isEqualTo(FULL_RECOVERY);
     }
 
     @Test
     void doesNothingAfterAFailedForceAndAnOrdinaryElection() {
-        assertThat(host.force(Result.FAILURE).managers(3).run(200).calls()).isEmpty();
+        assertThat(host.force(Result.FAILURE)
+                        .withReachableManagers(3)
+                        .runSeconds(200)
+                        .actionLog())
+                .isEmpty();
     }
 
     @Test
     void finishesInObserveMode() {
-        assertThat(host.force().observe().run(4).calls()).isEqualTo(FULL_RECOVERY);
+        assertThat(host.force().switchToObserveMode().runSeconds(4).actionLog()).isEqualTo(FULL_RECOVERY);
     }
 
     @ParameterizedTest
@@ -70,32 +74,32 @@ class RecoveryTest {
         3, false, 5
         """)
     void resumesAfterACrashInEachStep(int steps, boolean tookEffect, int expectedActions) {
-        host.force().run(steps);
-        host.result = Result.UNKNOWN;
-        host.helps = tookEffect;
-        host.run(1);
-        host.scene.restart();
-        host.result = Result.SUCCESS;
-        host.helps = true;
-        assertThat(host.run(25).done).hasSize(expectedActions);
-        assertThat(host.done.stream().map(Plan.Act::action).distinct())
+        host.force().runSeconds(steps);
+        host.actionResult = Result.UNKNOWN;
+        host.actionsTakeEffect = tookEffect;
+        host.runSeconds(1);
+        host.builder.restartAgent();
+        host.actionResult = Result.SUCCESS;
+        host.actionsTakeEffect = true;
+        assertThat(host.runSeconds(25).executed).hasSize(expectedActions);
+        assertThat(host.executed.stream().map(Plan.Act::action).distinct())
                 .containsExactly(Action.DRAIN, Action.SNAPSHOT, Action.RESTART_ENGINE, Action.ACTIVATE);
     }
 
     @Test
     void keepsVipDuringOwnRestartUnlessDockerStaysDown() {
-        host.force().run(2);
-        host.helps = false;
-        host.run(1);
-        host.scene.engine(SwarmState.DOCKER_DOWN);
-        assertThat(Recovery.keepsAddress(host.run(10).scene.world())).isTrue();
-        assertThat(Recovery.keepsAddress(host.run(90).scene.world())).isFalse();
+        host.force().runSeconds(2);
+        host.actionsTakeEffect = false;
+        host.runSeconds(1);
+        host.builder.withDocker(SwarmState.DOCKER_DOWN);
+        assertThat(Recovery.shouldKeepVip(host.runSeconds(10).builder.world())).isTrue();
+        assertThat(Recovery.shouldKeepVip(host.runSeconds(90).builder.world())).isFalse();
     }
 
     @Test
     void pinsServiceWithLocalDataToItsHostBeforeDraining() {
-        host.web = ForcedHost.webService().withLocalData().build();
-        assertThat(host.run(1).force().plan(Rules.RECOVER)).isEqualTo("pin keep-with-data");
+        host.web = RecoveryFixture.webService().withLocalData().build();
+        assertThat(host.runSeconds(1).force().plan(Rules.RECOVER)).isEqualTo("pin keep-with-data");
     }
 
     @ParameterizedTest
@@ -104,149 +108,163 @@ class RecoveryTest {
         host.force()
                 .withNode(1, "ready", availability)
                 .withNode(2, "unknown", availability)
-                .run(10);
-        assertThat(host.withNode(2, "ready", availability).run(100).calls())
+                .runSeconds(10);
+        assertThat(host.withNode(2, "ready", availability).runSeconds(100).actionLog())
                 .isEqualTo("drain host3; snapshot; restart-engine");
     }
 
     @Test
     void drainsSurvivingNodeOnlyIfItGoesDown() {
-        assertThat(host.force().withNode(4, "unknown").run(30).calls()).isEqualTo(FULL_RECOVERY);
-        assertThat(host.withNode(4, "down").run(1).calls()).endsWith("drain host4");
+        assertThat(host.force().withNode(4, "unknown").runSeconds(30).actionLog())
+                .isEqualTo(FULL_RECOVERY);
+        assertThat(host.withNode(4, "down").runSeconds(1).actionLog()).endsWith("drain host4");
     }
 
     @Test
     void activatesAReturningNodeOnceItsOldTasksHaveEnded() {
-        host.force().run(100);
-        host.tasks.add(ForcedHost.webTask("old")
+        host.force().runSeconds(100);
+        host.tasks.add(RecoveryFixture.webTask("old")
                 .nodeId("m2")
                 .desired("shutdown")
                 .updatedAt(host.now())
                 .build());
-        assertThat(host.withReturnedNode(2).run(20).calls()).isEqualTo(FULL_RECOVERY);
+        assertThat(host.withReturnedNode(2).runSeconds(20).actionLog()).isEqualTo(FULL_RECOVERY);
         host.tasks.removeLast();
-        assertThat(host.run(1).calls()).isEqualTo(FULL_RECOVERY + "; activate host2");
+        assertThat(host.runSeconds(1).actionLog()).isEqualTo(FULL_RECOVERY + "; activate host2");
     }
 
     @Test
     void givesStoppingTasksHalfAMinuteBeforeTheRestart() {
         host.force();
-        host.scene.fact(
-                new Question.Containers(),
+        host.builder.stub(
+                new Query.ListTaskContainers(),
                 new ApiReply.Ok<>(List.of(new TaskContainer("c1", "t1", "web", "web", "m1", false))));
-        assertThat(host.run(30).calls()).endsWith("snapshot");
-        assertThat(host.run(3).calls()).isEqualTo(FULL_RECOVERY);
+        assertThat(host.runSeconds(30).actionLog()).endsWith("snapshot");
+        assertThat(host.runSeconds(3).actionLog()).isEqualTo(FULL_RECOVERY);
     }
 
     @Test
     void skipsTheRestartIfDockerHasRestartedMeanwhile() {
-        assertThat(host.force().restartDaemon().run(60).calls()).isEqualTo("drain host2, host3");
+        assertThat(host.force().restartDaemon().runSeconds(60).actionLog()).isEqualTo("drain host2, host3");
     }
 
     @Test
     void neverRestartsADaemonThatWouldNotStartAgain() {
         host.force();
-        host.scene.fact(new Question.DaemonStatus(), new ApiReply.Ok<>(new Daemon("first", "invalid")));
-        assertThat(host.run(60).calls()).isEqualTo("drain host2, host3");
+        host.builder.stub(new Query.InspectDaemon(), new ApiReply.Ok<>(new DaemonInfo("first", "invalid")));
+        assertThat(host.runSeconds(60).actionLog()).isEqualTo("drain host2, host3");
         assertThat(host.plan(Rules.RECOVER)).isEqualTo("refuse cannot-restart");
     }
 
     @Test
     void activatesTheNodeIfTheRestartKeepsFailing() {
-        host.force().run(2);
-        host.result = Result.FAILURE;
-        assertThat(host.run(7).count(Action.RESTART_ENGINE)).isEqualTo(3);
-        host.result = Result.SUCCESS;
-        assertThat(host.run(1).calls()).endsWith("activate host1");
+        host.force().runSeconds(2);
+        host.actionResult = Result.FAILURE;
+        assertThat(host.runSeconds(7).count(Action.RESTART_ENGINE)).isEqualTo(3);
+        host.actionResult = Result.SUCCESS;
+        assertThat(host.runSeconds(1).actionLog()).endsWith("activate host1");
         assertThat(host.plan(Rules.RECOVER)).isEqualTo("refuse cannot-restart");
     }
 
     @ParameterizedTest
     @CsvSource({"2, ''", "3, restart-engine"})
     void restartsAfterManagersRejoinedOnlyIfQuorumSurvives(int managers, String expectedActions) {
-        assertThat(host.force().managers(managers).run(60).calls()).isEqualTo(expectedActions);
+        assertThat(host.force().withReachableManagers(managers).runSeconds(60).actionLog())
+                .isEqualTo(expectedActions);
     }
 
     @Test
     void restartsADaemonThatTheForceLeftWithoutANode() {
         host.force(Result.FAILURE, Duration.ofSeconds(60));
-        host.scene.engine(new SnapshotBuilder(SwarmState.BROKEN)
-                .dockerFault(EngineFault.NODE_LOST)
+        host.builder.withDocker(new SnapshotBuilder(SwarmState.BROKEN)
+                .dockerFault(DockerFault.NODE_LOST)
                 .build());
-        assertThat(host.run(60).calls()).isEqualTo("restart-engine");
+        assertThat(host.runSeconds(60).actionLog()).isEqualTo("restart-engine");
     }
 
     @ParameterizedTest
     @CsvSource({"true, start-container proxy", "false, stop-container proxy"})
     void restoresTheStateOfAStandaloneContainerOnce(boolean wasRunning, String expectedAction) {
-        host.proxy = ForcedHost.proxyContainer(wasRunning, Instant.EPOCH);
-        host.force().run(3);
-        host.proxy = ForcedHost.proxyContainer(!wasRunning, wasRunning ? Instant.EPOCH : host.now());
-        assertThat(host.run(60).calls()).containsOnlyOnce(expectedAction);
+        host.proxy = RecoveryFixture.proxyContainer(wasRunning, Instant.EPOCH);
+        host.force().runSeconds(3);
+        host.proxy = RecoveryFixture.proxyContainer(!wasRunning, wasRunning ? Instant.EPOCH : host.now());
+        assertThat(host.runSeconds(60).actionLog()).containsOnlyOnce(expectedAction);
     }
 
     @Test
     void leavesAContainerThatWasStoppedAfterTheRestart() {
-        host.force().run(10);
-        host.proxy = ForcedHost.proxyContainer(false, host.now());
-        assertThat(host.run(60).calls()).isEqualTo(FULL_RECOVERY);
+        host.force().runSeconds(10);
+        host.proxy = RecoveryFixture.proxyContainer(false, host.now());
+        assertThat(host.runSeconds(60).actionLog()).isEqualTo(FULL_RECOVERY);
     }
 
     @Test
     void reportsARestartThatIsLeftToTheOperatorUntilItIsDone() {
-        assertThat(findingCodes(host.force().run(120))).doesNotContain(Code.RESTART_PENDING, Code.REPAIR_REFUSED);
+        assertThat(findingCodes(host.force().runSeconds(120)))
+                .doesNotContain(FindingCode.RESTART_PENDING, FindingCode.REPAIR_REFUSED);
 
-        ForcedHost withoutRestartCommand = new ForcedHost(List.of()).force().run(70);
-        assertThat(findingCodes(withoutRestartCommand)).contains(Code.REPAIR_REFUSED);
-        withoutRestartCommand.othersTakeTheTask();
-        withoutRestartCommand.scene.tick(Duration.ofDays(3));
-        assertThat(findingCodes(withoutRestartCommand.run(60))).contains(Code.RESTART_PENDING);
-        assertThat(findingCodes(withoutRestartCommand.restartDaemon().run(30))).doesNotContain(Code.RESTART_PENDING);
+        RecoveryFixture withoutRestartCommand =
+                new RecoveryFixture(List.of()).force().runSeconds(70);
+        assertThat(findingCodes(withoutRestartCommand)).contains(FindingCode.REPAIR_REFUSED);
+        withoutRestartCommand.moveTaskToReturnedManager();
+        withoutRestartCommand.builder.advanceClock(Duration.ofDays(3));
+        assertThat(findingCodes(withoutRestartCommand.runSeconds(60))).contains(FindingCode.RESTART_PENDING);
+        assertThat(findingCodes(withoutRestartCommand.restartDaemon().runSeconds(30)))
+                .doesNotContain(FindingCode.RESTART_PENDING);
     }
 
-    private static List<Code> findingCodes(ForcedHost host) {
-        return Findings.of(host.scene.round(), "m1").stream().map(Finding::code).toList();
+    private static List<FindingCode> findingCodes(RecoveryFixture host) {
+        return Findings.of(host.builder.runRound(), "m1").stream()
+                .map(Finding::code)
+                .toList();
     }
 
     @ParameterizedTest
     @CsvSource({"10.0.0.2, true", "10.0.0.4, false"})
     void drainsWorkerOnRequestOnlyIfItIsMissingFromGossip(String peer, boolean drains) {
-        host.force().withNode(4, "ready").run(60);
-        host.peers = Set.of("10.0.0.1", peer);
-        host.scene
-                .hears(Scene.report(4, SwarmState.WORKER))
-                .tell(new Observation.Requested("a4", new PeerRequest.Drain()));
-        assertThat(RejoinGossip.answer("a4", host.scene.round().world())).isInstanceOf(PeerReply.Refused.class);
-        assertThat(RejoinGossip.answer("a4", host.run(10).scene.world()) instanceof PeerReply.Done)
+        host.force().withNode(4, "ready").runSeconds(60);
+        host.gossipPeers = Set.of("10.0.0.1", peer);
+        host.builder
+                .receiveReports(WorldBuilder.report(4, SwarmState.WORKER))
+                .apply(new Observation.PeerRequested("a4", new PeerRequest.Drain()));
+        assertThat(RejoinGossipRule.replyToDrainRequest(
+                        "a4", host.builder.runRound().world()))
+                .isInstanceOf(PeerReply.Refused.class);
+        assertThat(
+                        RejoinGossipRule.replyToDrainRequest(
+                                        "a4", host.runSeconds(10).builder.world())
+                                instanceof PeerReply.Done)
                 .isEqualTo(drains);
-        assertThat(host.run(30).calls()).doesNotContain("activate host4");
-        host.peers = Set.of("10.0.0.1", "10.0.0.4");
-        assertThat(host.run(10).calls()).isEqualTo(FULL_RECOVERY + (drains ? "; drain host4; activate host4" : ""));
+        assertThat(host.runSeconds(30).actionLog()).doesNotContain("activate host4");
+        host.gossipPeers = Set.of("10.0.0.1", "10.0.0.4");
+        assertThat(host.runSeconds(10).actionLog())
+                .isEqualTo(FULL_RECOVERY + (drains ? "; drain host4; activate host4" : ""));
     }
 
     @ParameterizedTest
     @CsvSource({"false, drain host4; start-service web; activate host4", "true, activate host1"})
     void neverLeavesTheServiceOfARepairedWorkerStopped(boolean restartPolicyNone, String expectedActions) {
         if (restartPolicyNone) {
-            host.web = ForcedHost.webService().withRestartPolicyNone().build();
+            host.web = RecoveryFixture.webService().withRestartPolicyNone().build();
         }
-        host.force().withNode(4, "ready").run(60);
+        host.force().withNode(4, "ready").runSeconds(60);
         host.tasks.set(
-                0, ForcedHost.webTask("t4").nodeId("m4").updatedAt(host.now()).build());
-        host.scene
-                .hears(Scene.report(4, SwarmState.WORKER))
-                .tell(new Observation.Requested("a4", new PeerRequest.Drain()));
-        if (host.run(1).count(Action.DRAIN) == 2) {
+                0,
+                RecoveryFixture.webTask("t4").nodeId("m4").updatedAt(host.now()).build());
+        host.builder
+                .receiveReports(WorldBuilder.report(4, SwarmState.WORKER))
+                .apply(new Observation.PeerRequested("a4", new PeerRequest.Drain()));
+        if (host.runSeconds(1).count(Action.DRAIN) == 2) {
             // The drain has used up the task's max_attempts, so Swarm does not replace the task.
             host.tasks.set(
                     0,
-                    ForcedHost.webTask("t4")
+                    RecoveryFixture.webTask("t4")
                             .nodeId("m4")
                             .desired("shutdown")
                             .state("shutdown")
                             .updatedAt(host.now())
                             .build());
         }
-        assertThat(host.run(100).calls()).endsWith(expectedActions);
+        assertThat(host.runSeconds(100).actionLog()).endsWith(expectedActions);
     }
 }

@@ -12,7 +12,7 @@ import dev.holdfast.swarm.core.cluster.Workload;
 import dev.holdfast.swarm.core.finding.Finding;
 import dev.holdfast.swarm.core.finding.ServiceFindings;
 import dev.holdfast.swarm.core.world.Observation;
-import dev.holdfast.swarm.core.world.Question;
+import dev.holdfast.swarm.core.world.Query;
 import java.util.List;
 import java.util.Set;
 import java.util.stream.Collectors;
@@ -26,19 +26,19 @@ import org.junit.jupiter.params.provider.CsvSource;
  */
 class ServiceFindingsTest {
 
-    private final ForcedHost host = new ForcedHost();
+    private final RecoveryFixture host = new RecoveryFixture();
 
     private void scaleWebToTwoReplicas() {
-        host.web = ForcedHost.webService().replicas(2).build();
+        host.web = RecoveryFixture.webService().replicas(2).build();
     }
 
     private void listHost3AsDown() {
-        host.managers(2, 3);
+        host.withReachableManagers(2, 3);
     }
 
     /** Lets the time pass, and returns the code and the subject of each finding. */
     private List<String> findingsAfterSeconds(int seconds) {
-        return ServiceFindings.of(host.scene.pass(seconds).world()).stream()
+        return ServiceFindings.of(host.builder.runSeconds(seconds).world()).stream()
                 .map(finding -> (finding.code().label() + " " + finding.subject()).strip())
                 .toList();
     }
@@ -57,53 +57,53 @@ class ServiceFindingsTest {
     @Test
     void reportsMissingReplicaAndClosedGossipPortSeparately() {
         scaleWebToTwoReplicas();
-        host.listens = false;
+        host.gossipPortOpen = false;
         assertThat(findingsAfterSeconds(0)).containsExactly("services-not-whole web", "network-broken host1");
     }
 
     @Test
     void reportsNothingWithoutLeader() {
         scaleWebToTwoReplicas();
-        host.scene.engine(SwarmState.NO_LEADER);
+        host.builder.withDocker(SwarmState.NO_LEADER);
         assertThat(findingsAfterSeconds(0)).isEmpty();
     }
 
     @Test
     void toleratesBriefFailureToListServices() {
-        host.scene.fact(new Question.Services(), new ApiReply.Refused<>(500, ""));
+        host.builder.stub(new Query.ListServices(), new ApiReply.Refused<>(500, ""));
         assertThat(findingsAfterSeconds(50)).isEmpty();
     }
 
     @Test
     void reportsFailureToListServicesAfterOneMinute() {
-        host.scene.fact(new Question.Services(), new ApiReply.Refused<>(500, ""));
+        host.builder.stub(new Query.ListServices(), new ApiReply.Refused<>(500, ""));
         assertThat(findingsAfterSeconds(60)).containsExactly("services-not-whole swarm");
     }
 
     @Test
     void toleratesBrieflyClosedGossipPortOnWorker() {
-        host.scene.engine(SwarmState.WORKER);
-        host.listens = false;
+        host.builder.withDocker(SwarmState.WORKER);
+        host.gossipPortOpen = false;
         assertThat(findingsAfterSeconds(29)).isEmpty();
     }
 
     @Test
     void reportsClosedGossipPortOnWorkerAfterThirtySeconds() {
-        host.scene.engine(SwarmState.WORKER);
-        host.listens = false;
+        host.builder.withDocker(SwarmState.WORKER);
+        host.gossipPortOpen = false;
         assertThat(findingsAfterSeconds(30)).containsExactly("network-broken");
     }
 
     @Test
     void reportsNothingOnHealthyWorker() {
-        host.scene.engine(SwarmState.WORKER);
+        host.builder.withDocker(SwarmState.WORKER);
         assertThat(findingsAfterSeconds(30)).isEmpty();
     }
 
     @Test
     void reportsNodeThatIsDown() {
         listHost3AsDown();
-        host.living = Set.of("m2");
+        host.reachableNodes = Set.of("m2");
         assertThat(findingsAfterSeconds(20)).containsExactly("node-down host3");
     }
 
@@ -116,20 +116,20 @@ class ServiceFindingsTest {
     @Test
     void clearsFindingsWhenNodeReturns() {
         listHost3AsDown();
-        host.run(20).managers(3);
+        host.runSeconds(20).withReachableManagers(3);
         assertThat(findingsAfterSeconds(0)).isEmpty();
     }
 
     @Test
     void reportsBrokenNetworkIfReadyNodeIsUnreachable() {
-        host.living = Set.of("m2");
+        host.reachableNodes = Set.of("m2");
         assertThat(findingsAfterSeconds(20)).containsExactly("network-broken host3");
     }
 
     @Test
     void reportsPausedContainer() {
         TaskContainer paused = new TaskContainer("c1", "t1", "web", "web", "m1", true);
-        host.scene.fact(new Question.Containers(), new ApiReply.Ok<>(List.of(paused)));
+        host.builder.stub(new Query.ListTaskContainers(), new ApiReply.Ok<>(List.of(paused)));
         assertThat(findingsAfterSeconds(0)).containsExactly("service-unreached web");
     }
 
@@ -147,10 +147,10 @@ class ServiceFindingsTest {
         List<SwarmService> services =
                 List.of(service("web", 80, ingress, constraint), service("db", port, ingress, constraint));
         host.tasks.add(new TaskBuilder("d", "db").nodeId("m3").build());
-        host.scene
-                .tell(new Observation.Mastership(master))
-                .fact(new Question.Services(), new ApiReply.Ok<>(new Workload(services, host.tasks, true)));
-        assertThat(ServiceFindings.of(host.scene.world()).stream()
+        host.builder
+                .apply(new Observation.MastershipChanged(master))
+                .stub(new Query.ListServices(), new ApiReply.Ok<>(new Workload(services, host.tasks, true)));
+        assertThat(ServiceFindings.of(host.builder.world()).stream()
                         .map(Finding::text)
                         .collect(Collectors.joining()))
                 .containsPattern(text);
@@ -158,11 +158,11 @@ class ServiceFindingsTest {
 
     @Test
     void marksPortsAndNetworksAsUncheckedAfterNodesChange() {
-        assertThat(host.managers(2).run(14).health().notChecked())
+        assertThat(host.withReachableManagers(2).runSeconds(14).health().notChecked())
                 .singleElement()
                 .asString()
                 .contains("ports and networks");
-        assertThat(host.run(1).health().notChecked()).isEmpty();
+        assertThat(host.runSeconds(1).health().notChecked()).isEmpty();
     }
 
     private static SwarmService service(String name, int port, boolean ingress, String constraint) {

@@ -30,7 +30,7 @@ class NetworkCheckTest {
         SwarmSnapshot snapshot = SnapshotBuilder.withLeader(leader(1), manager(2), worker(3), downWorker(4))
                 .build();
         List<CheckResult> faults =
-                NetworkCheck.gossip(snapshot, new Overlay(Set.of(peerAddresses), Set.of()), reachableNodes);
+                NetworkCheck.checkGossipPeers(snapshot, new Overlay(Set.of(peerAddresses), Set.of()), reachableNodes);
         assertThat(faults).allMatch(fault -> fault.kind() == CheckResult.Kind.OVERLAY);
         return faults.stream().map(CheckResult::nodeId).toList();
     }

@@ -56,7 +56,7 @@ class TaskCheckTest {
                 new ServiceBuilder("web").replicas(replicas).ports(ports).build();
         return new TaskCheck(unready, stopped, NOW)
                 .check(service, tasks).stream()
-                        .map(check -> (check.good() ? "good: " : "bad: ") + check.text())
+                        .map(check -> (check.isOk() ? "good: " : "bad: ") + check.text())
                         .toList();
     }
 

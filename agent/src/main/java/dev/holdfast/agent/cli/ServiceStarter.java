@@ -1,0 +1,35 @@
+package dev.holdfast.agent.cli;
+
+import dev.holdfast.agent.api.control.ControlClient;
+import java.nio.file.Path;
+
+/** Offers to enable and start Holdfast's systemd service, as the last step of {@code init} and {@code join}. */
+record ServiceStarter(Output output, KeepalivedSwitch.Systemctl systemctl) {
+    static ServiceStarter onThisHost(Output output) {
+        return new ServiceStarter(output, KeepalivedSwitch::runSystemctl);
+    }
+
+    /**
+     * Starts the service if the user agrees, and otherwise prints the command that starts it.
+     *
+     * @param file the configuration that was just written; the offer is made only if the service reads this file
+     * @param promptAllowed false if the command's options rule out prompts
+     */
+    ExitCode offerToStart(Path file, boolean promptAllowed) throws InterruptedException {
+        output.err().flush();
+        output.out().flush();
+        boolean canOffer = promptAllowed
+                && output.terminal().isInteractive()
+                && file.equals(ConfigFileOptions.DEFAULT_FILE)
+                && systemctl.succeeds("cat holdfast");
+        if (!canOffer || !output.terminal().confirm("Start Holdfast now, and at each boot?", true)) {
+            output.out().println("To start Holdfast: " + ControlClient.START_COMMAND);
+            return ExitCode.DONE;
+        }
+        if (!systemctl.succeeds("enable holdfast") || !systemctl.succeeds("restart holdfast")) {
+            return output.reportFailure("Holdfast did not start; see: systemctl status holdfast");
+        }
+        output.out().println("Holdfast runs. To see the cluster: holdfast status");
+        return ExitCode.DONE;
+    }
+}

@@ -1,0 +1,128 @@
+package dev.holdfast.agent.cluster.heal;
+
+import dev.holdfast.agent.runtime.script.ScriptResult;
+import dev.holdfast.agent.runtime.script.ScriptRunner;
+import dev.holdfast.config.Command;
+import dev.holdfast.config.UnsafeScriptPath.ScriptWritePolicy;
+import dev.holdfast.swarm.api.HostGateway;
+import dev.holdfast.swarm.core.cluster.ApiReply;
+import dev.holdfast.swarm.core.cluster.ConnectionFault;
+import dev.holdfast.swarm.core.cluster.Endpoint;
+import dev.holdfast.swarm.docker.DockerClient;
+import dev.holdfast.swarm.docker.HostCommand;
+import dev.holdfast.vrrp.engine.ffi.SystemCallException;
+import dev.holdfast.vrrp.engine.netlink.NetlinkClient;
+import dev.holdfast.vrrp.engine.netlink.TcpConnections;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.net.URI;
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.atomic.AtomicReference;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Carries out the healing operations that go to the operating system instead of Docker's API: restarting the
+ * Docker daemon, resetting stalled TCP connections, removing network links, and starting the
+ * {@link PinWatchdogProcess}.
+ */
+public final class LinuxHostGateway implements HostGateway {
+
+    private static final Logger LOG = LoggerFactory.getLogger(LinuxHostGateway.class);
+
+    /** The timeout for restarting Docker, which waits up to 10 s for its containers to stop. */
+    private static final Duration COMMAND_TIMEOUT = Duration.ofMinutes(2);
+
+    private final URI dockerHost;
+    private @Nullable PinWatchdogProcess watchdog;
+
+    LinuxHostGateway(URI dockerHost) {
+        this.dockerHost = dockerHost;
+    }
+
+    @Override
+    public Watchdog startPinWatchdog() throws IOException {
+        // The watchdog of an earlier, failed attempt may still be running.
+        if (watchdog != null) {
+            watchdog.kill();
+        }
+        watchdog = PinWatchdogProcess.start(dockerHost);
+        return watchdog;
+    }
+
+    @Override
+    public ApiReply<String> restartDocker(List<String> command) {
+        if (System.getenv().containsKey("HOLDFAST_CONTAINER")) {
+            return HostCommand.restartDocker(new DockerClient(dockerHost), command, COMMAND_TIMEOUT);
+        }
+        AtomicReference<ScriptResult> result =
+                new AtomicReference<>(new ScriptResult.TimedOut(COMMAND_TIMEOUT, List.of("interrupted")));
+        try {
+            ScriptRunner.run(
+                    new Command(command),
+                    Optional.empty(),
+                    ScriptWritePolicy.GROUP,
+                    /* mayForce= */ false,
+                    COMMAND_TIMEOUT,
+                    result::set);
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+        }
+        ScriptResult outcome = result.get();
+        if (outcome.isSuccess()) {
+            return new ApiReply.Ok<>(command + " succeeded");
+        }
+        boolean neverStarted = outcome instanceof ScriptResult.NotStarted || outcome instanceof ScriptResult.Unsafe;
+        ConnectionFault fault = neverStarted ? ConnectionFault.NOT_RUNNING : ConnectionFault.NO_ANSWER;
+        return new ApiReply.Failed<>(fault, command + ": " + outcome.describeWithStderr());
+    }
+
+    @Override
+    public boolean hasStalledConnection(Endpoint manager) {
+        InetAddress address = manager.address();
+        try {
+            return address != null && TcpConnections.stalledTo(new InetSocketAddress(address, manager.port()));
+        } catch (SystemCallException e) {
+            LOG.debug("Swarm: {}", e.getMessage());
+            return false;
+        }
+    }
+
+    @Override
+    public ApiReply<String> resetStalledConnections(Endpoint manager) {
+        try {
+            return new ApiReply.Ok<>("connections reset: "
+                    + TcpConnections.resetStalledTo(new InetSocketAddress(manager.host(), manager.port())));
+        } catch (SystemCallException e) {
+            return new ApiReply.Failed<>(
+                    ConnectionFault.NO_ANSWER, e.getMessage() + "; TCP tries again within two minutes");
+        }
+    }
+
+    @Override
+    public Map<Integer, String> listDownLinks() {
+        Map<Integer, String> down = new HashMap<>();
+        NetlinkClient.once(kernel -> kernel.links(link -> {
+            if (!link.isUp()) {
+                down.put(link.index(), link.name());
+            }
+        }));
+        return down;
+    }
+
+    @Override
+    public ApiReply<String> removeLink(int index) {
+        return NetlinkClient.once(kernel -> {
+            int result = kernel.removeLink(index);
+            return result == 0
+                    ? new ApiReply.Ok<>("deleted")
+                    : new ApiReply.Failed<>(ConnectionFault.NO_ANSWER, kernel.describe(result));
+        });
+    }
+}

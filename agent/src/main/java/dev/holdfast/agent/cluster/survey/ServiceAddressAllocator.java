@@ -1,0 +1,127 @@
+package dev.holdfast.agent.cluster.survey;
+
+import dev.holdfast.agent.failover.vrrp.ServiceRouters;
+import dev.holdfast.agent.runtime.ControlException;
+import dev.holdfast.config.HoldfastConfig;
+import dev.holdfast.config.InstanceConfig;
+import dev.holdfast.swarm.core.peer.AllowedAddress;
+import dev.holdfast.swarm.core.peer.MemberList;
+import dev.holdfast.swarm.host.DefaultGateway;
+import dev.holdfast.vrrp.engine.advert.ObservedAdvert;
+import dev.holdfast.vrrp.engine.host.InterfaceInfo;
+import dev.holdfast.vrrp.engine.spec.InstanceSpec;
+import dev.holdfast.vrrp.engine.spec.VipAddress;
+import dev.holdfast.vrrp.net.IpAddress;
+import java.math.BigInteger;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.stream.IntStream;
+
+/**
+ * Validates a virtual address that an operator wants to allow for services, and allocates its VRRP virtual
+ * router id. The address must be unused and lie in the subnet of a configured VRRP interface. Once it is
+ * allowed, a service can claim it with the {@code holdfast.address} label.
+ */
+public final class ServiceAddressAllocator {
+    private static final int MAX_ROUTER_ID = 255;
+
+    private ServiceAddressAllocator() {}
+
+    /**
+     * Returns the virtual router id for an address. An address that is already allowed or configured keeps its id.
+     * For a new address, this method blocks for a few seconds while it listens for other routers.
+     *
+     * @throws ControlException if the address is in use or outside the subnet, or if no id is free
+     */
+    public static int allocateRouterId(IpAddress address, HoldfastConfig config, MemberList list)
+            throws ControlException, InterruptedException {
+        if (!config.swarm().enabled()) {
+            throw new ControlException("docker-not-watched: labels are read only with swarm.enabled = true");
+        }
+        for (AllowedAddress entry : list.allowedAddresses()) {
+            if (IpAddress.parse(entry.address()).equals(address)) {
+                return entry.routerId();
+            }
+        }
+        for (InstanceConfig instance : config.vrrp().effectiveInstances()) {
+            if (ServiceRouters.hasAddress(instance.spec(), address)) {
+                if (instance.track().swarm().isEmpty()) {
+                    throw new ControlException(
+                            "docker-not-watched: set track.swarm = auto in " + instance.name() + " first");
+                }
+                return instance.spec().virtualRouterId();
+            }
+        }
+        return allocateUnusedId(address, config, list);
+    }
+
+    private static int allocateUnusedId(IpAddress address, HoldfastConfig config, MemberList list)
+            throws ControlException, InterruptedException {
+        HostSurvey survey = HostSurvey.collectWithoutDocker();
+        InterfaceInfo nic = findInterface(address, config.vrrp().specs(), survey);
+        // Members and gateways may be down right now, so a probe of the network could miss them.
+        if (list.members().stream().anyMatch(member -> member.details().hasAddress(address.toInetAddress()))
+                || DefaultGateway.ipv4Routers().contains(address.toInetAddress())) {
+            throw inUse(address);
+        }
+        Set<Integer> usedIds = new HashSet<>();
+        probeNetwork(address, survey, nic).forEach(advert -> usedIds.add(advert.virtualRouterId()));
+        config.vrrp().specs().forEach(spec -> usedIds.add(spec.virtualRouterId()));
+        list.allowedAddresses().forEach(entry -> usedIds.add(entry.routerId()));
+        // Start at the address's last byte, so that concurrent allocations on two hosts choose different ids.
+        return IntStream.range(0, MAX_ROUTER_ID)
+                .map(step -> Math.floorMod((address.low() & 0xff) + step - 1, MAX_ROUTER_ID) + 1)
+                .filter(id -> !usedIds.contains(id))
+                .findFirst()
+                .orElseThrow(() -> new ControlException("too-many: this network has no free virtual router id"));
+    }
+
+    private static InterfaceInfo findInterface(IpAddress address, List<InstanceSpec> configured, HostSurvey survey)
+            throws ControlException {
+        return ServiceRouters.findTemplate(configured, address).stream()
+                .flatMap(template ->
+                        survey.interfaces().stream().filter(nic -> nic.name().equals(template.interfaceName())))
+                .filter(nic -> nic.addresses().stream().anyMatch(local -> isHostAddressIn(local, address)))
+                .findFirst()
+                .orElseThrow(() -> new ControlException("other-network: " + address
+                        + " is not a host address in the network of a configured virtual address"));
+    }
+
+    /** Returns whether the address is in the subnet, and is neither its network nor its broadcast address. */
+    private static boolean isHostAddressIn(VipAddress network, IpAddress address) {
+        int hostBits = address.family().addressBytes() * Byte.SIZE - network.prefixLength();
+        if (!network.networkContains(address)) {
+            return false;
+        }
+        int setHostBits = new BigInteger(1, address.toBytes())
+                .mod(BigInteger.TWO.pow(hostBits))
+                .bitCount();
+        return setHostBits > 0 && setHostBits < hostBits;
+    }
+
+    /** Probes the network and returns the adverts of other routers. Fails if any host already uses the address. */
+    private static Set<ObservedAdvert> probeNetwork(IpAddress address, HostSurvey survey, InterfaceInfo nic)
+            throws ControlException, InterruptedException {
+        VipScan result;
+        try {
+            result = survey.scanForVip(address, nic);
+        } catch (InitRefusedException e) {
+            throw e.refusal() == InitRefusedException.InitRefusal.CLUSTER_RUNS
+                    ? inUse(address)
+                    : new ControlException(String.valueOf(e.getMessage()));
+        }
+        if (result.localHolder() != VipScan.LocalHolder.NOTHING
+                || result.respondsToPing()
+                || result.adverts().stream()
+                        .anyMatch(advert -> advert.addresses().contains(address))) {
+            throw inUse(address);
+        }
+        return result.adverts();
+    }
+
+    private static ControlException inUse(IpAddress address) {
+        return new ControlException("address-in-use: a host or a router has " + address
+                + "; choose a free address outside the range of DHCP");
+    }
+}

@@ -1,0 +1,147 @@
+package dev.holdfast.agent.cluster.survey;
+
+import dev.holdfast.agent.cluster.survey.InitRefusedException.InitRefusal;
+import dev.holdfast.vrrp.engine.advert.ObservedAdvert;
+import dev.holdfast.vrrp.net.IpAddress;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+
+/**
+ * The result of scanning for the current holder of a virtual IP address (VIP). {@code holdfast init} uses it to
+ * decide whether the address is free, belongs to a VRRP router that this host can join, or must be refused.
+ *
+ * @param localHolder what holds the address on this host
+ * @param adverts all VRRP adverts received during the scan, including those for other addresses
+ * @param respondsToPing whether another host replied to a ping or ARP request for the address
+ */
+public record VipScan(LocalHolder localHolder, Set<ObservedAdvert> adverts, boolean respondsToPing) {
+    /** What holds the address on this host. */
+    public enum LocalHolder {
+        /** The address is not assigned to this host. */
+        NOTHING,
+        /** A running Holdfast agent holds the address. */
+        HOLDFAST,
+        /** A running keepalived holds the address. */
+        KEEPALIVED,
+        /** The address is one of the host's permanent addresses. */
+        HOST
+    }
+
+    public VipScan {
+        adverts = Set.copyOf(adverts);
+    }
+
+    /**
+     * Returns an advert of the MASTER that this host must join; empty if nobody has the address.
+     *
+     * @param requestedId the virtual router id that was requested
+     * @param unicast whether unicast was requested
+     * @throws InitRefusedException if this host can't join safely
+     */
+    public Optional<ObservedAdvert> findMasterToJoin(IpAddress vip, Optional<Integer> requestedId, boolean unicast)
+            throws InitRefusedException {
+        requireNoLocalHolder(vip);
+        List<ObservedAdvert> advertsForVip = adverts.stream()
+                .filter(advert -> advert.addresses().contains(vip))
+                .sorted(Comparator.comparingInt(ObservedAdvert::priority).reversed())
+                .toList();
+        if (advertsForVip.isEmpty()) {
+            requireUnused(vip);
+            return Optional.empty();
+        }
+        ObservedAdvert master = advertsForVip.getFirst();
+        requireJoinable(master, advertsForVip, vip, requestedId, unicast);
+        return Optional.of(master);
+    }
+
+    private void requireNoLocalHolder(IpAddress vip) throws InitRefusedException {
+        switch (localHolder) {
+            case HOLDFAST ->
+                throw new InitRefusedException(
+                        InitRefusal.ADDRESS_IS_HERE,
+                        "Holdfast runs on this host and has " + vip + " now; see: sudo holdfast status");
+            case KEEPALIVED ->
+                throw new InitRefusedException(
+                        InitRefusal.ADDRESS_IS_HERE,
+                        "keepalived runs on this host and has " + vip
+                                + " now; to take over its configuration: sudo holdfast init, without --vip");
+            case HOST ->
+                throw new InitRefusedException(
+                        InitRefusal.ADDRESS_IS_HERE,
+                        vip + " is this host's own address; a virtual address is one that no host has as its own");
+            case NOTHING -> {}
+        }
+    }
+
+    private void requireUnused(IpAddress vip) throws InitRefusedException {
+        if (respondsToPing) {
+            throw new InitRefusedException(
+                    InitRefusal.ADDRESS_TAKEN,
+                    "another host has " + vip
+                            + ", and no VRRP advertisement of it arrives here. If a virtual router has it, a firewall drops "
+                            + "protocol 112, or this host is missing in its list of unicast peers. If not, take another address. "
+                            + "If Holdfast has it, use holdfast join. --force writes it anyway");
+        }
+    }
+
+    /** Refuses any mismatch that would make routers ignore each other's adverts and both become MASTER. */
+    private static void requireJoinable(
+            ObservedAdvert master,
+            List<ObservedAdvert> advertsForVip,
+            IpAddress vip,
+            Optional<Integer> requestedId,
+            boolean unicast)
+            throws InitRefusedException {
+        String messagePrefix = master.source() + " has " + vip + " now, ";
+        for (ObservedAdvert other : advertsForVip) {
+            if (other.virtualRouterId() != master.virtualRouterId()
+                    || !other.settings().equals(master.settings())) {
+                throw new InitRefusedException(
+                        InitRefusal.SEVERAL_ROUTERS,
+                        messagePrefix + "and " + other.source()
+                                + " advertises it too, with another virtual router id, version,"
+                                + " interval or password; give both the same first");
+            }
+        }
+        if (master.settings().authentication().isEmpty()) {
+            throw new InitRefusedException(
+                    InitRefusal.ADVERTS_SIGNED,
+                    messagePrefix + "and signs its advertisements. If it runs Holdfast: sudo holdfast join " + vip
+                            + ". Otherwise copy its configuration and its keys to this host");
+        }
+        if (requestedId.isPresent() && requestedId.get() != master.virtualRouterId()) {
+            throw new InitRefusedException(
+                    InitRefusal.OTHER_ID,
+                    messagePrefix + "with the virtual router id " + master.virtualRouterId() + "; with "
+                            + requestedId.get() + " both hosts would hold it");
+        }
+        if (unicast && !master.settings().unicast()) {
+            throw new InitRefusedException(
+                    InitRefusal.OTHER_TRANSPORT,
+                    messagePrefix
+                            + "and advertises it by multicast; with unicast both hosts would hold it. Leave out --peers");
+        }
+    }
+
+    /**
+     * Refuses an advert that also lists this host's own address or its gateway. Adverts can be forged, and managing
+     * such an address as a virtual one would disconnect this host.
+     */
+    public static void requireSafeAddresses(ObservedAdvert master, IpAddress vip, HostSurvey host)
+            throws InitRefusedException {
+        for (IpAddress address : master.addresses()) {
+            boolean isGateway = host.defaultRoute()
+                    .filter(route -> route.gateway().equals(address.toInetAddress()))
+                    .isPresent();
+            if (!address.equals(vip) && (isGateway || host.hasAnyAddress(Set.of(address)))) {
+                throw new InitRefusedException(
+                        InitRefusal.ADVERTS_SUSPECT,
+                        master.source() + " advertises " + vip + " together with " + address + ", which is this host's "
+                                + (isGateway ? "gateway" : "own address")
+                                + "; if that is intended, copy its configuration to this host");
+            }
+        }
+    }
+}

@@ -1,0 +1,47 @@
+package dev.holdfast.agent.monitoring.alerts;
+
+import dev.holdfast.agent.monitoring.history.Event;
+import dev.holdfast.agent.runtime.text.Printable;
+import dev.holdfast.swarm.core.reason.LabelledEnum;
+import java.time.Instant;
+import java.util.List;
+
+/**
+ * An alert as it is sent to a webhook or a command. The component names are the documented keys of the JSON
+ * payload.
+ *
+ * @param title what has happened
+ * @param text the impact on clients, what Holdfast will do, and what the operator should do
+ * @param problems the keys of the open problems
+ * @param host the name of the sending host
+ */
+record AlertMessage(
+        Kind kind, Event.Level level, String title, String text, List<String> problems, Instant at, String host) {
+    private static final int MAX_TITLE_LENGTH = 120;
+
+    /** Keeps title and text within the 2,000 characters that Discord, the strictest receiver, accepts. */
+    private static final int MAX_TEXT_LENGTH = 1_800;
+
+    /** Why a message is sent. */
+    enum Kind implements LabelledEnum {
+        PROBLEM,
+        RESOLVED,
+        NOTICE,
+        TEST
+    }
+
+    /** Truncates the texts and replaces control characters, because parts of the texts come from other hosts. */
+    AlertMessage {
+        title = Printable.line(truncate(title, MAX_TITLE_LENGTH));
+        text = Printable.lines(truncate(text, MAX_TEXT_LENGTH));
+    }
+
+    static String truncate(String text, int length) {
+        return text.length() <= length ? text : text.substring(0, length - 3) + "...";
+    }
+
+    /** Returns title and text together, for receivers that have no field for a title. */
+    String titleAndText() {
+        return "Holdfast: " + title + "\n" + text;
+    }
+}

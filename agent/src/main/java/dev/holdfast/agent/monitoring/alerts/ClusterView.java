@@ -1,0 +1,111 @@
+package dev.holdfast.agent.monitoring.alerts;
+
+import dev.holdfast.agent.monitoring.history.AlertHistory;
+import dev.holdfast.agent.monitoring.status.ClusterReport;
+import dev.holdfast.agent.monitoring.status.HostReport;
+import dev.holdfast.agent.monitoring.status.SwarmReport;
+import dev.holdfast.swarm.core.cluster.Quorum;
+import dev.holdfast.swarm.core.cluster.SwarmState;
+import dev.holdfast.swarm.core.finding.Finding;
+import dev.holdfast.swarm.core.finding.FindingCode;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Optional;
+import java.util.stream.Stream;
+
+/**
+ * This host's view of the cluster, with the queries that {@link AlertPolicy} and {@link MessageComposer} need in order
+ * to time and to word an alert.
+ *
+ * @param linkDown whether all interfaces that VRRP uses on this host are down
+ */
+record ClusterView(ClusterReport report, boolean linkDown) {
+    String self() {
+        return report.agents().getFirst().name();
+    }
+
+    /** Returns the sorted names of the cluster members that unexpectedly do not respond. */
+    List<String> lostHosts() {
+        return report.findings()
+                .filter(finding -> finding.code() == FindingCode.HOST_SILENT)
+                .map(Finding::subject)
+                .sorted()
+                .toList();
+    }
+
+    /** Returns the reports of the responding hosts, including this host, sorted by name. */
+    List<HostReport> respondingHosts() {
+        return report.agents().stream()
+                .flatMap(agent -> Stream.ofNullable(agent.status()))
+                .sorted(Comparator.comparing(HostReport::node))
+                .toList();
+    }
+
+    /** Returns whether at least half of the hosts are lost, so that the fault may well be on this side. */
+    boolean isMinority() {
+        return lostHosts().size() >= respondingHosts().size();
+    }
+
+    /**
+     * Returns whether this host has evidence that it is itself disconnected: it is in the minority, and its link is
+     * down or no witness (a reference host such as the gateway) responds.
+     */
+    boolean isCutOff() {
+        List<SwarmReport.WitnessStatus> witnesses =
+                swarmReports().flatMap(swarm -> swarm.witnesses().stream()).toList();
+        boolean witnessesUnreachable =
+                !witnesses.isEmpty() && witnesses.stream().noneMatch(SwarmReport.WitnessStatus::answers);
+        return isMinority() && (linkDown || witnessesUnreachable);
+    }
+
+    Stream<SwarmReport> swarmReports() {
+        return report.agents().stream().flatMap(agent -> agent.swarm().stream());
+    }
+
+    /** Returns the report of the VRRP MASTER, which decides whether to heal. Empty unless the Swarm has no leader. */
+    Optional<SwarmReport> findHealerReport() {
+        if (swarmReports().anyMatch(swarm -> swarm.state() == SwarmState.HAS_LEADER)) {
+            return Optional.empty();
+        }
+        return swarmReports()
+                .filter(swarm -> swarm.master() && swarm.state() == SwarmState.NO_LEADER)
+                .findFirst();
+    }
+
+    /**
+     * Returns whether a recently forced new cluster has a leader and a working network, while hosts are still lost.
+     */
+    boolean isRepaired(AlertHistory history) {
+        return history.recentlyForced()
+                && !lostHosts().isEmpty()
+                && Stream.of(
+                                FindingCode.SWARM_NO_LEADER,
+                                FindingCode.TWO_LEADERS,
+                                FindingCode.DOCKER_DOWN,
+                                FindingCode.NETWORK_BROKEN)
+                        .noneMatch(this::hasFinding);
+    }
+
+    boolean hasFinding(FindingCode code) {
+        return report.findings().anyMatch(finding -> finding.code() == code);
+    }
+
+    /** Returns whether the Swarm has no leader, and Holdfast is not about to change that. */
+    boolean isHealWithheld() {
+        return findHealerReport().filter(swarm -> !swarm.isAboutToForce()).isPresent();
+    }
+
+    /** Returns whether the lost hosts cost the Swarm its quorum. Docker itself takes up to 45 s to notice that. */
+    boolean lacksQuorum() {
+        List<String> lost = lostHosts();
+        List<ClusterReport.Agent> lostAgents = report.agents().stream()
+                .filter(agent -> lost.contains(agent.name()))
+                .toList();
+        return swarmReports().map(SwarmReport::managers).anyMatch(managers -> {
+            long remaining = managers.stream()
+                    .filter(manager -> lostAgents.stream().noneMatch(agent -> agent.hostsManager(manager)))
+                    .count();
+            return remaining > 0 && !new Quorum(managers.size(), (int) remaining).hasMajority();
+        });
+    }
+}

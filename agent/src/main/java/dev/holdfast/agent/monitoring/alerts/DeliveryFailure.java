@@ -1,0 +1,31 @@
+package dev.holdfast.agent.monitoring.alerts;
+
+import dev.holdfast.swarm.core.reason.LabelledEnum;
+import java.util.List;
+
+/**
+ * Describes why an attempt to deliver an alert message has failed.
+ *
+ * @param text the explanation for operators; never contains any part of the webhook URL, which is a secret
+ * @param output the error output of a command; only root may see it, because it may quote a secret
+ */
+record DeliveryFailure(Reason reason, String text, List<String> output) {
+    /** The category of a failure, whose label is shown after the text. */
+    enum Reason implements LabelledEnum {
+        UNKNOWN_HOST,
+        UNREACHABLE,
+        TLS,
+        TIMEOUT,
+        HTTP_STATUS,
+        COMMAND_FAILED
+    }
+
+    DeliveryFailure(Reason reason, String text) {
+        this(reason, text, List.of());
+    }
+
+    @Override
+    public String toString() {
+        return text + " [" + reason.label() + "]";
+    }
+}

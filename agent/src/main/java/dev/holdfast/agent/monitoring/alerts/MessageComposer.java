@@ -1,0 +1,240 @@
+package dev.holdfast.agent.monitoring.alerts;
+
+import dev.holdfast.agent.monitoring.history.AlertHistory;
+import dev.holdfast.agent.monitoring.history.Event;
+import dev.holdfast.agent.monitoring.status.ClusterReport;
+import dev.holdfast.agent.monitoring.status.HostReport;
+import dev.holdfast.agent.monitoring.status.SwarmReport;
+import dev.holdfast.agent.runtime.text.Printable;
+import dev.holdfast.agent.runtime.text.TextFormat;
+import dev.holdfast.swarm.core.cluster.Excerpt;
+import dev.holdfast.swarm.core.finding.Advice;
+import dev.holdfast.swarm.core.finding.Finding;
+import dev.holdfast.swarm.core.finding.FindingCode;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.stream.Stream;
+
+/**
+ * Composes the title and text of an alert: what has happened, the impact on clients, what Holdfast will do, and
+ * one step for the operator. {@link AlertPolicy} decides when a message is due. A <em>force</em> is the repair
+ * of a lost quorum with {@code docker swarm init --force-new-cluster}.
+ *
+ * @param problems the open problems, errors first
+ */
+record MessageComposer(ClusterView cluster, AlertHistory history, List<Finding> problems, Instant now) {
+    private static final int MAX_LISTED = 3;
+    private static final int MAX_LINE_LENGTH = 300;
+    private static final String NOTHING_TO_DO = "There is nothing to do.";
+
+    /** Returns a notice, a resolution or a problem report, depending on what has changed since the last message. */
+    AlertMessage compose() {
+        boolean hasErrors = problems.stream().anyMatch(OpenProblems::isError);
+        Optional<Finding> newProblem = problems.stream()
+                .filter(finding -> !history.lastReceipt().problems().contains(OpenProblems.id(finding)))
+                .findFirst();
+        List<String> lines =
+                new ArrayList<>(toSentences(history.notices().stream().map(Event::text)));
+        if (!history.notices().isEmpty() && newProblem.isEmpty()) {
+            return composeNotice(lines);
+        }
+        if (!hasErrors && (newProblem.isEmpty() || history.lastReceipt().hasErrors())) {
+            return composeResolution(lines);
+        }
+        Finding mainProblem = newProblem.orElseGet(problems::getFirst);
+        describeProblems(mainProblem, lines);
+        return newMessage(
+                AlertMessage.Kind.PROBLEM,
+                OpenProblems.isError(mainProblem) ? Event.Level.ERROR : Event.Level.WARNING,
+                (newProblem.isEmpty() ? "Partly resolved, but " : "") + title(mainProblem),
+                lines);
+    }
+
+    private AlertMessage composeNotice(List<String> lines) {
+        Event notice = findForce().orElse(history.notices().getLast());
+        if (!problems.isEmpty()) {
+            describeProblems(problems.getFirst(), lines);
+        }
+        String title = findForce().isPresent() ? notice.host() + " is repairing the Swarm" : firstClause(notice.text());
+        return newMessage(AlertMessage.Kind.NOTICE, notice.kind().level(), title, lines);
+    }
+
+    private Optional<Event> findForce() {
+        return history.notices().stream()
+                .filter(event -> event.kind() == Event.Kind.FORCED)
+                .findFirst();
+    }
+
+    private AlertMessage composeResolution(List<String> lines) {
+        List<String> cutOff = history.cutOffHosts();
+        if (!cutOff.isEmpty()) {
+            lines.add(TextFormat.joinWithAnd(cutOff) + (cutOff.size() == 1 ? " was" : " were")
+                    + " cut off from the network.");
+        }
+        lines.addAll(toSentences(history.endings().stream().map(Event::text)));
+        lines.addAll(describeAddresses());
+        if (history.clientWait().isPositive()) {
+            lines.add("Clients waited up to " + formatClientWait() + ".");
+        } else if (!history.endings().isEmpty()
+                && history.endings().stream().noneMatch(event -> event.kind() == Event.Kind.ERROR_OVER)) {
+            lines.add("Holdfast saw no outage for clients.");
+        }
+        lines.addAll(toSentences(problems.stream().map(finding -> "Still open: " + TextFormat.textWithHost(finding))));
+        lines.add(problems.isEmpty() ? NOTHING_TO_DO : describeNextStep(problems.getFirst()));
+        return newMessage(
+                AlertMessage.Kind.RESOLVED,
+                Event.Level.OK,
+                problems.isEmpty() ? "All is well again" : "All is well again, apart from warnings",
+                lines);
+    }
+
+    /** Formats the duration of the outage, rounded up to whole seconds. */
+    private String formatClientWait() {
+        return TextFormat.duration(history.clientWait().plusMillis(999));
+    }
+
+    private void describeProblems(Finding mainProblem, List<String> lines) {
+        List<String> lost = cluster.lostHosts();
+        if (!lost.isEmpty()) {
+            lines.add(cluster.self() + " gets no answer from " + TextFormat.joinWithAnd(lost) + ".");
+        }
+        if (cluster.isCutOff()) {
+            lines.add("It can't tell what clients notice: the other hosts may be well.");
+            lines.add("To do: Check the cable of " + cluster.self() + ", the switch and the router.");
+            return;
+        }
+        lines.addAll(toSentences(Stream.concat(Stream.of(mainProblem), problems.stream())
+                .filter(finding -> finding.code() != FindingCode.HOST_SILENT)
+                .map(TextFormat::textWithHost)));
+        List<String> impacts = toSentences(problems.stream().flatMap(finding -> Advice.impact(finding).stream()));
+        lines.addAll(impacts.isEmpty() && findForce().isEmpty() ? describeAddresses() : impacts);
+        describeRepair().ifPresent(lines::add);
+        lines.add(describeNextStep(mainProblem));
+    }
+
+    private List<String> describeAddresses() {
+        return toSentences(cluster.report().addresses().stream()
+                .filter(shared -> shared.holder() != null)
+                .map(shared -> "Clients reach " + Excerpt.join(", ", shared.addresses()) + " on " + shared.holder()));
+    }
+
+    /** Returns what Holdfast does about a lost quorum, or empty if no repair is needed or under way. */
+    private Optional<String> describeRepair() {
+        if (cluster.isRepaired(history) && problems.stream().anyMatch(OpenProblems::isMissingService)) {
+            return Optional.empty();
+        }
+        if (findForce().isPresent()) {
+            return Optional.of(
+                    "Services stop meanwhile, and should be back within a minute. Those with data on a lost host wait for it.");
+        }
+        if (cluster.findHealerReport().isEmpty() && !cluster.lacksQuorum()) {
+            return Optional.empty();
+        }
+        List<String> lost = cluster.lostHosts();
+        String subject = lost.isEmpty() ? "The Swarm" : "Without " + TextFormat.joinWithAnd(lost) + ", the Swarm";
+        return Optional.of(
+                subject + " has no quorum, so it can't replace services that have stopped. " + describeHealPlan());
+    }
+
+    private String describeHealPlan() {
+        if (cluster.swarmReports().noneMatch(swarm -> swarm.policy().repairsAutomatically())) {
+            return "Holdfast will not repair it, because the policy is observe.";
+        }
+        if (cluster.respondingHosts().stream().allMatch(HostReport::maintenance)) {
+            return "Holdfast will not repair it from a host in maintenance.";
+        }
+        Optional<SwarmReport> healer = cluster.findHealerReport();
+        Optional<String> delay = healer.flatMap(this::formatDelay);
+        if (cluster.isHealWithheld()) {
+            String period = delay.map(time -> "for the next " + time).orElse("for now");
+            return toSentence("Holdfast does not repair it " + period + ": "
+                    + healer.orElseThrow().explanation());
+        }
+        return "Holdfast will repair it in " + delay.orElse("about a minute")
+                + ", if services were lost and a repair is safe.";
+    }
+
+    private Optional<String> formatDelay(SwarmReport swarm) {
+        return Optional.ofNullable(swarm.waitingUntil())
+                .map(until -> TextFormat.roughDuration(now.until(until).toSeconds() + 1));
+    }
+
+    /**
+     * Returns the operator's next step. A single host's finding gets general advice, because its exact commands may
+     * be stale by the time the message is read.
+     */
+    private String describeNextStep(Finding mainProblem) {
+        Finding cause = cluster.report().problems().stream()
+                .filter(root ->
+                        OpenProblems.isError(mainProblem) && root.flatten().anyMatch(mainProblem::equals))
+                .findFirst()
+                .orElse(mainProblem);
+        boolean betweenHosts = cause.host().isEmpty()
+                || cause.effects().stream().anyMatch(effect -> effect.code() == FindingCode.HOST_SILENT);
+        if (betweenHosts && cause.remedy().size() == 1) {
+            return "To do: " + cause.remedy().getFirst();
+        }
+        return "To do: " + Advice.remedy(cause.code(), cause.host().isEmpty() ? cluster.self() : cause.host());
+    }
+
+    private String title(Finding mainProblem) {
+        if (cluster.isCutOff()) {
+            return cluster.self() + " is cut off from the network";
+        }
+        if (cluster.isRepaired(history) && OpenProblems.isMissingService(mainProblem)) {
+            List<String> missing = problems.stream()
+                    .filter(OpenProblems::isMissingService)
+                    .map(Finding::subject)
+                    .distinct()
+                    .sorted()
+                    .toList();
+            return "The Swarm is repaired, but " + Excerpt.join(", ", missing) + (missing.size() == 1 ? " is" : " are")
+                    + " not back";
+        }
+        if (mainProblem.code() != FindingCode.HOST_SILENT) {
+            return firstClause(mainProblem.text());
+        }
+        if (cluster.report().agents().stream()
+                .anyMatch(agent -> agent.silence() == ClusterReport.UnreachableReason.ONE_WAY)) {
+            return cluster.self() + " can't reach " + TextFormat.joinWithAnd(cluster.lostHosts());
+        }
+        int lost = cluster.lostHosts().size();
+        return lost == 1
+                ? mainProblem.subject() + " is down"
+                : lost + " of " + cluster.report().agents().size() + " hosts are down";
+    }
+
+    private static String firstClause(String text) {
+        return text.replaceFirst("([.:;]|, (so|because|which))( .*)?$", "");
+    }
+
+    /** Returns the first few distinct texts as sentences, followed by the number of omitted texts. */
+    private static List<String> toSentences(Stream<String> texts) {
+        List<String> sentences =
+                texts.map(MessageComposer::toSentence).distinct().toList();
+        if (sentences.size() <= MAX_LISTED) {
+            return sentences;
+        }
+        return Stream.concat(
+                        sentences.stream().limit(MAX_LISTED),
+                        Stream.of("And " + (sentences.size() - MAX_LISTED) + " more."))
+                .toList();
+    }
+
+    private static String toSentence(String text) {
+        return Printable.line(AlertMessage.truncate(text.endsWith(".") ? text : text + ".", MAX_LINE_LENGTH));
+    }
+
+    private AlertMessage newMessage(AlertMessage.Kind kind, Event.Level level, String title, List<String> lines) {
+        return new AlertMessage(
+                kind,
+                level,
+                title,
+                String.join("\n", lines),
+                problems.stream().map(Finding::key).toList(),
+                now,
+                cluster.self());
+    }
+}

@@ -1,0 +1,135 @@
+package dev.holdfast.agent.monitoring.history;
+
+import dev.holdfast.vrrp.engine.spec.VipAddress;
+import dev.holdfast.vrrp.fsm.TransitionReason;
+import dev.holdfast.vrrp.net.IpAddress;
+import java.net.InetAddress;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.EnumSet;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.Supplier;
+
+/**
+ * A VRRP instance on this host has entered or left the MASTER state, so its virtual addresses have moved.
+ * {@link HistoryRecorder} batches simultaneous moves and turns them into history events.
+ *
+ * @param taken true if this host took the addresses, false if it released them
+ * @param peerAddress the router from which the instance last received an advertisement before the transition
+ * @param sinceLastAdvert the time since that advertisement
+ * @param failingChecks describes this host's failing checks, if any; takes a lock, so it must not be called on the
+ *     event loop
+ * @param nanos the time of the transition, as {@link System#nanoTime()}
+ */
+public record AddressMove(
+        List<VipAddress> addresses,
+        boolean taken,
+        TransitionReason reason,
+        Optional<IpAddress> peerAddress,
+        Duration sinceLastAdvert,
+        Supplier<String> failingChecks,
+        long nanos) {
+    /** Moves with the same cause within this time are recorded as one event. */
+    private static final Duration BATCH_WINDOW = Duration.ofSeconds(1);
+
+    /** A release is recorded late, so that the more informative event of the new MASTER comes first. */
+    private static final Duration RELEASE_DELAY = Duration.ofSeconds(3);
+
+    private static final int MAX_LISTED_ADDRESSES = 3;
+
+    /** The reasons for leaving MASTER which imply that another router has the addresses now. */
+    private static final Set<TransitionReason> YIELD_REASONS = EnumSet.of(
+            TransitionReason.HIGHER_PRIORITY,
+            TransitionReason.HIGHER_ADDRESS,
+            TransitionReason.HANDED_OVER,
+            TransitionReason.NOT_HEARD);
+
+    /** Returns whether this move has been queued for long enough to be recorded. */
+    boolean isDue(long nowNanos) {
+        Duration delay = taken ? BATCH_WINDOW : RELEASE_DELAY;
+        return nowNanos - nanos >= delay.toNanos();
+    }
+
+    boolean isInBatchOf(AddressMove first) {
+        return taken == first.taken && reason == first.reason && nanos - first.nanos < BATCH_WINDOW.toNanos();
+    }
+
+    /**
+     * Converts one batch of moves into history events.
+     *
+     * @param self the name of this host
+     * @param names the names of the other hosts, by address
+     * @param now the current {@link System#nanoTime()}
+     */
+    static List<LocalEvent> toEvents(List<AddressMove> moves, String self, Map<InetAddress, String> names, long now) {
+        AddressMove first = moves.getFirst();
+        List<String> vips = moves.stream()
+                .flatMap(move -> move.addresses.stream())
+                .map(vip -> vip.address().toString())
+                .distinct()
+                .sorted()
+                .toList();
+        if (vips.isEmpty()) {
+            return List.of();
+        }
+        String vipText = vips.size() > MAX_LISTED_ADDRESSES
+                ? vips.getFirst() + " and " + (vips.size() - 1) + " more"
+                : String.join(", ", vips);
+        String key = "address/" + vips.getFirst();
+        Duration age = Duration.ofNanos(now - first.nanos);
+        // IPv6 routers advertise from link-local addresses, so only another instance may reveal the host name.
+        Optional<String> peer = moves.stream()
+                .flatMap(move -> move.peerAddress.map(ip -> names.get(ip.toInetAddress())).stream())
+                .findFirst()
+                .or(() -> first.peerAddress.map(IpAddress::toString));
+        if (first.taken) {
+            boolean failover = first.reason == TransitionReason.MASTER_DOWN && peer.isPresent();
+            Duration clientWait = failover ? first.sinceLastAdvert : Duration.ZERO;
+            String text = self + " takes " + vipText + first.describeTakeOver(peer);
+            return List.of(new LocalEvent(
+                    LocalEvent.Phase.ONE_OFF, Event.Kind.ADDRESS_MOVED, key, text, age, clientWait, null));
+        }
+        List<LocalEvent> events = new ArrayList<>();
+        first.describeReleaseCause().ifPresent(cause -> {
+            String text = self + " gives up " + vipText + ": " + cause;
+            events.add(new LocalEvent(LocalEvent.Phase.ONE_OFF, Event.Kind.ADDRESS_RELEASED, key, text, age));
+        });
+        if (peer.isPresent() && YIELD_REASONS.contains(first.reason)) {
+            String text = self + " leaves " + vipText + " to " + peer.get();
+            events.add(new LocalEvent(LocalEvent.Phase.YIELD, Event.Kind.ADDRESS_MOVED, key, text, age));
+        }
+        return List.copyOf(events);
+    }
+
+    /** Returns why the addresses were released, or empty if the release needs no event of its own. */
+    private Optional<String> describeReleaseCause() {
+        Optional<String> failures = Optional.of(failingChecks.get()).filter(text -> !text.isEmpty());
+        return switch (reason) {
+            case STOPPED -> Optional.empty();
+            case HIGHER_PRIORITY, HIGHER_ADDRESS -> failures;
+            case HANDED_OVER -> Optional.of("a hand-over");
+            default -> Optional.of(failures.orElse(reason.text()));
+        };
+    }
+
+    private String describeTakeOver(Optional<String> previousMaster) {
+        if (previousMaster.isEmpty()) {
+            return reason == TransitionReason.MASTER_DOWN ? ": it hears no other holder" : ": " + reason.text();
+        }
+        return " from " + previousMaster.get()
+                + switch (reason) {
+                    case MASTER_DOWN ->
+                        String.format(
+                                Locale.ROOT,
+                                ", which fell silent; clients waited up to %.1f s",
+                                sinceLastAdvert.toMillis() / 1e3);
+                    case MASTER_RESIGNED -> ", which hands over";
+                    case PREEMPTED_LOWER_PRIORITY -> ", which has a lower priority";
+                    default -> ": " + reason.text();
+                };
+    }
+}

@@ -1,0 +1,154 @@
+package dev.holdfast.agent.monitoring.status;
+
+import dev.holdfast.vrrp.fsm.VrrpState;
+import java.net.InetAddress;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.HexFormat;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.Predicate;
+import java.util.stream.Stream;
+
+/**
+ * A group of virtual addresses that fail over together, with the VRRP instances on all hosts that can hold them.
+ * Instances are matched by their addresses rather than by name or router id, so that misconfigured hosts are
+ * still compared with each other.
+ *
+ * @param addresses the addresses without prefix lengths, in numeric order; never empty
+ * @param members the instances that are configured for these addresses, at most one for each host
+ */
+public record AddressGroup(List<String> addresses, List<Member> members) {
+
+    /**
+     * Bounds the number of addresses, because the reports of other hosts are untrusted. This host's are read first.
+     */
+    private static final int MAX_ADDRESSES = 2048;
+
+    /** Sorts IPv4 before IPv6, each in numeric order. Strings that are not addresses come last. */
+    static final Comparator<String> BY_ADDRESS = Comparator.comparing(AddressGroup::sortKey);
+
+    /** One VRRP instance on one host. */
+    public record Member(ClusterReport.Agent agent, HostReport.Instance instance) {
+        public String host() {
+            return agent.name();
+        }
+
+        /** Returns the effective priority, including the weights of all trackers, from 1 to 255. */
+        public int priority() {
+            return instance.effectivePriority();
+        }
+
+        /** Returns when the instance entered its state, converted to this host's clock. */
+        Instant since() {
+            return instance.since().minusSeconds(agent.clockSkewSeconds());
+        }
+    }
+
+    /** Groups the virtual addresses in the agents' reports. The groups are sorted by their first address. */
+    public static List<AddressGroup> of(List<ClusterReport.Agent> agents) {
+        record MemberId(String host, String instance) {}
+
+        Map<String, List<Member>> byAddress = membersByAddress(agents);
+        Map<List<MemberId>, AddressGroup> groups = new LinkedHashMap<>();
+        for (String address : byAddress.keySet().stream().sorted(BY_ADDRESS).toList()) {
+            List<Member> members = byAddress.getOrDefault(address, List.of());
+            List<MemberId> ids = members.stream()
+                    .map(member -> new MemberId(member.host(), member.instance().name()))
+                    .toList();
+            groups.computeIfAbsent(ids, _ -> new AddressGroup(new ArrayList<>(), members))
+                    .addresses()
+                    .add(address);
+        }
+        return List.copyOf(groups.values());
+    }
+
+    private static Map<String, List<Member>> membersByAddress(List<ClusterReport.Agent> agents) {
+        Map<String, List<Member>> byAddress = new HashMap<>();
+        for (ClusterReport.Agent agent : agents) {
+            Set<String> addressesOfAgent = new HashSet<>();
+            for (HostReport.Instance instance : agent.instances()) {
+                Member member = new Member(agent, instance);
+                Stream.concat(instance.addresses().stream(), instance.excludedAddresses().stream())
+                        .map(vip -> normalize(vip, member))
+                        .filter(vip -> byAddress.size() < MAX_ADDRESSES || byAddress.containsKey(vip))
+                        .filter(addressesOfAgent::add)
+                        .forEach(vip -> byAddress
+                                .computeIfAbsent(vip, _ -> new ArrayList<>())
+                                .add(member));
+            }
+        }
+        return byAddress;
+    }
+
+    public List<Member> membersIn(VrrpState state) {
+        return membersWhere(instance -> instance.state() == state);
+    }
+
+    List<Member> membersWhere(Predicate<HostReport.Instance> condition) {
+        return members.stream()
+                .filter(member -> condition.test(member.instance()))
+                .toList();
+    }
+
+    /** Returns the BACKUPs with the highest priority, one of which takes over when the MASTER fails. */
+    List<Member> successors() {
+        int highest = membersIn(VrrpState.BACKUP).stream()
+                .mapToInt(Member::priority)
+                .max()
+                .orElse(0);
+        return membersIn(VrrpState.BACKUP).stream()
+                .filter(member -> member.priority() == highest)
+                // An agent without a peer channel cannot know whether another BACKUP has a higher priority.
+                .filter(member -> !member.agent().lacksPeerChannel())
+                .toList();
+    }
+
+    /**
+     * Returns the address of the MASTER whose adverts a BACKUP receives. That MASTER need not be a member: it may be
+     * a keepalived, or an agent that does not respond.
+     */
+    public Optional<String> advertisingMaster() {
+        return membersIn(VrrpState.BACKUP).stream()
+                .flatMap(member -> Stream.ofNullable(member.instance().master()))
+                .map(HostReport.Master::address)
+                .findFirst();
+    }
+
+    /** Returns a short description of the addresses, for example "10.0.0.70 and 2 more". */
+    public String describe() {
+        return summarize(addresses);
+    }
+
+    static String summarize(List<String> addresses) {
+        return addresses.getFirst() + (addresses.size() == 1 ? "" : " and " + (addresses.size() - 1) + " more");
+    }
+
+    /**
+     * Strips the prefix length. A link-local address gets the router id appended, because it is unique only per
+     * link.
+     */
+    private static String normalize(String vip, Member member) {
+        int slash = vip.indexOf('/');
+        String address = slash < 0 ? vip : vip.substring(0, slash);
+        if (address.startsWith("fe80")) {
+            return address + " (virtual router " + member.instance().vrid() + ")";
+        }
+        return address;
+    }
+
+    private static String sortKey(String address) {
+        try {
+            byte[] bytes = InetAddress.ofLiteral(address).getAddress();
+            return (bytes.length == 4 ? "4 " : "6 ") + HexFormat.of().formatHex(bytes);
+        } catch (IllegalArgumentException e) {
+            return "? " + address;
+        }
+    }
+}

@@ -1,0 +1,229 @@
+package dev.holdfast.agent.monitoring.views;
+
+import dev.holdfast.agent.cluster.peers.PeersStatus;
+import dev.holdfast.agent.monitoring.history.Event;
+import dev.holdfast.agent.monitoring.history.HistoryRecorder;
+import dev.holdfast.agent.monitoring.status.AgentStatus;
+import dev.holdfast.agent.monitoring.status.ClusterReport;
+import dev.holdfast.agent.monitoring.status.HostReport;
+import dev.holdfast.agent.monitoring.status.ReportCodec;
+import dev.holdfast.agent.runtime.text.JsonCodec;
+import dev.holdfast.config.HoldfastConfig;
+import dev.holdfast.config.InstanceConfig;
+import dev.holdfast.swarm.api.Peers;
+import dev.holdfast.swarm.core.cluster.AdvertiseAddress;
+import dev.holdfast.swarm.core.cluster.SwarmSnapshot;
+import dev.holdfast.swarm.core.finding.Finding;
+import dev.holdfast.swarm.core.peer.Member;
+import dev.holdfast.swarm.core.peer.MemberList;
+import dev.holdfast.swarm.core.peer.PeerReply;
+import dev.holdfast.swarm.core.peer.PeerRequest;
+import dev.holdfast.swarm.host.LocalAddresses;
+import dev.holdfast.vrrp.net.IpAddress;
+import java.net.InetAddress;
+import java.net.InterfaceAddress;
+import java.net.NetworkInterface;
+import java.net.SocketException;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.Supplier;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Provides the status to commands, HTTP endpoints and other agents: the {@link HostReport} of this host, or a
+ * {@link ClusterReport} that includes the reports of all other hosts.
+ */
+public final class StatusService implements StatusSource {
+    /** A status of this age still counts as current. */
+    static final Duration MAX_FRESH_AGE = Duration.ofSeconds(1);
+
+    private final Supplier<Optional<AgentStatus>> snapshots;
+    private final Supplier<HoldfastConfig> config;
+    private final Supplier<MemberList> members;
+    private final HistoryRecorder history;
+    private final ClusterStatusCollector collector;
+    private final ClusterStatusCache cache = new ClusterStatusCache(this::collect);
+
+    /**
+     * Creates the service.
+     *
+     * @param snapshots supplies this agent's status, or empty if its event loop does not respond
+     */
+    public StatusService(
+            Supplier<Optional<AgentStatus>> snapshots,
+            Supplier<HoldfastConfig> config,
+            Supplier<Peers> peers,
+            Supplier<MemberList> members,
+            HistoryRecorder history) {
+        this.history = history;
+        this.members = members;
+        this.snapshots = snapshots;
+        this.config = config;
+        this.collector = new ClusterStatusCollector(
+                (agent, request) -> peers.get().ask(agent, request, ClusterStatusCollector.TIMEOUT),
+                history::hasAgentRun);
+    }
+
+    /** Returns this agent's status, or empty if its event loop does not respond. */
+    public Optional<AgentStatus> snapshot() {
+        return snapshots.get();
+    }
+
+    @Override
+    public Optional<HostReport> localReport() {
+        return snapshot().map(this::toReport);
+    }
+
+    @Override
+    public List<ClusterReport.Agent> peerReports() {
+        return clusterReport(MAX_FRESH_AGE).map(ClusterReport::peers).orElse(List.of());
+    }
+
+    @Override
+    public List<Event> history() {
+        return history.events();
+    }
+
+    /** Polls all hosts, bypassing the cache. Returns empty if this host's event loop does not respond. */
+    public Optional<ClusterReport> clusterReport() {
+        return clusterReport(Duration.ZERO);
+    }
+
+    Optional<ClusterReport> clusterReport(Duration maxAge) {
+        return cache.get(maxAge);
+    }
+
+    /** Returns the problems between the hosts as last seen, without waiting; empty before the first comparison. */
+    public Optional<List<Finding>> crossHostFindings() {
+        return cache.latest().map(ClusterReport::crossHostFindings);
+    }
+
+    private Optional<ClusterReport> collect() {
+        return snapshot().map(status -> {
+            ClusterReport.Agent local = ClusterReport.Agent.local(toReport(status));
+            List<ClusterReport.Agent> agents =
+                    Stream.concat(Stream.of(local), pollPeers(status).stream()).toList();
+            return ClusterReport.of(agents, Instant.now());
+        });
+    }
+
+    private List<ClusterReport.Agent> pollPeers(AgentStatus status) {
+        return collector.collect(status.instances().size(), expectedPeers(status)).stream()
+                .map(this::withMaintenance)
+                .toList();
+    }
+
+    /** Marks an unresponsive agent as being in maintenance if the member list has that flag for it. */
+    private ClusterReport.Agent withMaintenance(ClusterReport.Agent agent) {
+        boolean expected = agent.status() == null
+                && members.get().entry(agent.node()).filter(Member::maintenance).isPresent();
+        return expected
+                ? ClusterReport.Agent.unreachable(
+                        agent.address(),
+                        agent.node(),
+                        agent.error(),
+                        ClusterReport.UnreachableReason.MAINTENANCE,
+                        agent.answeredAt())
+                : agent;
+    }
+
+    /**
+     * Returns the known peers, plus the hosts that are named in the configured VRRP priorities but have never
+     * joined.
+     */
+    private List<PeersStatus.Peer> expectedPeers(AgentStatus status) {
+        List<PeersStatus.Peer> known = status.peers().peers();
+        Stream<PeersStatus.Peer> unknown = config.get().vrrp().nodes().stream()
+                .filter(name -> status.peers().enabled()
+                        && !name.equals(status.node())
+                        && members.get().entry(name).isEmpty()
+                        && known.stream().map(PeersStatus.Peer::name).noneMatch(name::equals))
+                .sorted()
+                .map(name -> new PeersStatus.Peer(name, "", false, false, null, false, "", "never heard"));
+        return Stream.concat(known.stream(), unknown).toList();
+    }
+
+    /** Handles another agent's status request. */
+    public PeerReply handleStatusRequest(PeerRequest.Status request) {
+        return localReport()
+                .map(status -> request.brief() ? ReportCodec.writeBrief(status) : JsonCodec.write(status))
+                .<PeerReply>map(status -> new PeerReply.Status(
+                        new PeerReply.Document(status), Instant.now().getEpochSecond()))
+                .orElseGet(() -> new PeerReply.NoAnswer("its event loop does not answer"));
+    }
+
+    private HostReport toReport(AgentStatus status) {
+        List<InetAddress> ownAddresses = ownAddresses();
+        // Strip the IPv6 scope id: it names a local interface, which is meaningless on another host.
+        List<String> addresses = ownAddresses.stream()
+                .map(address -> address.getHostAddress().replaceFirst("%.*", ""))
+                .toList();
+        String swarmAddress = status.healing()
+                .map(healing -> healing.round().world().docker().snapshot())
+                .map(SwarmSnapshot::nodeAddress)
+                .orElse("");
+        return HostReport.of(
+                status,
+                addresses,
+                addressesByInterface(config.get(), ownAddresses, AdvertiseAddress.parseLiteral(swarmAddress)));
+    }
+
+    /** Returns this host's routable addresses, without the virtual addresses, which move between hosts. */
+    private List<InetAddress> ownAddresses() {
+        Set<InetAddress> virtual = config.get().swarm().vips();
+        return LocalAddresses.ofThisHost().current().stream()
+                .filter(address -> !virtual.contains(address)
+                        && !members.get().allows(address)
+                        && !address.isLinkLocalAddress()
+                        && !address.isLoopbackAddress())
+                .sorted(Comparator.comparing(InetAddress::getHostAddress))
+                .toList();
+    }
+
+    /** Returns the names of the interfaces that VRRP runs on, assigns addresses to, or tracks. */
+    private static Set<String> vrrpInterfaceNames(HoldfastConfig config) {
+        Set<String> used = new HashSet<>();
+        for (InstanceConfig instance : config.vrrp().instances()) {
+            used.add(instance.spec().interfaceName());
+            instance.spec().addresses().forEach(vip -> used.add(instance.spec().deviceOf(vip)));
+            instance.track().interfaces().forEach(tracked -> used.add(tracked.name()));
+        }
+        config.vrrp()
+                .groups()
+                .forEach(group -> group.track().interfaces().forEach(tracked -> used.add(tracked.name())));
+        return used;
+    }
+
+    /** Returns this host's own addresses in CIDR notation, for each interface that VRRP or the Swarm uses. */
+    private static Map<String, List<String>> addressesByInterface(
+            HoldfastConfig config, List<InetAddress> ownAddresses, @Nullable InetAddress swarmAddress) {
+        Set<String> used = vrrpInterfaceNames(config);
+        Map<String, List<String>> interfaces = new HashMap<>();
+        try {
+            for (NetworkInterface networkInterface :
+                    NetworkInterface.networkInterfaces().toList()) {
+                for (InterfaceAddress assigned : networkInterface.getInterfaceAddresses()) {
+                    InetAddress address = assigned.getAddress();
+                    if (ownAddresses.contains(address)
+                            && (used.contains(networkInterface.getName()) || address.equals(swarmAddress))) {
+                        interfaces
+                                .computeIfAbsent(networkInterface.getName(), _ -> new ArrayList<>())
+                                .add(IpAddress.of(address.getAddress()) + "/" + assigned.getNetworkPrefixLength());
+                    }
+                }
+            }
+        } catch (SocketException e) {
+            // The host has no interface with an address.
+        }
+        return interfaces;
+    }
+}

@@ -1,0 +1,193 @@
+package dev.holdfast.agent.monitoring.whatif;
+
+import dev.holdfast.agent.monitoring.status.ClusterReport;
+import dev.holdfast.agent.monitoring.status.SwarmReport;
+import dev.holdfast.swarm.core.cluster.Manager;
+import dev.holdfast.swarm.core.cluster.Placements;
+import dev.holdfast.swarm.core.peer.HypotheticalLoss;
+import dev.holdfast.vrrp.engine.spec.VipAddress;
+import dev.holdfast.vrrp.net.IpPrefix;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/**
+ * The hosts, networks and witnesses (reference hosts that the healer pings) whose loss {@link WhatIf} simulates.
+ * The operator may identify a host by any of its aliases: agent name, Swarm host name, node id or address. This
+ * class resolves the operator's input to all of them.
+ */
+final class SimulatedLoss {
+
+    /** All names, addresses and Swarm node ids of the lost hosts and witnesses, in lower case. */
+    private final Set<String> names = new HashSet<>();
+
+    private final Set<IpPrefix> networks = new HashSet<>();
+
+    /**
+     * Resolves each name to a host, witness or network.
+     *
+     * @throws IllegalArgumentException if a name is unknown; the message lists what is accepted
+     */
+    SimulatedLoss(List<String> lostNames, ClusterReport cluster, List<Manager> managers, List<Placements.Node> nodes) {
+        List<List<String>> hosts = findAliases(cluster, managers, nodes);
+        Map<String, Set<IpPrefix>> knownNetworks = networksByName(cluster);
+        for (String lostName : lostNames) {
+            if (knownNetworks.containsKey(lostName)) {
+                networks.addAll(knownNetworks.get(lostName));
+            } else if (hosts.stream().flatMap(List::stream).anyMatch(lostName::equalsIgnoreCase)) {
+                names.add(lower(lostName));
+            } else {
+                String accepted = Stream.concat(hosts.stream().map(List::getFirst), knownNetworks.keySet().stream())
+                        .distinct()
+                        .collect(Collectors.joining(", "));
+                throw new IllegalArgumentException(
+                        "no host, witness or network is called '" + lostName + "'. These are known: " + accepted);
+            }
+        }
+        addAliases(hosts);
+    }
+
+    /** Adds all aliases of the lost hosts, transitively: a shared id or address links an agent to its Swarm node. */
+    private void addAliases(List<List<String>> hosts) {
+        int previousSize;
+        do {
+            previousSize = names.size();
+            for (List<String> aliases : hosts) {
+                if (aliases.stream().anyMatch(this::isLost)) {
+                    aliases.forEach(name -> names.add(lower(name)));
+                }
+            }
+        } while (names.size() > previousSize);
+    }
+
+    /** Marks a further node as lost, because the leader could no longer reach it. */
+    void addNode(String id) {
+        names.add(lower(id));
+    }
+
+    /** Returns whether the host or witness with this name, address or node id is lost. */
+    boolean isLost(String name) {
+        return names.contains(lower(name));
+    }
+
+    /** Returns whether this address, with or without a prefix length, is on a lost network. */
+    boolean isOnLostNetwork(String address) {
+        return tryParse(address)
+                .anyMatch(parsed -> networks.stream().anyMatch(network -> network.contains(parsed.address())));
+    }
+
+    /** Returns whether the named interface of the agent's host is on a lost network. */
+    boolean isInterfaceLost(ClusterReport.Agent agent, String name) {
+        return interfaces(agent).getOrDefault(name, List.of()).stream().anyMatch(this::isOnLostNetwork);
+    }
+
+    /**
+     * Converts this loss to the input of the healer's forecast. {@code masters} are the VRRP MASTERs after the loss.
+     */
+    HypotheticalLoss toLoss(ClusterReport cluster, Set<String> masters) {
+        List<SwarmReport.Node> nodes = cluster.agents().stream()
+                .flatMap(agent -> agent.swarm().stream())
+                .flatMap(SimulatedLoss::nodes)
+                .toList();
+        return new HypotheticalLoss(
+                filterLost(nodes.stream().map(SwarmReport.Node::id)),
+                filterLost(cluster.agents().stream().map(ClusterReport.Agent::name)),
+                filterLost(witnesses(cluster).map(SwarmReport.WitnessStatus::name)),
+                nodes.stream()
+                        .filter(node -> isOnLostNetwork(node.address()))
+                        .map(SwarmReport.Node::id)
+                        .collect(Collectors.toSet()),
+                masters);
+    }
+
+    private Set<String> filterLost(Stream<String> candidates) {
+        return candidates.filter(this::isLost).collect(Collectors.toSet());
+    }
+
+    /** Returns the nodes and the managers of a report. The list of nodes is truncated, so it may lack a manager. */
+    private static Stream<SwarmReport.Node> nodes(SwarmReport swarm) {
+        return Stream.concat(
+                swarm.nodes().stream(),
+                swarm.managers().stream()
+                        .map(manager -> new SwarmReport.Node(
+                                manager.id(), manager.hostname(), SwarmForecast.address(manager.toManager()))));
+    }
+
+    private static Stream<SwarmReport.WitnessStatus> witnesses(ClusterReport cluster) {
+        return cluster.agents().stream()
+                .flatMap(agent -> agent.swarm().stream())
+                .flatMap(swarm -> swarm.witnesses().stream());
+    }
+
+    private static Map<String, List<String>> interfaces(ClusterReport.Agent agent) {
+        return agent.status() == null ? Map.of() : agent.status().interfaces();
+    }
+
+    /** Returns one list of aliases for each agent, Swarm node, manager and witness. */
+    private static List<List<String>> findAliases(
+            ClusterReport cluster, List<Manager> managers, List<Placements.Node> nodes) {
+        List<Stream<String>> hosts = new ArrayList<>();
+        for (ClusterReport.Agent agent : cluster.agents()) {
+            String nodeId = agent.swarm().map(SwarmReport::nodeId).orElse("");
+            Stream<String> addresses = interfaces(agent).values().stream()
+                    .flatMap(List::stream)
+                    .map(address -> address.replaceFirst("/.*", ""));
+            hosts.add(Stream.concat(Stream.of(agent.name(), agent.address(), nodeId), addresses));
+        }
+        nodes.forEach(node -> hosts.add(Stream.of(node.hostname(), node.id(), node.address())));
+        managers.forEach(
+                manager -> hosts.add(Stream.of(manager.hostname(), manager.id(), SwarmForecast.address(manager))));
+        witnesses(cluster).forEach(witness -> hosts.add(Stream.of(witness.name(), witness.address())));
+        // Newly installed hosts often share a default host name, which then identifies none of them.
+        Set<String> ambiguous = new HashSet<>(Set.of("", "0.0.0.0", "127.0.0.1"));
+        ambiguous.addAll(findDuplicates(
+                nodes.stream().filter(Placements.Node::takesTasks).map(Placements.Node::hostname)));
+        ambiguous.addAll(
+                findDuplicates(managers.stream().filter(Manager::isReachable).map(Manager::hostname)));
+        return hosts.stream()
+                .map(host -> host.filter(name -> !ambiguous.contains(name)).toList())
+                .filter(host -> !host.isEmpty())
+                .toList();
+    }
+
+    private static List<String> findDuplicates(Stream<String> names) {
+        Set<String> unique = new HashSet<>();
+        return names.filter(name -> !unique.add(name)).toList();
+    }
+
+    /** Returns the hosts' networks, keyed both by CIDR prefix and by the name of each interface on them. */
+    private static Map<String, Set<IpPrefix>> networksByName(ClusterReport cluster) {
+        Map<String, Set<IpPrefix>> networks = new TreeMap<>();
+        for (ClusterReport.Agent agent : cluster.agents()) {
+            interfaces(agent).forEach((interfaceName, addresses) -> {
+                for (VipAddress address :
+                        addresses.stream().flatMap(SimulatedLoss::tryParse).toList()) {
+                    IpPrefix prefix = IpPrefix.containing(address.address(), address.prefixLength());
+                    String cidr = prefix.address() + "/" + prefix.length();
+                    networks.computeIfAbsent(interfaceName, _ -> new HashSet<>())
+                            .add(prefix);
+                    networks.computeIfAbsent(cidr, _ -> new HashSet<>()).add(prefix);
+                }
+            });
+        }
+        return networks;
+    }
+
+    private static Stream<VipAddress> tryParse(String address) {
+        try {
+            return Stream.of(VipAddress.parse(address));
+        } catch (IllegalArgumentException e) {
+            return Stream.empty();
+        }
+    }
+
+    private static String lower(String name) {
+        return name.toLowerCase(Locale.ROOT);
+    }
+}

@@ -1,0 +1,82 @@
+package dev.holdfast.agent.runtime;
+
+import dev.holdfast.agent.runtime.schedule.Scheduler;
+import dev.holdfast.config.LoadedConfig;
+import dev.holdfast.config.report.ConfigException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.Optional;
+import java.util.function.BooleanSupplier;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Polls the configuration file and validates it when it changes, so that operators learn about a broken edit
+ * before it makes the next restart fail. It never applies a change; that takes an explicit reload.
+ */
+public final class ConfigWatcher {
+    private static final Logger LOG = LoggerFactory.getLogger(ConfigWatcher.class);
+    private static final Duration POLL_INTERVAL = Duration.ofSeconds(2);
+
+    /** An unchanged file is revalidated after this many polls, because an include or a key file may have changed. */
+    private static final int POLLS_PER_REVALIDATION = 15;
+
+    private final ConfigSupplier source;
+    private volatile Optional<String> fault = Optional.empty();
+    private long lastModified;
+    private long unchangedPolls;
+
+    public ConfigWatcher(ConfigSupplier source) {
+        this.source = source;
+    }
+
+    /** Loads the configuration and records whether it is valid. */
+    public synchronized LoadedConfig load() throws ConfigException {
+        try {
+            LoadedConfig loaded = source.load();
+            fault = Optional.empty();
+            return loaded;
+        } catch (ConfigException e) {
+            fault = Optional.of(e.faults().getFirst().message());
+            throw e;
+        }
+    }
+
+    /** Returns the first error message of the most recent load; empty if that load succeeded. */
+    public Optional<String> fault() {
+        return fault;
+    }
+
+    /**
+     * Starts polling, unless the file is a pipe, which can be read only once.
+     *
+     * @param busy returns true while the VRRP packet rate is so high that garbage collection could delay packets; an
+     *     unchanged file is not revalidated then
+     */
+    public void start(Scheduler scheduler, Path file, BooleanSupplier busy) {
+        if (Files.isRegularFile(file)) {
+            lastModified = file.toFile().lastModified();
+            scheduler.every("config-watch", () -> POLL_INTERVAL, () -> poll(file, busy));
+        }
+    }
+
+    private void poll(Path file, BooleanSupplier busy) {
+        long modified = file.toFile().lastModified();
+        if (modified != lastModified || (++unchangedPolls % POLLS_PER_REVALIDATION == 0 && !busy.getAsBoolean())) {
+            lastModified = modified;
+            validate();
+        }
+    }
+
+    private synchronized void validate() {
+        boolean wasValid = fault.isEmpty();
+        try {
+            load();
+        } catch (ConfigException e) {
+            if (wasValid) {
+                LOG.warn("The configuration on disk is wrong, so the next start would fail: {}", fault.orElse(""));
+            }
+        }
+    }
+}

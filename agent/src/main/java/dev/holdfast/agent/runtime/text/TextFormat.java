@@ -1,0 +1,141 @@
+package dev.holdfast.agent.runtime.text;
+
+import dev.holdfast.swarm.core.finding.Finding;
+import java.time.Clock;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.LocalDate;
+import java.time.ZonedDateTime;
+import java.time.format.DateTimeFormatter;
+import java.time.temporal.ChronoUnit;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.function.Function;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/** Formats tables, lists, durations, times and findings as plain text for the command line and for alerts. */
+public final class TextFormat {
+    private TextFormat() {}
+
+    /** Formats each finding with its remedy, followed by its indented effects. A remedy is printed once per group. */
+    public static String findings(List<Finding> findings) {
+        StringBuilder text = new StringBuilder();
+        for (Finding cause : findings) {
+            Set<List<String>> printedRemedies = new HashSet<>();
+            text.append(cause.severity().label() + ": " + formatFinding(cause, printedRemedies));
+            cause.effects()
+                    .forEach(effect -> text.append(("also: " + formatFinding(effect, printedRemedies)).indent(2)));
+        }
+        return text.toString();
+    }
+
+    private static String formatFinding(Finding finding, Set<List<String>> printedRemedies) {
+        String headline = textWithHost(finding) + " [" + finding.code().label() + "]\n";
+        boolean isNewRemedy = printedRemedies.add(finding.remedy());
+        return isNewRemedy ? headline + String.join("\n", finding.remedy()).indent(4) : headline;
+    }
+
+    /** Returns a finding's text, prefixed with its host unless the text names the host or concerns the whole Swarm. */
+    public static String textWithHost(Finding finding) {
+        if (finding.remote()) {
+            return finding.host() + " says: " + finding.text();
+        }
+        return finding.text().contains(finding.host()) || finding.subject().equals(Finding.SWARM)
+                ? finding.text()
+                : finding.host() + ": " + finding.text();
+    }
+
+    /** Formats a table with left-aligned columns. */
+    public static String table(List<String> headers, Stream<List<String>> body) {
+        List<List<String>> rows = Stream.concat(Stream.of(headers), body).toList();
+        String format = IntStream.range(0, headers.size())
+                .map(column -> rows.stream()
+                        .mapToInt(row -> row.get(column).length())
+                        .max()
+                        .orElseThrow())
+                .mapToObj(width -> "%-" + width + "s")
+                .collect(Collectors.joining("  "));
+        return lines(rows, row -> format.formatted(row.toArray()).stripTrailing());
+    }
+
+    /** Formats each item on its own line. */
+    public static <T> String lines(List<T> items, Function<T, String> line) {
+        return items.stream().map(item -> line.apply(item) + "\n").collect(Collectors.joining());
+    }
+
+    /** Returns the title and the text as one line, or an empty string if there is no text. */
+    public static String lineIfPresent(String title, @Nullable String text) {
+        return text == null || text.isEmpty() ? "" : title + text + "\n";
+    }
+
+    /** Returns the prefix and the text, or an empty string if there is no text. */
+    public static String prefixIfPresent(String prefix, @Nullable String text) {
+        return text == null || text.isEmpty() ? "" : prefix + text;
+    }
+
+    /** Returns the text in parentheses after a space, or an empty string if the text is empty. */
+    public static String parenthesized(String text) {
+        return text.isEmpty() ? "" : " (" + text + ")";
+    }
+
+    /** Lists the counts that are above zero, for example "sent 3, lost 1". */
+    public static String counts(Map<String, Long> counts) {
+        return counts.entrySet().stream()
+                .filter(entry -> entry.getValue() > 0)
+                .map(entry -> entry.getKey() + " " + entry.getValue())
+                .collect(Collectors.joining(", "));
+    }
+
+    /** Formats a number of seconds in a single unit, rounded down, for example "12 min". */
+    public static String roughDuration(long seconds) {
+        Duration duration = Duration.ofSeconds(Math.max(0, seconds));
+        if (duration.toMinutes() < 1) {
+            return duration.toSeconds() + " s";
+        }
+        if (duration.toHours() < 2) {
+            return duration.toMinutes() + " min";
+        }
+        if (duration.toDays() < 2) {
+            return duration.toHours() + " h";
+        }
+        return duration.toDays() + " days";
+    }
+
+    /** Returns a duration in its two largest units, for example "1 min 10 s". */
+    public static String duration(Duration time) {
+        if (time.toHours() > 0) {
+            return time.toHours() + " h " + time.toMinutesPart() + " min";
+        }
+        return (time.toMinutes() > 0 ? time.toMinutes() + " min " : "") + time.toSecondsPart() + " s";
+    }
+
+    /** Returns the names as in a sentence, for example "a, b and c". */
+    public static String joinWithAnd(List<String> names) {
+        if (names.size() < 2) {
+            return String.join("", names);
+        }
+        return String.join(", ", names.subList(0, names.size() - 1)) + " and " + names.getLast();
+    }
+
+    /** Formats a past instant as its age and its local time, for example "5 min ago (14:03:10)". */
+    public static String ago(Instant then, Clock clock) {
+        return roughDuration(then.until(clock.instant()).toSeconds()) + " ago (" + localTime(then, clock) + ")";
+    }
+
+    /** Formats an instant in the clock's time zone, and omits the date if it is today. */
+    public static String localTime(Instant instant, Clock clock) {
+        ZonedDateTime time = instant.truncatedTo(ChronoUnit.SECONDS).atZone(clock.getZone());
+        return (time.toLocalDate().equals(LocalDate.now(clock)) ? "" : time.toLocalDate() + " ")
+                + time.format(DateTimeFormatter.ISO_LOCAL_TIME);
+    }
+
+    /** Formats an instant in ISO 8601 with whole seconds, or returns an empty string if there is none. */
+    public static String utc(@Nullable Instant instant) {
+        return instant == null ? "" : instant.truncatedTo(ChronoUnit.SECONDS).toString();
+    }
+}

@@ -1,0 +1,331 @@
+package dev.holdfast.agent.cli;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.ObjectMapper;
+import dev.holdfast.agent.api.control.ControlServer;
+import dev.holdfast.agent.api.control.RunDir;
+import dev.holdfast.agent.monitoring.status.ClusterReport;
+import dev.holdfast.agent.monitoring.status.ClusterStatusText;
+import dev.holdfast.agent.monitoring.status.Reports;
+import java.io.IOException;
+import java.io.PrintWriter;
+import java.io.StringWriter;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Clock;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.ZoneId;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.atomic.AtomicInteger;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+/**
+ * Tests the output and prompts of {@code holdfast status}, {@code heal} and {@code completion}. The commands
+ * talk to a real control socket that returns the canned JSON responses below.
+ */
+@Timeout(60)
+class StatusAndHealCommandsTest {
+    private static final String PREVIEW_WOULD_FORCE = """
+            {"state": "NO_LEADER", "detail": "no leader, it says", "wouldForce": true, "advertise": "10.0.0.1",
+             "reason": "quorum-lost", "explanation": "new cluster",
+             "managers": [{"name": "b (10.0.0.2:2377)", "answer": "silent"}],
+             "overruled": [{"reason": "hold", "text": "no leader, but not yet for long enough"}]}""";
+    private static final String PREVIEW_REFUSED = """
+            {"state": "HAS_LEADER", "detail": "2 managers", "wouldForce": false, "advertise": null,
+             "reason": "has-leader", "explanation": "the swarm has a leader", "managers": [], "overruled": []}""";
+    private static final String OUTCOME_HEALED = """
+            {"result": "success", "networkWorks": true, "detail": "the engine answered m1", "reason": "quorum-lost", "explanation": ""}""";
+    private static final String OUTCOME_FAILED = """
+            {"result": "failure", "detail": "the engine answered 500", "reason": "quorum-lost", "explanation": ""}""";
+    private static final String MANAGERS = """
+            {"mode": "on", "wanted": 3, "repairs": {}, "tasks": [
+              {"task": "rejoin", "plan": "wait", "reason": "grace", "explanation": "two minutes",
+               "waitingUntil": "2020-01-01T00:02:00Z"}]}""";
+    private static final String SWARM = """
+            {"enabled": true, "state": "NO_LEADER", "detail": "it says", "since": "2020-01-01T00:00:00Z", "master": true,
+             "policy": "observe",
+             "plan": "would-force", "reason": "quorum-lost", "explanation": "new cluster", "attempts": 1,
+             "lastForce": {"at": "2020-01-01T00:00:00Z", "result": "failure"},
+             "diagnosis": {"reason": "engine-stuck", "text": "it is stuck", "steps": ["systemctl restart docker"]},
+             "refusals": {"witness-silent": 2}, "managers": []}""";
+    private static final String HOST_STATUS = """
+            {"node": "a", "version": "1", "instances": [
+              {"name": "VI_1", "state": "MASTER", "since": "2020-01-01T00:00:00Z", "reason": "r", "priority": 100,
+               "effectivePriority": 90, "vrid": 51, "addresses": ["10.0.0.70/24"], "heldAddresses": ["10.0.0.70/24"]}]}""";
+    private static final String HEAL_STATUS = """
+            {"swarm": %s, "managers": %s, "journal": [
+              {"at": "2020-01-01T00:00:00Z", "event": "decision", "decision": "wait", "reason": "hold", "detail": "d"}]}
+            """.formatted(SWARM, MANAGERS);
+    private static final String CLUSTER_STATUS = """
+            {"agents": [
+              {"address": "this host", "status": %s},
+              {"address": "10.0.0.2", "status": %s},
+              {"address": "10.0.0.3", "error": "connection refused"}]}
+            """.formatted(HOST_STATUS, HOST_STATUS.replace("\"a\"", "\"b\""));
+
+    private static final Clock CLOCK = Clock.fixed(Instant.parse("2020-01-02T12:00:00Z"), ZoneId.of("+01:00"));
+
+    @TempDir
+    private Path folder;
+
+    private final ObjectMapper json = new ObjectMapper();
+    private final StringWriter out = new StringWriter();
+    private final StringWriter err = new StringWriter();
+    private final List<String> receivedCommands = new ArrayList<>();
+    private String preview = PREVIEW_WOULD_FORCE;
+    private String outcome = OUTCOME_HEALED;
+    private RunDir runDir;
+    private ControlServer server;
+
+    @BeforeEach
+    void serve() throws IOException {
+        runDir = RunDir.acquire(folder.resolve("run"));
+        server = ControlServer.open(
+                runDir,
+                Map.of(
+                        "heal-preview", _ -> respond("heal-preview", preview),
+                        "heal-now", _ -> respond("heal-now", outcome),
+                        "heal", _ -> respond("heal", HEAL_STATUS),
+                        "status", _ -> respond("status", HOST_STATUS),
+                        "status-all", _ -> respond("status-all", CLUSTER_STATUS)));
+    }
+
+    @AfterEach
+    void stop() throws IOException {
+        server.close();
+        runDir.close();
+    }
+
+    private Object respond(String command, String text) {
+        receivedCommands.add(command);
+        try {
+            JsonNode tree = json.readTree(text);
+            return switch (command) {
+                case "status", "heal" -> Reports.withHostDefaults(tree);
+                case "status-all" -> Reports.cluster(tree, Instant.now());
+                default -> Reports.withSwarmDefaults(tree);
+            };
+        } catch (IOException e) {
+            throw new IllegalStateException(e);
+        }
+    }
+
+    /** A terminal that gives the same input at every prompt, and ends {@code --watch} after a number of refreshes. */
+    private record FakeTerminal(Optional<String> input, boolean hasColours, AtomicInteger refreshesLeft)
+            implements Terminal {
+        @Override
+        public boolean isInteractive() {
+            return true;
+        }
+
+        @Override
+        public Optional<String> ask(String question) {
+            return input;
+        }
+
+        @Override
+        public boolean sleep(Duration duration) {
+            return refreshesLeft.decrementAndGet() > 0;
+        }
+    }
+
+    private static Terminal answering(String answer) {
+        return new FakeTerminal(Optional.of(answer), false, new AtomicInteger(1));
+    }
+
+    private static Terminal withoutInput(int refreshes) {
+        return new FakeTerminal(Optional.empty(), /* hasColours= */ false, new AtomicInteger(refreshes));
+    }
+
+    private static Terminal withColours() {
+        return new FakeTerminal(Optional.empty(), /* hasColours= */ true, new AtomicInteger(1));
+    }
+
+    private ExitCode run(Terminal terminal, String... words) {
+        List<String> line = new ArrayList<>(List.of(words));
+        line.addAll(List.of("--run-dir", runDir.path().toString()));
+        return new Cli((_, _, _) -> {}, new Output(new PrintWriter(out), new PrintWriter(err), terminal))
+                .run(line.toArray(String[]::new));
+    }
+
+    @Test
+    void healNowShowsPreviewAndRequiresExplicitYes() {
+        assertThat(run(Terminal.NON_INTERACTIVE, "heal", "now")).isEqualTo(ExitCode.FAILED);
+        assertThat(run(answering("y"), "heal", "now")).isEqualTo(ExitCode.FAILED);
+        assertThat(run(withoutInput(1), "heal", "now")).isEqualTo(ExitCode.FAILED);
+        assertThat(receivedCommands).containsOnly("heal-preview");
+        assertThat(err.toString()).contains("nothing was done");
+        assertThat(out.toString())
+                .contains("10.0.0.1", "b (10.0.0.2:2377): does not answer", "[hold]", "heal now overrides it");
+
+        assertThat(run(answering("yes"), "heal", "now")).isEqualTo(ExitCode.DONE);
+        assertThat(run(Terminal.NON_INTERACTIVE, "heal", "now", "--yes")).isEqualTo(ExitCode.DONE);
+        assertThat(receivedCommands).filteredOn("heal-now"::equals).hasSize(2);
+        assertThat(out.toString()).contains("healed, this host leads the Swarm", "The services restart now");
+    }
+
+    @Test
+    void healNowFailsIfOverlayNetworkStaysDown() {
+        outcome = "{\"result\": \"success\", \"networkWorks\": false, \"detail\": \"200\"}";
+        assertThat(run(Terminal.NON_INTERACTIVE, "heal", "now", "--yes")).isEqualTo(ExitCode.FAILED);
+        assertThat(out.toString()).contains("stops the service containers here", "restarts Docker");
+        assertThat(err.toString()).contains("its overlay network is dead").doesNotContain("nothing was forced");
+    }
+
+    @Test
+    void healNowStopsAfterPreviewIfForceIsRefused() {
+        preview = PREVIEW_REFUSED;
+        assertThat(run(answering("yes"), "heal", "now", "--yes")).isEqualTo(ExitCode.FAILED);
+        assertThat(receivedCommands).containsExactly("heal-preview");
+        assertThat(out.toString()).contains("This command can't heal here [has-leader]");
+    }
+
+    @Test
+    void healNowFailsIfForceFails() {
+        outcome = OUTCOME_FAILED;
+        assertThat(run(Terminal.NON_INTERACTIVE, "heal", "now", "--yes")).isEqualTo(ExitCode.FAILED);
+        assertThat(err.toString()).contains("did not help", "500");
+    }
+
+    @Test
+    void healStatusPrintsReadableSummary() {
+        assertThat(run(Terminal.NON_INTERACTIVE, "heal", "status")).isEqualTo(ExitCode.DONE);
+        assertThat(out.toString())
+                .contains(
+                        "Swarm: NO_LEADER for ",
+                        "This host: MASTER\n",
+                        "Policy: observe\n",
+                        "Now: would force [quorum-lost]: new cluster\n",
+                        "Next: nothing, because the policy is observe",
+                        "Problem on this host [engine-stuck]: it is stuck. To fix it, in this order:\n  systemctl restart docker\n",
+                        "Forces: 1 in a row; the last one ",
+                        "Refused since the start: witness-silent 2\n",
+                        "Maintenance tasks:\n  rejoin: wait, two minutes [grace]\n    until: 2020-01-01T00:02:00Z\n",
+                        "  2020-01-01T00:00:00Z wait [hold]: d\n");
+    }
+
+    @Test
+    void statusListsAddressesAndHostsInAddressOrder() throws IOException {
+        JsonNode cluster = json.readTree("""
+                {"agents": [
+                  {"address": "this host", "status": {"node": "a", "interfaces": {"eth0": ["10.0.0.10/24"]},
+                   "swarm": {"enabled": true, "state": "DOCKER_DOWN"}, "instances": [
+                    {"name": "VI_1", "interface": "eth0", "state": "MASTER", "since": "2020-01-02T11:50:00.5Z", "effectivePriority": 100,
+                     "addresses": ["10.0.0.70/24", "10.0.0.9/24"], "excludedAddresses": ["fd00::70/64"]},
+                    {"name": "VI_2", "state": "FAULT", "faults": ["interface eth1 is down"], "effectivePriority": 100,
+                     "addresses": ["10.0.0.71/24"], "master": null}]}},
+                  {"address": "10.0.0.2", "clockSkewSeconds": 3600, "status": {"node": "b",
+                   "swarm": {"enabled": true, "master": true, "state": "HAS_LEADER", "leader": "b", "plan": "nothing-to-do"}, "instances": [
+                    {"name": "VI_1", "state": "BACKUP", "effectivePriority": 90, "addresses": ["10.0.0.9/24", "10.0.0.70/24"],
+                     "excludedAddresses": ["fd00::70/64"], "master": {"address": "10.0.0.1"}},
+                    {"name": "VI_2", "state": "MASTER", "since": "2020-01-01T13:00:00Z", "addresses": ["10.0.0.71/24"]}]}},
+                  {"address": "10.0.0.3", "status": {"node": "c", "instances": [
+                    {"name": "VI_1", "state": "BACKUP", "effectivePriority": 80, "addresses": ["10.0.0.70/24"]}]}},
+                  {"address": "10.0.0.4", "error": "connection refused"}]}""");
+
+        List<ClusterReport.Agent> agents =
+                Reports.cluster(cluster, Instant.EPOCH).agents();
+        assertThat(ClusterStatusText.format(
+                        new ClusterReport(agents, List.of(), List.of(), true, Instant.EPOCH), CLOCK))
+                .isEqualTo("""
+                ADDRESS    HOST  SINCE                           NEXT
+                10.0.0.9   a     9 min ago (12:50:00)            b
+                10.0.0.70  a     9 min ago (12:50:00)            b
+                10.0.0.71  b     24 h ago (2020-01-01 13:00:00)  none known
+                fd00::70   a     9 min ago (12:50:00)            b
+
+                HOST      ADDRESS    STATE
+                b         10.0.0.2   BACKUP of VI_1, MASTER of VI_2
+                c         10.0.0.3   BACKUP of VI_1
+                10.0.0.4  10.0.0.4   not responding (connection refused)
+                a         10.0.0.10  MASTER of VI_1, FAULT of VI_2 (interface eth1 is down)
+
+                Swarm: leader b
+                """);
+    }
+
+    @Test
+    void statusPrintsProblemOfSeveralHostsOnceWithRemedy() throws IOException {
+        String problem = """
+                "problems": [{"code": "swarm-no-leader", "severity": "error", "subject": "swarm",
+                              "text": "the Swarm has no leader", "remedy": "holdfast doctor"}]""";
+        JsonNode cluster = json.readTree("""
+                {"agents": [{"address": "this host", "status": {"node": "a", %1$s}}, {"address": "b", "status": {"node": "b", %1$s}}]}
+                """.formatted(problem));
+
+        assertThat(ClusterStatusText.format(Reports.cluster(cluster, CLOCK.instant()), CLOCK))
+                .endsWith("""
+
+                        error: the Swarm has no leader [swarm-no-leader]
+                            holdfast doctor
+                        """);
+    }
+
+    @Test
+    void statusSelectsClusterOrHostFromArguments() {
+        for (String[] line : new String[][] {{}, {"status"}, {"status", "--all"}}) {
+            out.getBuffer().setLength(0);
+            assertThat(run(Terminal.NON_INTERACTIVE, line)).isEqualTo(ExitCode.DONE);
+            assertThat(out.toString())
+                    .contains("a and b", "10.0.0.3   not responding (connection refused)")
+                    .doesNotContain("\u001b");
+        }
+        assertThat(run(withColours(), "status")).isEqualTo(ExitCode.DONE);
+        assertThat(out.toString()).contains("\u001b[32mMASTER\u001b[0m", "\u001b[31mnot responding\u001b[0m");
+        for (String host : List.of("b", "10.0.0.2")) {
+            out.getBuffer().setLength(0);
+            assertThat(run(Terminal.NON_INTERACTIVE, "status", host)).isEqualTo(ExitCode.DONE);
+            assertThat(out.toString()).startsWith("b: holdfast 1\n").contains("VI_1, last change: r\n");
+        }
+        assertThat(receivedCommands).containsOnly("status-all");
+        assertThat(run(Terminal.NON_INTERACTIVE, "status", "localhost")).isEqualTo(ExitCode.DONE);
+        assertThat(run(Terminal.NON_INTERACTIVE, "status", "--json")).isEqualTo(ExitCode.DONE);
+        assertThat(receivedCommands).endsWith("status", "status");
+        assertThat(run(Terminal.NON_INTERACTIVE, "status", "10.0.0.3")).isEqualTo(ExitCode.FAILED);
+        assertThat(run(Terminal.NON_INTERACTIVE, "status", "d")).isEqualTo(ExitCode.FAILED);
+        assertThat(err.toString())
+                .contains(
+                        "10.0.0.3 does not answer: connection refused",
+                        "no host d is known here. Known hosts: a, b, 10.0.0.3");
+    }
+
+    @Test
+    void watchRequiresTerminalAndRefreshesUntilStopped() {
+        assertThat(run(Terminal.NON_INTERACTIVE, "status", "--watch")).isEqualTo(ExitCode.FAILED);
+        assertThat(receivedCommands).isEmpty();
+        assertThat(run(withoutInput(3), "--watch")).isEqualTo(ExitCode.DONE);
+        assertThat(receivedCommands).containsExactly("status-all", "status-all", "status-all");
+        assertThat(out.toString()).startsWith("\u001b[H\u001b[2J");
+    }
+
+    @Test
+    void completionScriptCompletesCommandsInBash() throws Exception {
+        Cli cli = new Cli((_, _, _) -> {}, new PrintWriter(out), new PrintWriter(err));
+        assertThat(cli.run("completion", "bash")).isEqualTo(ExitCode.DONE);
+        assertThat(out.toString()).contains("complete -F", "handover", "maintenance");
+        Path script = Files.writeString(folder.resolve("completion"), out.toString());
+        Process bash = new ProcessBuilder(
+                        "bash",
+                        "-c",
+                        ". \"$1\" && COMP_WORDS=(holdfast he) COMP_CWORD=1 && _complete_holdfast"
+                                + " && echo \"${COMPREPLY[*]}\"",
+                        "bash",
+                        script.toString())
+                .redirectErrorStream(true)
+                .start();
+        assertThat(new String(bash.getInputStream().readAllBytes(), StandardCharsets.UTF_8))
+                .contains("heal");
+        assertThat(bash.waitFor()).isZero();
+    }
+}

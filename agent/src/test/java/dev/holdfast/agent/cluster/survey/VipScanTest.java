@@ -1,0 +1,160 @@
+package dev.holdfast.agent.cluster.survey;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import dev.holdfast.agent.cluster.survey.InitRefusedException.InitRefusal;
+import dev.holdfast.swarm.host.DefaultGateway;
+import dev.holdfast.vrrp.engine.advert.ObservedAdvert;
+import dev.holdfast.vrrp.engine.host.InterfaceInfo;
+import dev.holdfast.vrrp.engine.spec.VipAddress;
+import dev.holdfast.vrrp.net.IpAddress;
+import dev.holdfast.vrrp.wire.Authentication;
+import java.net.InetAddress;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/**
+ * Tests whether {@code holdfast init} treats a scanned virtual address as free, joins its MASTER, or refuses it.
+ */
+class VipScanTest {
+    private static final IpAddress VIP = IpAddress.parse("10.0.0.70");
+    private static final IpAddress OTHER_VIP = IpAddress.parse("10.0.0.71");
+    private static final IpAddress HOST_A = IpAddress.parse("10.0.0.60");
+    private static final IpAddress HOST_B = IpAddress.parse("10.0.0.61");
+    private static final int ROUTER_ID = 51;
+    private static final int OTHER_ROUTER_ID = 52;
+    private static final int PRIORITY = 100;
+
+    private static final Optional<Authentication> NO_PASSWORD = Optional.of(new Authentication.None());
+    private static final ObservedAdvert.Settings PLAIN = multicast(2, NO_PASSWORD);
+    private static final ObservedAdvert.Settings VERSION_3 = multicast(3, NO_PASSWORD);
+    private static final ObservedAdvert.Settings PASSWORD = multicast(2, Optional.of(new Authentication.Pass("1161")));
+    /** A listener cannot learn the key of signed adverts, so their authentication is unknown. */
+    private static final ObservedAdvert.Settings SIGNED = multicast(2, Optional.empty());
+
+    private static final ObservedAdvert.Settings UNICAST =
+            new ObservedAdvert.Settings(2, Duration.ofSeconds(1), NO_PASSWORD, /* unicast= */ true);
+
+    @Test
+    void findsNoMasterIfAddressIsNotAdvertised() throws InitRefusedException {
+        assertThat(findMaster(scan())).isEmpty();
+        assertThat(findMaster(scan(advertFor(OTHER_VIP)))).isEmpty();
+    }
+
+    @Test
+    void joinsMasterWhoseSettingsCanBeCopied() throws InitRefusedException {
+        assertThat(findMaster(scan(advertWith(PLAIN)))).contains(HOST_A);
+        assertThat(findMaster(scan(advertWith(PASSWORD)))).contains(HOST_A);
+        assertThat(findMaster(scan(advertWith(UNICAST)))).contains(HOST_A);
+        assertThat(findMaster(scanWithPingReply(advertWith(VERSION_3)))).contains(HOST_A);
+    }
+
+    @Test
+    void joinsRouterWithHighestPriority() throws InitRefusedException {
+        ObservedAdvert lowerPriority = new ObservedAdvert(HOST_B, ROUTER_ID, PRIORITY - 10, Set.of(VIP), PLAIN);
+        assertThat(findMaster(scan(lowerPriority, advertFor(VIP)))).contains(HOST_A);
+    }
+
+    @Test
+    void ignoresRoutersOfOtherAddresses() throws InitRefusedException {
+        ObservedAdvert unrelated = new ObservedAdvert(HOST_B, OTHER_ROUTER_ID, PRIORITY, Set.of(OTHER_VIP), PLAIN);
+        assertThat(findMaster(scan(advertFor(VIP), unrelated))).contains(HOST_A);
+    }
+
+    @Test
+    void requiresRequestedRouterIdToMatchMaster() throws InitRefusedException {
+        assertThat(findMasterWithId(scan(advertFor(VIP)), ROUTER_ID)).contains(HOST_A);
+        assertRefused(InitRefusal.OTHER_ID, () -> findMasterWithId(scan(advertFor(VIP)), OTHER_ROUTER_ID));
+    }
+
+    @Test
+    void allowsUnicastOnlyIfMasterUsesIt() throws InitRefusedException {
+        assertThat(findUnicastMaster(scan(advertWith(UNICAST)))).contains(HOST_A);
+        assertRefused(InitRefusal.OTHER_TRANSPORT, () -> findUnicastMaster(scan(advertWith(PLAIN))));
+    }
+
+    @Test
+    void refusesAddressThatIsInUseButNotAdvertised() {
+        assertRefused(InitRefusal.ADDRESS_TAKEN, () -> findMaster(scanWithPingReply()));
+        assertRefused(
+                InitRefusal.ADDRESS_TAKEN, () -> findMasterWithId(scanWithPingReply(advertFor(OTHER_VIP)), ROUTER_ID));
+    }
+
+    @Test
+    void refusesSignedAdverts() {
+        assertRefused(InitRefusal.ADVERTS_SIGNED, () -> findMaster(scan(advertWith(SIGNED))));
+    }
+
+    @Test
+    void refusesRoutersWithConflictingSettings() {
+        ObservedAdvert otherId = new ObservedAdvert(HOST_B, OTHER_ROUTER_ID, PRIORITY, Set.of(VIP), PLAIN);
+        ObservedAdvert otherPassword = new ObservedAdvert(HOST_B, ROUTER_ID, PRIORITY, Set.of(VIP), PASSWORD);
+        assertRefused(InitRefusal.SEVERAL_ROUTERS, () -> findMaster(scan(advertFor(VIP), otherId)));
+        assertRefused(InitRefusal.SEVERAL_ROUTERS, () -> findMaster(scan(advertFor(VIP), otherPassword)));
+    }
+
+    @ParameterizedTest
+    @CsvSource({"HOLDFAST", "KEEPALIVED", "HOST"})
+    void refusesAddressThatThisHostAlreadyHolds(VipScan.LocalHolder holder) {
+        assertRefused(InitRefusal.ADDRESS_IS_HERE, () -> findMaster(new VipScan(holder, Set.of(), false)));
+    }
+
+    @ParameterizedTest
+    @CsvSource({"10.0.0.1, gateway", "10.0.0.61, own address"})
+    void refusesAdvertThatListsGatewayOrOwnAddress(String address, String expectedMessage) throws InitRefusedException {
+        InterfaceInfo nic = new InterfaceInfo(2, "eth0", true, true, List.of(VipAddress.parse("10.0.0.61/24")));
+        DefaultGateway.DefaultRoute route = new DefaultGateway.DefaultRoute("eth0", InetAddress.ofLiteral("10.0.0.1"));
+        HostSurvey host = new HostSurvey("a", List.of(nic), Optional.of(route), List.of(), List.of());
+
+        VipScan.requireSafeAddresses(advertFor(OTHER_VIP), VIP, host);
+        assertThatThrownBy(() -> VipScan.requireSafeAddresses(advertFor(IpAddress.parse(address)), VIP, host))
+                .hasMessageContaining(expectedMessage);
+    }
+
+    private static ObservedAdvert.Settings multicast(int version, Optional<Authentication> authentication) {
+        return new ObservedAdvert.Settings(version, Duration.ofSeconds(1), authentication, /* unicast= */ false);
+    }
+
+    private static ObservedAdvert advertFor(IpAddress address) {
+        return new ObservedAdvert(HOST_A, ROUTER_ID, PRIORITY, Set.of(address), PLAIN);
+    }
+
+    private static ObservedAdvert advertWith(ObservedAdvert.Settings settings) {
+        return new ObservedAdvert(HOST_A, ROUTER_ID, PRIORITY, Set.of(VIP), settings);
+    }
+
+    private static VipScan scan(ObservedAdvert... adverts) {
+        return new VipScan(VipScan.LocalHolder.NOTHING, Set.of(adverts), false);
+    }
+
+    private static VipScan scanWithPingReply(ObservedAdvert... adverts) {
+        return new VipScan(VipScan.LocalHolder.NOTHING, Set.of(adverts), true);
+    }
+
+    private static Optional<IpAddress> findMaster(VipScan scan) throws InitRefusedException {
+        return scan.findMasterToJoin(VIP, Optional.empty(), /* unicast= */ false)
+                .map(ObservedAdvert::source);
+    }
+
+    private static Optional<IpAddress> findMasterWithId(VipScan scan, int routerId) throws InitRefusedException {
+        return scan.findMasterToJoin(VIP, Optional.of(routerId), /* unicast= */ false)
+                .map(ObservedAdvert::source);
+    }
+
+    private static Optional<IpAddress> findUnicastMaster(VipScan scan) throws InitRefusedException {
+        return scan.findMasterToJoin(VIP, Optional.empty(), /* unicast= */ true).map(ObservedAdvert::source);
+    }
+
+    private static void assertRefused(InitRefusal expected, ThrowingCallable call) {
+        assertThatThrownBy(call)
+                .isInstanceOfSatisfying(
+                        InitRefusedException.class, e -> assertThat(e.refusal()).isEqualTo(expected));
+    }
+}

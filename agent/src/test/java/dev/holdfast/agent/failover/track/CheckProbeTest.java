@@ -1,0 +1,398 @@
+package dev.holdfast.agent.failover.track;
+
+import static dev.holdfast.agent.Fixtures.spec;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import com.sun.net.httpserver.HttpServer;
+import com.sun.net.httpserver.HttpsConfigurator;
+import com.sun.net.httpserver.HttpsServer;
+import dev.holdfast.config.ConfigFixtures;
+import dev.holdfast.config.InstanceConfig;
+import dev.holdfast.config.NotifyConfig;
+import dev.holdfast.config.TrackConfig.TrackerReference;
+import dev.holdfast.config.TrackerConfig.CheckConfig;
+import dev.holdfast.vrrp.policy.EffectivePriority;
+import dev.holdfast.vrrp.policy.RiseFall;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.OutputStream;
+import java.net.DatagramPacket;
+import java.net.DatagramSocket;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.net.ServerSocket;
+import java.net.Socket;
+import java.net.URI;
+import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.security.KeyStore;
+import java.security.cert.X509Certificate;
+import java.time.Duration;
+import java.util.Base64;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicInteger;
+import javax.net.ssl.KeyManagerFactory;
+import javax.net.ssl.SSLContext;
+import javax.net.ssl.X509TrustManager;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Tests the built-in HTTP, TCP and DNS checks against real servers on the loopback interface. */
+class CheckProbeTest {
+    private static final Duration INTERVAL = Duration.ofMillis(20);
+    private static final Duration LONG_TIMEOUT = Duration.ofSeconds(20);
+    private static final Duration SHORT_TIMEOUT = Duration.ofMillis(300);
+
+    private final Map<String, EffectivePriority> priorities = new ConcurrentHashMap<>();
+    private final Trackers trackers = new Trackers(priorities::put, new LatestSwarmSnapshot(() -> false, () -> false));
+
+    @AfterEach
+    void stopTrackers() {
+        trackers.close();
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "200, 200, 399, UP",
+        "204, 200, 399, UP",
+        "301, 200, 399, UP",
+        "301, 200, 299, DOWN",
+        "401, 401, 401, UP",
+        "404, 200, 399, DOWN",
+        "503, 200, 399, DOWN"
+    })
+    void acceptsOnlyStatusCodesInConfiguredRange(int status, int lowest, int highest, RiseFall.State expected)
+            throws IOException {
+        HttpServer server = HttpServer.create(loopback(), 0);
+        server.createContext("/healthz", exchange -> {
+            exchange.getResponseHeaders().add("Location", "/elsewhere");
+            exchange.sendResponseHeaders(status, -1);
+            exchange.close();
+        });
+        server.start();
+        try {
+            track(
+                    http("http://127.0.0.1:" + server.getAddress().getPort() + "/healthz", lowest, highest, true),
+                    LONG_TIMEOUT);
+            awaitState(expected);
+            assertThat(status().detail()).startsWith("status " + status);
+        } finally {
+            server.stop(0);
+        }
+    }
+
+    @Test
+    void faultsWhileServiceIsDownAndRecovers() throws IOException {
+        HttpServer server = startHealthyServer(0);
+        int port = server.getAddress().getPort();
+        track(http("http://localhost:" + port + "/", 200, 399, true), LONG_TIMEOUT);
+        awaitState(RiseFall.State.UP);
+        server.stop(0);
+        await().until(() -> new EffectivePriority(100, List.of("check service")).equals(priorities.get("VI_1")));
+        assertThat(status().detail()).isEqualToIgnoringCase("connection refused");
+        HttpServer restarted = startHealthyServer(port);
+        try {
+            await().until(() -> new EffectivePriority(100, List.of()).equals(priorities.get("VI_1")));
+        } finally {
+            restarted.stop(0);
+        }
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "8180, 1, UP, pi.hole resolves",
+        "8380, 0, UP, pi.hole resolves",
+        "8180, 0, DOWN, pi.hole has no address",
+        "8182, 0, DOWN, pi.hole: SERVFAIL",
+        "818f, 0, DOWN, pi.hole: error 15",
+        "0100, 1, DOWN, the answer is not DNS"
+    })
+    void evaluatesDnsResponseHeader(String flags, short records, RiseFall.State expected, String detail)
+            throws IOException {
+        try (DatagramSocket server = new DatagramSocket(loopback())) {
+            track(new CheckConfig.Dns((InetSocketAddress) server.getLocalSocketAddress(), "pi.hole"), LONG_TIMEOUT);
+            DatagramPacket packet = new DatagramPacket(new byte[512], 512);
+            server.receive(packet);
+            // Turn the query into a response by overwriting its flags and its answer count.
+            ByteBuffer.wrap(packet.getData())
+                    .putShort(2, (short) Integer.parseInt(flags, 16))
+                    .putShort(6, records);
+            server.send(packet);
+            awaitState(expected);
+            assertThat(status().detail()).isEqualTo(detail);
+        }
+    }
+
+    @Test
+    void failsAndRetriesWhenNameServerDoesNotRespond() throws IOException {
+        try (DatagramSocket server = new DatagramSocket(loopback())) {
+            track(new CheckConfig.Dns((InetSocketAddress) server.getLocalSocketAddress(), "pi.hole"), SHORT_TIMEOUT);
+            awaitState(RiseFall.State.DOWN);
+        }
+        await().until(() -> status().detail().equals("the port is closed"));
+    }
+
+    /** The server hangs before its response, in the headers, in the body, or between chunks. */
+    @ParameterizedTest
+    @ValueSource(
+            strings = {
+                "",
+                "HTTP/1.1 200 OK\r\nContent-Le",
+                "HTTP/1.1 200 OK\r\nContent-Length: 100\r\n\r\nbegun",
+                "HTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\n\r\n5\r\nbegun\r\n"
+            })
+    void timesOutOnHangingServerWithoutOverlappingChecks(String responsePrefix) throws IOException {
+        try (HangingServer server = new HangingServer(responsePrefix)) {
+            long start = System.nanoTime();
+            track(http("http://127.0.0.1:" + server.port() + "/", 200, 399, true), SHORT_TIMEOUT);
+            awaitState(RiseFall.State.DOWN);
+            assertThat(status().detail()).isEqualTo("no answer within 300 ms");
+            await().until(() -> server.connections.get() >= 4);
+            // If checks do not overlap, three timeouts must pass before the fourth request.
+            assertThat(Duration.ofNanos(System.nanoTime() - start))
+                    .isGreaterThan(SHORT_TIMEOUT.multipliedBy(3).minus(INTERVAL));
+        }
+    }
+
+    @Test
+    void opensNewConnectionForEachCheck() throws IOException {
+        try (HangingServer server = new HangingServer("HTTP/1.1 200 OK\r\nContent-Length: 2\r\n\r\nok")) {
+            track(http("http://127.0.0.1:" + server.port() + "/", 200, 399, true), Duration.ofMinutes(5));
+            await().until(() -> server.connections.get() >= 4);
+            assertThat(status().state()).isEqualTo(RiseFall.State.UP);
+        }
+    }
+
+    @Test
+    void percentEncodesNonAsciiPaths() throws IOException {
+        HttpServer server = HttpServer.create(loopback(), 0);
+        server.createContext("/", exchange -> {
+            exchange.sendResponseHeaders(exchange.getRequestURI().getRawPath().equals("/%C3%A4") ? 200 : 400, -1);
+            exchange.close();
+        });
+        server.start();
+        try {
+            track(http("http://127.0.0.1:" + server.getAddress().getPort() + "/ä", 200, 399, true), LONG_TIMEOUT);
+            awaitState(RiseFall.State.UP);
+        } finally {
+            server.stop(0);
+        }
+    }
+
+    @Test
+    void failsOnEndlessResponseBody() throws IOException {
+        HttpServer server = HttpServer.create(loopback(), 0);
+        server.createContext("/", exchange -> {
+            exchange.sendResponseHeaders(200, 0);
+            try (OutputStream body = exchange.getResponseBody()) {
+                byte[] chunk = new byte[64 * 1024];
+                while (true) {
+                    body.write(chunk);
+                }
+            }
+        });
+        server.start();
+        try {
+            track(http("http://127.0.0.1:" + server.getAddress().getPort() + "/", 200, 399, true), LONG_TIMEOUT);
+            awaitState(RiseFall.State.DOWN);
+        } finally {
+            server.stop(0);
+        }
+    }
+
+    @ParameterizedTest
+    @CsvSource({"false, UP", "true, DOWN"})
+    void acceptsSelfSignedCertificateOnlyWithoutVerification(
+            boolean verify, RiseFall.State expected, @TempDir Path folder) throws Exception {
+        HttpsServer server = HttpsServer.create(loopback(), 0);
+        server.setHttpsConfigurator(new HttpsConfigurator(selfSigned(folder)));
+        server.createContext("/", exchange -> {
+            exchange.sendResponseHeaders(200, -1);
+            exchange.close();
+        });
+        server.start();
+        try {
+            // The certificate's host name does not match either.
+            track(http("https://127.0.0.1:" + server.getAddress().getPort() + "/", 200, 399, verify), LONG_TIMEOUT);
+            awaitState(expected);
+            if (verify) {
+                assertThat(status().detail()).contains("certification path");
+            }
+        } finally {
+            server.stop(0);
+        }
+    }
+
+    @Test
+    void trustsAuthorityFromHostBundle(@TempDir Path folder) throws Exception {
+        X509Certificate authority = trusted(List.of())[0];
+        Path bundle = Files.writeString(
+                folder.resolve("ca.crt"),
+                "# A comment, as on RHEL\n-----BEGIN CERTIFICATE-----\n%s\n-----END CERTIFICATE-----\n"
+                        .formatted(Base64.getMimeEncoder().encodeToString(authority.getEncoded())));
+        assertThat(trusted(List.of(folder.resolve("none"), bundle))).containsExactly(authority);
+    }
+
+    private static X509Certificate[] trusted(List<Path> bundles) throws Exception {
+        return ((X509TrustManager) HostCertificates.trustManagers(bundles)[0]).getAcceptedIssuers();
+    }
+
+    @Test
+    void passesOnlyWhileTcpPortAcceptsConnections() throws IOException {
+        int port;
+        try (ServerSocket server = new ServerSocket(0, 16, InetAddress.getLoopbackAddress())) {
+            port = server.getLocalPort();
+            track(new CheckConfig.Tcp(InetSocketAddress.createUnresolved("127.0.0.1", port)), LONG_TIMEOUT);
+            awaitState(RiseFall.State.UP);
+        }
+        awaitState(RiseFall.State.DOWN);
+        assertThat(status().detail()).containsIgnoringCase("refused");
+    }
+
+    @Test
+    void timesOutWhenTcpBacklogIsFull() throws IOException {
+        try (ServerSocket server = new ServerSocket(0, 1, InetAddress.getLoopbackAddress());
+                Socket first = new Socket();
+                Socket second = new Socket()) {
+            // The kernel queues one connection more than the backlog, and then drops further SYNs.
+            first.connect(server.getLocalSocketAddress());
+            second.connect(server.getLocalSocketAddress());
+            track(
+                    new CheckConfig.Tcp(InetSocketAddress.createUnresolved("127.0.0.1", server.getLocalPort())),
+                    SHORT_TIMEOUT);
+            awaitState(RiseFall.State.DOWN);
+            assertThat(status().detail()).isEqualTo("no answer within 300 ms");
+        }
+    }
+
+    @Test
+    void failsOnUnknownHostName() {
+        track(new CheckConfig.Tcp(InetSocketAddress.createUnresolved("nowhere.invalid", 80)), LONG_TIMEOUT);
+        awaitState(RiseFall.State.DOWN);
+        assertThat(status().detail()).isEqualTo("unknown host");
+    }
+
+    private void track(CheckConfig.Target target, Duration timeout) {
+        CheckConfig check = new CheckConfig("service", target, INTERVAL, timeout, 1, 1, 0, false);
+        InstanceConfig instance = new InstanceConfig(
+                spec("VI_1", 51, 100),
+                ConfigFixtures.track(
+                        List.of(), List.of(), List.of(new TrackerReference("service", 0, false)), List.of(), List.of()),
+                NotifyConfig.EMPTY);
+        trackers.apply(ConfigFixtures.vrrp(List.of(instance), List.of(check)));
+    }
+
+    private static CheckConfig.Http http(String url, int lowest, int highest, boolean verify) {
+        return new CheckConfig.Http(URI.create(url), lowest, highest, verify);
+    }
+
+    private TrackerStatus status() {
+        return trackers.effectsOn("VI_1").getFirst().tracker();
+    }
+
+    private void awaitState(RiseFall.State state) {
+        await().until(() -> status().state() == state);
+    }
+
+    private static InetSocketAddress loopback() {
+        return new InetSocketAddress(InetAddress.getLoopbackAddress(), 0);
+    }
+
+    private static HttpServer startHealthyServer(int port) throws IOException {
+        HttpServer server = HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), port), 0);
+        server.createContext("/", exchange -> {
+            exchange.sendResponseHeaders(200, 2);
+            exchange.getResponseBody().write("ok".getBytes(StandardCharsets.US_ASCII));
+            exchange.close();
+        });
+        server.start();
+        return server;
+    }
+
+    private static SSLContext selfSigned(Path folder) throws Exception {
+        Path store = folder.resolve("keys.p12");
+        Process keytool = new ProcessBuilder(
+                        Path.of(System.getProperty("java.home"), "bin", "keytool")
+                                .toString(),
+                        "-J-XX:TieredStopAtLevel=1",
+                        "-J-Dkeystore.pkcs12.keyProtectionIterationCount=1",
+                        "-J-Dkeystore.pkcs12.certPbeIterationCount=1",
+                        "-J-Dkeystore.pkcs12.macIterationCount=1",
+                        "-genkeypair",
+                        "-keyalg",
+                        "EC",
+                        "-alias",
+                        "server",
+                        "-dname",
+                        "CN=elsewhere.example",
+                        "-storepass",
+                        "changeit",
+                        "-keystore",
+                        store.toString())
+                .redirectErrorStream(true)
+                .start();
+        String output = new String(keytool.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
+        assertThat(keytool.waitFor()).as(output).isZero();
+        KeyStore keys = KeyStore.getInstance("PKCS12");
+        char[] password = "changeit".toCharArray();
+        try (InputStream in = Files.newInputStream(store)) {
+            keys.load(in, password);
+        }
+        KeyManagerFactory factory = KeyManagerFactory.getInstance(KeyManagerFactory.getDefaultAlgorithm());
+        factory.init(keys, password);
+        SSLContext context = SSLContext.getInstance("TLS");
+        context.init(factory.getKeyManagers(), null, null);
+        return context;
+    }
+
+    /** A server that sends a fixed response prefix and then hangs until the client disconnects. */
+    private static final class HangingServer implements AutoCloseable {
+        private final ServerSocket server = new ServerSocket(0, 16, InetAddress.getLoopbackAddress());
+        private final AtomicInteger connections = new AtomicInteger();
+        private final String responsePrefix;
+
+        HangingServer(String responsePrefix) throws IOException {
+            this.responsePrefix = responsePrefix;
+            Thread.ofVirtual().start(this::accept);
+        }
+
+        int port() {
+            return server.getLocalPort();
+        }
+
+        private void accept() {
+            try {
+                while (true) {
+                    Socket client = server.accept();
+                    Thread.ofVirtual().start(() -> serve(client));
+                }
+            } catch (IOException e) {
+                // The server was closed.
+            }
+        }
+
+        private void serve(Socket client) {
+            try (client) {
+                connections.incrementAndGet();
+                client.getOutputStream().write(responsePrefix.getBytes(StandardCharsets.US_ASCII));
+                client.getInputStream().transferTo(OutputStream.nullOutputStream());
+            } catch (IOException e) {
+                // The probe has disconnected.
+            }
+        }
+
+        @Override
+        public void close() throws IOException {
+            server.close();
+        }
+    }
+}

@@ -1,0 +1,255 @@
+package dev.holdfast.swarm.core.address;
+
+import dev.holdfast.swarm.core.cluster.Claimant;
+import dev.holdfast.swarm.core.cluster.SwarmService;
+import dev.holdfast.swarm.core.cluster.SwarmTask;
+import dev.holdfast.swarm.core.peer.AddressReport;
+import dev.holdfast.swarm.core.peer.AddressReport.Claim;
+import dev.holdfast.swarm.core.peer.AddressReport.ElectionRole;
+import dev.holdfast.swarm.core.peer.AddressReport.Kind;
+import dev.holdfast.swarm.core.peer.AddressReport.Router;
+import dev.holdfast.swarm.core.peer.AgentReport;
+import dev.holdfast.swarm.core.peer.PeerRequest;
+import dev.holdfast.swarm.core.time.Timed;
+import dev.holdfast.swarm.core.time.Timestamp;
+import dev.holdfast.swarm.core.world.KnownPeers;
+import dev.holdfast.swarm.core.world.Observation;
+import dev.holdfast.swarm.core.world.PollRequest;
+import dev.holdfast.swarm.core.world.Query;
+import dev.holdfast.swarm.core.world.World;
+import java.net.InetAddress;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Works out, for one round of {@link AddressPolicy}, which local containers claim a virtual address and how
+ * ready they are. A container claims an address with the label {@code holdfast.address}. If several services
+ * claim the same address, one of them is chosen as the owner, and only the owner's containers count.
+ */
+final class AddressClaims {
+    /**
+     * How long an owner without containers keeps its address, so that another service cannot take it during a
+     * restart.
+     */
+    private static final Duration OWNER_GRACE_PERIOD = Duration.ofSeconds(30);
+    /** Docker's events trigger a poll on every change, so this interval only covers missed events. */
+    private static final Duration IDLE_POLL_INTERVAL = Duration.ofSeconds(40);
+
+    /** How long after the end of the event stream an unanswered request counts as a restart of Docker. */
+    private static final Duration RESPONSE_TIMEOUT = Duration.ofMillis(1500);
+
+    private static final Duration RETRY_INTERVAL = Duration.ofSeconds(5);
+    /**
+     * Poll interval while tasks are changing. A task on an overlay network gets its stop signal two seconds after
+     * the leader has decided to stop it, and Docker emits no event for that decision.
+     */
+    private static final Duration FAST_POLL_INTERVAL = Duration.ofMillis(400);
+    /** How long fast polling lasts after an event, which may arrive before the API shows the change. */
+    private static final Duration FAST_POLL_WINDOW = Duration.ofSeconds(3);
+    /** Limits fast polling during a service update, because an update that is stuck never ends. */
+    private static final Duration MAX_UPDATE_DURATION = Duration.ofMinutes(15);
+
+    private final World world;
+    private final Map<String, AddressReport> peers;
+    private final List<Claimant> containers;
+    private final boolean dockerResponds;
+    private final Set<String> stoppingTasks = new HashSet<>();
+
+    AddressClaims(World world, Map<String, AddressReport> peers) {
+        this.world = world;
+        this.peers = peers;
+        Optional<List<Claimant>> listed = world.successfulResult(new Query.ListClaimants());
+        this.containers = listed.orElse(world.addressTracking().containers());
+        this.dockerResponds = listed.isPresent() && !isRestarting(world);
+        findStoppingTasks(world).forEach(task -> stoppingTasks.add(task.id()));
+        for (Timed<Observation.PeerRequested> received :
+                world.responsibilities().peerRequests()) {
+            if (received.value().request() instanceof PeerRequest.TasksEnd(List<String> tasks)) {
+                stoppingTasks.addAll(tasks);
+            }
+        }
+    }
+
+    /**
+     * Returns whether Docker appears to be restarting. With socket activation, a request during a restart blocks
+     * instead of failing, so the only sign is that the event stream has ended and no later request was answered.
+     */
+    private static boolean isRestarting(World world) {
+        Timestamp eventStreamEnd = world.queryResults().lastEvents().get(Query.EventType.DAEMON);
+        return eventStreamEnd != null
+                && !eventStreamEnd.isWithin(RESPONSE_TIMEOUT, world.now())
+                && world.queryResults()
+                        .get(new Query.ListClaimants())
+                        .filter(lastResult -> lastResult.requestedAt().isBefore(eventStreamEnd))
+                        .isPresent();
+    }
+
+    /** Returns the queries that keep the claims current, and the messages that warn peers of stopping tasks. */
+    static List<PollRequest> pollRequests(World world) {
+        if (world.addressTracking().routers().stream().allMatch(router -> router.kind() == Kind.CONFIGURED)) {
+            return List.of(new PollRequest(new Query.ListClaimants(), IDLE_POLL_INTERVAL));
+        }
+        List<PollRequest> requests = new ArrayList<>();
+        requests.add(new PollRequest(new Query.ListClaimants(), containerPollInterval(world)));
+        if (mayBeStoppingTasks(world)) {
+            world.queryResults().get(new Query.ListServices()).ifPresent(lastResult -> {
+                // Listing a large Swarm is slow, so the interval grows with the duration of the last request.
+                Duration latency = lastResult.receivedAt().since(lastResult.requestedAt());
+                requests.add(new PollRequest(new Query.ListServices(), FAST_POLL_INTERVAL.plus(latency)));
+            });
+        }
+        requests.addAll(stopNotifications(world));
+        return List.copyOf(requests);
+    }
+
+    private static Duration containerPollInterval(World world) {
+        if (hasRecentEvent(world, Query.EventType.CONTAINER, FAST_POLL_WINDOW)) {
+            return FAST_POLL_INTERVAL;
+        }
+        return world.successfulResult(new Query.ListClaimants()).isEmpty() ? RETRY_INTERVAL : IDLE_POLL_INTERVAL;
+    }
+
+    /** Returns whether the leader may be about to stop tasks of a service that claims an address. */
+    private static boolean mayBeStoppingTasks(World world) {
+        boolean recentEvent = hasRecentEvent(world, Query.EventType.SERVICE, FAST_POLL_WINDOW)
+                || hasRecentEvent(world, Query.EventType.NODE, FAST_POLL_WINDOW);
+        boolean recentUpdate = hasRecentEvent(world, Query.EventType.SERVICE, MAX_UPDATE_DURATION);
+        return services(world)
+                .filter(service -> service.addressLabel().isPresent())
+                .anyMatch(service -> recentEvent || (service.updating() && recentUpdate));
+    }
+
+    /** Returns a message for each peer whose tasks are about to stop, because a worker cannot list tasks itself. */
+    private static List<PollRequest> stopNotifications(World world) {
+        List<PollRequest> requests = new ArrayList<>();
+        List<SwarmTask> stoppingTasks = findStoppingTasks(world);
+        for (AgentReport agent : world.peerReports(KnownPeers.PRESENCE_TIMEOUT)) {
+            List<String> taskIds = stoppingTasks.stream()
+                    .filter(task -> task.nodeId().equals(agent.nodeId()))
+                    .map(SwarmTask::id)
+                    .sorted()
+                    .limit(AddressReport.MAX_ADDRESSES)
+                    .toList();
+            if (!taskIds.isEmpty()) {
+                requests.add(new PollRequest(
+                        new Query.AskPeer(agent.agent(), new PeerRequest.TasksEnd(taskIds)), RETRY_INTERVAL));
+            }
+        }
+        return requests;
+    }
+
+    static boolean hasRecentEvent(World world, Query.EventType change, Duration within) {
+        Timestamp eventTime = world.queryResults().lastEvents().get(change);
+        return eventTime != null && eventTime.isWithin(within, world.now());
+    }
+
+    /** Returns the Swarm's services. The stream is empty unless this node is a manager with a leader. */
+    static Stream<SwarmService> services(World world) {
+        return world.workload().stream().flatMap(workload -> workload.services().stream());
+    }
+
+    /** Returns the running tasks that claim an address and that the leader has decided to stop. */
+    private static List<SwarmTask> findStoppingTasks(World world) {
+        Set<String> claimingServiceIds = services(world)
+                .filter(service -> service.addressLabel().isPresent())
+                .map(SwarmService::id)
+                .collect(Collectors.toSet());
+        if (claimingServiceIds.isEmpty()) {
+            return List.of();
+        }
+        return world.workload().orElseThrow().tasks().stream()
+                .filter(task -> claimingServiceIds.contains(task.serviceId())
+                        && task.state().equals("running")
+                        && !task.isWanted())
+                // A node that is not connected to this leader never receives the request to stop.
+                .filter(task -> world.nodes().stream()
+                        .anyMatch(node -> node.isReady() && node.id().equals(task.nodeId())))
+                .toList();
+    }
+
+    List<Claimant> containers() {
+        return containers;
+    }
+
+    /** Returns the claims of this host's containers on the router's address. */
+    List<Claim> localClaims(Router router, @Nullable Timed<String> owner) {
+        return claimingContainers(router)
+                .map(container -> new Claim(
+                        router.address(),
+                        container.service(),
+                        !container.taskId().isEmpty(),
+                        belongsToOwner(container, owner),
+                        effectiveState(container, router),
+                        container.created(),
+                        container.probedPorts()))
+                .toList();
+    }
+
+    private Claimant.State effectiveState(Claimant container, Router router) {
+        if (container
+                .findUnreachableMainPort(InetAddress.ofLiteral(router.address()))
+                .isPresent()) {
+            return Claimant.State.MISBOUND;
+        }
+        boolean stopping = !dockerResponds || stoppingTasks.contains(container.taskId());
+        return stopping ? container.state().cappedAt(Claimant.State.STOPPING) : container.state();
+    }
+
+    private Stream<Claimant> claimingContainers(Router router) {
+        if (router.kind() == Kind.CONFIGURED) {
+            return Stream.empty();
+        }
+        return containers.stream()
+                .filter(container -> Claimant.parseAddresses(container.label()).contains(router.address()))
+                .filter(container -> !container.inherited() && container.state() != Claimant.State.DOWN)
+                .filter(container -> container.isReachableAt(InetAddress.ofLiteral(router.address())));
+    }
+
+    private static boolean belongsToOwner(Claimant container, @Nullable Timed<String> owner) {
+        return owner != null && owner.value().equals(container.taskId().isEmpty() ? "" : container.service());
+    }
+
+    /**
+     * Chooses the service that owns the router's address. In order of preference, the owner is the service that
+     * another host already serves as MASTER, the previous owner, or the service with the oldest container.
+     */
+    @Nullable
+    Timed<String> chooseOwner(Router router, @Nullable Timed<String> previousOwner) {
+        if (router.kind() == Kind.CONFIGURED) {
+            return null;
+        }
+        List<Claim> claims = new ArrayList<>(localClaims(router, previousOwner));
+        for (AddressReport peer : peers.values()) {
+            for (Claim claim : peer.claims()) {
+                if (claim.address().equals(router.address())) {
+                    if (claim.owns()
+                            && peer.roleFor(router.address()) == ElectionRole.HOLDER
+                            && router.role() != ElectionRole.HOLDER) {
+                        return Timed.at(world.now(), claim.competitorKey());
+                    }
+                    claims.add(claim);
+                }
+            }
+        }
+        if (previousOwner != null
+                && claims.stream().anyMatch(claim -> claim.competitorKey().equals(previousOwner.value()))) {
+            return Timed.at(world.now(), previousOwner.value());
+        }
+        if (previousOwner != null && previousOwner.receivedAt().isWithin(OWNER_GRACE_PERIOD, world.now())) {
+            return previousOwner;
+        }
+        return claims.stream()
+                .min(Comparator.comparingLong(Claim::created).thenComparing(Claim::competitorKey))
+                .map(claim -> Timed.at(world.now(), claim.competitorKey()))
+                .orElse(null);
+    }
+}

@@ -1,0 +1,41 @@
+package dev.holdfast.swarm.core.cluster;
+
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+
+/**
+ * A known reason why the Docker daemon or its Swarm node does not start. Most are recognised by Docker's error
+ * message. Healing uses the fault to choose a repair or to advise the operator.
+ */
+public enum DockerFault {
+    /** Nothing, or nothing that is known. */
+    NONE("(?!)"),
+    CERTIFICATE_EXPIRED("not valid after"),
+    CLOCK_WRONG("not valid before"),
+    /**
+     * The Raft files are corrupt or older than the leader expects, or Docker has panicked in etcd's {@code wal}
+     * package.
+     */
+    COPY_DAMAGED("crc mismatch|irreparable wal error|wal error cannot be repaired|is out of range \\[lastindex"
+            + "|raft log corrupted|/wal\\.\\S+\\("),
+    /** The leader can't connect to the address that this node advertises. */
+    ADDRESS_NOT_REACHED("using its advertised address"),
+    /** The node can't listen on its address. */
+    ADDRESS_NOT_LOCAL("cannot assign requested address"),
+    /** Docker reports the state {@code active} but no node id. No error message indicates this fault. */
+    NODE_LOST("(?!)");
+
+    private final Pattern messages;
+
+    DockerFault(String messages) {
+        this.messages = Pattern.compile(messages, Pattern.CASE_INSENSITIVE);
+    }
+
+    /** Returns the fault that an error message of Docker indicates. */
+    public static DockerFault fromMessage(String message) {
+        return Stream.of(values())
+                .filter(fault -> fault.messages.matcher(message).find())
+                .findFirst()
+                .orElse(NONE);
+    }
+}

@@ -1,0 +1,54 @@
+package dev.holdfast.swarm.core.cluster;
+
+import java.util.List;
+import java.util.Set;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/**
+ * An inventory of the objects that users have created or changed in a Swarm. When a Swarm has split in two,
+ * Holdfast compares both inventories to find what a manager would lose by leaving its side.
+ *
+ * @param items the objects, ordered by kind and name
+ */
+public record SwarmInventory(List<Item> items) {
+
+    /**
+     * One object, which has the same id on both sides of a split.
+     *
+     * @param kind {@code service}, {@code secret}, {@code config}, {@code network}, {@code node} or {@code swarm}
+     * @param name the name that the user chose
+     * @param fingerprint a hash of the object's spec
+     */
+    public record Item(String kind, String id, String name, String fingerprint) {
+
+        /** Returns the kind and the name, for example {@code service web}. */
+        public String displayName() {
+            return kind + " " + name;
+        }
+    }
+
+    public SwarmInventory {
+        items = List.copyOf(items);
+    }
+
+    /**
+     * Returns the objects that the other inventory lacks or has with a different spec. There is no way to tell which
+     * spec is newer, because each new leader resets the {@code UpdatedAt} of services, and clocks differ.
+     */
+    public List<Item> missingFrom(SwarmInventory other) {
+        Set<Item> otherItems = Set.copyOf(other.items);
+        return items.stream().filter(item -> !otherItems.contains(item)).toList();
+    }
+
+    /**
+     * Returns the objects of {@link #missingFrom}, plus those that only the other inventory has, since a user may
+     * have removed them on this side.
+     */
+    public List<Item> differencesTo(SwarmInventory other) {
+        Set<String> ownIds = items.stream().map(Item::id).collect(Collectors.toSet());
+        return Stream.concat(
+                        missingFrom(other).stream(), other.items.stream().filter(item -> !ownIds.contains(item.id())))
+                .toList();
+    }
+}

@@ -1,0 +1,142 @@
+package dev.holdfast.swarm.core.data;
+
+import dev.holdfast.swarm.core.cluster.Excerpt;
+import dev.holdfast.swarm.core.cluster.SwarmService;
+import dev.holdfast.swarm.core.plan.Operation;
+import dev.holdfast.swarm.core.world.TaskMap;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+
+/**
+ * A service with local data that Swarm could start on a host without that data, because Swarm's scheduler
+ * ignores volumes and bind mounts. {@link DataSafety} protects such a service with a pin, a placement constraint
+ * that keeps the service on the host with its data.
+ *
+ * @param service the service and the nodes on which it last ran
+ * @param dataHosts the names of the hosts that have the service's data
+ * @param kind whether a pin can protect the service
+ */
+public record DataRisk(TaskMap.Service service, List<String> dataHosts, Kind kind) {
+
+    /** Whether a pin can protect the service, and if not, why. Only {@link #PINNABLE} services get a pin. */
+    public enum Kind {
+        PINNABLE("is not tied to its data"),
+        SEVERAL_DATA_HOSTS("has replicas with their own data on several hosts"),
+        HOST_NAME_UNUSABLE("runs on a host whose name is not unique, or unfit for a constraint"),
+        MOVING("was just being moved, so it is not known where its newest data is");
+
+        private final String text;
+
+        Kind(String text) {
+            this.text = text;
+        }
+    }
+
+    /** Returns the risk of every service that Swarm could move away from its data. */
+    public static List<DataRisk> findAll(TaskMap taskMap) {
+        return taskMap.services().stream()
+                .filter(service -> isAtRisk(service, taskMap))
+                .map(service -> {
+                    List<String> dataHosts = taskMap.dataNodesOf(service).current();
+                    return new DataRisk(service, dataHosts, classify(dataHosts, taskMap));
+                })
+                .toList();
+    }
+
+    private static boolean isAtRisk(TaskMap.Service service, TaskMap taskMap) {
+        SwarmService spec = service.spec();
+        List<String> dataHosts = taskMap.dataNodesOf(service).current();
+        // A service without a data host has never run, so it has no data yet.
+        if (!spec.localData() || spec.replicas() <= 0 || spec.isPinned() || dataHosts.isEmpty()) {
+            return false;
+        }
+        boolean releasedByOperator = spec.isPinReleased() || dataHosts.stream().allMatch(spec::isDataAbandonedOn);
+        boolean dataHostsLost = taskMap.nodes().values().stream()
+                .noneMatch(node -> node.downSince() == null && dataHosts.contains(node.host()));
+        if (releasedByOperator && dataHostsLost) {
+            return false;
+        }
+        // A pin that contradicts the user's own constraints would leave the service no node to run on.
+        if (dataHosts.stream().allMatch(host -> constraintsExclude(service, host, taskMap))) {
+            return false;
+        }
+        return taskMap.nodes().keySet().stream()
+                .anyMatch(node -> service.isAllowedOn(node) && lacksData(service, node, taskMap));
+    }
+
+    /** Returns whether a task that Swarm moves to the node would not find its own data there. */
+    private static boolean lacksData(TaskMap.Service service, String node, TaskMap taskMap) {
+        List<String> dataHosts = taskMap.dataNodesOf(service).current();
+        return !dataHosts.contains(taskMap.hostOf(node))
+                || (dataHosts.size() > 1 && !fillsEveryNode(service, dataHosts, taskMap));
+    }
+
+    /** Returns whether each eligible node has its one allowed replica, so that no replica can move. */
+    private static boolean fillsEveryNode(TaskMap.Service service, List<String> dataHosts, TaskMap taskMap) {
+        return service.spec().template().onePerNode()
+                && taskMap.nodes().keySet().stream()
+                        .filter(node -> taskMap.mayStart(service, node))
+                        .map(taskMap::hostOf)
+                        .allMatch(dataHosts::contains);
+    }
+
+    /** Returns whether a leader could start the service without its data on one of the given nodes. */
+    public boolean mayMoveTo(Set<String> nodes, TaskMap taskMap) {
+        return !spec().oneShot()
+                && nodes.stream()
+                        .anyMatch(node -> taskMap.mayStart(service, node) && lacksData(service, node, taskMap));
+    }
+
+    private static Kind classify(List<String> dataHosts, TaskMap taskMap) {
+        if (dataHosts.size() > 1) {
+            return Kind.SEVERAL_DATA_HOSTS;
+        }
+        // The task map uses the node ID in place of a host name that is ambiguous or unsafe.
+        return taskMap.nodes().containsKey(dataHosts.getFirst()) ? Kind.HOST_NAME_UNUSABLE : Kind.PINNABLE;
+    }
+
+    /** Returns whether the service's own constraints rule out the host. */
+    private static boolean constraintsExclude(TaskMap.Service service, String host, TaskMap taskMap) {
+        Set<String> eligible = service.eligibleNodes();
+        return eligible != null
+                && taskMap.nodes().values().stream()
+                        .anyMatch(node -> node.host().equals(host))
+                && eligible.stream().map(taskMap::hostOf).noneMatch(host::equals);
+    }
+
+    /** Returns the pin that protects the service, or empty if the service cannot be pinned. */
+    public Optional<Operation.ServicePin> pin() {
+        if (kind != Kind.PINNABLE) {
+            return Optional.empty();
+        }
+        return Optional.of(new Operation.ServicePin(spec().id(), spec().name(), dataHosts.getFirst()));
+    }
+
+    public SwarmService spec() {
+        return service.spec();
+    }
+
+    /** Describes the risk for users, beginning with the service's name. */
+    public String describe() {
+        return spec().name() + " " + kind.text;
+    }
+
+    /** Returns the constraint that an operator can add to remove the risk, or empty if no single constraint helps. */
+    public Optional<String> constraint() {
+        return switch (kind) {
+            case SEVERAL_DATA_HOSTS -> Optional.empty();
+            case HOST_NAME_UNUSABLE -> Optional.of("node.id==" + dataHosts.getFirst());
+            default -> Optional.of(SwarmService.constraintFor(dataHosts.getFirst()));
+        };
+    }
+
+    /** Returns the command or advice that removes the risk. The command needs a Swarm with a leader. */
+    public String remedy() {
+        String name = spec().name();
+        return constraint()
+                .map(constraint -> "docker service update --constraint-add " + constraint + " " + name)
+                .orElseGet(() -> "make " + name + " global, or one service for each of " + Excerpt.join(", ", dataHosts)
+                        + "; or add :ro to bind mounts that it only reads");
+    }
+}

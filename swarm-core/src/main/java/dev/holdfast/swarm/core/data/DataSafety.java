@@ -1,0 +1,187 @@
+package dev.holdfast.swarm.core.data;
+
+import dev.holdfast.swarm.core.cluster.Excerpt;
+import dev.holdfast.swarm.core.plan.Action;
+import dev.holdfast.swarm.core.plan.Operation;
+import dev.holdfast.swarm.core.plan.Plan;
+import dev.holdfast.swarm.core.reason.Reason;
+import dev.holdfast.swarm.core.world.PollRequest;
+import dev.holdfast.swarm.core.world.Query;
+import dev.holdfast.swarm.core.world.TaskMap;
+import dev.holdfast.swarm.core.world.World;
+import java.time.Duration;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.function.Predicate;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Checks whether an action could separate a service from its data. Swarm's scheduler ignores local volumes, so a
+ * task that an action stops may be restarted on another host with an empty volume. A pin, which is a temporary
+ * placement constraint, prevents that.
+ *
+ * <p>The gate and the rules call these checks before they act. Each check returns nothing if the action is safe,
+ * a {@link Plan.Act} with the pins that must be added first, or a {@link Plan.Refuse} if no pin can protect the
+ * data.
+ */
+public final class DataSafety {
+
+    private static final Duration POLL_INTERVAL = Duration.ofSeconds(15);
+
+    private DataSafety() {}
+
+    /** Returns the queries whose results {@link #checkAction} depends on. */
+    public static List<PollRequest> pollRequests(Plan.Act proposed, World world) {
+        if (!movesTasks(proposed.action()) || !world.hasLeader()) {
+            return List.of();
+        }
+        return List.of(new PollRequest(new Query.ListServices(), POLL_INTERVAL));
+    }
+
+    /** Returns whether the action may cause Swarm to start tasks on other hosts. */
+    public static boolean movesTasks(Action action) {
+        return action.risks().contains(Action.Risk.STOPS_TASKS)
+                || action.risks().contains(Action.Risk.STARTS_TASKS);
+    }
+
+    /** Checks an action that a rule on this host has proposed. */
+    public static @Nullable Plan checkAction(Plan.Act proposed, World world) {
+        // A leave is checked by the manager that hands out the join token; see checkLeave.
+        if (!movesTasks(proposed.action())
+                || proposed.action() == Action.LEAVE
+                || proposed.reason() == Reason.ORDERED) {
+            return null;
+        }
+
+        if (!world.hasLeader()) {
+            // Pins need a leader. A force is covered by checkForce, a stuck node runs no tasks, and a worker restarts
+            // Docker only after a manager has drained it.
+            return null;
+        }
+        if (world.workload().isEmpty()) {
+            return new Plan.Refuse(Reason.DATA_UNKNOWN, "the engine does not list its services");
+        }
+        TaskMap taskMap = world.persistentState().taskMap();
+        List<DataRisk> risks = DataRisk.findAll(taskMap);
+        if (proposed.action().risks().contains(Action.Risk.STARTS_TASKS)) {
+            Predicate<DataRisk> started = risk -> risk.spec().id().equals(proposed.subject());
+            return refuseOrPin(risks, started, started, taskMap);
+        }
+        // The recovery after a force is never refused, because the force has already stopped or abandoned these tasks.
+        List<String> nodes =
+                proposed.operation() instanceof Operation.Drain drain ? drain.nodeIds() : List.of(taskMap.nodeId());
+        // While the only manager restarts, any node may miss its heartbeats and lose its tasks.
+        boolean affectsAllNodes = world.docker().isSoleManager() && nodes.contains(taskMap.nodeId());
+        // A service that is not running may start on any node.
+        Predicate<DataRisk> mayMove = risk -> affectsAllNodes
+                || !taskMap.isRunning(risk.service())
+                || nodes.stream().anyMatch(node -> hasDataOn(risk, node, taskMap));
+        return planPins(
+                pinsFor(risks.stream().filter(risk -> !risk.spec().oneShot()).filter(mayMove), taskMap));
+    }
+
+    /** Checks, on a manager, whether another node may leave the Swarm in order to rejoin it. */
+    public static @Nullable Plan checkLeave(World world, String nodeId) {
+        if (world.workload().isEmpty()) {
+            return new Plan.Refuse(Reason.DATA_UNKNOWN, "the engine does not list its services");
+        }
+        TaskMap taskMap = world.persistentState().taskMap();
+        TaskMap.Node node = taskMap.nodes().get(nodeId);
+        // The tasks of a lost node are replaced whether it leaves or not.
+        boolean keepsTasks = node != null && node.downSince() == null;
+        return refuseOrPin(
+                DataRisk.findAll(taskMap),
+                risk -> keepsTasks && risk.service().runningOn().contains(nodeId),
+                risk -> !risk.spec().oneShot() && hasDataOn(risk, nodeId, taskMap),
+                taskMap);
+    }
+
+    private static boolean hasDataOn(DataRisk risk, String nodeId, TaskMap taskMap) {
+        return risk.dataHosts().contains(taskMap.hostOf(nodeId));
+    }
+
+    /** Refuses if a {@code stopped} service cannot be pinned, and otherwise pins the services in {@code toPin}. */
+    private static @Nullable Plan refuseOrPin(
+            List<DataRisk> risks, Predicate<DataRisk> stopped, Predicate<DataRisk> toPin, TaskMap taskMap) {
+        Plan refusal = refuseIfUnpinnable(risks.stream().filter(stopped), ". To allow it: ");
+        return refusal != null ? refusal : planPins(pinsFor(risks.stream().filter(toPin), taskMap));
+    }
+
+    /** Returns the plan that adds the given pins, unless the list is empty. */
+    public static @Nullable Plan planPins(List<Operation.ServicePin> pins) {
+        return pins.isEmpty()
+                ? null
+                : new Plan.Act(new Operation.Pin(pins), Reason.KEEP_WITH_DATA, Operation.ServicePin.describe(pins));
+    }
+
+    /**
+     * Checks whether a force ({@code docker swarm init --force-new-cluster}) endangers data that the pins after it
+     * cannot protect. A force affects every host: this host's tasks stop, the other managers must rejoin, and a
+     * worker is marked as down unless it finds the new leader within 30 seconds.
+     */
+    public static @Nullable Plan checkForce(World world) {
+        String advice = "start the other managers, or accept that with holdfast heal now";
+        SurvivingNodes survivors = SurvivingNodes.of(world);
+        if (survivors == null) {
+            return new Plan.Refuse(Reason.DATA_UNKNOWN, advice);
+        }
+        TaskMap taskMap = world.persistentState().taskMap();
+        Set<String> survivingNodes = survivors.nodeIds();
+        Stream<DataRisk> movable = DataRisk.findAll(taskMap).stream()
+                .filter(risk -> risk.mayMoveTo(survivingNodes, taskMap))
+                .map(risk -> markIfMoving(risk, survivors, taskMap));
+        return refuseIfUnpinnable(movable, "; " + advice + ". To prevent it, while there is a leader: ");
+    }
+
+    /** Marks a service that runs or starts away from its known data, because a pin might choose the older data. */
+    private static DataRisk markIfMoving(DataRisk risk, SurvivingNodes survivors, TaskMap taskMap) {
+        if (risk.kind() == DataRisk.Kind.PINNABLE && mayRunElsewhere(risk, survivors, taskMap)) {
+            return new DataRisk(risk.service(), risk.dataHosts(), DataRisk.Kind.MOVING);
+        }
+        return risk;
+    }
+
+    private static boolean mayRunElsewhere(DataRisk risk, SurvivingNodes survivors, TaskMap taskMap) {
+        Stream<String> running = survivors.runningServicesByNode().entrySet().stream()
+                .filter(node -> node.getValue().contains(risk.spec().id()))
+                .map(Map.Entry::getKey);
+        return !Stream.concat(running, risk.service().startingOn().stream())
+                .map(taskMap::hostOf)
+                .allMatch(risk.dataHosts()::contains);
+    }
+
+    /** Returns the pins to add right after a force. Services that cannot be pinned are skipped. */
+    public static List<Operation.ServicePin> pinsForForce(World world) {
+        TaskMap taskMap = world.persistentState().taskMap();
+        return pinsFor(
+                DataRisk.findAll(taskMap).stream().filter(risk -> !risk.spec().oneShot()), taskMap);
+    }
+
+    /**
+     * Returns the pins for the services, starting with the pins to this host. Swarm replaces this host's tasks
+     * within seconds, but the tasks of lost hosts only after half a minute.
+     */
+    private static List<Operation.ServicePin> pinsFor(Stream<DataRisk> risks, TaskMap taskMap) {
+        return risks.flatMap(risk -> risk.pin().stream())
+                .sorted(Comparator.comparing(pin -> !pin.host().equals(taskMap.hostOf(taskMap.nodeId()))))
+                .toList();
+    }
+
+    private static @Nullable Plan refuseIfUnpinnable(Stream<DataRisk> risks, String advice) {
+        List<DataRisk> unpinnable =
+                risks.filter(risk -> risk.kind() != DataRisk.Kind.PINNABLE).toList();
+        if (unpinnable.isEmpty()) {
+            return null;
+        }
+        String problems =
+                Excerpt.join("; ", unpinnable.stream().map(DataRisk::describe).toList());
+        String remedies =
+                Excerpt.join("; ", unpinnable.stream().map(DataRisk::remedy).toList());
+        return new Plan.Refuse(
+                Reason.DATA_AT_RISK,
+                problems + advice + remedies + "; or, if that data may go, add the label holdfast.data=movable");
+    }
+}

@@ -1,0 +1,123 @@
+package dev.holdfast.swarm.core.finding;
+
+import dev.holdfast.swarm.core.cluster.DroppedChange;
+import dev.holdfast.swarm.core.cluster.Manager;
+import dev.holdfast.swarm.core.peer.ForceReport.Superseded;
+import dev.holdfast.swarm.core.world.PartitionDetector;
+import dev.holdfast.swarm.core.world.World;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+
+/**
+ * Produces the {@link Finding}s about changes that are lost in a network partition. If a manager on the minority
+ * side forces a new cluster, its Raft state replaces the majority's when the partition ends, and Docker drops
+ * whatever the majority has changed meanwhile. This class warns of that risk, and afterwards lists the dropped
+ * changes.
+ */
+public final class PartitionFindings {
+    /** The secret names that are safe to include in a shell command. */
+    private static final Pattern SAFE_NAME = Pattern.compile("\\w[\\w.-]*");
+
+    /** A host's report that a force has superseded its Raft state. That host keeps the dropped specs. */
+    private record Report(String host, Superseded superseded) {}
+
+    private PartitionFindings() {}
+
+    public static List<Finding> of(World world) {
+        return Stream.concat(checkPartition(world).stream(), checkDroppedChanges(world).stream())
+                .toList();
+    }
+
+    /**
+     * Warns the majority if it has lost a manager together with the witness, the device that a manager must reach
+     * before it may force.
+     */
+    private static Optional<Finding> checkPartition(World world) {
+        if (!PartitionDetector.hasRival(world) || !world.hasLeader()) {
+            return Optional.empty();
+        }
+        List<Manager> lostManagers = world.managers().stream()
+                .filter(manager -> manager.endpoint() != null
+                        && world.transientState().partition().rivals().containsKey(manager.endpoint()))
+                .toList();
+        return Optional.of(
+                new Finding(
+                        FindingCode.CHANGES_MAY_BE_DROPPED,
+                        Finding.SWARM,
+                        "The managers have a quorum, but have lost " + Manager.displayNames(lostManagers)
+                                + " together with their witness, so the network may be split. If it forces on the other side, changes made here may be dropped.",
+                        List.of(
+                                "Mend the network before you deploy or change anything. Holdfast keeps the specs that change, but no secrets.")));
+    }
+
+    /**
+     * Reports a force that has superseded other managers' state. Every host shows the finding, including workers. If
+     * several managers report dropped changes, the report with the most changes is used.
+     */
+    private static Optional<Finding> checkDroppedChanges(World world) {
+        Stream<Report> local = Stream.ofNullable(
+                        world.persistentState().lostManagers().superseded())
+                .map(superseded -> new Report(localHostName(world), superseded));
+        Stream<Report> remote = world.peers().all().stream()
+                .filter(host -> world.peers().isMember(host.name()))
+                .flatMap(host -> Stream.ofNullable(host.report().forces().superseded())
+                        .map(superseded -> new Report(host.name(), superseded)));
+        return Stream.concat(local, remote)
+                .filter(report -> report.superseded().quorumHadLeader()
+                        || !report.superseded().dropped().isEmpty())
+                .max(Comparator.comparing(
+                        report -> Objects.requireNonNullElse(report.superseded().droppedCount(), -1)))
+                .map(report -> toFinding(report.host(), report.superseded()));
+    }
+
+    private static String localHostName(World world) {
+        return world.ownManager().map(Manager::hostname).orElse("this host");
+    }
+
+    private static Finding toFinding(String reportingHost, Superseded superseded) {
+        String cause = describeForce(superseded);
+        String dismiss = "sudo holdfast dropped --dismiss   # ends this notice on all hosts";
+        List<DroppedChange> dropped = superseded.dropped();
+        if (superseded.droppedCount() == null || dropped.isEmpty()) {
+            String outcome = superseded.droppedCount() == null
+                    ? "What Docker has dropped is not known yet."
+                    : "No change of theirs is missing.";
+            return new Finding(FindingCode.QUORUM_OVERRULED, Finding.SWARM, cause + outcome, List.of(dismiss));
+        }
+        List<String> remedy = new ArrayList<>();
+        for (DroppedChange change : dropped) {
+            boolean newSecret =
+                    change.kind() == DroppedChange.Kind.SECRET && change.type() == DroppedChange.ChangeType.CREATED;
+            // The name may come from another agent, so it is validated before it goes into a command.
+            if (newSecret && SAFE_NAME.matcher(change.name()).matches()) {
+                remedy.add("docker secret create " + change.name() + " FILE   # a secret can't be read back");
+            }
+        }
+        remedy.add(
+                "sudo holdfast dropped NAME   # on " + reportingHost + ": prints the kept spec. Then deploy it again");
+        remedy.add(dismiss + ", and gives the rest up");
+        int unlisted = superseded.droppedCount() - dropped.size();
+        return new Finding(
+                FindingCode.CHANGES_DROPPED,
+                Finding.SWARM,
+                cause + "Docker has dropped: "
+                        + String.join(
+                                ", ",
+                                dropped.stream().map(DroppedChange::describe).toList())
+                        + (unlisted > 0 ? " and " + unlisted + " more." : "."),
+                remedy);
+    }
+
+    private static String describeForce(Superseded superseded) {
+        if (superseded.quorumHadLeader()) {
+            return "A living quorum was overruled: " + superseded.forcedBy()
+                    + " forced while the other managers had a leader. ";
+        }
+        return superseded.forcedBy() + " forced with an older copy of the Swarm. ";
+    }
+}

@@ -1,0 +1,42 @@
+package dev.holdfast.swarm.core.force;
+
+import dev.holdfast.swarm.core.plan.Action;
+import dev.holdfast.swarm.core.plan.Plan;
+import dev.holdfast.swarm.core.reason.Reason;
+import dev.holdfast.swarm.core.time.Timestamp;
+import dev.holdfast.swarm.core.world.ActionHistory;
+import dev.holdfast.swarm.core.world.World;
+import java.util.Optional;
+
+/**
+ * Rate-limits {@code docker swarm init --force-new-cluster}. The condition waits for a backoff after a failed
+ * force, and for a longer cooldown after too many consecutive forces, even successful ones. {@link ForceAttempts}
+ * defines both delays.
+ */
+final class BackoffElapsed implements OverridableCondition {
+
+    @Override
+    public String description() {
+        return "No pause after earlier forces is running.";
+    }
+
+    @Override
+    public Optional<Plan> findObjection(World world) {
+        ActionHistory.Entry lastForce =
+                world.history().lastExecuted(Action.FORCE).orElse(null);
+        if (lastForce == null) {
+            return Optional.empty();
+        }
+        int consecutiveForces = ForceAttempts.countConsecutive(world);
+        String detail = consecutiveForces + " of " + ForceAttempts.MAX_CONSECUTIVE + " forces made";
+        if (consecutiveForces >= ForceAttempts.MAX_CONSECUTIVE) {
+            return Optional.of(
+                    new Plan.Wait(Reason.COOLDOWN, detail, lastForce.endedAt().plus(ForceAttempts.COOLDOWN)));
+        }
+        Timestamp backoffEnd = lastForce.endedAt().plus(ForceAttempts.backoffAfter(lastForce, world));
+        if (world.now().isBefore(backoffEnd)) {
+            return Optional.of(new Plan.Wait(Reason.BACKOFF, detail, backoffEnd));
+        }
+        return Optional.empty();
+    }
+}

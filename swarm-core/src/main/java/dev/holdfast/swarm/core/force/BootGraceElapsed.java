@@ -1,0 +1,53 @@
+package dev.holdfast.swarm.core.force;
+
+import dev.holdfast.swarm.core.plan.Plan;
+import dev.holdfast.swarm.core.reason.Reason;
+import dev.holdfast.swarm.core.time.Timestamp;
+import dev.holdfast.swarm.core.world.LeaderWait;
+import dev.holdfast.swarm.core.world.Query;
+import dev.holdfast.swarm.core.world.World;
+import java.time.Duration;
+import java.util.Optional;
+import java.util.stream.Stream;
+
+/**
+ * Delays {@code docker swarm init --force-new-cluster} by {@code swarm.heal.boot-grace} after this host or its
+ * Docker daemon has started without finding a leader. After a power cut the other managers are probably still
+ * booting, and they may have a newer Raft state.
+ */
+final class BootGraceElapsed implements OverridableCondition {
+
+    @Override
+    public String description() {
+        return "The other managers have had time to boot.";
+    }
+
+    @Override
+    public Optional<Plan> findObjection(World world) {
+        LeaderWait waiting = world.transientState().leaderWait();
+        Optional<Timestamp> hostBoot = waiting.hadLeader() ? Optional.empty() : findBootTime(world);
+        Optional<Timestamp> dockerStart = Optional.ofNullable(waiting.startup().pendingSince());
+        return Stream.concat(hostBoot.stream(), dockerStart.stream())
+                .max(Timestamp::compareTo)
+                .flatMap(start -> waitForGraceAfter(start, Reason.BOOT_GRACE, "", world));
+    }
+
+    /** Derives the boot time from the host's uptime. The result is never later than the start of this agent. */
+    private static Optional<Timestamp> findBootTime(World world) {
+        return world.queryResults()
+                .get(new Query.GetLocalFacts())
+                .map(facts -> facts.receivedAt().minus(facts.value().uptime()))
+                .map(bootTime -> Timestamp.earlier(world.transientState().startedAt(), bootTime));
+    }
+
+    /** Returns a wait until {@code boot-grace} after the event, or empty if that time has passed. */
+    static Optional<Plan.Wait> waitForGraceAfter(Timestamp event, Reason reason, String detailSuffix, World world) {
+        Duration grace = world.settings().heal().bootGrace();
+        if (!event.isWithin(grace, world.now())) {
+            return Optional.empty();
+        }
+        Timestamp until = event.plus(grace);
+        long secondsLeft = Math.ceilDiv(until.since(world.now()).toMillis(), 1000);
+        return Optional.of(new Plan.Wait(reason, secondsLeft + " s left" + detailSuffix, until));
+    }
+}

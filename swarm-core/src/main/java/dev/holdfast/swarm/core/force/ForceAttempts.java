@@ -1,0 +1,59 @@
+package dev.holdfast.swarm.core.force;
+
+import dev.holdfast.swarm.core.config.HealConfig;
+import dev.holdfast.swarm.core.plan.Action;
+import dev.holdfast.swarm.core.plan.Result;
+import dev.holdfast.swarm.core.time.Timestamp;
+import dev.holdfast.swarm.core.world.ActionHistory;
+import dev.holdfast.swarm.core.world.World;
+import java.time.Duration;
+
+/**
+ * Counts this host's recent forces ({@code docker swarm init --force-new-cluster}) and computes the backoff
+ * between them, which {@link BackoffElapsed} enforces. The forces come from the journal, so the count survives a
+ * restart of the agent.
+ */
+public final class ForceAttempts {
+    /**
+     * Number of forces that triggers the cooldown. Successful forces count too, so that a Swarm that keeps losing
+     * its quorum is left to the operator.
+     */
+    static final int MAX_CONSECUTIVE = 3;
+
+    static final Duration COOLDOWN = Duration.ofMinutes(10);
+
+    private ForceAttempts() {}
+
+    /** Counts the forces backwards from now, up to the first gap of at least {@link #COOLDOWN}. */
+    public static int countConsecutive(World world) {
+        int count = 0;
+        Timestamp next = world.now();
+        for (ActionHistory.Entry force : world.history().executed(Action.FORCE).reversed()) {
+            if (!force.endedAt().isWithin(COOLDOWN, next)) {
+                break;
+            }
+            count++;
+            next = force.endedAt();
+        }
+        return count;
+    }
+
+    /**
+     * Returns the backoff after the given force: zero after a success, the maximum if the result is unknown, and
+     * exponential after failures. The journal entry's random id serves as jitter, so that two hosts do not retry
+     * together.
+     */
+    static Duration backoffAfter(ActionHistory.Entry lastForce, World world) {
+        HealConfig heal = world.settings().heal();
+        if (lastForce.result() != Result.FAILURE) {
+            return lastForce.result() == Result.SUCCESS ? Duration.ZERO : heal.backoffMax();
+        }
+        long failures = world.history().executed(Action.FORCE).reversed().stream()
+                .takeWhile(force -> force.result() != Result.SUCCESS)
+                .count();
+        long minNanos = heal.backoffMin().toNanos();
+        long maxNanos =
+                (long) Math.min((double) heal.backoffMax().toNanos(), minNanos * Math.pow(2, (double) failures));
+        return Duration.ofNanos(minNanos + Math.floorMod(lastForce.id(), maxNanos - minNanos + 1));
+    }
+}

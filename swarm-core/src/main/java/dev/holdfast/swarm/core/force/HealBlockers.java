@@ -1,0 +1,94 @@
+package dev.holdfast.swarm.core.force;
+
+import dev.holdfast.swarm.core.cluster.SwarmState;
+import dev.holdfast.swarm.core.plan.Plan;
+import dev.holdfast.swarm.core.reason.Reason;
+import dev.holdfast.swarm.core.time.Timed;
+import dev.holdfast.swarm.core.time.Timestamp;
+import dev.holdfast.swarm.core.world.DockerState;
+import dev.holdfast.swarm.core.world.Query;
+import dev.holdfast.swarm.core.world.StorageStatus;
+import dev.holdfast.swarm.core.world.World;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Finds the local problems that keep this host from healing a lost quorum however long it waits, such as
+ * autolock or a read-only state directory. The blockers are shown to the operator and reported to the other
+ * agents, and {@link HealerSelection} uses them to choose another host.
+ */
+public final class HealBlockers {
+    /** Time after which an election, the start of a node or a disk write counts as stuck. */
+    private static final Duration STUCK_TIMEOUT = Duration.ofMinutes(2);
+
+    private static final List<ForceCondition> LOCAL_CONDITIONS =
+            List.of(new NotAutolocked(), new AdvertiseAddressUsable(), new WitnessesAnswer());
+
+    private HealBlockers() {}
+
+    /**
+     * Returns the refusals that would prevent this running manager from healing, apart from a {@link Diagnosis}.
+     * They can be detected in advance, while the Swarm still has a leader.
+     */
+    public static List<Plan> findForRunningManager(World world) {
+        List<Plan> blockers = new ArrayList<>();
+        checkStateDirectory(world).ifPresent(blockers::add);
+        for (ForceCondition condition : LOCAL_CONDITIONS) {
+            condition.findObjection(world).filter(Plan.Refuse.class::isInstance).ifPresent(blockers::add);
+        }
+        return blockers;
+    }
+
+    public static @Nullable Reason findReasonToDelegate(World world) {
+        return findFirstBlocker(world).orElse(null);
+    }
+
+    /** Returns why another host must heal instead of this one, or empty if there is no such reason. */
+    public static Optional<Reason> findFirstBlocker(World world) {
+        Timed<DockerState.PollResult> poll = world.docker().lastPoll();
+        if (poll == null) {
+            return Optional.empty();
+        }
+        Optional<Diagnosis> diagnosis = Diagnosis.find(world);
+        if (diagnosis.isPresent()) {
+            return diagnosis.map(Diagnosis::reason);
+        }
+        if (new LeaderLost().findObjection(world).orElse(null) instanceof Plan.Refuse refusal) {
+            boolean isTransient =
+                    world.docker().is(SwarmState.ELECTING) || world.docker().is(SwarmState.STARTING);
+            return isTransient && !poll.wasUnchangedFor(STUCK_TIMEOUT)
+                    ? Optional.empty()
+                    : Optional.of(refusal.reason());
+        }
+        for (Plan blocker : findForRunningManager(world)) {
+            // An unreachable witness (by default the gateway) means that no host on this side of the network may heal.
+            if (blocker.reason() != Reason.WITNESS_SILENT) {
+                return Optional.of(blocker.reason());
+            }
+        }
+        boolean knowsTaskPlacement = world.persistentState().taskMap().nodeId().equals(world.nodeId());
+        if (world.docker().is(SwarmState.NO_LEADER) && !knowsTaskPlacement) {
+            return Optional.of(Reason.DATA_UNKNOWN);
+        }
+        return Optional.empty();
+    }
+
+    /** Returns a refusal if the agent cannot write its journal, which must precede every action. */
+    private static Optional<Plan> checkStateDirectory(World world) {
+        Timed<StorageStatus> disk =
+                world.queryResults().get(new Query.CheckStorage()).orElse(null);
+        Timed<DockerState.PollResult> poll = world.docker().lastPoll();
+        Timestamp lastChecked = disk == null ? world.transientState().startedAt() : disk.receivedAt();
+        if (poll != null && !lastChecked.isWithin(STUCK_TIMEOUT, poll.receivedAt())) {
+            return Optional.of(new Plan.Refuse(Reason.STATE_NOT_SAVED, "its disk hangs"));
+        }
+        if (disk != null && disk.value().state() == StorageStatus.State.UNUSABLE) {
+            return Optional.of(
+                    new Plan.Refuse(Reason.STATE_NOT_SAVED, disk.value().detail()));
+        }
+        return Optional.empty();
+    }
+}

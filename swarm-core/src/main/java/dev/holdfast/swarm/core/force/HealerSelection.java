@@ -1,0 +1,182 @@
+package dev.holdfast.swarm.core.force;
+
+import dev.holdfast.swarm.core.cluster.SwarmSnapshot;
+import dev.holdfast.swarm.core.cluster.SwarmState;
+import dev.holdfast.swarm.core.peer.AgentReport;
+import dev.holdfast.swarm.core.peer.PeerReply;
+import dev.holdfast.swarm.core.peer.PeerRequest;
+import dev.holdfast.swarm.core.plan.Action;
+import dev.holdfast.swarm.core.plan.Plan;
+import dev.holdfast.swarm.core.reason.Reason;
+import dev.holdfast.swarm.core.time.Timed;
+import dev.holdfast.swarm.core.time.Timestamp;
+import dev.holdfast.swarm.core.world.KnownPeers;
+import dev.holdfast.swarm.core.world.Query;
+import dev.holdfast.swarm.core.world.World;
+import java.time.Duration;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Optional;
+import java.util.stream.Stream;
+
+/**
+ * Selects the host that heals a lost quorum with {@code docker swarm init --force-new-cluster} (a force).
+ * Normally the VRRP MASTER heals. A MASTER that cannot heal, or whose Raft state is older than another
+ * survivor's, delegates to exactly one other agent, which then evaluates all {@link ForceConditions} itself.
+ */
+public final class HealerSelection {
+
+    /**
+     * Orders agents from the oldest Raft state to the newest. An agent misses the changes after its last poll, so
+     * equal versions can hide different states. The length of the log breaks the tie, because a host with missing
+     * entries might refuse forever.
+     */
+    static final Comparator<AgentReport> BY_RAFT_STATE = Comparator.comparing(AgentReport::stateVersion)
+            .thenComparingLong(AgentReport::lastLogIndex)
+            .thenComparing(AgentReport::agent);
+
+    /** How long a newly started agent waits for the first report of another agent. */
+    private static final Duration FIRST_REPORT_TIMEOUT = Duration.ofMinutes(1);
+
+    private HealerSelection() {}
+
+    /**
+     * Returns whether this host need not become MASTER in order to heal, because another agent reports a leader or
+     * is a MASTER that can heal. A MASTER never relies on another MASTER, or both could step back.
+     *
+     * @param observeOnly whether this host is in observe mode; then the other MASTER need not be able to heal
+     */
+    public static boolean canLeaveHealingToOthers(World world, boolean observeOnly) {
+        if (!world.persistentState().everInSwarm()) {
+            // This host has no cluster id to filter by, so a leader of any cluster counts.
+            return world.peerReports(KnownPeers.PRESENCE_TIMEOUT).stream().anyMatch(AgentReport::seesLeader);
+        }
+        List<AgentReport> others = world.clusterReports(KnownPeers.PRESENCE_TIMEOUT);
+        if (others.stream().anyMatch(AgentReport::seesLeader)) {
+            return true;
+        }
+        return !world.responsibilities().isMaster()
+                && others.stream()
+                        .filter(AgentReport::runsWithoutLeader)
+                        .anyMatch(report -> observeOnly ? report.master() : report.mayHeal());
+    }
+
+    /** Returns whether this host, which has no Swarm leader, should leave the VIPs with their current MASTER. */
+    public static boolean shouldNotPreempt(World world) {
+        if (world.responsibilities().isMaster()) {
+            return false;
+        }
+        // On a busy host, Docker can respond before the channel to the other agents is open.
+        boolean awaitsFirstReport = !world.peers().channelDisabled()
+                && world.peers().all().isEmpty()
+                && world.transientState().startedAt().isWithin(FIRST_REPORT_TIMEOUT, world.now());
+        boolean isCutOff = world.transientState().leaderWait().cutOffSince() != null;
+        boolean masterHasLeader = world.clusterReports(KnownPeers.PRESENCE_TIMEOUT).stream()
+                .anyMatch(report -> report.master() && report.seesLeader());
+        return awaitsFirstReport || isCutOff || masterHasLeader;
+    }
+
+    /**
+     * Returns since when this host has been responsible for healing, as MASTER or as a MASTER's delegate. Returns
+     * empty if it is not responsible.
+     */
+    public static Optional<Timestamp> responsibleSince(World world) {
+        if (world.responsibilities().isMaster()
+                || world.responsibilities().peerRequests().isEmpty()) {
+            return Optional.ofNullable(world.responsibilities().masterSince());
+        }
+        boolean otherMasterHeals = world.clusterReports(SwarmSnapshot.MAX_AGE).stream()
+                .anyMatch(other -> isHealer(other) && other.stateVersion().compareTo(world.stateVersion()) >= 0);
+        if (otherMasterHeals) {
+            return Optional.empty();
+        }
+        return world.responsibilities().peerRequests().stream()
+                .filter(request -> request.value().request() instanceof PeerRequest.Heal
+                        && mayRequestHeal(request.value().agent(), world))
+                .map(Timed::unchangedSince)
+                .min(Timestamp::compareTo);
+    }
+
+    /**
+     * Returns whether the agent's request to heal is valid. An agent in observe mode must not make another host act.
+     */
+    public static boolean mayRequestHeal(String agent, World world) {
+        return world.peers()
+                .findByName(agent)
+                .filter(host -> !host.report().observeOnly())
+                .isPresent();
+    }
+
+    /** Returns the agent that this host asks to heal: a substitute, or else the survivor with a newer Raft state. */
+    public static Optional<AgentReport> findDelegate(World world) {
+        return findSubstitute(world).or(() -> findSurvivorWithNewerState(world));
+    }
+
+    private static Optional<AgentReport> findSurvivorWithNewerState(World world) {
+        if (!world.docker().is(SwarmState.NO_LEADER) || responsibleSince(world).isEmpty()) {
+            return Optional.empty();
+        }
+        return RaftStateIsNewest.findHostWithNewerState(world)
+                .filter(host -> host.reportedAt().isWithin(SwarmSnapshot.MAX_AGE, world.now()))
+                .map(KnownPeers.Peer::report)
+                .filter(report -> report.state() == SwarmState.NO_LEADER && !mayHaveLeader(world));
+    }
+
+    /** Returns the agent that should heal because this MASTER cannot; see {@link HealBlockers}. */
+    public static Optional<AgentReport> findSubstitute(World world) {
+        if (!world.responsibilities().isMaster() || world.hasLeader()) {
+            return Optional.empty();
+        }
+        // Filter the agents by cluster only if the local manager runs. Otherwise its cluster id may be stale.
+        List<AgentReport> others = world.docker().is(SwarmState.NO_LEADER)
+                ? world.clusterReports(SwarmSnapshot.MAX_AGE)
+                : world.peerReports(SwarmSnapshot.MAX_AGE);
+        // After its own force, this node can appear as a worker or be down, and still come up as leader.
+        boolean mayHaveForced =
+                world.history().announcedAction(world.now()) != null || ForceAttempts.countConsecutive(world) > 0;
+        if (mayHaveForced || others.stream().anyMatch(other -> isHealer(other) || other.seesLeader())) {
+            return Optional.empty();
+        }
+        return others.stream()
+                .filter(other -> isForcing(other) || isAbleToForce(other))
+                .max(Comparator.comparing(HealerSelection::isForcing).thenComparing(BY_RAFT_STATE))
+                .filter(_ -> HealBlockers.findReasonToDelegate(world) != null && !mayHaveLeader(world));
+    }
+
+    private static boolean isForcing(AgentReport report) {
+        return report.intent() == Action.FORCE;
+    }
+
+    private static boolean isAbleToForce(AgentReport report) {
+        return report.state() == SwarmState.NO_LEADER && report.blocker() == null && !report.observeOnly();
+    }
+
+    /** Returns whether the other agent is a MASTER that may heal and has lost its leader too. */
+    static boolean isHealer(AgentReport other) {
+        return other.mayHeal() && other.runsWithoutLeader();
+    }
+
+    /**
+     * Returns whether a leader may still exist elsewhere. This host checks before it delegates, because the delegate
+     * may not see the same signs of a hidden manager.
+     */
+    private static boolean mayHaveLeader(World world) {
+        return !world.hasResults(ForceEvidence.healerPollRequests(world))
+                || Stream.of(new NobodySeesLeader(), new NoManagerHidden())
+                        .anyMatch(condition -> condition.findObjection(world).isPresent());
+    }
+
+    public static Query.AskPeer healRequestTo(AgentReport other) {
+        return new Query.AskPeer(other.agent(), new PeerRequest.Heal());
+    }
+
+    /** Converts the delegate's reply to the heal request into this host's plan. */
+    public static Plan planFromReply(AgentReport other, Reason reason, World world) {
+        return switch (world.result(healRequestTo(other)).orElse(null)) {
+            case null -> new Plan.Wait(reason, other.agent() + ": not asked yet", world.now());
+            case PeerReply.Done(String detail) ->
+                new Plan.Wait(reason, other.agent() + " says: " + detail, world.now());
+            case PeerReply refusal -> new Plan.Refuse(reason, other.agent() + ": " + refusal.describeFailure());
+        };
+    }
+}

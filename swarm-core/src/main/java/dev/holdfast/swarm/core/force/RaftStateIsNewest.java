@@ -1,0 +1,125 @@
+package dev.holdfast.swarm.core.force;
+
+import dev.holdfast.swarm.core.cluster.SwarmSnapshot;
+import dev.holdfast.swarm.core.cluster.SwarmState;
+import dev.holdfast.swarm.core.peer.AgentReport;
+import dev.holdfast.swarm.core.peer.StateVersion;
+import dev.holdfast.swarm.core.plan.Plan;
+import dev.holdfast.swarm.core.reason.Reason;
+import dev.holdfast.swarm.core.time.Timestamp;
+import dev.holdfast.swarm.core.world.KnownPeers;
+import dev.holdfast.swarm.core.world.LeaderWait;
+import dev.holdfast.swarm.core.world.LocalFacts;
+import dev.holdfast.swarm.core.world.World;
+import java.time.Duration;
+import java.util.Comparator;
+import java.util.Optional;
+
+/**
+ * Allows a force ({@code docker swarm init --force-new-cluster}) only on the survivor with the newest Raft
+ * state. A force makes the local state the cluster's state, and Docker discards all changes that only other
+ * managers have.
+ *
+ * <p>States are compared by {@link StateVersion}: first by epoch, which each force increments, and then by Raft
+ * index.
+ */
+final class RaftStateIsNewest implements OverridableCondition {
+
+    @Override
+    public String description() {
+        return "No other agent has a newer state of the Swarm.";
+    }
+
+    @Override
+    public Optional<Plan> findObjection(World world) {
+        return findHostWithNewerState(world)
+                .map(host -> deferTo(host, world))
+                .or(() -> refuseIfBlockedHostIsNewer(world))
+                .or(() -> waitIfLostHostIsNewer(world));
+    }
+
+    /**
+     * Returns the host with the newest Raft state, or empty if no host's state is strictly newer than the local one.
+     */
+    static Optional<KnownPeers.Peer> findHostWithNewerState(World world) {
+        // An agent that has not reported for the hold time counts as lost.
+        return world.peers().all().stream()
+                .filter(host -> host.reportedAt().isWithin(SwarmSnapshot.MAX_AGE, world.now())
+                        || host.reportedAt().isWithin(world.settings().heal().hold(), world.now()))
+                .filter(host -> isNewer(host.report(), world.stateVersion()) && world.isSameCluster(host.report()))
+                .max(Comparator.comparing(KnownPeers.Peer::report, HealerSelection.BY_RAFT_STATE));
+    }
+
+    /**
+     * Returns whether the agent's state takes precedence. A later epoch always does, because the result of a force
+     * must not be forked. A greater index does only if that host can heal; otherwise a dead leader could never be
+     * replaced.
+     */
+    private static boolean isNewer(AgentReport report, StateVersion own) {
+        boolean canHeal = report.runsWithoutLeader() && report.blocker() == null;
+        return report.stateVersion().epoch() > own.epoch()
+                || (canHeal && report.stateVersion().compareTo(own) > 0);
+    }
+
+    private static Plan deferTo(KnownPeers.Peer newer, World world) {
+        AgentReport report = newer.report();
+        if (!newer.reportedAt().isWithin(SwarmSnapshot.MAX_AGE, world.now())) {
+            return refuse(
+                    report,
+                    "it was last heard " + world.now().since(newer.reportedAt()).toSeconds() + " s ago");
+        }
+        return switch (report.state()) {
+            case NO_LEADER -> HealerSelection.planFromReply(report, Reason.BETTER_CANDIDATE, world);
+            case DOCKER_DOWN, BROKEN -> refuseUntilRepaired(report);
+            case null, default -> refuse(report, "its engine is " + report.state());
+        };
+    }
+
+    /** Refuses if a manager kept working without this node but cannot heal. A force here would lose its changes. */
+    private static Optional<Plan> refuseIfBlockedHostIsNewer(World world) {
+        StateVersion own = world.stateVersion();
+        return world.clusterReports(SwarmSnapshot.MAX_AGE).stream()
+                .filter(report -> SwarmState.isOutOfOrder(report.state()) || report.runsWithoutLeader())
+                .filter(report -> report.stateVersion().epoch() >= own.epoch()
+                        && report.stateVersion().index() > own.index()
+                        && !onlySeemsNewer(report, world))
+                .findFirst()
+                .map(RaftStateIsNewest::refuseUntilRepaired);
+    }
+
+    /**
+     * Returns whether the other agent's greater index may be an artifact of polling: that agent polled later than
+     * this one, or this agent has restarted and missed changes that Docker has on disk.
+     */
+    private static boolean onlySeemsNewer(AgentReport other, World world) {
+        Timestamp otherStoppedAt =
+                world.now().minus(Duration.ofMillis(Math.clamp(other.stateMillis(), 0, Integer.MAX_VALUE)));
+        boolean lostLeaderTogether = world.transientState().leaderWait().hadLeader()
+                && world.docker().leaderSeenAt().isWithin(LeaderWait.MAX_DETECTION_SKEW, otherStoppedAt);
+        // A former leader's log proves nothing, because it may end with entries that were never replicated.
+        boolean wasLeader = world.docker().lastLeaderId().equals(world.nodeId());
+        // The comparison is strict, because Docker's version of a change is the index of the entry before the change.
+        boolean localLogHasChange =
+                LocalFacts.of(world).lastIndex() > other.stateVersion().index();
+        return lostLeaderTogether || (!wasLeader && localLogHasChange);
+    }
+
+    /** Waits up to {@code swarm.heal.patience} for a host that seems to have healed the Swarm and was then lost. */
+    private static Optional<Plan> waitIfLostHostIsNewer(World world) {
+        LeaderWait waiting = world.transientState().leaderWait();
+        Timestamp until = waiting.since().plus(world.settings().heal().patience());
+        return Optional.ofNullable(waiting.newerState())
+                .filter(_ -> world.now().isBefore(until))
+                .map(sign -> new Plan.Wait(Reason.NEWER_COPY_AWAY, sign.describe(), until));
+    }
+
+    private static Plan refuseUntilRepaired(AgentReport newer) {
+        Reason blocker = newer.runsWithoutLeader() ? newer.blocker() : null;
+        String advice = blocker == null ? "start or repair Docker there" : blocker.text();
+        return refuse(newer, advice + "; holdfast heal now gives its changes up");
+    }
+
+    private static Plan refuse(AgentReport newer, String detail) {
+        return new Plan.Refuse(Reason.BETTER_CANDIDATE, newer.agent() + ": " + detail);
+    }
+}

@@ -1,0 +1,76 @@
+package dev.holdfast.swarm.core.gate;
+
+import dev.holdfast.swarm.core.cluster.Endpoint;
+import dev.holdfast.swarm.core.cluster.Manager;
+import dev.holdfast.swarm.core.cluster.Quorum;
+import dev.holdfast.swarm.core.cluster.SwarmSnapshot;
+import dev.holdfast.swarm.core.peer.PeerReply;
+import dev.holdfast.swarm.core.plan.Plan;
+import dev.holdfast.swarm.core.reason.Reason;
+import dev.holdfast.swarm.core.rules.RemoveOldNodeRule;
+import dev.holdfast.swarm.core.rules.Rules;
+import dev.holdfast.swarm.core.world.Readmission;
+import dev.holdfast.swarm.core.world.World;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Objects;
+
+/**
+ * The decision whether a manager that has dropped out of the Swarm may leave and join again now. The agent of a
+ * healthy manager makes it when the agent of the dropped-out manager requests readmission.
+ */
+public sealed interface RejoinAdmission {
+    /**
+     * The host may join.
+     *
+     * @param asManager false if an operator demoted its node in the meantime
+     * @param managers the addresses to join through, the leader first
+     */
+    record Granted(boolean asManager, List<Endpoint> managers) implements RejoinAdmission {}
+
+    /** The host may not join. With {@link Reason#CHANGE_UNDER_WAY}, it should retry shortly. */
+    record Refused(Reason reason, String detail) implements RejoinAdmission {}
+
+    /** Returns whether a recent poll showed a leader, so that this agent's view of the cluster is authoritative. */
+    static boolean hasFreshLeaderView(World world) {
+        return world.docker().isFresh(world.now())
+                && world.docker()
+                        .snapshotWithLeader()
+                        .map(SwarmSnapshot::cluster)
+                        .isPresent();
+    }
+
+    /** Decides on the request of the host whose former node has the given id. */
+    static RejoinAdmission decide(World world, String nodeId) {
+        if (!hasFreshLeaderView(world)) {
+            return new Refused(Reason.NO_LEADER, "");
+        }
+        if (!Readmission.mayRejoin(world, nodeId)) {
+            return new Refused(Reason.NOT_READMITTED, "that node has not dropped out");
+        }
+        Plan blocker = RemoveOldNodeRule.findLeaveBlocker(world, nodeId);
+        if (blocker != null) {
+            return new Refused(
+                    blocker instanceof Plan.Refuse ? blocker.reason() : Reason.CHANGE_UNDER_WAY,
+                    blocker instanceof Plan.Act ? blocker.explanation() : blocker.detail());
+        }
+        if (Readmission.mustDemoteFirst(world, nodeId)) {
+            Plan demotionPlan = Gate.ALL.decide(Rules.OLD_ENTRIES, world);
+            boolean demoted = Readmission.nodeStatus(world, nodeId).kind() == PeerReply.NodeStatus.Kind.LIMBO;
+            return demoted || demotionPlan instanceof Plan.Act || demotionPlan instanceof Plan.Wait
+                    ? new Refused(Reason.CHANGE_UNDER_WAY, "the former entry leaves raft first")
+                    : new Refused(
+                            Reason.WOULD_LOSE_QUORUM,
+                            Quorum.ofReachable(world.managers()).describe() + "; docker node demote " + nodeId
+                                    + " first");
+        }
+        return new Granted(
+                !Readmission.nodeStatus(world, nodeId).demoted(),
+                world.managers().stream()
+                        .filter(Manager::isReachable)
+                        .sorted(Comparator.comparing(manager -> !manager.leader()))
+                        .map(Manager::endpoint)
+                        .filter(Objects::nonNull)
+                        .toList());
+    }
+}

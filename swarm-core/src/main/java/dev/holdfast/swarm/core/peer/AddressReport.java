@@ -1,0 +1,149 @@
+package dev.holdfast.swarm.core.peer;
+
+import dev.holdfast.swarm.core.cluster.Claimant;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Optional;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The part of an {@link AgentReport} that describes how well a host can serve each virtual address. Agents
+ * compare these reports to move an address to a host where the service behind it works. Lists are truncated to
+ * fit into one message.
+ *
+ * @param routers the virtual addresses that the host knows
+ * @param claims the addresses that the host's containers claim by label
+ * @param ports the ingress TCP ports, which should be open on every node; known only while the host sees a Swarm
+ *     leader
+ * @param portProbes the results of this host's probes of other hosts' ports
+ */
+public record AddressReport(
+        List<Router> routers, List<Claim> claims, @Nullable List<Integer> ports, List<PortProbeResult> portProbes) {
+    /** The report of an agent that does not monitor Docker. */
+    public static final AddressReport EMPTY = new AddressReport(List.of(), List.of(), null, List.of());
+    /** The maximum number of routers, and of claims. */
+    public static final int MAX_ADDRESSES = 64;
+    /** The maximum number of ports that are considered for one address. */
+    public static final int MAX_PORTS = 16;
+
+    /** The maximum number of host addresses that one host probes. */
+    public static final int MAX_PORT_PROBES = 8;
+
+    public AddressReport {
+        routers = routers.stream().limit(MAX_ADDRESSES).toList();
+        claims = claims.stream().limit(MAX_ADDRESSES).toList();
+        ports = ports == null ? null : limitPorts(ports.stream());
+    }
+
+    /** Returns the lowest {@value #MAX_PORTS} distinct valid ports, in ascending order. */
+    public static List<Integer> limitPorts(Stream<Integer> ports) {
+        return ports.filter(port -> port > 0 && port <= 65_535)
+                .distinct()
+                .sorted()
+                .limit(MAX_PORTS)
+                .toList();
+    }
+
+    /** Returns the host's role in the VRRP election for the address. */
+    public ElectionRole roleFor(String address) {
+        return routers.stream()
+                .filter(router -> router.address().equals(address))
+                .map(Router::role)
+                .findFirst()
+                .orElse(ElectionRole.OUT);
+    }
+
+    /** Returns the state of the host's best container for the address. */
+    public Claimant.State claimStateFor(String address) {
+        return bestState(claims.stream().filter(claim -> claim.address().equals(address)));
+    }
+
+    /** Returns the best state among the claims of the service that owns the address. */
+    public static Claimant.State bestState(Stream<Claim> claims) {
+        return claims.filter(Claim::owns)
+                .map(Claim::state)
+                .min(Comparator.naturalOrder())
+                .orElse(Claimant.State.DOWN);
+    }
+
+    /** Returns the host's own address in the network of a virtual address, where other hosts probe its ports. */
+    public Optional<String> hostAddress(String address) {
+        return routers.stream()
+                .filter(router -> router.address().equals(address))
+                .findFirst()
+                .map(Router::hostAddress);
+    }
+
+    /**
+     * The virtual router for one address on one host.
+     *
+     * @param hostAddress the host's own address in the same network, if it has one
+     */
+    public record Router(
+            String address,
+            Kind kind,
+            ElectionRole role,
+            @Nullable String hostAddress) {}
+
+    /** The origin of a virtual address. */
+    public enum Kind {
+        /** The address belongs to a configured VRRP instance with {@code track.swarm}. Some host always holds it. */
+        CONFIGURED,
+        /** The address belongs to a configured VRRP instance, and containers may also claim it. */
+        SHARED,
+        /** The address exists only for containers to claim. */
+        SERVICE,
+        /** Containers may claim the address, but this host cannot create a VRRP instance for it. */
+        UNUSABLE
+    }
+
+    /** A host's role in the VRRP election for an address. */
+    public enum ElectionRole {
+        /** The host is MASTER. */
+        HOLDER,
+        /** The host is BACKUP and ready to take over. */
+        STANDBY,
+        /** The host takes the address only if no other host does. */
+        LAST_RESORT,
+        /** The host does not take part in the election. */
+        OUT;
+
+        /** Returns whether other hosts can rely on this host to take the address. */
+        public boolean isCandidate() {
+            return this == HOLDER || this == STANDBY;
+        }
+    }
+
+    /**
+     * A container's claim to an allowed address. See {@link Claimant}.
+     *
+     * @param inSwarm whether the container is a Swarm task
+     * @param owns whether the host considers the container's service the owner of the address
+     * @param created the container's creation time, in seconds since the Unix epoch
+     * @param ports the container's TCP ports that other hosts can probe
+     */
+    public record Claim(
+            String address,
+            String service,
+            boolean inSwarm,
+            boolean owns,
+            Claimant.State state,
+            long created,
+            List<Integer> ports) {
+        public Claim {
+            ports = limitPorts(ports.stream());
+        }
+
+        /**
+         * Returns a key that groups claims by competing service. All standalone containers share one key, because
+         * replicas on different hosts may have any names.
+         */
+        public String competitorKey() {
+            return inSwarm ? service : "";
+        }
+    }
+
+    /** The ports that did and did not accept a connection at one address of another host. */
+    public record PortProbeResult(String hostAddress, List<Integer> openPorts, List<Integer> closedPorts) {}
+}

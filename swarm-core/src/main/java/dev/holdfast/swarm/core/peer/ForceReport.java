@@ -1,0 +1,38 @@
+package dev.holdfast.swarm.core.peer;
+
+import dev.holdfast.swarm.core.cluster.DroppedChange;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The part of an {@link AgentReport} that describes past forces ({@code docker swarm init --force-new-cluster}).
+ *
+ * @param secondsSinceForce the time since this agent's last force, if it has made one
+ * @param superseded present if a force on another host has superseded this manager's Raft state, until that is
+ *     resolved
+ */
+public record ForceReport(
+        @Nullable Integer secondsSinceForce, @Nullable Superseded superseded) {
+    public static final ForceReport EMPTY = new ForceReport(null, null);
+
+    /**
+     * A force by a manager that was cut off from the quorum. Its stale Raft state replaced the quorum's state, which
+     * dropped the changes that the quorum had made in the meantime.
+     *
+     * @param forcedBy the host of the manager that forced
+     * @param quorumHadLeader whether the quorum still had a leader at the time
+     * @param droppedCount the total number of dropped changes; empty until the specs have been compared
+     * @param dropped the dropped changes, truncated to fit into a message
+     */
+    public record Superseded(
+            String forcedBy,
+            boolean quorumHadLeader,
+            @Nullable Integer droppedCount,
+            List<DroppedChange> dropped) {
+        private static final int MAX_LISTED_CHANGES = 20;
+
+        public Superseded {
+            dropped = dropped.stream().limit(MAX_LISTED_CHANGES).toList();
+        }
+    }
+}

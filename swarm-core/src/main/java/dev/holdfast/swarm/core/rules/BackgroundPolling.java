@@ -1,0 +1,129 @@
+package dev.holdfast.swarm.core.rules;
+
+import dev.holdfast.swarm.core.cluster.SwarmState;
+import dev.holdfast.swarm.core.force.ForceEvidence;
+import dev.holdfast.swarm.core.services.ServiceCheckSchedule;
+import dev.holdfast.swarm.core.time.Timed;
+import dev.holdfast.swarm.core.time.Timestamp;
+import dev.holdfast.swarm.core.world.DockerState;
+import dev.holdfast.swarm.core.world.KnownPeers;
+import dev.holdfast.swarm.core.world.PollRequest;
+import dev.holdfast.swarm.core.world.Query;
+import dev.holdfast.swarm.core.world.StorageStatus;
+import dev.holdfast.swarm.core.world.World;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.stream.Stream;
+
+/**
+ * Lists the queries that the agent polls regardless of any {@link Rule}, to keep its persistent state, its
+ * report to the other agents and its status current. The intervals are long in a healthy cluster and shrink at
+ * signs of trouble.
+ */
+public final class BackgroundPolling {
+
+    private static final Duration URGENT_INTERVAL = Duration.ofSeconds(1);
+    private static final Duration FAST_INTERVAL = Duration.ofSeconds(2);
+    private static final Duration NORMAL_INTERVAL = Duration.ofSeconds(6);
+
+    /**
+     * Interval for the services and the disk. A task that moves between two other hosts causes no Docker event here.
+     */
+    private static final Duration SLOW_INTERVAL = Duration.ofSeconds(15);
+
+    /** Interval for data that rarely changes, or whose changes Docker announces with events. */
+    private static final Duration IDLE_INTERVAL = Duration.ofMinutes(1);
+
+    /** How long polling stays fast after a sign of trouble. Docker detects the loss of a host within this time. */
+    private static final Duration TROUBLE_WINDOW = Duration.ofMinutes(1);
+
+    private BackgroundPolling() {}
+
+    /** Returns the queries to poll now, each with its interval. */
+    public static List<PollRequest> pollRequests(World world) {
+        boolean canWrite = world.result(new Query.CheckStorage()).equals(Optional.of(StorageStatus.HEALTHY));
+        List<PollRequest> requests = new ArrayList<>();
+        requests.add(new PollRequest(new Query.PollDocker(), swarmStateInterval(world)));
+        requests.add(new PollRequest(new Query.CheckStorage(), canWrite ? SLOW_INTERVAL : NORMAL_INTERVAL));
+        if (!world.nodeId().isEmpty()) {
+            requests.add(new PollRequest(new Query.ListTaskContainers(), containersInterval(world)));
+        }
+        if (world.hasLeader()) {
+            requests.add(
+                    new PollRequest(new Query.ListServices(), mayMoveTasks(world) ? FAST_INTERVAL : SLOW_INTERVAL));
+        }
+        if (world.hasLeader() || (canWrite && isCertainlyNotManager(world))) {
+            // A manager saves the join tokens for a later rejoin, and any other node deletes them.
+            Query<Boolean> tokensSynced = new Query.SyncJoinTokens(world.hasLeader());
+            requests.add(new PollRequest(
+                    tokensSynced, world.result(tokensSynced).orElse(false) ? IDLE_INTERVAL : NORMAL_INTERVAL));
+        }
+        requests.addAll(ServiceCheckSchedule.pollRequests(world));
+        requests.addAll(ForceEvidence.backgroundPollRequests(world));
+        requests.addAll(world.persistentState().lostManagers().pollRequests(world));
+        requests.addAll(world.transientState().partition().pollRequests(world));
+        return requests;
+    }
+
+    /**
+     * Returns whether this node is certainly not a manager. Docker also reports a manager that has dropped out or is
+     * rejoining as a worker or inactive, so the saved role and the journal must agree.
+     */
+    private static boolean isCertainlyNotManager(World world) {
+        boolean worker = world.docker().is(SwarmState.WORKER)
+                && !world.persistentState().nodeRoles().ownNode().manager();
+        return (worker || world.docker().is(SwarmState.INACTIVE))
+                && world.history().running().isEmpty()
+                && RejoinProcedure.findInProgress(world).isEmpty();
+    }
+
+    /** Polls fast after a container event, because Docker still lists a container for some seconds after its exit. */
+    private static Duration containersInterval(World world) {
+        if (world.queryResults()
+                .hasEventSince(new Query.ListTaskContainers(), world.now().minus(NORMAL_INTERVAL))) {
+            return FAST_INTERVAL;
+        }
+        return world.successfulResult(new Query.ListTaskContainers()).isPresent() ? IDLE_INTERVAL : NORMAL_INTERVAL;
+    }
+
+    private static boolean mayMoveTasks(World world) {
+        return Stream.of(Query.EventType.NODE, Query.EventType.SERVICE)
+                .map(world.queryResults().lastEvents()::get)
+                .anyMatch(changed -> changed != null && changed.isWithin(SLOW_INTERVAL, world.now()));
+    }
+
+    /**
+     * Returns the interval for Docker's Swarm state. Docker emits no event when the leader is lost, so the other
+     * agents' reports, or their absence, serve as the early warning.
+     */
+    private static Duration swarmStateInterval(World world) {
+        return switch (world.docker().state()) {
+            case null -> URGENT_INTERVAL;
+            case NO_LEADER -> world.responsibilities().isMaster() ? URGENT_INTERVAL : FAST_INTERVAL;
+            case ELECTING, STARTING -> FAST_INTERVAL;
+            default -> hasRecentTrouble(world) ? FAST_INTERVAL : NORMAL_INTERVAL;
+        };
+    }
+
+    private static boolean hasRecentTrouble(World world) {
+        Timestamp now = world.now();
+        Timed<DockerState.PollResult> poll = world.docker().lastPoll();
+        Timestamp masterSince = world.responsibilities().masterSince();
+        boolean dockerStateChanged = poll != null && poll.unchangedSince().isWithin(TROUBLE_WINDOW, now);
+        boolean becameMaster = masterSince != null && masterSince.isWithin(TROUBLE_WINDOW, now);
+        boolean acted = world.history().hasChangedSince(now.minus(TROUBLE_WINDOW));
+        return dockerStateChanged
+                || becameMaster
+                || acted
+                || world.peers().all().stream()
+                        .anyMatch(host -> host.reportedAt().isWithin(TROUBLE_WINDOW, now) && isInTrouble(host, now));
+    }
+
+    private static boolean isInTrouble(KnownPeers.Peer host, Timestamp now) {
+        return !host.reportedAt().isWithin(KnownPeers.PRESENCE_TIMEOUT, now)
+                || host.report().runsWithoutLeader()
+                || (host.dockerDownSince() != null && host.dockerDownSince().isWithin(TROUBLE_WINDOW, now));
+    }
+}

@@ -1,0 +1,252 @@
+package dev.holdfast.swarm.core.rules;
+
+import dev.holdfast.swarm.core.cluster.Manager;
+import dev.holdfast.swarm.core.cluster.OwnNode;
+import dev.holdfast.swarm.core.cluster.SwarmSnapshot;
+import dev.holdfast.swarm.core.cluster.SwarmState;
+import dev.holdfast.swarm.core.config.HealConfig;
+import dev.holdfast.swarm.core.peer.AgentReport;
+import dev.holdfast.swarm.core.peer.PeerReply;
+import dev.holdfast.swarm.core.peer.PeerReply.NodeStatus;
+import dev.holdfast.swarm.core.peer.PeerRequest;
+import dev.holdfast.swarm.core.plan.Plan;
+import dev.holdfast.swarm.core.reason.Reason;
+import dev.holdfast.swarm.core.world.DockerState;
+import dev.holdfast.swarm.core.world.KnownPeers;
+import dev.holdfast.swarm.core.world.Query;
+import dev.holdfast.swarm.core.world.World;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+
+/**
+ * Determines for {@link RejoinRule} whether this manager has dropped out of its Swarm and must leave and join again.
+ * The local Docker daemon cannot know that, so the detector asks the agents that have a leader how their leader
+ * lists this node.
+ *
+ * <p>A demoted node stays a worker, because a role changes only on purpose. A node that is no longer listed was
+ * removed on purpose too, unless there was a force ({@code docker swarm init --force-new-cluster}) since: the
+ * forced Raft state may never have contained the node.
+ *
+ * <p>Each force increments the cluster's <em>epoch</em>. A <em>fork</em> is a Raft state that lives on beside
+ * the forced one, with a lower epoch. A fork with several managers is a working quorum and is kept. Two
+ * independent forces produce two forks with the same epoch, of which one rejoins the other.
+ *
+ * @param snapshot the latest state of the local Docker daemon
+ * @param ownNode this node as a leader last listed it
+ * @param leaderReports the reports of the agents that have a leader of this cluster
+ * @param agentsToAsk the agents that represent a leader other than this node's, highest epoch first
+ */
+record DropoutDetector(
+        World world,
+        SwarmSnapshot snapshot,
+        OwnNode ownNode,
+        LeaderReports leaderReports,
+        List<AgentReport> agentsToAsk) {
+
+    /** The result of the detection. */
+    sealed interface Verdict {}
+
+    /** The node must not leave now; the plan gives the reason. */
+    record Stay(Plan plan) implements Verdict {}
+
+    /** The node has dropped out, according to the named agent. */
+    record MustRejoin(Reason cause, String agent) implements Verdict {
+        boolean isFork() {
+            return cause == Reason.STALE_FORK || cause == Reason.SECOND_FORK;
+        }
+    }
+
+    static DropoutDetector of(World world, SwarmSnapshot seen) {
+        OwnNode own = world.persistentState().nodeRoles().ownNode();
+        boolean mayHaveDroppedOut = switch (seen.state()) {
+            case WORKER, BROKEN -> own.manager();
+            case HAS_LEADER, NO_LEADER, ELECTING -> true;
+            case DOCKER_DOWN, STARTING, LOCKED, INACTIVE -> false;
+        };
+        LeaderReports leaders = mayHaveDroppedOut && isOtherLeaderReported(world)
+                ? LeaderReports.of(world, own)
+                : new LeaderReports(List.of());
+        if (leaders.reports().isEmpty()) {
+            return new DropoutDetector(world, seen, own, leaders, List.of());
+        }
+        Optional<String> ownLeaderId = world.docker()
+                .snapshotWithLeader()
+                .flatMap(SwarmSnapshot::leader)
+                .map(Manager::id);
+        return new DropoutDetector(world, seen, own, leaders, leaders.representatives(ownLeaderId));
+    }
+
+    private static boolean isOtherLeaderReported(World world) {
+        return world.peers().all().stream()
+                .map(KnownPeers.Peer::report)
+                .anyMatch(report -> report.seesLeader() && !hasSameLeader(report, world.docker()));
+    }
+
+    private static boolean hasSameLeader(AgentReport report, DockerState docker) {
+        return docker.is(SwarmState.HAS_LEADER)
+                && !docker.lastLeaderId().isEmpty()
+                && report.leaderId().equals(docker.lastLeaderId());
+    }
+
+    Query.AskPeer nodeStatusQuery(AgentReport peer) {
+        return new Query.AskPeer(peer.agent(), new PeerRequest.Standing(ownNode.id()));
+    }
+
+    Verdict verdict() {
+        if (agentsToAsk.isEmpty() && world.hasLeader()) {
+            return new Stay(Plan.nothingToDo());
+        }
+        if (agentsToAsk.stream()
+                .anyMatch(peer -> world.result(nodeStatusQuery(peer)).isEmpty())) {
+            return new Stay(new Plan.Wait(Reason.STALE_EVIDENCE, "", world.now()));
+        }
+        // An agent whose leader lists this node as a regular member overrides all other agents.
+        List<AgentReport> decidingAgents = agentsToAsk.stream()
+                .filter(peer ->
+                        reportedStatus(peer).filter(NodeStatus::isWorkingMember).isPresent())
+                .findFirst()
+                .map(List::of)
+                .orElse(agentsToAsk);
+        return switch (snapshot.state()) {
+            case DOCKER_DOWN, STARTING, LOCKED -> notReady();
+            case INACTIVE ->
+                ownNode.id().isEmpty()
+                        ? nothingToDo(Reason.NEVER_A_MANAGER, "")
+                        : nothingToDo(Reason.ON_PURPOSE, "in no swarm");
+            case WORKER, BROKEN -> verdictWithoutRaftState(decidingAgents);
+            case ELECTING, NO_LEADER, HAS_LEADER -> verdictWithRaftState(decidingAgents);
+        };
+    }
+
+    /** Decides for a node whose manager no longer runs. The node rejoins only if every reply gives a reason to. */
+    private Verdict verdictWithoutRaftState(List<AgentReport> agents) {
+        List<Verdict> verdicts = new ArrayList<>();
+        for (AgentReport agent : agents) {
+            Verdict verdict = reportedStatus(agent)
+                    .map(status -> interpretStatus(agent, status))
+                    .orElseGet(this::verdictWithoutReply);
+            if (verdict instanceof Stay) {
+                return verdict;
+            }
+            verdicts.add(verdict);
+        }
+        return verdicts.isEmpty() ? verdictWithoutReply() : verdicts.getFirst();
+    }
+
+    /** Decides for a running manager. Only the reply of the first agent, which has the highest epoch, counts. */
+    private Verdict verdictWithRaftState(List<AgentReport> agents) {
+        return agents.stream()
+                .findFirst()
+                .flatMap(agent -> reportedStatus(agent).map(status -> compareRaftStates(agent, status)))
+                .orElseGet(() -> world.hasLeader() ? new Stay(Plan.nothingToDo()) : notReady());
+    }
+
+    /** Returns how the agent's leader lists this node, or empty without a valid reply for this cluster. */
+    private Optional<NodeStatus> reportedStatus(AgentReport agent) {
+        PeerReply reply = world.result(nodeStatusQuery(agent)).orElse(null);
+        if (reply instanceof PeerReply.Standing(String clusterId, NodeStatus status)
+                && clusterId.equals(ownNode.clusterId())) {
+            return Optional.of(status);
+        }
+        return Optional.empty();
+    }
+
+    private Verdict verdictWithoutReply() {
+        if (snapshot.state() == SwarmState.BROKEN && snapshot.nodeId().isEmpty()) {
+            return refuse(Reason.ZOMBIE, snapshot.detail());
+        }
+        if (!ownNode.manager()) {
+            return nothingToDo(Reason.NEVER_A_MANAGER, "");
+        }
+        boolean hasPeerChannel = world.peers().memberCount() != 0;
+        return refuse(hasPeerChannel ? Reason.NO_SURVIVOR : Reason.PEER_CHANNEL_MISSING, snapshot.detail());
+    }
+
+    private Verdict interpretStatus(AgentReport peer, NodeStatus status) {
+        boolean broken = snapshot.state() == SwarmState.BROKEN;
+        return switch (status.kind()) {
+            case REACHABLE -> nothingToDo(Reason.LEADER_REACHES_IT, describeSource(peer));
+            case WORKER -> nothingToDo(Reason.ON_PURPOSE, describeSource(peer));
+            case LIMBO -> new MustRejoin(broken ? Reason.ERROR : Reason.LIMBO, peer.agent());
+            case ABSENT -> {
+                boolean forcedSince = peer.stateVersion().epoch() > ownNode.epoch();
+                if (forcedSince && !status.demoted()) {
+                    yield new MustRejoin(Reason.EVICTED, peer.agent());
+                }
+                yield nothingToDo(Reason.ON_PURPOSE, "no longer listed, " + describeSource(peer));
+            }
+            case UNREACHABLE -> {
+                // A broken node cannot start Raft again. Any other node may be about to.
+                if (broken) {
+                    yield new MustRejoin(Reason.ERROR, peer.agent());
+                }
+                yield new Stay(new Plan.Wait(Reason.GRACE, "raft still counts this node", world.now()));
+            }
+        };
+    }
+
+    private Verdict compareRaftStates(AgentReport peer, NodeStatus status) {
+        if (status.kind() == NodeStatus.Kind.REACHABLE) {
+            return new Stay(Plan.nothingToDo());
+        }
+        long ownEpoch = world.stateVersion().epoch();
+        long peerEpoch = peer.stateVersion().epoch();
+        if (peerEpoch > ownEpoch) {
+            // Unreachable managers count too: they may return soon.
+            boolean isWorkingQuorum = world.hasLeader() && snapshot.managers().size() > 1;
+            if (isWorkingQuorum && world.settings().heal().rejoin() != HealConfig.RejoinMode.FORCE) {
+                return refuse(
+                        Reason.FORK_IS_A_QUORUM,
+                        snapshot.managers().size() + " managers; a newer copy is there, " + describeSource(peer));
+            }
+            return new MustRejoin(Reason.STALE_FORK, peer.agent());
+        }
+        if (!world.hasLeader()) {
+            // With equal epochs there was no force, so the leader has every change that this node has.
+            boolean cutOffByNewAddress = peerEpoch == ownEpoch
+                    && snapshot.state() == SwarmState.NO_LEADER
+                    && !status.isWorkingMember()
+                    && RejoinRule.findNewAddress(world, ownNode).isPresent();
+            return cutOffByNewAddress ? new MustRejoin(Reason.ADDRESS_CHANGED, peer.agent()) : notReady();
+        }
+        if (peerEpoch < ownEpoch) {
+            return nothingToDo(Reason.AS_IT_SHOULD_BE, peer.agent() + " has an older copy");
+        }
+        if (ownEpoch > 0 && losesTieBreak(peer, status)) {
+            return new MustRejoin(Reason.SECOND_FORK, peer.agent());
+        }
+        return refuse(Reason.FORKS_OF_EQUAL_AGE, "the other one is that of " + peer.agent());
+    }
+
+    /**
+     * Breaks the tie between two forks with the same epoch, so that they never both leave. A single manager loses
+     * against several managers, or against a single manager with a smaller node id.
+     */
+    private boolean losesTieBreak(AgentReport other, NodeStatus status) {
+        // If the other Raft group still contains this node, only this node forced, and Docker will discard the other
+        // state by itself.
+        boolean removedByOtherForce = status.kind() == NodeStatus.Kind.LIMBO
+                || (status.kind() == NodeStatus.Kind.ABSENT && !status.demoted());
+        return world.docker().isSoleManager()
+                && removedByOtherForce
+                && (leaderReports.hasSeveralManagers(other) || other.leaderId().compareTo(snapshot.nodeId()) < 0);
+    }
+
+    private Verdict notReady() {
+        return nothingToDo(Reason.ENGINE_NOT_READY, snapshot.state().name());
+    }
+
+    private static Verdict nothingToDo(Reason reason, String detail) {
+        return new Stay(new Plan.Nothing(reason, detail));
+    }
+
+    private static Verdict refuse(Reason reason, String detail) {
+        return new Stay(new Plan.Refuse(reason, detail));
+    }
+
+    /** Names the agent that a statement comes from, because this host cannot verify the statement. */
+    private static String describeSource(AgentReport peer) {
+        return "as " + peer.agent() + " says";
+    }
+}

@@ -1,0 +1,45 @@
+package dev.holdfast.swarm.core.rules;
+
+import dev.holdfast.swarm.core.force.ForceCondition;
+import dev.holdfast.swarm.core.force.ForceConditions;
+import dev.holdfast.swarm.core.force.ForceEvidence;
+import dev.holdfast.swarm.core.force.HealerSelection;
+import dev.holdfast.swarm.core.peer.AgentReport;
+import dev.holdfast.swarm.core.plan.Plan;
+import dev.holdfast.swarm.core.reason.Reason;
+import dev.holdfast.swarm.core.world.OperatorRequest;
+import dev.holdfast.swarm.core.world.PollRequest;
+import dev.holdfast.swarm.core.world.World;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+
+/**
+ * Heals a lost quorum with {@code docker swarm init --force-new-cluster}, which makes this node the only
+ * manager. If another host should heal instead (see {@link HealerSelection}), the rule sends that host a request. An
+ * operator's {@code holdfast heal now} is never delegated.
+ *
+ * @param conditions the preconditions of the command; {@link ForceConditions#ALL} except in tests
+ */
+public record ForceNewClusterRule(List<ForceCondition> conditions) implements Rule {
+    @Override
+    public Plan decide(World world) {
+        if (world.transientState().operatorRequest() == OperatorRequest.HEAL) {
+            return ForceConditions.decideOnOperatorRequest(conditions, world);
+        }
+        return HealerSelection.findSubstitute(world)
+                .map(substitute -> HealerSelection.planFromReply(substitute, Reason.OTHER_HOST_HEALS, world))
+                .orElseGet(() -> ForceConditions.decide(conditions, world));
+    }
+
+    @Override
+    public List<PollRequest> pollRequests(World world) {
+        Optional<AgentReport> delegate = world.transientState().operatorRequest() == OperatorRequest.HEAL
+                ? Optional.empty()
+                : HealerSelection.findDelegate(world);
+        List<PollRequest> requests = new ArrayList<>(ForceEvidence.healerPollRequests(world));
+        delegate.ifPresent(other ->
+                requests.add(new PollRequest(HealerSelection.healRequestTo(other), ForceEvidence.PROBE_INTERVAL)));
+        return requests;
+    }
+}

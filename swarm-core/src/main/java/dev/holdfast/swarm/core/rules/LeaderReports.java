@@ -1,0 +1,61 @@
+package dev.holdfast.swarm.core.rules;
+
+import dev.holdfast.swarm.core.cluster.OwnNode;
+import dev.holdfast.swarm.core.cluster.SwarmSnapshot;
+import dev.holdfast.swarm.core.peer.AgentReport;
+import dev.holdfast.swarm.core.world.World;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Optional;
+
+/**
+ * The current reports of the other agents that have a leader of this node's cluster. A manager that has dropped
+ * out uses them to choose the agents to ask. After {@code docker swarm init --force-new-cluster}, one cluster
+ * can have several leaders, each with its own Raft state.
+ *
+ * @param reports the reports, ordered by descending epoch (the number of such forces); within an epoch, agents that
+ *     run on a leader come first
+ */
+record LeaderReports(List<AgentReport> reports) {
+    static LeaderReports of(World world, OwnNode own) {
+        Comparator<AgentReport> highestEpochFirst =
+                Comparator.comparingLong(report -> -report.stateVersion().epoch());
+        return new LeaderReports(world.peerReports(SwarmSnapshot.MAX_AGE).stream()
+                .filter(report -> report.seesLeader() && world.peers().isMember(report.agent()))
+                .filter(report -> own.cluster() != null && report.clusterId().equals(own.clusterId()))
+                .sorted(highestEpochFirst.thenComparing(report -> !runsOnLeader(report)))
+                .toList());
+    }
+
+    /**
+     * Returns one agent for each leader other than this node's, preferably the agent on the leader's host. If
+     * several agents claim to run there, all are returned, because the false claim cannot be identified.
+     */
+    List<AgentReport> representatives(Optional<String> ownLeaderId) {
+        return reports.stream()
+                .filter(report -> !ownLeaderId.equals(Optional.of(report.leaderId())))
+                .filter(report -> runsOnLeader(report) || isFallbackRepresentative(report))
+                .toList();
+    }
+
+    /** Returns whether another agent has the same leader as the given agent. */
+    boolean hasSeveralManagers(AgentReport report) {
+        return withSameLeader(report).size() > 1;
+    }
+
+    /** Returns whether the agent is the first follower of a leader whose own agent does not report. */
+    private boolean isFallbackRepresentative(AgentReport report) {
+        List<AgentReport> group = withSameLeader(report);
+        return group.getFirst().equals(report) && group.stream().noneMatch(LeaderReports::runsOnLeader);
+    }
+
+    private List<AgentReport> withSameLeader(AgentReport report) {
+        return reports.stream()
+                .filter(other -> other.leaderId().equals(report.leaderId()))
+                .toList();
+    }
+
+    private static boolean runsOnLeader(AgentReport report) {
+        return report.nodeId().equals(report.leaderId());
+    }
+}

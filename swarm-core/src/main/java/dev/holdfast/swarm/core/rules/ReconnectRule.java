@@ -1,0 +1,94 @@
+package dev.holdfast.swarm.core.rules;
+
+import dev.holdfast.swarm.core.cluster.Endpoint;
+import dev.holdfast.swarm.core.cluster.Manager;
+import dev.holdfast.swarm.core.cluster.SwarmSnapshot;
+import dev.holdfast.swarm.core.cluster.SwarmState;
+import dev.holdfast.swarm.core.peer.AgentReport;
+import dev.holdfast.swarm.core.plan.Action;
+import dev.holdfast.swarm.core.plan.Operation;
+import dev.holdfast.swarm.core.plan.Plan;
+import dev.holdfast.swarm.core.reason.Reason;
+import dev.holdfast.swarm.core.world.PollRequest;
+import dev.holdfast.swarm.core.world.Query;
+import dev.holdfast.swarm.core.world.World;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import java.util.Set;
+
+/**
+ * Resets Docker's stalled TCP connections to a manager as soon as that manager accepts new connections.
+ *
+ * <p>During a network partition, TCP doubles its retransmission timeout up to two minutes. Raft keeps such a
+ * connection, so a host stays out of the Swarm long after its link is back. After a reset Docker reconnects at
+ * once, and Raft resends what was lost.
+ */
+final class ReconnectRule implements Rule {
+
+    private static final Duration POLL_INTERVAL = Duration.ofSeconds(2);
+
+    /** Poll interval on a worker, or while the leader reaches every manager, unless a connection is stalled. */
+    private static final Duration IDLE_POLL_INTERVAL = Duration.ofSeconds(9);
+
+    /** Minimum time between two resets of the connections to the same manager. */
+    private static final Duration RESET_COOLDOWN = Duration.ofSeconds(30);
+
+    @Override
+    public Plan decide(World world) {
+        List<Plan.Act> actions = new ArrayList<>();
+        for (Manager manager : findStalledManagers(world)) {
+            Operation.Reconnect reconnect = new Operation.Reconnect(Objects.requireNonNull(manager.endpoint()));
+            boolean justReset = world.history().executed(Action.RECONNECT).stream()
+                    .anyMatch(entry -> entry.operation().hasSameTarget(reconnect)
+                            && entry.endedAt().isWithin(RESET_COOLDOWN, world.now()));
+            boolean acceptsConnections =
+                    world.result(new Query.ProbeTcpPort(reconnect.manager())).orElse(false);
+            if (!justReset && acceptsConnections && !areBothCutOffFromLeader(manager, world)) {
+                actions.add(new Plan.Act(reconnect, Reason.CONNECTION_STALLED, manager.hostname()));
+            }
+        }
+        return Rule.firstWithinLimit(actions, world);
+    }
+
+    @Override
+    public List<PollRequest> pollRequests(World world) {
+        if (world.managers().isEmpty()) {
+            return List.of();
+        }
+        List<PollRequest> requests = new ArrayList<>();
+        for (Manager manager : findStalledManagers(world)) {
+            requests.add(
+                    new PollRequest(new Query.ProbeTcpPort(Objects.requireNonNull(manager.endpoint())), POLL_INTERVAL));
+        }
+        boolean idle = requests.isEmpty()
+                && (world.docker().is(SwarmState.WORKER)
+                        || world.managers().stream().allMatch(Manager::isReachable));
+        requests.add(new PollRequest(new Query.FindStalledConnections(), idle ? IDLE_POLL_INTERVAL : POLL_INTERVAL));
+        return List.copyOf(requests);
+    }
+
+    private static List<Manager> findStalledManagers(World world) {
+        Set<Endpoint> stalled = world.result(new Query.FindStalledConnections()).orElse(Set.of());
+        if (stalled.isEmpty()) {
+            return List.of();
+        }
+        return world.managers().stream()
+                .filter(manager -> manager.endpoint() != null && stalled.contains(manager.endpoint()))
+                .toList();
+    }
+
+    /**
+     * Returns whether both this node and the given manager lack a leader while another host has one, as after
+     * {@code docker swarm init --force-new-cluster} on that host. Both should reach the leader first. Between
+     * themselves they only start elections, which delay their return and could give the old Raft state a leader.
+     */
+    private static boolean areBothCutOffFromLeader(Manager manager, World world) {
+        List<AgentReport> reports = world.clusterReports(SwarmSnapshot.MAX_AGE);
+        return !world.hasLeader()
+                && reports.stream().anyMatch(AgentReport::seesLeader)
+                && reports.stream()
+                        .anyMatch(report -> report.nodeId().equals(manager.id()) && report.runsWithoutLeader());
+    }
+}

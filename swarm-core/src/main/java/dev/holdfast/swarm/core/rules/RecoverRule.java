@@ -1,0 +1,92 @@
+package dev.holdfast.swarm.core.rules;
+
+import dev.holdfast.swarm.core.cluster.Excerpt;
+import dev.holdfast.swarm.core.cluster.SwarmNode;
+import dev.holdfast.swarm.core.plan.Operation;
+import dev.holdfast.swarm.core.plan.Plan;
+import dev.holdfast.swarm.core.reason.Reason;
+import dev.holdfast.swarm.core.services.DaemonRestart;
+import dev.holdfast.swarm.core.services.Recovery;
+import dev.holdfast.swarm.core.services.StoppedTasks;
+import dev.holdfast.swarm.core.time.Timestamp;
+import dev.holdfast.swarm.core.world.PollRequest;
+import dev.holdfast.swarm.core.world.Query;
+import dev.holdfast.swarm.core.world.World;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Set;
+
+/**
+ * Performs the first steps of the {@link Recovery} that follows {@code docker swarm init --force-new-cluster}:
+ * drain the nodes, write a Raft snapshot and restart Docker. The later steps have their own rules
+ * ({@link ActivateNodeRule}, {@link StartServiceRule}, {@link UnpinRule}), because other hosts need them too.
+ */
+final class RecoverRule implements Rule {
+    /**
+     * How long drained tasks get to stop before the restart. The restart itself kills a task after 10 s, whatever
+     * its stop grace period is.
+     */
+    private static final Duration TASK_STOP_TIMEOUT = Duration.ofSeconds(30);
+
+    private static final Duration FAST_POLL_INTERVAL = Duration.ofMillis(500);
+    private static final Duration IDLE_POLL_INTERVAL = Duration.ofSeconds(30);
+
+    @Override
+    public Plan decide(World world) {
+        return Recovery.of(world).map(recovery -> planNextStep(recovery, world)).orElseGet(Plan::nothingToDo);
+    }
+
+    private static Plan planNextStep(Recovery recovery, World world) {
+        if (!world.hasLeader() && !recovery.isStuck()) {
+            return Plan.nothingToDo();
+        }
+        if (world.successfulResult(new Query.InspectDaemon()).isEmpty()) {
+            return new Plan.Wait(Reason.STALE_EVIDENCE, "", world.now());
+        }
+        return switch (recovery.phase()) {
+            case DRAIN -> planDrain(recovery.nodesToDrain(), StoppedTasks.localTaskIds(world), Reason.RECOVERING);
+            case SNAPSHOT -> new Plan.Act(new Operation.Snapshot(), Reason.RECOVERING, "");
+            case RESTART -> planRestart(recovery, world);
+            case AWAIT_RESTART -> new Plan.Wait(Reason.RECOVERING, "until Docker has restarted", world.now());
+            case ACTIVATE, DONE -> {
+                if (recovery.needsRestart()) {
+                    // The recovery skips a needed restart only if something blocks it.
+                    yield recovery.findRestartBlocker().orElseThrow();
+                }
+                yield RejoinGossipRule.planRequestedDrain(world);
+            }
+        };
+    }
+
+    static Plan planDrain(List<SwarmNode> nodes, Set<String> stoppedTaskIds, Reason reason) {
+        return new Plan.Act(
+                new Operation.Drain(nodes.stream().map(SwarmNode::id).toList(), stoppedTaskIds),
+                reason,
+                Excerpt.join(", ", nodes.stream().map(SwarmNode::name).toList()));
+    }
+
+    private static Plan planRestart(Recovery recovery, World world) {
+        Timestamp until = recovery.lastProgress().plus(TASK_STOP_TIMEOUT);
+        if (recovery.isDrained() && !world.containers().isEmpty() && world.now().isBefore(until)) {
+            return new Plan.Wait(Reason.OLD_TASKS_RUN, "", until);
+        }
+        return DaemonRestart.plan(world, Reason.RECOVERING);
+    }
+
+    @Override
+    public List<PollRequest> pollRequests(World world) {
+        Recovery recovery = Recovery.of(world).orElse(null);
+        if (recovery == null) {
+            return List.of();
+        }
+        Duration interval = Recovery.isInProgress(world) ? FAST_POLL_INTERVAL : IDLE_POLL_INTERVAL;
+        List<PollRequest> requests = new ArrayList<>(RejoinGossipRule.healerPollRequests(world));
+        requests.add(new PollRequest(new Query.PollDocker(), interval));
+        requests.add(new PollRequest(new Query.InspectDaemon(), interval));
+        if (recovery.phase() == Recovery.Phase.RESTART) {
+            requests.addAll(DaemonRestart.pollRequests(interval));
+        }
+        return List.copyOf(requests);
+    }
+}

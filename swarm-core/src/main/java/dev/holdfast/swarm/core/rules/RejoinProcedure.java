@@ -1,0 +1,176 @@
+package dev.holdfast.swarm.core.rules;
+
+import dev.holdfast.swarm.core.cluster.AdvertiseAddress;
+import dev.holdfast.swarm.core.cluster.NetworkAttachment;
+import dev.holdfast.swarm.core.cluster.SwarmSnapshot;
+import dev.holdfast.swarm.core.cluster.SwarmState;
+import dev.holdfast.swarm.core.cluster.TaskContainer;
+import dev.holdfast.swarm.core.peer.AgentReport;
+import dev.holdfast.swarm.core.plan.Action;
+import dev.holdfast.swarm.core.plan.Operation;
+import dev.holdfast.swarm.core.plan.Plan;
+import dev.holdfast.swarm.core.plan.Result;
+import dev.holdfast.swarm.core.reason.Reason;
+import dev.holdfast.swarm.core.world.ActionHistory;
+import dev.holdfast.swarm.core.world.World;
+import java.net.InetAddress;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import java.util.Optional;
+import java.util.stream.Stream;
+
+/**
+ * The steps that follow when {@link RejoinRule} has made this node leave its Swarm: join again, copy the old node's
+ * labels, reconnect standalone containers to their overlay networks, and record the end. The progress is derived
+ * from the journal, so the procedure resumes after a crash of the agent.
+ *
+ * @param leaveEntry the journal entry of the leave
+ * @param leave the leave operation, which carries the old node's identity and settings
+ * @param steps the journal entries since the leave
+ */
+record RejoinProcedure(World world, ActionHistory.Entry leaveEntry, Operation.Leave leave, ActionHistory steps) {
+    /** Time for Docker to complete a leave or a join, which continues even after the API call has timed out. */
+    private static final Duration DOCKER_TIMEOUT = Duration.ofMinutes(2);
+    /**
+     * For this long the node joins only a Raft state that is at least as new as the one that it left for. The
+     * restriction expires, because that state may be gone or falsely reported.
+     */
+    private static final Duration NEWEST_STATE_ONLY_PERIOD = Duration.ofMinutes(10);
+    /** Attempts to copy the labels. With their backoff, the attempts outlast a leader election. */
+    private static final int MAX_LABEL_ATTEMPTS = 5;
+
+    /** Returns the rejoin that has begun and not ended, if there is one. */
+    static Optional<RejoinProcedure> findInProgress(World world) {
+        return world.history()
+                .lastExecuted(Action.LEAVE)
+                .map(left -> new RejoinProcedure(
+                        world,
+                        left,
+                        (Operation.Leave) left.operation(),
+                        world.history().after(left)))
+                .filter(procedure ->
+                        procedure.steps.lastExecuted(Action.END_REJOIN).isEmpty());
+    }
+
+    Plan nextStep(SwarmSnapshot snapshot) {
+        SwarmState state = snapshot.state();
+        if (state == SwarmState.INACTIVE) {
+            return planJoin();
+        }
+        boolean surelyLeft = leaveEntry.result() == Result.SUCCESS
+                || steps.lastExecuted(Action.JOIN).isPresent();
+        if (snapshot.nodeId().equals(leave.formerNode().id()) || (state == SwarmState.BROKEN && !surelyLeft)) {
+            return step(new Operation.EndRejoin(), "it never left");
+        }
+        if (surelyLeft && (state == SwarmState.BROKEN || state == SwarmState.STARTING)) {
+            // Docker keeps trying to join after the API call has returned, and then gives up permanently. The abort
+            // takes effect only after the grace period.
+            return step(new Operation.AbortJoin(), "the engine has not joined");
+        }
+        if (state == SwarmState.HAS_LEADER && !isLabelStepDone()) {
+            return step(
+                    new Operation.Label(snapshot.nodeId(), leave.formerNode().id()), "");
+        }
+        NetworkAttachment pending = findPendingAttachment().orElse(null);
+        if (pending != null && (state == SwarmState.HAS_LEADER || state == SwarmState.WORKER)) {
+            return step(
+                    new Operation.Attach(pending),
+                    "docker network connect " + pending.network() + " " + pending.container());
+        }
+        if (pending == null && !snapshot.nodeId().isEmpty()) {
+            return step(new Operation.EndRejoin(), "it has joined again");
+        }
+        return new Plan.Wait(Reason.REJOINING, "until the engine has left or joined", world.now());
+    }
+
+    /** Returns the next container to reconnect. Each gets one attempt, because the container may be gone by now. */
+    private Optional<NetworkAttachment> findPendingAttachment() {
+        return leave.setup().attachments().stream()
+                .filter(attachment -> completedAttempts(Action.ATTACH)
+                        .noneMatch(entry -> entry.operation().hasSameTarget(new Operation.Attach(attachment))))
+                .findFirst();
+    }
+
+    /**
+     * Returns the delay before a step. Only steps that give up are delayed: aborting the join, and ending without
+     * the labels, which need a leader that a new manager may not see at once.
+     */
+    Duration gracePeriod(Operation operation) {
+        boolean givesUp = operation instanceof Operation.AbortJoin
+                || (operation instanceof Operation.EndRejoin && !isLabelStepDone());
+        return givesUp ? DOCKER_TIMEOUT : Duration.ZERO;
+    }
+
+    private boolean isLabelStepDone() {
+        return completedAttempts(Action.LABEL).anyMatch(entry -> entry.result() == Result.SUCCESS)
+                || completedAttempts(Action.LABEL).count() >= MAX_LABEL_ATTEMPTS;
+    }
+
+    private Stream<ActionHistory.Entry> completedAttempts(Action action) {
+        return steps.executed(action).stream().filter(entry -> entry.result() != Result.UNKNOWN);
+    }
+
+    private Plan planJoin() {
+        if (world.peers().memberCount() == 0) {
+            return new Plan.Refuse(
+                    Reason.PEER_CHANNEL_MISSING, "this node has left its swarm and can't ask where to join");
+        }
+        // While an old task still runs, its replacement would start beside it on the same volume.
+        Optional<TaskContainer> oldTask = world.containers().stream()
+                .filter(task -> task.nodeId().equals(leave.formerNode().id()) || usesLocalData(task))
+                .findFirst();
+        if (oldTask.isPresent()) {
+            return new Plan.Refuse(
+                    Reason.OLD_TASK_RUNS,
+                    "if it does not end: docker rm --force " + oldTask.get().containerId());
+        }
+        return switch (RejoinRule.chooseAdvertiseAddress(world, leave.formerNode())) {
+            case AdvertiseAddress.Unusable address -> RejoinRule.refuseUnusableAddress(address);
+            case AdvertiseAddress.Usable(InetAddress address) ->
+                step(
+                        new Operation.Join(
+                                leave.formerNode(), leave.setup().addresses(), address, agentsToJoinThrough()),
+                        "");
+        };
+    }
+
+    /** Returns whether the task uses local data. Such a task may be left from an even earlier node id of this host. */
+    private boolean usesLocalData(TaskContainer task) {
+        return world.persistentState().taskMap().services().stream()
+                .anyMatch(service ->
+                        service.spec().localData() && service.spec().id().equals(task.serviceId()));
+    }
+
+    /**
+     * Returns the agents to ask for readmission, in order. Their Raft states are compared by epoch, which counts the
+     * runs of {@code docker swarm init --force-new-cluster}.
+     */
+    private List<String> agentsToJoinThrough() {
+        LeaderReports leaders = LeaderReports.of(world, leave.formerNode());
+        boolean restrictionExpired = !leaveEntry.endedAt().isWithin(NEWEST_STATE_ONLY_PERIOD, world.now());
+        List<String> agents = new ArrayList<>();
+        for (AgentReport report : leaders.reports()) {
+            long epoch = report.stateVersion().epoch();
+            // An older state with a single manager is about to be discarded, and joining it would prevent that.
+            boolean isFallback =
+                    restrictionExpired && epoch >= leave.formerNode().epoch() && leaders.hasSeveralManagers(report);
+            if (epoch >= leave.epoch() || isFallback) {
+                agents.add(report.agent());
+            }
+        }
+        if (restrictionExpired) {
+            // Try the agents round-robin, so that one agent with wrong replies cannot keep this node out.
+            steps.lastExecuted(Action.JOIN)
+                    .flatMap(last -> ((Operation.Join) last.operation())
+                            .agents().stream().findFirst())
+                    .ifPresent(tried -> Collections.rotate(agents, -agents.indexOf(tried) - 1));
+        }
+        return List.copyOf(agents);
+    }
+
+    private static Plan step(Operation operation, String detail) {
+        return new Plan.Act(operation, Reason.REJOINING, detail);
+    }
+}

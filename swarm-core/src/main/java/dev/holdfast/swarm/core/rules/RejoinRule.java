@@ -1,0 +1,268 @@
+package dev.holdfast.swarm.core.rules;
+
+import dev.holdfast.swarm.core.cluster.AdvertiseAddress;
+import dev.holdfast.swarm.core.cluster.ApiReply;
+import dev.holdfast.swarm.core.cluster.DockerFault;
+import dev.holdfast.swarm.core.cluster.Endpoint;
+import dev.holdfast.swarm.core.cluster.Excerpt;
+import dev.holdfast.swarm.core.cluster.Manager;
+import dev.holdfast.swarm.core.cluster.NodeSetup;
+import dev.holdfast.swarm.core.cluster.OwnNode;
+import dev.holdfast.swarm.core.cluster.SwarmInventory;
+import dev.holdfast.swarm.core.cluster.SwarmSnapshot;
+import dev.holdfast.swarm.core.cluster.SwarmState;
+import dev.holdfast.swarm.core.config.HealConfig;
+import dev.holdfast.swarm.core.config.SwarmConfig;
+import dev.holdfast.swarm.core.peer.AgentReport;
+import dev.holdfast.swarm.core.peer.PeerReply;
+import dev.holdfast.swarm.core.peer.PeerRequest;
+import dev.holdfast.swarm.core.plan.Operation;
+import dev.holdfast.swarm.core.plan.Plan;
+import dev.holdfast.swarm.core.reason.Reason;
+import dev.holdfast.swarm.core.time.Timestamp;
+import dev.holdfast.swarm.core.world.DockerState;
+import dev.holdfast.swarm.core.world.PollRequest;
+import dev.holdfast.swarm.core.world.Query;
+import dev.holdfast.swarm.core.world.World;
+import java.net.InetAddress;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import java.util.stream.Stream;
+
+/**
+ * Makes a manager that has dropped out of its Swarm leave and join again. {@link DropoutDetector} detects that case,
+ * this rule decides on the leave, and {@link RejoinProcedure} performs the steps after it.
+ *
+ * <p>{@code docker swarm leave} deletes the node's Raft state. Therefore a node leaves only after another
+ * manager's agent has agreed to readmit it. A fork (a Raft state that lives on beside the result of
+ * {@code --force-new-cluster} on another host) leaves only if the other state has all of its services, secrets
+ * and other objects.
+ */
+final class RejoinRule implements Rule {
+    /** Default grace period. Returning managers were measured to need up to 57 s to rejoin by themselves. */
+    private static final Duration GRACE = Duration.ofMinutes(2);
+    /** Grace period for permanent faults, just long enough to rule out a single wrong poll. */
+    private static final Duration SHORT_GRACE = Duration.ofSeconds(30);
+    /** Grace period after an address change. The old address may return when a cable or a switch is fixed. */
+    private static final Duration ADDRESS_GRACE = Duration.ofMinutes(5);
+
+    private static final Duration POLL_INTERVAL = Duration.ofSeconds(10);
+    private static final Duration SLOW_POLL_INTERVAL = Duration.ofSeconds(30);
+
+    @Override
+    public List<PollRequest> pollRequests(World world) {
+        Optional<RejoinProcedure> procedure = RejoinProcedure.findInProgress(world);
+        if (procedure.isPresent()) {
+            List<PollRequest> requests =
+                    new ArrayList<>(addressPollRequests(procedure.get().leave().formerNode()));
+            requests.add(new PollRequest(new Query.ListTaskContainers(), POLL_INTERVAL));
+            return List.copyOf(requests);
+        }
+        SwarmSnapshot snapshot = world.docker().snapshot();
+        if (snapshot == null) {
+            return List.of();
+        }
+        DropoutDetector detector = DropoutDetector.of(world, snapshot);
+        if (detector.agentsToAsk().isEmpty()) {
+            return List.of();
+        }
+        List<PollRequest> requests = new ArrayList<>(addressPollRequests(detector.ownNode()));
+        detector.agentsToAsk()
+                .forEach(peer -> requests.add(new PollRequest(detector.nodeStatusQuery(peer), POLL_INTERVAL)));
+        if (detector.verdict() instanceof DropoutDetector.MustRejoin dropout) {
+            requests.add(new PollRequest(new Query.GetNodeSetup(), SLOW_POLL_INTERVAL));
+            if (mustCompareObjects(world, dropout) && snapshot.state() == SwarmState.HAS_LEADER) {
+                requests.add(new PollRequest(new Query.ListSwarmObjects(), SLOW_POLL_INTERVAL));
+                requests.add(new PollRequest(inventoryQuery(dropout), SLOW_POLL_INTERVAL));
+            }
+        }
+        return List.copyOf(requests);
+    }
+
+    private static List<PollRequest> addressPollRequests(OwnNode ownNode) {
+        return List.of(
+                new PollRequest(new Query.ListLocalAddresses(), POLL_INTERVAL),
+                new PollRequest(new Query.FindReplacementAddress(ownNode.address()), POLL_INTERVAL));
+    }
+
+    @Override
+    public Plan decide(World world) {
+        SwarmSnapshot snapshot = world.docker().snapshot();
+        if (snapshot == null) {
+            return new Plan.Nothing(Reason.FIRST_LOOK, "");
+        }
+        if (!world.hasResults(pollRequests(world))) {
+            return new Plan.Wait(Reason.STALE_EVIDENCE, "", world.now());
+        }
+        Optional<RejoinProcedure> procedure = RejoinProcedure.findInProgress(world);
+        if (procedure.isPresent()) {
+            return procedure.get().nextStep(snapshot);
+        }
+        DropoutDetector detector = DropoutDetector.of(world, snapshot);
+        return switch (detector.verdict()) {
+            case DropoutDetector.Stay(Plan plan) -> plan;
+            case DropoutDetector.MustRejoin dropout -> planLeave(world, detector, dropout);
+        };
+    }
+
+    private static Plan planLeave(World world, DropoutDetector detector, DropoutDetector.MustRejoin dropout) {
+        OwnNode ownNode = detector.ownNode();
+        if (dockerFault(world) == DockerFault.CLOCK_WRONG) {
+            return new Plan.Refuse(Reason.CLOCK_WRONG, "");
+        }
+        if (chooseAdvertiseAddress(world, ownNode) instanceof AdvertiseAddress.Unusable address) {
+            return refuseUnusableAddress(address);
+        }
+        Optional<Plan> refusal =
+                mustCompareObjects(world, dropout) ? checkForLostObjects(world, ownNode, dropout) : Optional.empty();
+        if (refusal.isPresent()) {
+            return refusal.get();
+        }
+        // With live-restore enabled, Docker would leave and then refuse every join.
+        if (Objects.requireNonNull(world.docker().lastPoll()).value().liveRestore()) {
+            return new Plan.Refuse(Reason.LIVE_RESTORE, "");
+        }
+        if (ownNode.cluster() == null || ownNode.cluster().trustRoot() == null) {
+            return new Plan.Refuse(Reason.AUTHORITY_UNKNOWN, "");
+        }
+        ApiReply<NodeSetup> reply = world.result(new Query.GetNodeSetup()).orElseThrow();
+        long highestEpoch =
+                detector.leaderReports().reports().getFirst().stateVersion().epoch();
+        if (reply instanceof ApiReply.Ok<NodeSetup>(NodeSetup setup)) {
+            return new Plan.Act(new Operation.Leave(ownNode, setup, highestEpoch), dropout.cause(), "");
+        }
+        return new Plan.Refuse(Reason.CALL_FAILED, "list the containers; " + reply.describe());
+    }
+
+    /**
+     * Returns whether the objects of both Raft states must be compared before the leave. The setting
+     * {@code rejoin = force} skips the comparison, but only for a state that is known to be the older one.
+     */
+    private static boolean mustCompareObjects(World world, DropoutDetector.MustRejoin dropout) {
+        return dropout.cause() == Reason.SECOND_FORK
+                || (dropout.isFork() && world.settings().heal().rejoin() != HealConfig.RejoinMode.FORCE);
+    }
+
+    private static Query.AskPeer inventoryQuery(DropoutDetector.MustRejoin dropout) {
+        return new Query.AskPeer(dropout.agent(), new PeerRequest.Inventory());
+    }
+
+    /** Returns a refusal if leaving would lose Swarm objects, or if the two states cannot be compared. */
+    private static Optional<Plan> checkForLostObjects(
+            World world, OwnNode ownNode, DropoutDetector.MustRejoin dropout) {
+        SwarmInventory localObjects = world.docker()
+                .snapshotWithLeader()
+                .flatMap(_ -> world.successfulResult(new Query.ListSwarmObjects()))
+                .orElse(null);
+        PeerReply reply = world.result(inventoryQuery(dropout)).orElse(null);
+        if (localObjects == null
+                || !(reply instanceof PeerReply.Inventory(String clusterId, SwarmInventory remoteObjects))
+                || !clusterId.equals(ownNode.clusterId())) {
+            return Optional.of(new Plan.Refuse(
+                    Reason.INVENTORY_UNKNOWN, "a copy has no leader, does not answer, or holds too much to compare"));
+        }
+        boolean localIsOlder = dropout.cause() == Reason.STALE_FORK;
+        List<SwarmInventory.Item> lost =
+                localIsOlder ? localObjects.missingFrom(remoteObjects) : localObjects.differencesTo(remoteObjects);
+        if (lost.isEmpty()) {
+            return Optional.empty();
+        }
+        String names = Excerpt.join(
+                ", ",
+                lost.stream().map(SwarmInventory.Item::displayName).distinct().toList());
+        if (localIsOlder) {
+            return Optional.of(new Plan.Refuse(Reason.WOULD_BE_LOST, names));
+        }
+        return Optional.of(new Plan.Refuse(Reason.FORKS_OF_EQUAL_AGE, "they differ in " + names));
+    }
+
+    @Override
+    public Duration gracePeriod(Plan.Act action, World world) {
+        Optional<RejoinProcedure> procedure = RejoinProcedure.findInProgress(world);
+        if (procedure.isPresent()) {
+            return procedure.get().gracePeriod(action.operation());
+        }
+        return switch (action.reason()) {
+            case ADDRESS_CHANGED -> ADDRESS_GRACE;
+            case LIMBO -> {
+                // A node that has asked for readmission has already waited, and its own request removed it from Raft.
+                boolean readmissionRequested =
+                        consentQuery(action, world).flatMap(world::result).isPresent();
+                yield readmissionRequested ? Duration.ZERO : GRACE;
+            }
+            case STALE_FORK -> staleForkGrace(action, world);
+            default -> hasPermanentFault(world) ? SHORT_GRACE : GRACE;
+        };
+    }
+
+    /** Extends the grace period so that it restarts whenever the fork loses or finds its leader. */
+    private static Duration staleForkGrace(Plan.Act action, World world) {
+        Timestamp proposedAt = world.transientState().pendingSince(action, world.now());
+        DockerState docker = world.docker();
+        Timestamp leaderChangedAt =
+                world.hasLeader() ? Objects.requireNonNull(docker.lastPoll()).unchangedSince() : docker.leaderSeenAt();
+        return GRACE.plus(Timestamp.later(proposedAt, leaderChangedAt).since(proposedAt));
+    }
+
+    private static boolean hasPermanentFault(World world) {
+        return dockerFault(world) == DockerFault.COPY_DAMAGED || dockerFault(world) == DockerFault.CERTIFICATE_EXPIRED;
+    }
+
+    @Override
+    public Optional<Query<Optional<Plan>>> consentQuery(Plan.Act action, World world) {
+        if (action.operation() instanceof Operation.Join join) {
+            return Optional.of(new Query.RequestReadmission(join.formerNode(), join.agents(), List.of()));
+        }
+        if (!(action.operation() instanceof Operation.Leave(OwnNode ownNode, NodeSetup _, long epoch))) {
+            return Optional.empty();
+        }
+        List<AgentReport> leaders = LeaderReports.of(world, ownNode).reports();
+        List<String> agents = leaders.stream()
+                .filter(report -> report.stateVersion().epoch() >= epoch)
+                .map(AgentReport::agent)
+                .toList();
+        return Optional.of(
+                new Query.RequestReadmission(ownNode, agents, managersToReachFirst(world, ownNode, leaders)));
+    }
+
+    /**
+     * Returns the managers of which one must be reachable before a host with a new address asks for readmission.
+     * Perhaps only the Swarm's VPN is down while the agents communicate over the LAN; then the node must not be demoted.
+     */
+    private static List<Endpoint> managersToReachFirst(World world, OwnNode ownNode, List<AgentReport> leaders) {
+        if (findNewAddress(world, ownNode).isEmpty()) {
+            return List.of();
+        }
+        Stream<Endpoint> reported = leaders.stream()
+                .flatMap(report -> Stream.ofNullable(Endpoint.parse(report.nodeAddress(), ownNode.port())));
+        Stream<Endpoint> known = Manager.endpoints(Manager.without(world.managers(), ownNode.id()));
+        return Stream.concat(reported, known).distinct().toList();
+    }
+
+    private static DockerFault dockerFault(World world) {
+        return Objects.requireNonNull(world.docker().snapshot()).dockerFault();
+    }
+
+    /** Returns the host's new address, if it has lost the address by which the Swarm knows it. */
+    static Optional<InetAddress> findNewAddress(World world, OwnNode ownNode) {
+        return world.result(new Query.FindReplacementAddress(ownNode.address())).flatMap(address -> address);
+    }
+
+    static AdvertiseAddress chooseAdvertiseAddress(World world, OwnNode ownNode) {
+        SwarmConfig config = world.settings().swarm();
+        return AdvertiseAddress.choose(
+                config.advertiseAddress(),
+                findNewAddress(world, ownNode).map(InetAddress::getHostAddress).orElse(ownNode.address()),
+                world.result(new Query.ListLocalAddresses()).orElse(Set.of()),
+                config.vips());
+    }
+
+    static Plan refuseUnusableAddress(AdvertiseAddress.Unusable address) {
+        return new Plan.Refuse(
+                Reason.ADVERTISE_ADDRESS_UNKNOWN, address.reason().text() + ": " + address.detail());
+    }
+}

@@ -1,0 +1,192 @@
+package dev.holdfast.swarm.core.rules;
+
+import dev.holdfast.swarm.core.cluster.Excerpt;
+import dev.holdfast.swarm.core.cluster.Quorum;
+import dev.holdfast.swarm.core.cluster.SwarmNode;
+import dev.holdfast.swarm.core.cluster.SwarmService;
+import dev.holdfast.swarm.core.cluster.SwarmSnapshot;
+import dev.holdfast.swarm.core.cluster.Workload;
+import dev.holdfast.swarm.core.config.HealConfig;
+import dev.holdfast.swarm.core.data.DataSafety;
+import dev.holdfast.swarm.core.plan.Operation;
+import dev.holdfast.swarm.core.plan.Plan;
+import dev.holdfast.swarm.core.reason.Reason;
+import dev.holdfast.swarm.core.time.Timestamp;
+import dev.holdfast.swarm.core.world.KnownPeers;
+import dev.holdfast.swarm.core.world.NodeTimers;
+import dev.holdfast.swarm.core.world.PollRequest;
+import dev.holdfast.swarm.core.world.Query;
+import dev.holdfast.swarm.core.world.Readmission;
+import dev.holdfast.swarm.core.world.World;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Removes the old entry from {@code docker node ls} when a host leaves and joins again under a new node id.
+ * Docker would keep the entry forever, and an old manager entry would still count towards the Raft quorum.
+ *
+ * <p>Before the join, the manager that is asked to readmit the host demotes the old entry if it endangers the
+ * quorum. After the join, the VRRP MASTER demotes and removes an entry that is down while another entry with the
+ * same host name and address is ready, because one address has only one Docker daemon.
+ */
+public final class RemoveOldNodeRule implements Rule {
+    /** How long a node's state must have been stable before the rule acts on it. */
+    private static final Duration SETTLE_TIME = Duration.ofSeconds(30);
+
+    /** Time after which a join counts as failed. A joining node normally sends a heartbeat within seconds. */
+    private static final Duration JOIN_TIMEOUT = Duration.ofMinutes(10);
+    /** Two entries that were both ready for longer than this are different hosts behind one NAT. */
+    private static final Duration MAX_OVERLAP = Duration.ofMinutes(5);
+
+    @Override
+    public List<PollRequest> pollRequests(World world) {
+        return Readmission.rejoiningNodeIds(world).isEmpty()
+                ? List.of()
+                : List.of(new PollRequest(new Query.ListServices(), SETTLE_TIME));
+    }
+
+    @Override
+    public Plan decide(World world) {
+        SwarmSnapshot snapshot = world.docker().snapshotWithLeader().orElse(null);
+        Plan fallback = Plan.nothingToDo();
+        if (snapshot == null || world.settings().heal().rejoin() == HealConfig.RejoinMode.OFF) {
+            return fallback;
+        }
+        Set<String> leaving = Readmission.rejoiningNodeIds(world);
+        for (SwarmNode node : snapshot.nodes()) {
+            Plan plan =
+                    leaving.contains(node.id()) ? planBeforeJoin(world, node) : planAfterJoin(world, snapshot, node);
+            if (plan instanceof Plan.Act act && !world.isRateLimited(act.operation())) {
+                return act;
+            }
+            if (fallback instanceof Plan.Nothing) {
+                fallback = plan;
+            }
+        }
+        return fallback;
+    }
+
+    public static @Nullable Plan findLeaveBlocker(World world, String nodeId) {
+        return checkLeave(world, nodeId).orElse(null);
+    }
+
+    /**
+     * Returns why a node that asks to be readmitted must not leave yet, or empty if it may leave. The result can also
+     * be an action that must come first: pinning services to the host that has their data.
+     */
+    public static Optional<Plan> checkLeave(World world, String nodeId) {
+        // A node that is down or has already left has no tasks to protect.
+        if (world.node(nodeId).filter(SwarmNode::isReady).isEmpty()) {
+            return Optional.empty();
+        }
+        Workload workload = world.successfulResult(new Query.ListServices()).orElse(null);
+        if (workload == null) {
+            return Optional.of(new Plan.Wait(Reason.STALE_EVIDENCE, "the services are not listed yet", world.now()));
+        }
+        List<String> constrained = workload.services().stream()
+                .filter(service -> service.wantsTasks() && requiresNodeId(service, nodeId))
+                .map(SwarmService::name)
+                .toList();
+        if (constrained.isEmpty()) {
+            return Optional.ofNullable(DataSafety.checkLeave(world, nodeId));
+        }
+        String detail = Excerpt.join(", ", constrained)
+                + " is pinned to this node's id, which a rejoin changes; use a node.hostname constraint instead";
+        return Optional.of(new Plan.Refuse(Reason.NOT_READMITTED, detail));
+    }
+
+    private static boolean requiresNodeId(SwarmService service, String nodeId) {
+        String nodeIdConstraint = "(?i)\\s*node\\.id\\s*==\\s*" + Pattern.quote(nodeId) + "\\s*";
+        return service.template().constraints().stream().anyMatch(constraint -> constraint.matches(nodeIdConstraint));
+    }
+
+    private static Plan planBeforeJoin(World world, SwarmNode node) {
+        boolean mustDemote = node.isManagerByRole() && Readmission.mustDemoteFirst(world, node.id());
+        if (!mustDemote || checkLeave(world, node.id()).isPresent()) {
+            return Plan.nothingToDo();
+        }
+        String detail =
+                node.name() + ": " + Quorum.ofReachable(world.managers()).describe();
+        return planDemotion(world, node, Reason.REJOINING, detail);
+    }
+
+    private static Plan planAfterJoin(World world, SwarmSnapshot snapshot, SwarmNode node) {
+        NodeTimers timers = world.transientState().nodeTimers();
+        if (!timers.wasUnhealthyFor(node, SETTLE_TIME) || !isResponsible(world, snapshot)) {
+            return Plan.nothingToDo();
+        }
+        if (isIncompleteJoin(node) && timers.wasUnhealthyFor(node, JOIN_TIMEOUT)) {
+            return new Plan.Act(new Operation.Remove(node.id()), Reason.NEVER_CAME, node.id());
+        }
+        SwarmNode successor = snapshot.nodes().stream()
+                .filter(other -> isSuccessorOf(other, node, timers))
+                .findFirst()
+                .orElse(null);
+        if (successor == null) {
+            return Plan.nothingToDo();
+        }
+        String detail = node.name() + ", " + node.id() + ", is now " + successor.id();
+        return switch (node.membership()) {
+            case MANAGER ->
+                waitForStableMembership(world).orElseGet(() -> planDemotion(world, node, Reason.OLD_ENTRY, detail));
+            case LEAVING -> Plan.nothingToDo();
+            case WORKER, MANAGER_OUTSIDE -> planRemoval(node, successor, detail);
+        };
+    }
+
+    /** Returns whether this is the blank entry that a manager's join leaves if the leader cannot connect back. */
+    private static boolean isIncompleteJoin(SwarmNode node) {
+        return node.isUnknown() && node.hostname().isEmpty() && node.address().isEmpty() && node.manager() == null;
+    }
+
+    private static Plan planRemoval(SwarmNode node, SwarmNode successor, String detail) {
+        if (successor.labels().containsAll(node.labels())) {
+            return new Plan.Act(new Operation.Remove(node.id()), Reason.OLD_ENTRY, detail);
+        }
+        // A manual join does not copy the labels, and the old entry is their only record.
+        return new Plan.Refuse(
+                Reason.LABELS_WOULD_BE_LOST,
+                detail + "; copy them with docker node update --label-add, or run docker node rm " + node.id());
+    }
+
+    /** Returns whether this host cleans up: it is MASTER, or it is the leader and no MASTER is a working manager. */
+    private static boolean isResponsible(World world, SwarmSnapshot snapshot) {
+        return world.responsibilities().isMaster()
+                || (snapshot.selfIsLeader()
+                        && world.clusterReports(KnownPeers.PRESENCE_TIMEOUT).stream()
+                                .noneMatch(other -> other.master() && other.seesLeader()));
+    }
+
+    /** Returns a wait if the Raft membership has changed recently. */
+    private static Optional<Plan> waitForStableMembership(World world) {
+        Timestamp stableAt = world.transientState().nodeTimers().membersSince().plus(SETTLE_TIME);
+        if (world.transientState().nodeTimers().polledAt().isBefore(stableAt)) {
+            return Optional.of(new Plan.Wait(Reason.STABILISING, "", stableAt));
+        }
+        return Optional.empty();
+    }
+
+    private static Plan planDemotion(World world, SwarmNode node, Reason reason, String detail) {
+        // A node list that shows the leader or this node as unreachable is wrong, so never demote either.
+        if (node.manager() == null || node.manager().leader() || node.id().equals(world.nodeId())) {
+            return new Plan.Refuse(Reason.WOULD_LOSE_QUORUM, detail);
+        }
+        return new Plan.Act(new Operation.Demote(node.id()), reason, detail);
+    }
+
+    private static boolean isSuccessorOf(SwarmNode node, SwarmNode old, NodeTimers timers) {
+        boolean sameHost = !old.hostname().isEmpty()
+                && !old.hostAddress().isEmpty()
+                && node.hostname().equals(old.hostname())
+                && node.hostAddress().equals(old.hostAddress());
+        return sameHost
+                && old.state().equals("down")
+                && node.isReady()
+                && timers.wasHealthyFor(node, SETTLE_TIME)
+                && timers.healthSince(node).isWithin(MAX_OVERLAP, timers.healthSince(old));
+    }
+}

@@ -1,0 +1,99 @@
+package dev.holdfast.swarm.core.rules;
+
+import dev.holdfast.swarm.core.cluster.SwarmService;
+import dev.holdfast.swarm.core.cluster.SwarmTask;
+import dev.holdfast.swarm.core.cluster.Workload;
+import dev.holdfast.swarm.core.data.DataSafety;
+import dev.holdfast.swarm.core.plan.Action;
+import dev.holdfast.swarm.core.plan.Operation;
+import dev.holdfast.swarm.core.plan.Plan;
+import dev.holdfast.swarm.core.plan.Result;
+import dev.holdfast.swarm.core.reason.Reason;
+import dev.holdfast.swarm.core.services.Recovery;
+import dev.holdfast.swarm.core.services.StoppedTasks;
+import dev.holdfast.swarm.core.world.ActionHistory;
+import dev.holdfast.swarm.core.world.PollRequest;
+import dev.holdfast.swarm.core.world.Query;
+import dev.holdfast.swarm.core.world.World;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+
+/**
+ * Restarts the services whose tasks Holdfast stopped while it healed the Swarm, and that Swarm does not replace
+ * because of their restart policy. {@link StoppedTasks} finds these tasks.
+ */
+final class StartServiceRule implements Rule {
+
+    private static final int MAX_ATTEMPTS = 3;
+    private static final Duration FAST_POLL_INTERVAL = Duration.ofSeconds(5);
+    private static final Duration IDLE_POLL_INTERVAL = Duration.ofMinutes(1);
+    /** Time for a successful start to show in the task list. */
+    private static final Duration RETRY_DELAY = Duration.ofSeconds(10);
+
+    @Override
+    public Plan decide(World world) {
+        Workload workload = world.workload().orElse(null);
+        if (workload == null) {
+            return Plan.nothingToDo();
+        }
+        Map<SwarmTask, ActionHistory.Entry> stoppedBy = StoppedTasks.findUnreplaced(world, workload.tasks());
+        if (stoppedBy.isEmpty()) {
+            return Plan.nothingToDo();
+        }
+        if (Recovery.isInProgress(world)) {
+            return new Plan.Wait(Reason.STALE_EVIDENCE, "the heal has not ended", world.now());
+        }
+        var tasksOf = SwarmTask.byService(workload.tasks());
+        List<Plan.Act> actions = new ArrayList<>();
+        for (SwarmService service : workload.services()) {
+            List<SwarmTask> tasks = tasksOf.apply(service);
+            boolean startDue = tasks.stream()
+                    .map(stoppedBy::get)
+                    .anyMatch(stop -> stop != null && isStartDue(service, stop, world));
+            if (startDue && StoppedTasks.mayStart(service, tasks, stoppedBy.keySet())) {
+                actions.add(new Plan.Act(
+                        new Operation.StartService(service.id()), Reason.STOPPED_BY_FORCE, service.name()));
+            }
+        }
+        if (actions.isEmpty()) {
+            return Plan.nothingToDo();
+        }
+        // A start that would be refused must not hold up the other services.
+        return actions.stream()
+                .filter(action -> !wouldBeRefused(action, world))
+                .findFirst()
+                .orElse(actions.getFirst());
+    }
+
+    private static boolean wouldBeRefused(Plan.Act action, World world) {
+        return world.isRateLimited(action.operation()) || DataSafety.checkAction(action, world) instanceof Plan.Refuse;
+    }
+
+    @Override
+    public List<PollRequest> pollRequests(World world) {
+        if (!world.hasLeader()) {
+            return List.of();
+        }
+        boolean actedRecently = world.history().hasChangedSince(world.now().minus(IDLE_POLL_INTERVAL));
+        return List.of(
+                new PollRequest(new Query.ListServices(), actedRecently ? FAST_POLL_INTERVAL : IDLE_POLL_INTERVAL));
+    }
+
+    /** Returns whether a first start or a retry is due since the journal entry that stopped the service. */
+    private static boolean isStartDue(SwarmService service, ActionHistory.Entry stop, World world) {
+        List<ActionHistory.Entry> attempts = world.history().after(stop).executed(Action.START_SERVICE).stream()
+                .filter(entry -> entry.operation().subject().equals(service.id()))
+                .toList();
+        if (attempts.isEmpty()) {
+            return true;
+        }
+        long completedAttempts = attempts.stream()
+                .filter(entry -> entry.result() != Result.UNKNOWN)
+                .count();
+        return completedAttempts < MAX_ATTEMPTS
+                && !service.updating()
+                && !attempts.getLast().endedAt().isWithin(RETRY_DELAY, world.now());
+    }
+}

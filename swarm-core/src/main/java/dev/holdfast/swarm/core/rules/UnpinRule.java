@@ -1,0 +1,126 @@
+package dev.holdfast.swarm.core.rules;
+
+import dev.holdfast.swarm.core.cluster.SwarmNode;
+import dev.holdfast.swarm.core.cluster.SwarmService;
+import dev.holdfast.swarm.core.cluster.SwarmSnapshot;
+import dev.holdfast.swarm.core.data.DataSafety;
+import dev.holdfast.swarm.core.plan.Action;
+import dev.holdfast.swarm.core.plan.Operation;
+import dev.holdfast.swarm.core.plan.Plan;
+import dev.holdfast.swarm.core.reason.Reason;
+import dev.holdfast.swarm.core.services.Recovery;
+import dev.holdfast.swarm.core.time.Timestamp;
+import dev.holdfast.swarm.core.world.PollRequest;
+import dev.holdfast.swarm.core.world.Query;
+import dev.holdfast.swarm.core.world.Readmission;
+import dev.holdfast.swarm.core.world.TaskMap;
+import dev.holdfast.swarm.core.world.World;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Set;
+
+/**
+ * Removes the pins of services that are running again. A pin is the temporary placement constraint with which
+ * {@link PinRule} keeps a service on the host that has its data. Every manager applies this rule, because the host
+ * that added a pin may be gone.
+ */
+final class UnpinRule implements Rule {
+
+    /** How long after an action the leader may still list a stopped task as running. */
+    private static final Duration SETTLE_TIME = Duration.ofSeconds(45);
+
+    /** How long a pin is kept for a pending action that may need it. */
+    private static final Duration PENDING_ACTION_TIMEOUT = Duration.ofMinutes(10);
+
+    private static final Duration POLL_INTERVAL = Duration.ofSeconds(15);
+    private static final Duration OWN_PIN_GRACE = Duration.ofSeconds(15);
+
+    /** Longer grace period for another host's pin, because only that host knows which actions are still pending. */
+    private static final Duration FOREIGN_PIN_GRACE = Duration.ofMinutes(5);
+
+    @Override
+    public Plan decide(World world) {
+        SwarmSnapshot snapshot = world.docker().snapshotWithLeader().orElse(null);
+        if (snapshot == null || world.successfulResult(new Query.ListServices()).isEmpty()) {
+            return Plan.nothingToDo();
+        }
+        TaskMap taskMap = world.persistentState().taskMap();
+        List<Operation.ServicePin> removablePins = new ArrayList<>();
+        for (TaskMap.Service service : taskMap.services()) {
+            SwarmService spec = service.spec();
+            String host = spec.labels().get(SwarmService.PIN_LABEL);
+            if (host != null && isSettled(service, host, snapshot, world)) {
+                removablePins.add(new Operation.ServicePin(spec.id(), spec.name(), host));
+            }
+        }
+        if (removablePins.isEmpty() || Recovery.isInProgress(world) || mayRescheduleTasks(world)) {
+            return Plan.nothingToDo();
+        }
+        Set<String> pinnedByThisHost = PinRule.servicesPinnedByThisHost(world.history());
+        List<Operation.ServicePin> ownPins = removablePins.stream()
+                .filter(pin -> pinnedByThisHost.contains(pin.serviceId()))
+                .toList();
+        if (ownPins.isEmpty()) {
+            return new Plan.Act(
+                    new Operation.Unpin(removablePins),
+                    Reason.PIN_LEFT_OVER,
+                    Operation.ServicePin.describe(removablePins));
+        }
+        return new Plan.Act(new Operation.Unpin(ownPins), Reason.BACK_AT_HOME, Operation.ServicePin.describe(ownPins));
+    }
+
+    /** Returns whether the service runs steadily where it belongs, on nodes that will stay in the Swarm. */
+    private static boolean isSettled(TaskMap.Service service, String pinnedHost, SwarmSnapshot snapshot, World world) {
+        TaskMap taskMap = world.persistentState().taskMap();
+        if (!taskMap.isRunning(service) || service.spec().updating()) {
+            return false;
+        }
+        boolean correctlyPlaced = service.spec().isPinReleased()
+                || service.runningOn().stream()
+                        .allMatch(nodeId -> taskMap.hostOf(nodeId).equals(pinnedHost));
+        return correctlyPlaced
+                && service.runningOn().stream().allMatch(nodeId -> willStayInSwarm(nodeId, snapshot, world));
+    }
+
+    private static boolean willStayInSwarm(String nodeId, SwarmSnapshot snapshot, World world) {
+        SwarmNode node = snapshot.node(nodeId).orElse(null);
+        if (node == null || Readmission.rejoiningNodeIds(world).contains(nodeId)) {
+            return false;
+        }
+        boolean reachableInRaft = node.manager() != null && node.manager().isReachable();
+        if (!node.isManagerByRole() || reachableInRaft) {
+            return true;
+        }
+        // An unreachable manager may have to leave and rejoin. If that happens much later, it gets new pins.
+        Timestamp lastChange = Timestamp.later(
+                world.transientState().nodeTimers().membershipSince(node),
+                world.transientState().stableSince().readyNodes().unchangedSince());
+        return !lastChange.isWithin(PENDING_ACTION_TIMEOUT, world.now());
+    }
+
+    /** Returns whether a recent or pending action of this host may still cause Swarm to reschedule tasks. */
+    private static boolean mayRescheduleTasks(World world) {
+        boolean movePending = world.transientState().pendingActions().stream()
+                .anyMatch(pending -> DataSafety.movesTasks(pending.value().action()));
+        Duration window = movePending ? PENDING_ACTION_TIMEOUT : SETTLE_TIME;
+        return world.history().entries().stream()
+                .filter(entry -> entry.wasExecuted() && affectsPlacement(entry.action()))
+                .anyMatch(entry -> entry.endedAt().isWithin(window, world.now()));
+    }
+
+    private static boolean affectsPlacement(Action action) {
+        return action == Action.PIN || action == Action.UNPIN || DataSafety.movesTasks(action);
+    }
+
+    @Override
+    public List<PollRequest> pollRequests(World world) {
+        return world.hasLeader() ? List.of(new PollRequest(new Query.ListServices(), POLL_INTERVAL)) : List.of();
+    }
+
+    @Override
+    public Duration gracePeriod(Plan.Act action, World world) {
+        boolean isOwnPin = action.reason() == Reason.BACK_AT_HOME;
+        return isOwnPin ? OWN_PIN_GRACE : FOREIGN_PIN_GRACE;
+    }
+}

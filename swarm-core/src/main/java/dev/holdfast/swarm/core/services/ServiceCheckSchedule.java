@@ -1,0 +1,87 @@
+package dev.holdfast.swarm.core.services;
+
+import dev.holdfast.swarm.core.cluster.CheckResult;
+import dev.holdfast.swarm.core.cluster.SwarmSnapshot;
+import dev.holdfast.swarm.core.cluster.SwarmState;
+import dev.holdfast.swarm.core.time.Timestamp;
+import dev.holdfast.swarm.core.world.PollRequest;
+import dev.holdfast.swarm.core.world.Query;
+import dev.holdfast.swarm.core.world.World;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+
+/**
+ * Schedules the checks of published ports and overlay networks that {@link ServiceHealth} evaluates. The checks
+ * open real connections, so they run often only after a change or while they fail, and rarely otherwise.
+ */
+public final class ServiceCheckSchedule {
+
+    /** The queries that make up one complete check. */
+    public static final List<Query<?>> QUERIES =
+            List.of(new Query.InspectOverlay(), new Query.FindReachableNodes(), new Query.CheckServicesAsClient());
+
+    /** Time for a change to propagate to all Docker daemons. */
+    private static final Duration SETTLE_TIME = Duration.ofSeconds(15);
+
+    /** While a check fails, its interval is the time since the nodes last changed, divided by this number. */
+    private static final int BACKOFF_DIVISOR = 4;
+
+    private static final Duration MAX_RECHECK_INTERVAL = Duration.ofMinutes(1);
+    private static final Duration FAST_INTERVAL = Duration.ofSeconds(5);
+
+    /** Interval while all checks pass. A short partition can go unnoticed and still break DNS and overlay networks. */
+    private static final Duration IDLE_INTERVAL = Duration.ofMinutes(10);
+
+    private ServiceCheckSchedule() {}
+
+    /** Returns the queries to poll now, each with its interval. A worker checks only its own gossip port. */
+    public static List<PollRequest> pollRequests(World world) {
+        SwarmSnapshot snapshot = world.docker().snapshotWithLeader().orElse(null);
+        if (snapshot == null && !world.docker().is(SwarmState.WORKER)) {
+            return List.of();
+        }
+        List<PollRequest> requests = new ArrayList<>();
+        boolean gossipPortOpen = world.result(new Query.CheckGossipPort()).orElse(false);
+        requests.add(new PollRequest(new Query.CheckGossipPort(), gossipPortOpen ? SETTLE_TIME : FAST_INTERVAL));
+        Duration nodesStableFor = world.now()
+                .since(world.transientState().stableSince().readyNodes().unchangedSince());
+        // The checks pause after a change of the nodes, which also discards their stale results.
+        if (snapshot != null && nodesStableFor.compareTo(SETTLE_TIME) >= 0) {
+            Duration interval = hasFault(world, snapshot) ? recheckInterval(nodesStableFor) : IDLE_INTERVAL;
+            QUERIES.forEach(
+                    query -> requests.add(new PollRequest(query, isOutdated(query, world) ? FAST_INTERVAL : interval)));
+        }
+        return List.copyOf(requests);
+    }
+
+    private static Duration recheckInterval(Duration nodesStableFor) {
+        long seconds = nodesStableFor.toSeconds() / BACKOFF_DIVISOR;
+        return Duration.ofSeconds(Math.clamp(seconds, SETTLE_TIME.toSeconds(), MAX_RECHECK_INTERVAL.toSeconds()));
+    }
+
+    private static boolean hasFault(World world, SwarmSnapshot snapshot) {
+        return world.successfulResult(new Query.InspectOverlay()).isEmpty()
+                || !NetworkCheck.checkAll(world, snapshot).stream().allMatch(CheckResult::isOk)
+                || world.successfulResult(new Query.CheckServicesAsClient())
+                        .map(checks -> checks.stream().anyMatch(check -> !check.isOk()))
+                        .orElse(true);
+    }
+
+    /** Returns whether the set of running services has changed and settled since the query last ran. */
+    private static boolean isOutdated(Query<?> query, World world) {
+        Timestamp settledAt = world.transientState()
+                .stableSince()
+                .runningServices()
+                .unchangedSince()
+                .plus(SETTLE_TIME);
+        return !world.now().isBefore(settledAt) && hasNotRunSince(query, settledAt, world);
+    }
+
+    private static boolean hasNotRunSince(Query<?> query, Timestamp time, World world) {
+        return world.queryResults()
+                .get(query)
+                .map(result -> result.requestedAt().isBefore(time))
+                .orElse(true);
+    }
+}

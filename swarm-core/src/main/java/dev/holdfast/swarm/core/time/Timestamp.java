@@ -1,0 +1,54 @@
+package dev.holdfast.swarm.core.time;
+
+import java.time.Duration;
+import java.time.Instant;
+
+/**
+ * A point in time on this host, on both the monotonic clock and the wall clock. Comparisons use the monotonic
+ * clock.
+ *
+ * @param nanos the value of {@link System#nanoTime()}, which may overflow
+ * @param wall the wall-clock time, for display and for state that outlives the process
+ */
+public record Timestamp(long nanos, Instant wall) implements Comparable<Timestamp> {
+
+    public Timestamp plus(Duration duration) {
+        return new Timestamp(nanos + duration.toNanos(), wall.plus(duration));
+    }
+
+    public Timestamp minus(Duration duration) {
+        return new Timestamp(nanos - duration.toNanos(), wall.minus(duration));
+    }
+
+    /** Returns the time elapsed between {@code earlier} and this timestamp. */
+    public Duration since(Timestamp earlier) {
+        return Duration.ofNanos(nanos - earlier.nanos);
+    }
+
+    public boolean isBefore(Timestamp other) {
+        return compareTo(other) < 0;
+    }
+
+    /** Returns whether this timestamp is less than {@code duration} before {@code now}. */
+    public boolean isWithin(Duration duration, Timestamp now) {
+        return now.nanos - nanos < duration.toNanos();
+    }
+
+    /** Like {@link #isWithin}, but checks both clocks, because the monotonic clock stops during a suspend. */
+    public boolean isFresh(Duration maxAge, Timestamp now) {
+        return isWithin(maxAge, now) && now.wall.toEpochMilli() - wall.toEpochMilli() < maxAge.toMillis();
+    }
+
+    public static Timestamp later(Timestamp first, Timestamp second) {
+        return first.isBefore(second) ? second : first;
+    }
+
+    public static Timestamp earlier(Timestamp first, Timestamp second) {
+        return first.isBefore(second) ? first : second;
+    }
+
+    @Override
+    public int compareTo(Timestamp other) {
+        return Long.signum(nanos - other.nanos);
+    }
+}

@@ -1,0 +1,89 @@
+package dev.holdfast.swarm.core.whatif;
+
+import dev.holdfast.swarm.core.force.HealerSelection;
+import dev.holdfast.swarm.core.gate.Gate;
+import dev.holdfast.swarm.core.peer.AgentReport;
+import dev.holdfast.swarm.core.peer.PeerReply.Forecast;
+import dev.holdfast.swarm.core.peer.PeerRequest;
+import dev.holdfast.swarm.core.plan.Plan;
+import dev.holdfast.swarm.core.reason.Reason;
+import dev.holdfast.swarm.core.rules.Rules;
+import dev.holdfast.swarm.core.time.Timestamp;
+import dev.holdfast.swarm.core.world.DryRun;
+import dev.holdfast.swarm.core.world.Observation;
+import dev.holdfast.swarm.core.world.PollRequest;
+import dev.holdfast.swarm.core.world.World;
+import java.time.Duration;
+
+/**
+ * Predicts for {@code holdfast whatif} whether and when this host would run
+ * {@code docker swarm init --force-new-cluster} after a given loss of hosts. It evaluates the real rule and the
+ * real {@link Gate} on a {@link DryRun}, and advances the simulated time until the plan is no longer to wait.
+ */
+public final class Forecaster {
+    /**
+     * Simulated time between polls. A longer gap would make the last poll stale and restart the hold time, for which
+     * the quorum must be lost without interruption.
+     */
+    private static final Duration TIME_STEP = Duration.ofSeconds(14);
+
+    private static final int MAX_STEPS = 1000;
+
+    private Forecaster() {}
+
+    /** Returns what this host would do after the loss that the request describes. Has no side effects. */
+    public static Forecast forecast(World realWorld, PeerRequest.WhatIf request, Gate gate) {
+        DryRun dryRun =
+                realWorld.simulateLoss(request.loss()).update(new Observation.MastershipChanged(request.master()));
+        Reason delayReason = null;
+        for (int step = 0; ; step++) {
+            dryRun = simulatePolls(dryRun, request);
+            World world = dryRun.world();
+            Plan plan = gate.decide(Rules.FORCE, world);
+            String delegate =
+                    HealerSelection.findDelegate(world).map(AgentReport::agent).orElse(null);
+            if (!(plan instanceof Plan.Wait wait)
+                    || delegate != null
+                    || step == MAX_STEPS
+                    || !world.now().isBefore(wait.until())) {
+                return new Forecast(
+                        verdictOf(plan),
+                        plan.reason(),
+                        plan.explanation(),
+                        world.now().since(realWorld.now()).toSeconds(),
+                        delayReason,
+                        delegate);
+            }
+            if (wait.reason() != Reason.HOLD) {
+                delayReason = wait.reason();
+            }
+            // Skip most of a long wait. Only the hold time at its end needs uninterrupted polls.
+            Timestamp next = Timestamp.later(
+                    world.now().plus(TIME_STEP),
+                    wait.until().minus(realWorld.settings().heal().hold()));
+            dryRun = dryRun.advanceTo(Timestamp.earlier(next, wait.until()));
+        }
+    }
+
+    /** Simulates one poll of all queries of the rule, and the heal request of a delegating MASTER if there is one. */
+    private static DryRun simulatePolls(DryRun before, PeerRequest.WhatIf request) {
+        DryRun dryRun = before;
+        if (request.askedBy() != null) {
+            dryRun = dryRun.update(new Observation.PeerRequested(request.askedBy(), new PeerRequest.Heal()));
+        }
+        for (PollRequest poll : Rules.FORCE.pollRequests(dryRun.world())) {
+            dryRun = dryRun.simulateQuery(poll.query());
+        }
+        return dryRun;
+    }
+
+    private static Forecast.Verdict verdictOf(Plan plan) {
+        return switch (plan) {
+            case Plan.Act _ -> Forecast.Verdict.FORCE;
+            case Plan.WouldAct _ -> Forecast.Verdict.WOULD_FORCE;
+            case Plan.Refuse _ -> Forecast.Verdict.REFUSE;
+            case Plan.Nothing _ -> Forecast.Verdict.NOTHING_TO_DO;
+            case Plan.Wait _ -> Forecast.Verdict.UNKNOWN;
+        };
+    }
+}

@@ -1,0 +1,199 @@
+package dev.holdfast.swarm.core.world;
+
+import dev.holdfast.swarm.core.plan.Action;
+import dev.holdfast.swarm.core.plan.Operation;
+import dev.holdfast.swarm.core.plan.Plan;
+import dev.holdfast.swarm.core.plan.Result;
+import dev.holdfast.swarm.core.reason.Reason;
+import dev.holdfast.swarm.core.time.Timestamp;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The operations that this agent has started, including those of its earlier runs: the in-memory form of the
+ * journal. The gate uses it to enforce rate limits, and multi-step procedures such as a rejoin use it to find
+ * their next step.
+ *
+ * @param entries the operations, oldest first
+ */
+public record ActionHistory(List<Entry> entries) {
+
+    public static final ActionHistory EMPTY = new ActionHistory(List.of());
+
+    /** The number of entries retained per action. Entries within the rate limit window are never dropped. */
+    private static final int RETAINED_PER_ACTION = 20;
+
+    private static final Duration RATE_LIMIT_WINDOW = Duration.ofHours(1);
+    private static final Duration MAX_BACKOFF = Duration.ofMinutes(10);
+    private static final int MAX_DOUBLINGS = 10;
+
+    /** Even a cancelled attempt costs a disk write and requests to the other agents. */
+    private static final Duration BACKOFF_AFTER_CANCEL = Duration.ofSeconds(10);
+
+    /** The time for every Docker daemon to notice the effect of a cluster-wide action. */
+    private static final Duration SETTLE_TIME = Duration.ofSeconds(30);
+
+    /**
+     * One attempt to execute an operation.
+     *
+     * @param id a random id, shared by all journal lines of this attempt
+     * @param act the operation and the reason for it
+     * @param endedAt when the attempt ended; equal to the start time if the end is not known
+     * @param message Docker's reply, or the reason for the cancellation; for display only
+     */
+    public record Entry(long id, Plan.Act act, Timestamp startedAt, Timestamp endedAt, Result result, String message) {
+
+        public static Entry begin(long id, Plan.Act act, Timestamp now) {
+            return new Entry(id, act, now, now, Result.RUNNING, "");
+        }
+
+        public Entry end(Result outcome, String text, Timestamp now) {
+            return new Entry(id, act, startedAt, now, outcome, text);
+        }
+
+        public Action action() {
+            return act.action();
+        }
+
+        public Operation operation() {
+            return act.operation();
+        }
+
+        /** Returns whether the attempt has ended without being cancelled, so that it may have changed something. */
+        public boolean wasExecuted() {
+            return result != Result.RUNNING && result != Result.CANCELLED;
+        }
+    }
+
+    /** Returns a history with the entry added, or updated if its id is already present. Old entries are pruned. */
+    public ActionHistory with(Entry latest) {
+        boolean correctsResult = entries.stream()
+                .anyMatch(entry -> entry.id() == latest.id()
+                        && entry.wasExecuted()
+                        && entry.startedAt().equals(latest.startedAt()));
+        if (correctsResult) {
+            // The entry keeps its position, because later steps of its procedure may follow it.
+            return new ActionHistory(entries.stream()
+                    .map(entry -> entry.id() == latest.id() ? latest : entry)
+                    .toList());
+        }
+        List<Entry> kept = new ArrayList<>(List.of(latest));
+        int sameActionCount = 0;
+        for (Entry entry : entries.reversed()) {
+            if (entry.action() != latest.action()) {
+                kept.add(entry);
+            } else if (entry.id() != latest.id() && entry.wasExecuted()) {
+                sameActionCount++;
+                if (sameActionCount < RETAINED_PER_ACTION
+                        || entry.endedAt().isWithin(RATE_LIMIT_WINDOW, latest.endedAt())) {
+                    kept.add(entry);
+                }
+            }
+        }
+        return new ActionHistory(List.copyOf(kept.reversed()));
+    }
+
+    /** Returns the {@linkplain Entry#wasExecuted executed} entries of an action, oldest first. */
+    public List<Entry> executed(Action action) {
+        return entries.stream()
+                .filter(entry -> entry.wasExecuted() && entry.action() == action)
+                .toList();
+    }
+
+    /** Returns the latest {@linkplain Entry#wasExecuted executed} entry of an action. */
+    public Optional<Entry> lastExecuted(Action action) {
+        for (Entry entry : entries.reversed()) {
+            if (entry.wasExecuted() && entry.action() == action) {
+                return Optional.of(entry);
+            }
+        }
+        return Optional.empty();
+    }
+
+    /** Returns the latest executed {@code docker swarm init --force-new-cluster}. */
+    public Optional<Operation.Force> lastForce() {
+        return lastExecuted(Action.FORCE).map(entry -> (Operation.Force) entry.operation());
+    }
+
+    /** Returns the {@linkplain RaftState epoch} that the latest force started if it ran on the given node, otherwise 0. */
+    long forcedEpoch(String nodeId) {
+        return lastForce()
+                .filter(force -> force.nodeId().equals(nodeId))
+                .map(Operation.Force::epoch)
+                .orElse(0L);
+    }
+
+    /** Returns the entries after the given one. This uses the journal's order, so a wrong clock has no effect. */
+    public ActionHistory after(Entry entry) {
+        return new ActionHistory(entries.subList(entries.lastIndexOf(entry) + 1, entries.size()));
+    }
+
+    /** Returns the entry of the operation that is currently being executed. */
+    public Optional<Entry> running() {
+        boolean isRunning = !entries.isEmpty() && entries.getLast().result() == Result.RUNNING;
+        return isRunning ? Optional.of(entries.getLast()) : Optional.empty();
+    }
+
+    /** Returns whether an operation has started or ended after the given time. */
+    public boolean hasChangedSince(Timestamp time) {
+        return !entries.isEmpty() && time.isBefore(entries.getLast().endedAt());
+    }
+
+    /** Returns the cluster-wide action that is running or still settling. Other agents wait while there is one. */
+    public @Nullable Action announcedAction(Timestamp now) {
+        for (Entry entry : entries.reversed()) {
+            boolean inEffect = entry.result() == Result.RUNNING
+                    || (entry.wasExecuted() && entry.endedAt().isWithin(SETTLE_TIME, now));
+            if (inEffect && entry.action().scope() == Action.Scope.CLUSTER) {
+                return entry.action();
+            }
+        }
+        return null;
+    }
+
+    /** Returns the plan that blocks the operation if its {@link Action.Limit} is used up or it is backing off. */
+    public @Nullable Plan checkRateLimit(Operation operation, Timestamp now) {
+        Action.Limit limit = operation.action().limit();
+        List<Entry> attempts = entries.reversed().stream()
+                .filter(entry -> entry.result() != Result.RUNNING
+                        && entry.operation().hasSameTarget(operation)
+                        && entry.endedAt().isWithin(RATE_LIMIT_WINDOW, now))
+                .toList();
+        if (attempts.stream().filter(Entry::wasExecuted).count() >= limit.perHour()) {
+            return new Plan.Refuse(
+                    Reason.LIMIT_REACHED, operation.action().label() + ", " + limit.perHour() + " times");
+        }
+        if (attempts.isEmpty()) {
+            return null;
+        }
+        Entry last = attempts.getFirst();
+        Duration backoff = backoffAfter(attempts, operation.action());
+        if (!last.endedAt().isWithin(backoff, now)) {
+            return null;
+        }
+        String detail = operation.action().label() + ": " + last.message();
+        return new Plan.Wait(Reason.BACKOFF, detail, last.endedAt().plus(backoff));
+    }
+
+    /** Returns the delay before the next attempt, given the previous attempts, newest first. */
+    private static Duration backoffAfter(List<Entry> attempts, Action action) {
+        Duration base = action.limit().backoff();
+        long consecutiveFailures = attempts.stream()
+                .filter(Entry::wasExecuted)
+                .takeWhile(entry -> entry.result() == Result.FAILURE)
+                .count();
+        return switch (attempts.getFirst().result()) {
+            case FAILURE -> min(MAX_BACKOFF, base.multipliedBy(1L << Math.min(consecutiveFailures - 1, MAX_DOUBLINGS)));
+            case CANCELLED ->
+                action.step() == Action.Step.BEGINS ? BACKOFF_AFTER_CANCEL : min(BACKOFF_AFTER_CANCEL, base);
+            case RUNNING, SUCCESS, UNKNOWN -> Duration.ZERO;
+        };
+    }
+
+    private static Duration min(Duration first, Duration second) {
+        return first.compareTo(second) < 0 ? first : second;
+    }
+}

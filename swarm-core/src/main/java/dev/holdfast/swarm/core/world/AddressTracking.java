@@ -1,0 +1,90 @@
+package dev.holdfast.swarm.core.world;
+
+import dev.holdfast.swarm.core.cluster.Claimant;
+import dev.holdfast.swarm.core.peer.AddressReport;
+import dev.holdfast.swarm.core.time.Timed;
+import dev.holdfast.swarm.core.time.Timestamp;
+import java.util.List;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * How well this host can serve each of its virtual IP addresses, judged by its containers and published ports.
+ * {@code AddressPolicy} derives each value from the previous one in every reconciliation round. The agent turns
+ * it into VRRP priorities, so that an address moves to a host where its service works.
+ *
+ * @param agentName this agent's name
+ * @param routers this host's VRRP routers
+ * @param containers the local containers that claim an address, as Docker last listed them
+ * @param expectedPorts the published ports that should accept connections on every node, if known
+ * @param assessments the assessment of this host for each address
+ * @param report the part of this state that is sent to the other agents
+ */
+public record AddressTracking(
+        String agentName,
+        List<AddressReport.Router> routers,
+        List<Claimant> containers,
+        @Nullable List<Integer> expectedPorts,
+        Map<String, Assessment> assessments,
+        AddressReport report) {
+    static final AddressTracking INITIAL =
+            new AddressTracking("", List.of(), List.of(), null, Map.of(), AddressReport.EMPTY);
+
+    /** How suitable this host is to hold an address, from best to worst. */
+    public enum Fitness {
+        /** This host can serve the address. */
+        FIT,
+        /** No peer has reached this host's ports yet, so its router does not preempt. */
+        UNPROVEN,
+        /** Another host would serve the address better, so this router has the lowest priority. */
+        OUTDONE,
+        /** No local container serves the address, so the router is in the FAULT state. */
+        UNFIT
+    }
+
+    /**
+     * The assessment of this host for one address.
+     *
+     * @param explanation the reason for the fitness, for display only
+     * @param lastHandOver when this host last decided to hand the address over
+     * @param owner the {@linkplain AddressReport.Claim#competitorKey claimant} that owns the address, and when it was last
+     *     observed
+     */
+    public record Assessment(
+            Fitness fitness,
+            String explanation,
+            @Nullable Timestamp lastHandOver,
+            @Nullable Timed<String> owner,
+            PortStatus portStatus) {}
+
+    /**
+     * How this host's published ports compare with the same ports on the other hosts.
+     *
+     * @param comparison the result of the latest comparison
+     * @param since since when that result has been the same
+     * @param proven whether the result has been {@code LEVEL} at any time since the router started or left FAULT
+     * @param missingPorts the ports that count as failed on this host
+     */
+    public record PortStatus(PortComparison comparison, Timestamp since, boolean proven, List<Integer> missingPorts) {}
+
+    /** The result of comparing this host's reachable ports with those of the other hosts. */
+    public enum PortComparison {
+        UNKNOWN,
+        /** A port is reachable on another host, but not on this one. */
+        BEHIND,
+        /** This host is no worse than the others. */
+        LEVEL
+    }
+
+    AddressTracking update(Observation observation) {
+        return switch (observation) {
+            case Observation.RoutersChanged changed ->
+                new AddressTracking(
+                        changed.agentName(), changed.routers(), containers, expectedPorts, assessments, report);
+            case Observation.AddressesAssessed(AddressTracking next) ->
+                new AddressTracking(
+                        agentName, routers, next.containers, next.expectedPorts, next.assessments, next.report);
+            default -> this;
+        };
+    }
+}

@@ -1,0 +1,107 @@
+package dev.holdfast.swarm.core.world;
+
+import dev.holdfast.swarm.core.cluster.SwarmService;
+import dev.holdfast.swarm.core.cluster.SwarmTask;
+import java.util.Comparator;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.function.BinaryOperator;
+import java.util.function.UnaryOperator;
+import java.util.stream.Collectors;
+
+/**
+ * The nodes that hold local data (volumes or bind mounts) of one service, inferred from where its tasks have
+ * run. Holdfast uses them to keep the service with its data, and to warn when Swarm has moved it away. Nodes are
+ * identified by {@linkplain TaskMap.Node#host host name}, which survives a rejoin.
+ *
+ * @param current the hosts where the tasks last ran, sorted. The newest task may be elsewhere, with an empty
+ *     volume
+ * @param former the hosts where the service ran before it was moved, earliest first
+ * @param returned whether the latest move brought the service back to the earliest of these hosts
+ */
+public record DataNodes(List<String> current, List<String> former, boolean returned) {
+
+    static final DataNodes EMPTY = new DataNodes(List.of(), List.of(), false);
+
+    private static final Set<String> STARTED_STATES = Set.of("running", "complete");
+
+    /** A task can also reach these states without ever having started. */
+    private static final Set<String> POSSIBLY_STARTED_STATES = Set.of("shutdown", "failed", "orphaned");
+
+    private static final int MAX_FORMER_HOSTS = 10;
+
+    DataNodes withRenamedHosts(Map<String, String> newNames) {
+        UnaryOperator<List<String>> rename = hosts -> hosts.stream()
+                .map(host -> newNames.getOrDefault(host, host))
+                .distinct()
+                .toList();
+        return new DataNodes(rename.apply(current), rename.apply(former), returned);
+    }
+
+    /** Returns the data nodes after a new listing of the service's tasks. {@code hostOf} maps node ids to hosts. */
+    DataNodes update(SwarmService spec, List<SwarmTask> tasks, UnaryOperator<String> hostOf) {
+        Set<String> hosts = findCurrentHosts(spec, tasks, hostOf);
+        Set<String> formerHosts = new LinkedHashSet<>(former);
+        boolean hasReturned = returned;
+        boolean movedToOtherHost = !current.containsAll(hosts);
+        if (movedToOtherHost) {
+            boolean onOriginalHost = !former.isEmpty() && hosts.contains(former.getFirst());
+            hasReturned = !returned && onOriginalHost;
+            // If an isolated manager forced a new cluster, its state lacks the tasks that the majority started.
+            boolean supersededByForce = tasks.stream().noneMatch(task -> current.contains(hostOf.apply(task.nodeId())));
+            // An operator who moves the service back has chosen which data to keep. If a heal moved it back, the
+            // operator must still be told about the data that was written elsewhere.
+            boolean movedBackByOperator = onOriginalHost && !spec.isPinned() && !supersededByForce;
+            if (movedBackByOperator) {
+                formerHosts.clear();
+            } else {
+                formerHosts.addAll(current);
+            }
+        } else if (spec.replicas() >= current.size()) {
+            // The service was not scaled down, so the replica of a missing host now shares another replica's host.
+            formerHosts.addAll(current);
+        }
+        formerHosts.removeIf(host -> hosts.contains(host) || spec.isDataAbandonedOn(host));
+        return new DataNodes(
+                List.copyOf(hosts), formerHosts.stream().limit(MAX_FORMER_HOSTS).toList(), hasReturned);
+    }
+
+    private Set<String> findCurrentHosts(SwarmService spec, List<SwarmTask> tasks, UnaryOperator<String> hostOf) {
+        List<SwarmTask> latestTasks = latestTaskPerSlot(spec, tasks, hostOf);
+        Set<String> hosts = new TreeSet<>();
+        for (SwarmTask task : latestTasks) {
+            String host = hostOf.apply(task.nodeId());
+            // Swarm prunes its task history, so an ended task on a former host may not really be the latest.
+            if (task.isRunning() || !former.contains(host)) {
+                hosts.add(host);
+            }
+        }
+        if (hosts.isEmpty() || latestTasks.size() < spec.replicas()) {
+            hosts.addAll(current);
+        }
+        return hosts;
+    }
+
+    private List<SwarmTask> latestTaskPerSlot(SwarmService spec, List<SwarmTask> tasks, UnaryOperator<String> hostOf) {
+        Comparator<SwarmTask> byRecency =
+                Comparator.comparing(SwarmTask::isRunning).thenComparing(SwarmTask::timestamp);
+        Map<Integer, SwarmTask> bySlot = tasks.stream()
+                .filter(task -> hasRun(task, hostOf.apply(task.nodeId())))
+                .collect(Collectors.toMap(SwarmTask::slot, task -> task, BinaryOperator.maxBy(byRecency)));
+        // While a service is being scaled down, it is not yet known which of its running tasks will stay.
+        long running = bySlot.values().stream().filter(SwarmTask::isRunning).count();
+        return bySlot.values().stream()
+                .sorted(byRecency.reversed())
+                .limit(Math.max(spec.replicas(), running))
+                .toList();
+    }
+
+    private boolean hasRun(SwarmTask task, String host) {
+        boolean plausibleHost = current.isEmpty() || current.contains(host);
+        return STARTED_STATES.contains(task.state())
+                || (plausibleHost && POSSIBLY_STARTED_STATES.contains(task.state()));
+    }
+}

@@ -1,0 +1,157 @@
+package dev.holdfast.swarm.core.world;
+
+import dev.holdfast.swarm.core.cluster.ApiReply;
+import dev.holdfast.swarm.core.cluster.DockerFault;
+import dev.holdfast.swarm.core.cluster.Endpoint;
+import dev.holdfast.swarm.core.cluster.ProbeOutcome;
+import dev.holdfast.swarm.core.cluster.SwarmSnapshot;
+import dev.holdfast.swarm.core.cluster.SwarmState;
+import dev.holdfast.swarm.core.config.Witness;
+import dev.holdfast.swarm.core.peer.AgentReport;
+import dev.holdfast.swarm.core.peer.ForceReport;
+import dev.holdfast.swarm.core.peer.HypotheticalLoss;
+import dev.holdfast.swarm.core.time.Timestamp;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.stream.Collectors;
+
+/**
+ * Simulates how the {@link World} would evolve after a hypothetical loss of hosts and of the quorum, for
+ * {@code holdfast whatif}. It replaces the sensors: queries that the loss affects get simulated results, and all
+ * others keep their real results.
+ *
+ * @param realWorld the actual world, before the loss
+ * @param loss the hosts and witnesses that are assumed to be lost
+ * @param world the simulated world
+ */
+public record DryRun(World realWorld, HypotheticalLoss loss, World world) {
+    static DryRun begin(World real, HypotheticalLoss loss) {
+        return new DryRun(real, loss, real.update(new Observation.OperatorRequested(OperatorRequest.IDLE)))
+                .advanceTo(real.now());
+    }
+
+    public DryRun update(Observation observation) {
+        return new DryRun(realWorld, loss, world.update(observation));
+    }
+
+    /** Advances the simulation to the given time, with fresh peer reports and a fresh poll of Docker. */
+    public DryRun advanceTo(Timestamp now) {
+        KnownPeers peers = realWorld.peers();
+        List<KnownPeers.Peer> survivors = realWorld.peerReports(KnownPeers.PRESENCE_TIMEOUT).stream()
+                .filter(report -> !loss.agents().contains(report.agent()))
+                .map(report -> KnownPeers.Peer.of(withoutLeader(report), now))
+                .toList();
+        return update(new Observation.Tick(
+                        now,
+                        new KnownPeers(
+                                peers.channelDisabled(),
+                                peers.memberCount(),
+                                survivors,
+                                peers.memberNames(),
+                                peers.byAddress())))
+                .simulateQuery(new Query.CheckStorage())
+                .simulateQuery(new Query.PollDocker());
+    }
+
+    /** Adds the predicted result of the query to the simulated world. Does nothing if there is no prediction. */
+    @SuppressWarnings("unchecked")
+    public <T> DryRun simulateQuery(Query<T> query) {
+        return predictResult(query)
+                .map(value -> update(new Observation.QueryCompleted<>(query, (T) value, world.now(), world.now())))
+                .orElse(this);
+    }
+
+    private Optional<?> predictResult(Query<?> query) {
+        return switch (query) {
+            case Query.PollDocker _ ->
+                Optional.ofNullable(realWorld.docker().lastPoll()).map(poll -> withoutLeader(poll.value()));
+            case Query.ProbeManager(Endpoint endpoint) -> Optional.of(predictProbe(endpoint));
+            case Query.ProbeWitness witness -> realWorld.result(witness).map(this::predictWitness);
+            case Query.InspectDaemon _ -> Optional.of(new ApiReply.NotSent<>());
+            case Query.FindUnreachableRouters _ ->
+                Optional.of(new OneWayPartition.UnreachableRouters(List.of(), List.of()));
+            case Query.FindReachableNodes _ ->
+                realWorld.docker().snapshotWithLeader().map(this::reachableNodes);
+            default -> realWorld.result(query);
+        };
+    }
+
+    private ProbeHistory.ProbeResult predictProbe(Endpoint endpoint) {
+        boolean reachable = realWorld.managers().stream()
+                .anyMatch(manager ->
+                        endpoint.equals(manager.endpoint()) && manager.isReachable() && staysReachable(manager.id()));
+        return new ProbeHistory.ProbeResult(reachable ? ProbeOutcome.ANSWERS : ProbeOutcome.SILENT, List.of(), null);
+    }
+
+    private Set<String> reachableNodes(SwarmSnapshot snapshot) {
+        return snapshot.readyNodeIds().stream()
+                .filter(id -> !id.equals(snapshot.nodeId()) && staysReachable(id))
+                .collect(Collectors.toSet());
+    }
+
+    private boolean staysReachable(String nodeId) {
+        return !loss.nodes().contains(nodeId)
+                && !loss.cutOff().contains(nodeId)
+                && !loss.cutOff().contains(realWorld.nodeId());
+    }
+
+    /** A valid witness is reached over the Swarm's network, so a host that is cut off loses the witness too. */
+    private Witness.ProbeResult predictWitness(Witness.ProbeResult actual) {
+        String name = actual.witness().toString();
+        boolean lost = loss.witnesses().contains(name)
+                || (actual.outcome() == Witness.Outcome.ANSWERED
+                        && loss.cutOff().contains(realWorld.nodeId()));
+        return lost ? new Witness.ProbeResult(actual.witness(), Witness.Outcome.SILENT, name) : actual;
+    }
+
+    private static DockerState.PollResult withoutLeader(DockerState.PollResult actual) {
+        SwarmSnapshot snapshot = actual.snapshot();
+        if (snapshot.state() != SwarmState.HAS_LEADER) {
+            return actual;
+        }
+        return new DockerState.PollResult(
+                new SwarmSnapshot(
+                        SwarmState.NO_LEADER,
+                        "",
+                        null,
+                        snapshot.nodeId(),
+                        snapshot.nodeAddress(),
+                        snapshot.managers(),
+                        List.of(),
+                        null,
+                        snapshot.observedNanos(),
+                        DockerFault.NONE,
+                        SwarmSnapshot.LocalState.OTHER),
+                actual.dataFolder(),
+                actual.liveRestore());
+    }
+
+    /** Predicts a peer's report. Managers that share a leader are assumed to have this node's state version. */
+    private AgentReport withoutLeader(AgentReport actual) {
+        boolean manager = actual.state() == SwarmState.HAS_LEADER;
+        Set<String> running = realWorld.persistentState().taskMap().services().stream()
+                .filter(service -> service.runningOn().contains(actual.nodeId()))
+                .map(service -> service.spec().id())
+                .collect(Collectors.toSet());
+        return new AgentReport(
+                actual.agent(),
+                loss.masters().contains(actual.agent()),
+                manager ? SwarmState.NO_LEADER : actual.state(),
+                actual.stateMillis(),
+                actual.nodeId(),
+                actual.nodeAddress(),
+                actual.clusterId(),
+                "",
+                manager ? realWorld.persistentState().raftState().version() : actual.stateVersion(),
+                actual.observeOnly(),
+                running,
+                null,
+                actual.serving(),
+                actual.dataLocations(),
+                actual.blocker(),
+                null,
+                ForceReport.EMPTY,
+                0);
+    }
+}

@@ -1,0 +1,173 @@
+package dev.holdfast.swarm.core.world;
+
+import dev.holdfast.swarm.core.cluster.Endpoint;
+import dev.holdfast.swarm.core.cluster.Manager;
+import dev.holdfast.swarm.core.cluster.SwarmSnapshot;
+import dev.holdfast.swarm.core.peer.AgentReport;
+import dev.holdfast.swarm.core.time.Timestamp;
+import java.net.InetAddress;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * An immutable snapshot of the other Holdfast agents (the peers) and their latest reports. The peer channel
+ * supplies it to the {@link World}.
+ *
+ * @param channelDisabled whether no peer channel is configured; false if the channel is merely closed
+ * @param memberCount the number of member agents, including this one; 0 without an open channel
+ * @param all every peer that has reported since this agent started, sorted by name
+ * @param memberNames the names of the member agents
+ * @param byAddress the name of the agent that was last reached at each address
+ */
+public record KnownPeers(
+        boolean channelDisabled,
+        int memberCount,
+        List<Peer> all,
+        Set<String> memberNames,
+        Map<InetAddress, String> byAddress) {
+
+    /** The snapshot of an agent that has no peer channel. */
+    public static final KnownPeers DISABLED = new KnownPeers(true, 0, List.of(), Set.of(), Map.of());
+
+    /** A peer counts as present if it has reported within this time. Agents report every second. */
+    public static final Duration PRESENCE_TIMEOUT = Duration.ofSeconds(5);
+
+    private static final Duration MAX_TRANSIT_TIME = Duration.ofSeconds(1);
+
+    /** A host can take several minutes to shut down, mainly because Docker is slow to stop. */
+    private static final Duration MAX_SHUTDOWN_TIME = Duration.ofMinutes(5);
+
+    /** Docker is usually back within this time after an upgrade or a restart. */
+    private static final Duration DOCKER_RESTART_TIME = Duration.ofMinutes(3);
+
+    /**
+     * One other agent.
+     *
+     * @param report the peer's latest report
+     * @param reportedAt when that report arrived
+     * @param shutDownAt when the peer announced its shutdown, unless it has reported again since
+     * @param handedOverAt when an operator last handed the peer's virtual address over to another host
+     * @param dockerDownSince since when the peer has reported its Docker daemon as down
+     */
+    public record Peer(
+            AgentReport report,
+            Timestamp reportedAt,
+            @Nullable Timestamp shutDownAt,
+            @Nullable Timestamp handedOverAt,
+            @Nullable Timestamp dockerDownSince) {
+
+        /** Creates a peer from its first report. */
+        public static Peer of(AgentReport report, Timestamp now) {
+            return new Peer(report, now, null, null, null).withReport(report, now);
+        }
+
+        public String name() {
+            return report.agent();
+        }
+
+        public Peer withReport(AgentReport latest, Timestamp now) {
+            Timestamp downSince = switch (latest.state()) {
+                case DOCKER_DOWN -> {
+                    Duration downtime =
+                            Duration.ofMillis(Math.clamp(latest.stateMillis(), 0, DOCKER_RESTART_TIME.toMillis()));
+                    yield Timestamp.earlier(Objects.requireNonNullElse(dockerDownSince, now), now.minus(downtime));
+                }
+                // With docker.socket, every poll of a stopped daemon hangs, and the reports in between have no state.
+                case null -> dockerDownSince;
+                default -> null;
+            };
+            // A report that was in transit when the peer announced its shutdown does not mean that the peer is back.
+            return new Peer(
+                    latest,
+                    now,
+                    shutDownAt != null && shutDownAt.isWithin(MAX_TRANSIT_TIME, now) ? shutDownAt : null,
+                    handedOverAt,
+                    downSince);
+        }
+
+        public Peer withShutdown(Timestamp now) {
+            return new Peer(report, reportedAt, now, handedOverAt, dockerDownSince);
+        }
+
+        public Peer withoutHandOver() {
+            return new Peer(report, reportedAt, shutDownAt, null, dockerDownSince);
+        }
+
+        public Peer withHandOver(Timestamp now) {
+            return new Peer(report, reportedAt, shutDownAt, now, dockerDownSince);
+        }
+
+        /**
+         * Returns a text for users if the peer's outage is planned, so that the peer is expected back soon.
+         *
+         * @param leaderLostAt when the Swarm lost its leader
+         */
+        public Optional<String> describePlannedOutage(Timestamp leaderLostAt, Timestamp now) {
+            if (shutDownAt != null && shutDownAt.isWithin(MAX_SHUTDOWN_TIME, leaderLostAt)) {
+                return Optional.of("was shut down");
+            }
+            if (handedOverAt != null && handedOverAt.isWithin(MAX_SHUTDOWN_TIME, leaderLostAt)) {
+                return Optional.of("has handed its address over");
+            }
+            boolean restartsDocker = dockerDownSince != null && dockerDownSince.isWithin(DOCKER_RESTART_TIME, now);
+            if (restartsDocker && reportedAt.isWithin(SwarmSnapshot.MAX_AGE, now)) {
+                return Optional.of("restarts its engine; the agent waits at most three minutes for that");
+            }
+            return Optional.empty();
+        }
+    }
+
+    /** Returns the reports that arrived less than {@code maxAge} ago. */
+    public List<AgentReport> reportsWithin(Duration maxAge, Timestamp now) {
+        List<AgentReport> reports = new ArrayList<>(all.size());
+        for (Peer peer : all) {
+            if (peer.reportedAt().isWithin(maxAge, now)) {
+                reports.add(peer.report());
+            }
+        }
+        return reports;
+    }
+
+    public Optional<Peer> findByName(String agent) {
+        return all.stream().filter(peer -> peer.name().equals(agent)).findFirst();
+    }
+
+    /** Returns the peer that runs at the manager's address. */
+    public Optional<Peer> findByManager(Manager manager) {
+        return Optional.ofNullable(manager.endpoint()).map(this::agentAt).flatMap(this::findByName);
+    }
+
+    public boolean isMember(String agent) {
+        return memberNames.contains(agent);
+    }
+
+    /**
+     * Returns the name of the agent at a node's address, if known. An agent can claim any node id in its report, so
+     * callers use the address to verify the claim.
+     */
+    public String agentAt(Endpoint node) {
+        InetAddress address = node.address();
+        String agent = address == null ? null : byAddress.get(address);
+        if (agent != null) {
+            return agent;
+        }
+        // Agents may use another network than the Swarm. A reported address is then trusted if only one member reports
+        // it.
+        List<Peer> candidates = all.stream()
+                .filter(peer -> peer.report().nodeAddress().equals(node.host()) && isMember(peer.name()))
+                .toList();
+        return candidates.size() == 1 ? candidates.getFirst().name() : "";
+    }
+
+    /** Returns whether the agent runs on the host that has the given address in the Swarm. */
+    public boolean isAt(String agent, String nodeAddress) {
+        return !nodeAddress.isEmpty()
+                && agentAt(new Endpoint(nodeAddress, Endpoint.SWARM_PORT)).equals(agent);
+    }
+}

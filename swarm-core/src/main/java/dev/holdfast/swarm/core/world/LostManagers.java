@@ -1,0 +1,272 @@
+package dev.holdfast.swarm.core.world;
+
+import dev.holdfast.swarm.core.cluster.DroppedChange;
+import dev.holdfast.swarm.core.cluster.Manager;
+import dev.holdfast.swarm.core.cluster.SwarmNode;
+import dev.holdfast.swarm.core.cluster.SwarmSnapshot;
+import dev.holdfast.swarm.core.cluster.SwarmState;
+import dev.holdfast.swarm.core.peer.AgentReport;
+import dev.holdfast.swarm.core.peer.ForceReport;
+import dev.holdfast.swarm.core.peer.ForceReport.Superseded;
+import dev.holdfast.swarm.core.peer.PeerRequest;
+import dev.holdfast.swarm.core.plan.Action;
+import dev.holdfast.swarm.core.plan.Result;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Optional;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Tracks the managers that this node's quorum has lost, in order to detect that one of them forced a new
+ * cluster.
+ *
+ * <p>A lost manager may still be running behind a network partition, and may run
+ * {@code docker swarm init --force-new-cluster} (a "force"). When it reconnects, Docker silently evicts the
+ * other managers from Raft and replaces their state with its own. Their state is then <em>superseded</em>: all
+ * changes that they made in the meantime are dropped. This record is part of the {@link PersistentState}.
+ *
+ * @param clusterId the cluster that the managers belong to
+ * @param lost the managers that are currently lost, in the order in which they were lost
+ * @param hadLeaderUntil an upper estimate of how long this quorum kept its leader after the loss
+ * @param evicted whether this node turned into a worker right after it had a leader
+ * @param forceNoticedAt when the latest force was detected; identifies the set of changes that this force dropped
+ * @param superseded the force that superseded this node's state, until all dropped changes are redeployed or
+ *     dismissed
+ */
+public record LostManagers(
+        String clusterId,
+        List<LostManager> lost,
+        Instant hadLeaderUntil,
+        boolean evicted,
+        Instant forceNoticedAt,
+        @Nullable Superseded superseded) {
+    static final LostManagers INITIAL = new LostManagers("", List.of(), Instant.EPOCH, false, Instant.EPOCH, null);
+
+    /** How long a manager must be healthy again to count as returned. By then its agent has reported any force. */
+    private static final Duration RETURN_GRACE = Duration.ofSeconds(30);
+    /** Shorter than the wait before a force, so that a quorum that failed soon after the loss counts as dead. */
+    private static final Duration MIN_LEADER_ESTIMATE_STEP = Duration.ofSeconds(20);
+    /** In measurements, the last manager was evicted 27 s after the forced manager reconnected. */
+    private static final Duration EVICTION_WINDOW = Duration.ofSeconds(45);
+
+    private static final Duration ACTIVE_POLL_INTERVAL = Duration.ofSeconds(30);
+    /** This interval can be long, because Docker events also trigger the query. */
+    private static final Duration IDLE_POLL_INTERVAL = Duration.ofMinutes(5);
+    /** A Swarm with fewer managers cannot lose one and keep its quorum. */
+    private static final int MIN_FAULT_TOLERANT_MANAGERS = 3;
+
+    /**
+     * A lost manager.
+     *
+     * @param epoch the highest epoch (the count of forces in the cluster's history) known at the time of the loss
+     */
+    public record LostManager(String id, String host, Instant since, long epoch) {}
+
+    private record DetectedForce(LostManager manager, Instant at) {}
+
+    /** Requests the query that archives spec changes and finds the dropped ones, if this cluster needs it. */
+    public List<PollRequest> pollRequests(World world) {
+        boolean nothingToTrack = world.managers().size() < MIN_FAULT_TOLERANT_MANAGERS
+                && lost.isEmpty()
+                && forceNoticedAt.equals(Instant.EPOCH);
+        if (!world.hasLeader() || nothingToTrack) {
+            return List.of();
+        }
+        boolean idle = superseded == null
+                && lost.isEmpty()
+                && world.successfulResult(droppedChangesQuery()).isPresent();
+        return List.of(new PollRequest(droppedChangesQuery(), idle ? IDLE_POLL_INTERVAL : ACTIVE_POLL_INTERVAL));
+    }
+
+    public Query.FindDroppedChanges droppedChangesQuery() {
+        return new Query.FindDroppedChanges(
+                clusterId, lost.stream().map(LostManager::id).toList(), forceNoticedAt, superseded != null);
+    }
+
+    /** Returns the information about past forces that this agent reports to its peers. */
+    public ForceReport forceReport(World world) {
+        return new ForceReport(
+                timeSinceOwnForce(world)
+                        .map(age -> Math.clamp(age.toSeconds(), 0, Integer.MAX_VALUE))
+                        .orElse(null),
+                superseded);
+    }
+
+    /** Returns the time since the latest force on this node, whether the agent or an operator ran it. */
+    private static Optional<Duration> timeSinceOwnForce(World world) {
+        Stream<Duration> byAgent = world.history().executed(Action.FORCE).stream()
+                .filter(entry -> entry.result() != Result.FAILURE)
+                .map(entry -> world.now().since(entry.startedAt()));
+        Stream<Duration> byOperator = Stream.ofNullable(world.persistentState().foreignForce())
+                .filter(force -> world.managers().stream()
+                        .anyMatch(manager -> manager.id().equals(world.nodeId())
+                                && manager.hostname().equals(force.host())))
+                .map(force -> Duration.between(force.noticedAt(), world.now().wall()));
+        return Stream.concat(byAgent, byOperator).min(Comparator.naturalOrder());
+    }
+
+    LostManagers update(Observation.QueryCompleted<?> completed, SwarmSnapshot snapshot, World world) {
+        if (superseded != null && isDismissalRequested(world)) {
+            return withSuperseded(null);
+        }
+        if (superseded != null && completed.query().equals(droppedChangesQuery())) {
+            Superseded previous = superseded;
+            return world.successfulResult(droppedChangesQuery())
+                    .map(dropped -> withDroppedChanges(previous, dropped))
+                    .orElse(this);
+        }
+        if (!(completed.query() instanceof Query.PollDocker)) {
+            return this;
+        }
+        if (wasJustEvicted(snapshot, world)) {
+            return new LostManagers(clusterId, lost, hadLeaderUntil, true, forceNoticedAt, superseded);
+        }
+        if (snapshot.state() == SwarmState.HAS_LEADER && snapshot.cluster() != null) {
+            return updateWithLeader(snapshot.cluster().id(), snapshot, world);
+        }
+        return this;
+    }
+
+    private static boolean isDismissalRequested(World world) {
+        return world.responsibilities().peerRequests().stream()
+                .anyMatch(received -> received.value().request() instanceof PeerRequest.Dismiss);
+    }
+
+    private boolean wasJustEvicted(SwarmSnapshot snapshot, World world) {
+        return snapshot.state() == SwarmState.WORKER
+                && !lost.isEmpty()
+                && !world.docker().lastLeaderId().isEmpty()
+                && world.docker().leaderSeenAt().isWithin(EVICTION_WINDOW, world.now());
+    }
+
+    private LostManagers withSuperseded(@Nullable Superseded latest) {
+        return new LostManagers(clusterId, lost, hadLeaderUntil, evicted, forceNoticedAt, latest);
+    }
+
+    private LostManagers withDroppedChanges(Superseded previous, List<DroppedChange> dropped) {
+        // A force over a working quorum that never dropped anything stays on record until an operator dismisses it.
+        boolean resolved = dropped.isEmpty()
+                && (!previous.quorumHadLeader() || !previous.dropped().isEmpty());
+        return withSuperseded(
+                resolved
+                        ? null
+                        : new Superseded(previous.forcedBy(), previous.quorumHadLeader(), dropped.size(), dropped));
+    }
+
+    private LostManagers updateWithLeader(String cluster, SwarmSnapshot snapshot, World world) {
+        Instant now = world.now().wall();
+        List<LostManager> returned = lost.stream()
+                .filter(manager ->
+                        snapshot.node(manager.id()).filter(SwarmNode::isHealthy).isPresent())
+                .toList();
+        if (!lost.isEmpty()) {
+            Optional<DetectedForce> force =
+                    findReportedForce(returned, snapshot, world).or(() -> inferForce(snapshot, world));
+            if (force.isPresent()) {
+                return supersededBy(force.get(), cluster, now);
+            }
+        }
+        List<LostManager> stillLost = findLostManagers(snapshot, world);
+        Instant leaderUntil = returned.isEmpty() ? estimateLeaderUntil(stillLost, now) : hadLeaderUntil;
+        return new LostManagers(cluster, stillLost, leaderUntil, false, forceNoticedAt, superseded);
+    }
+
+    private LostManagers supersededBy(DetectedForce force, String cluster, Instant now) {
+        boolean quorumWasAlive =
+                evicted || force.at().isBefore(hadLeaderUntil) || (superseded != null && superseded.quorumHadLeader());
+        Superseded notice = new Superseded(force.manager().host(), quorumWasAlive, null, List.of());
+        return new LostManagers(cluster, List.of(), hadLeaderUntil, false, now, notice);
+    }
+
+    private List<LostManager> findLostManagers(SwarmSnapshot snapshot, World world) {
+        List<LostManager> result = new ArrayList<>();
+        // A manager that was demoted while lost stays on the list: it is unaware of that, and can still force.
+        for (LostManager manager : lost) {
+            Optional<SwarmNode> node = snapshot.node(manager.id());
+            if (node.isPresent() && !isStablyHealthy(node.get(), world)) {
+                result.add(manager);
+            }
+        }
+        for (SwarmNode node : snapshot.nodes()) {
+            boolean alreadyLost = lost.stream().anyMatch(manager -> manager.id().equals(node.id()));
+            if (node.manager() != null && !node.isHealthy() && !alreadyLost) {
+                result.add(new LostManager(node.id(), node.name(), world.now().wall(), highestEpoch(world)));
+            }
+        }
+        return List.copyOf(result);
+    }
+
+    /** Advances the estimate in growing steps, because every change of this record causes a disk write. */
+    private Instant estimateLeaderUntil(List<LostManager> stillLost, Instant now) {
+        if (stillLost.isEmpty() || (stillLost.equals(lost) && now.isBefore(hadLeaderUntil))) {
+            return hadLeaderUntil;
+        }
+        Duration tenthOfOutage =
+                Duration.between(stillLost.getLast().since(), now).dividedBy(10);
+        return now.plus(MIN_LEADER_ESTIMATE_STEP).plus(tenthOfOutage);
+    }
+
+    /** Checks both the timer and the node, because the timers do not include the current poll yet. */
+    private static boolean isStablyHealthy(SwarmNode node, World world) {
+        NodeTimers.NodeTimer previous =
+                world.transientState().nodeTimers().nodes().get(node.id());
+        return previous != null
+                && previous.healthy()
+                && world.transientState().nodeTimers().wasHealthyFor(node, RETURN_GRACE);
+    }
+
+    private static long highestEpoch(World world) {
+        return world.peers().all().stream()
+                .mapToLong(host -> host.report().stateVersion().epoch())
+                .reduce(world.stateVersion().epoch(), Math::max);
+    }
+
+    /**
+     * Returns the latest force that a peer reports, if one of the returned managers ran it while it was lost. The
+     * epoch reveals such a force even if this agent started, and so noticed the loss, only afterwards.
+     */
+    private static Optional<DetectedForce> findReportedForce(
+            List<LostManager> returned, SwarmSnapshot snapshot, World world) {
+        AgentReport lastForcer = null;
+        long secondsAgo = timeSinceOwnForce(world).map(Duration::toSeconds).orElse(Long.MAX_VALUE);
+        for (AgentReport report : world.clusterReports(KnownPeers.PRESENCE_TIMEOUT)) {
+            Integer reportedSeconds = report.forces().secondsSinceForce();
+            if (reportedSeconds != null && reportedSeconds < secondsAgo) {
+                lastForcer = report;
+                secondsAgo = reportedSeconds;
+            }
+        }
+        for (LostManager manager : returned) {
+            // This node has the forced state only if it follows the same leader as the manager that forced.
+            if (lastForcer != null
+                    && manager.id().equals(lastForcer.nodeId())
+                    && isLeader(lastForcer.leaderId(), snapshot)) {
+                Instant at = world.now().wall().minusSeconds(secondsAgo);
+                boolean forcedWhileLost =
+                        at.isAfter(manager.since()) || lastForcer.stateVersion().epoch() > manager.epoch();
+                return forcedWhileLost ? Optional.of(new DetectedForce(manager, at)) : Optional.empty();
+            }
+        }
+        return Optional.empty();
+    }
+
+    /**
+     * Detects a force without a peer's report: this node was evicted from Raft, and now a lost manager is the leader
+     * or the epoch has increased.
+     */
+    private Optional<DetectedForce> inferForce(SwarmSnapshot snapshot, World world) {
+        return lost.stream()
+                .filter(manager ->
+                        evicted && (isLeader(manager.id(), snapshot) || highestEpoch(world) > manager.epoch()))
+                .max(Comparator.comparing(manager -> isLeader(manager.id(), snapshot)))
+                .map(manager -> new DetectedForce(manager, manager.since()));
+    }
+
+    private static boolean isLeader(String nodeId, SwarmSnapshot snapshot) {
+        return snapshot.leader().map(Manager::id).equals(Optional.of(nodeId));
+    }
+}

@@ -1,0 +1,81 @@
+package dev.holdfast.swarm.core.world;
+
+import dev.holdfast.swarm.core.cluster.OwnNode;
+import dev.holdfast.swarm.core.cluster.SwarmNode;
+import dev.holdfast.swarm.core.cluster.SwarmSnapshot;
+import dev.holdfast.swarm.core.cluster.SwarmState;
+import dev.holdfast.swarm.core.peer.PeerReply;
+import dev.holdfast.swarm.core.peer.PeerRequest;
+import dev.holdfast.swarm.core.plan.Action;
+import dev.holdfast.swarm.core.reason.Reason;
+import java.time.Duration;
+import java.util.Collections;
+import java.util.LinkedHashMap;
+import java.util.Map;
+
+/**
+ * The last known role of each Swarm node, including nodes that are no longer listed. The roles distinguish a
+ * manager that an operator demoted on purpose from one that was lost when a new cluster was forced; only the
+ * latter may rejoin as a manager. Part of the {@link PersistentState}.
+ *
+ * @param ownNode the last known identity and role of the local node
+ * @param byNodeId the roles by node id, oldest entry first
+ */
+public record NodeRoles(OwnNode ownNode, Map<String, ListedRole> byNodeId) {
+    static final NodeRoles INITIAL = new NodeRoles(OwnNode.NONE, Map.of());
+
+    private static final int MAX_NODES = 500;
+    /** Long enough for an agent that crashed during a demotion to restart and observe the effect. */
+    private static final Duration DEMOTION_WINDOW = Duration.ofMinutes(10);
+
+    /** The role of one node. */
+    public enum ListedRole {
+        MANAGER,
+        WORKER,
+        /** A manager that was demoted only so that its host can join again. */
+        REJOINING
+    }
+
+    NodeRoles update(Observation.QueryCompleted<?> completed, SwarmSnapshot snapshot, World world) {
+        if (completed.query() instanceof Query.PollDocker) {
+            LinkedHashMap<String, ListedRole> next = new LinkedHashMap<>(byNodeId);
+            snapshot.nodes().forEach(node -> next.put(node.id(), roleOf(node, world)));
+            while (next.size() > MAX_NODES) {
+                next.pollFirstEntry();
+            }
+            return new NodeRoles(
+                    ownNode.update(snapshot, world.stateVersion().epoch()), Collections.unmodifiableMap(next));
+        }
+        boolean demoted = snapshot.state() == SwarmState.WORKER && confirmsOwnDemotion(completed);
+        return demoted ? new NodeRoles(ownNode.asWorker(), byNodeId) : this;
+    }
+
+    /** Returns whether the result is a peer's reply that this cluster's leader lists the local node as a worker. */
+    private boolean confirmsOwnDemotion(Observation.QueryCompleted<?> completed) {
+        return completed.query() instanceof Query.AskPeer(String _, PeerRequest.Standing(String nodeId))
+                && nodeId.equals(ownNode.id())
+                && completed.value() instanceof PeerReply.Standing(String clusterId, PeerReply.NodeStatus status)
+                && clusterId.equals(ownNode.clusterId())
+                && status.kind() == PeerReply.NodeStatus.Kind.WORKER;
+    }
+
+    /** Returns the role to record for a node in the leader's list. */
+    ListedRole roleOf(SwarmNode node, World world) {
+        if (node.isManagerByRole()) {
+            return ListedRole.MANAGER;
+        }
+        ListedRole previous = byNodeId.get(node.id());
+        // Another agent or an operator may have carried out the demotion that the host was waiting for.
+        boolean demotedOnRequest = previous == ListedRole.MANAGER
+                && Readmission.requestingNodeIds(world).contains(node.id());
+        boolean rejoining = previous == ListedRole.REJOINING || demotedOnRequest || wasDemotedForRejoin(node, world);
+        return rejoining ? ListedRole.REJOINING : ListedRole.WORKER;
+    }
+
+    private static boolean wasDemotedForRejoin(SwarmNode node, World world) {
+        return world.history().executed(Action.DEMOTE).stream()
+                .anyMatch(entry -> entry.act().reason() == Reason.REJOINING
+                        && entry.act().subject().equals(node.id())
+                        && entry.endedAt().isWithin(DEMOTION_WINDOW, world.now()));
+    }
+}

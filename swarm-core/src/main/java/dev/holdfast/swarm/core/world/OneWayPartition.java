@@ -1,0 +1,54 @@
+package dev.holdfast.swarm.core.world;
+
+import dev.holdfast.swarm.core.time.Timestamp;
+import java.net.InetAddress;
+import java.time.Duration;
+import java.util.List;
+
+/**
+ * Records a one-way network partition: this host received VRRP adverts from routers that it could not reach. In
+ * such a network, unreachable managers may well be running, so forcing a new cluster is unsafe. The record is
+ * persisted because the other agents may have stopped advertising by the time this agent restarts.
+ *
+ * @param routers the addresses of the unreachable routers
+ * @param epochMinute when the partition was last observed, in minutes since 1970
+ */
+public record OneWayPartition(List<InetAddress> routers, long epochMinute) {
+    static final OneWayPartition EMPTY = new OneWayPartition(List.of(), 0);
+
+    private static final Duration RETENTION = Duration.ofMinutes(10);
+
+    /**
+     * The VRRP routers that did not respond to a probe.
+     *
+     * @param advertising the unreachable routers that are currently sending adverts
+     * @param remembered the unreachable routers among {@link #routersFromEarlierRun}
+     */
+    public record UnreachableRouters(List<InetAddress> advertising, List<InetAddress> remembered) {
+        public boolean hasAny() {
+            return !advertising.isEmpty() || !remembered.isEmpty();
+        }
+    }
+
+    /** Returns the routers recorded before the agent restarted, until they expire or this run finds its own. */
+    public List<InetAddress> routersFromEarlierRun(World world) {
+        Timestamp started = world.transientState().startedAt();
+        boolean stillValid = started.isWithin(RETENTION, world.now())
+                && toEpochMinute(world.now()) - epochMinute <= RETENTION.toMinutes()
+                && !world.transientState().probeHistory().foundUnreachableRouter();
+        return stillValid ? routers : List.of();
+    }
+
+    OneWayPartition update(Observation observation, World world) {
+        return observation
+                .asResultOf(new Query.FindUnreachableRouters())
+                .map(completed -> completed.value().advertising())
+                .filter(advertising -> !advertising.isEmpty())
+                .map(advertising -> new OneWayPartition(advertising, toEpochMinute(world.now())))
+                .orElse(this);
+    }
+
+    private static long toEpochMinute(Timestamp time) {
+        return Duration.ofSeconds(time.wall().getEpochSecond()).toMinutes();
+    }
+}

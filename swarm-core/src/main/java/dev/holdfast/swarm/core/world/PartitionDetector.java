@@ -1,0 +1,217 @@
+package dev.holdfast.swarm.core.world;
+
+import dev.holdfast.swarm.core.cluster.Endpoint;
+import dev.holdfast.swarm.core.cluster.Manager;
+import dev.holdfast.swarm.core.cluster.ProbeOutcome;
+import dev.holdfast.swarm.core.cluster.SwarmSnapshot;
+import dev.holdfast.swarm.core.cluster.SwarmState;
+import dev.holdfast.swarm.core.config.HealMode;
+import dev.holdfast.swarm.core.config.Witness;
+import dev.holdfast.swarm.core.time.Timed;
+import dev.holdfast.swarm.core.time.Timestamp;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Detects that this manager may be on the wrong side of a network partition.
+ *
+ * <p>A <em>witness</em> is a third party, such as the default gateway, that a manager must reach before it
+ * forces a new cluster under the {@code guarded} policy. A manager that reaches the witnesses but no other
+ * manager does force, and then each side of the partition has a leader. So a manager that has lost both the
+ * witnesses and another manager must not trust its own leader. That other manager is called a <em>rival</em>.
+ *
+ * @param clusterId the cluster in which this node is a manager, if any
+ * @param provenWitnesses the configured witnesses, once one of them has responded. Witnesses that never respond allow no
+ *     force
+ * @param rivals the rivals, each with the time at which it is presumed powered off if it stays unreachable
+ * @param witnessDeadline the time from which the witnesses count as lost; absent while one of them responds
+ */
+public record PartitionDetector(
+        String clusterId,
+        List<String> provenWitnesses,
+        Map<Endpoint, Timestamp> rivals,
+        @Nullable Timestamp witnessDeadline) {
+    private static final PartitionDetector INITIAL = new PartitionDetector("", List.of(), Map.of(), null);
+
+    private static final Duration IDLE_PROBE_INTERVAL = Duration.ofSeconds(6);
+    private static final Duration ALERT_PROBE_INTERVAL = Duration.ofSeconds(1);
+    /** Long enough to ignore a few lost packets. A force and the start of its tasks take over a minute. */
+    private static final Duration WITNESS_TIMEOUT = Duration.ofSeconds(8);
+    /** Longer than a force keeps a manager's port closed, and long enough for one reply over a lossy link. */
+    private static final Duration RIVAL_TIMEOUT = Duration.ofSeconds(30);
+    /** Applies to a rival that has responded since the witness returned: a lossy link is likelier than a dead host. */
+    private static final Duration RESPONSIVE_RIVAL_TIMEOUT = Duration.ofMinutes(2);
+
+    /** The part of the detector that survives a restart of the agent. */
+    public record Saved(String clusterId, List<String> provenWitnesses, Set<Endpoint> rivals) {
+        static final Saved INITIAL = new Saved("", List.of(), Set.of());
+    }
+
+    /** Restores the detector at startup. The witnesses get no grace period, because a partition may be old. */
+    static PartitionDetector restore(Saved saved, Timestamp now) {
+        return new PartitionDetector(
+                saved.clusterId(),
+                saved.provenWitnesses(),
+                saved.rivals().stream().collect(Collectors.toMap(rival -> rival, _ -> now.plus(RIVAL_TIMEOUT))),
+                saved.provenWitnesses().isEmpty() ? null : now);
+    }
+
+    /** Returns the state to persist, reusing {@code previous} if nothing has changed. */
+    Saved toSaved(Saved previous) {
+        boolean unchanged = previous.clusterId.equals(clusterId)
+                && previous.provenWitnesses.equals(provenWitnesses)
+                && previous.rivals.equals(rivals.keySet());
+        return unchanged ? previous : new Saved(clusterId, provenWitnesses, Set.copyOf(rivals.keySet()));
+    }
+
+    /** Returns whether another manager may have forced a new cluster behind a partition. */
+    public static boolean hasRival(World world) {
+        return !world.transientState().partition().rivals.isEmpty();
+    }
+
+    /**
+     * Requests probes of the witnesses and, during a suspected partition, of the other managers. The probes run even
+     * if no local service depends on them, because a manager cannot see the container labels on other hosts.
+     */
+    public List<PollRequest> pollRequests(World world) {
+        if (clusterId.isEmpty() || !isActive(world)) {
+            return List.of();
+        }
+        boolean idle = witnessDeadline == null && rivals.isEmpty();
+        Duration interval = idle ? IDLE_PROBE_INTERVAL : ALERT_PROBE_INTERVAL;
+        List<PollRequest> requests = new ArrayList<>();
+        witnessQueries(world).forEach(witness -> requests.add(new PollRequest(witness, interval)));
+        for (Endpoint manager : idle ? List.<Endpoint>of() : otherManagers(world)) {
+            if (witnessDeadline != null || rivals.containsKey(manager)) {
+                requests.add(new PollRequest(new Query.ProbeManagerDirectly(manager), interval));
+            }
+        }
+        return List.copyOf(requests);
+    }
+
+    PartitionDetector update(Observation observation, World world) {
+        if (observation instanceof Observation.QueryCompleted<?> completed) {
+            Query<?> query = completed.query();
+            if (query instanceof Query.PollDocker) {
+                if (world.docker().is(SwarmState.WORKER)) {
+                    return INITIAL;
+                }
+                return world.docker()
+                        .snapshotWithLeader()
+                        .map(this::retainCurrentManagers)
+                        .orElse(this);
+            }
+            boolean isProbe = query instanceof Query.ProbeWitness || query instanceof Query.ProbeManagerDirectly;
+            if (isProbe && !clusterId.isEmpty() && isActive(world)) {
+                return evaluateProbes(world);
+            }
+        }
+        return witnessDeadline == null || isActive(world)
+                ? this
+                : new PartitionDetector(clusterId, provenWitnesses, rivals, null);
+    }
+
+    /** Drops rivals that are no longer managers: an operator has resolved the conflict by a force or a demotion. */
+    private PartitionDetector retainCurrentManagers(SwarmSnapshot snapshot) {
+        if (snapshot.cluster() != null && !snapshot.cluster().id().equals(clusterId)) {
+            return new PartitionDetector(snapshot.cluster().id(), List.of(), Map.of(), null);
+        }
+        Map<Endpoint, Timestamp> next = new HashMap<>(rivals);
+        next.keySet()
+                .removeIf(rival -> snapshot.managers().stream().noneMatch(manager -> rival.equals(manager.endpoint())));
+        return new PartitionDetector(clusterId, provenWitnesses, Map.copyOf(next), witnessDeadline);
+    }
+
+    private PartitionDetector evaluateProbes(World world) {
+        List<String> configured = world.settings().heal().effectiveWitnesses().stream()
+                .map(Witness::toString)
+                .toList();
+        List<Optional<Witness.Outcome>> outcomes = witnessQueries(world).stream()
+                .map(query -> world.result(query).map(Witness.ProbeResult::outcome))
+                .toList();
+        // A force needs all witnesses, so reaching one of them rules out a force on the other side.
+        if (outcomes.contains(Optional.of(Witness.Outcome.ANSWERED))) {
+            return new PartitionDetector(
+                    clusterId, rivals.isEmpty() ? configured : provenWitnesses, withoutHarmlessRivals(world), null);
+        }
+        boolean probesPending = outcomes.stream().anyMatch(Optional::isEmpty);
+        if (probesPending) {
+            return this;
+        }
+        if (rivals.isEmpty() && !provenWitnesses.equals(configured)) {
+            return new PartitionDetector(clusterId, provenWitnesses, rivals, null);
+        }
+        Timestamp deadline =
+                Objects.requireNonNullElse(witnessDeadline, world.now().plus(WITNESS_TIMEOUT));
+        return new PartitionDetector(clusterId, provenWitnesses, findRivals(deadline, world), deadline);
+    }
+
+    /** Returns the rivals while no witness responds. */
+    private Map<Endpoint, Timestamp> findRivals(Timestamp deadline, World world) {
+        boolean witnessesLost = !world.now().isBefore(deadline);
+        Map<Endpoint, Timestamp> next = new HashMap<>(rivals);
+        for (Endpoint manager : otherManagers(world)) {
+            ProbeOutcome port =
+                    world.result(new Query.ProbeManagerDirectly(manager)).orElse(null);
+            // The port is checked too, because right after a partition the leader still lists a manager as reachable.
+            if (port == ProbeOutcome.ANSWERS && followsOwnLeader(world, manager)) {
+                next.remove(manager);
+            } else if (rivals.containsKey(manager) || (witnessesLost && port != null && port != ProbeOutcome.ANSWERS)) {
+                next.merge(manager, world.now().plus(RIVAL_TIMEOUT), Timestamp::later);
+            }
+        }
+        return Map.copyOf(next);
+    }
+
+    /** Drops each rival that follows this node's leader, or that stays unreachable although a witness is back. */
+    private Map<Endpoint, Timestamp> withoutHarmlessRivals(World world) {
+        Map<Endpoint, Timestamp> next = new HashMap<>(rivals);
+        rivals.forEach((rival, deadline) -> {
+            Timed<ProbeOutcome> port = world.queryResults()
+                    .get(new Query.ProbeManagerDirectly(rival))
+                    .orElse(null);
+            boolean presumedOff = port != null
+                    && port.value() == ProbeOutcome.SILENT
+                    && !port.receivedAt().isBefore(deadline);
+            if (presumedOff || followsOwnLeader(world, rival)) {
+                next.remove(rival);
+            } else if (port != null && port.value() != ProbeOutcome.SILENT) {
+                next.put(rival, port.receivedAt().plus(RESPONSIVE_RIVAL_TIMEOUT));
+            }
+        });
+        return Map.copyOf(next);
+    }
+
+    /** The detector stays active while there is a rival, because changing the policy does not undo its force. */
+    private boolean isActive(World world) {
+        return world.settings().heal().mode() == HealMode.GUARDED || !rivals.isEmpty();
+    }
+
+    private List<Query.ProbeWitness> witnessQueries(World world) {
+        return world.settings().heal().effectiveWitnesses().stream()
+                .filter(witness -> rivals.isEmpty() || provenWitnesses.contains(witness.toString()))
+                .map(Query.ProbeWitness::new)
+                .toList();
+    }
+
+    /** Uses the last leader's list of managers, because Docker may be down or starting during a partition. */
+    private static List<Endpoint> otherManagers(World world) {
+        KnownManagers known = world.persistentState().knownManagers();
+        return Manager.endpoints(Manager.without(known.managers(), known.nodeId()))
+                .toList();
+    }
+
+    private static boolean followsOwnLeader(World world, Endpoint manager) {
+        return world.docker().isFresh(world.now())
+                && world.managers().stream()
+                        .anyMatch(listed -> listed.isReachable() && manager.equals(listed.endpoint()));
+    }
+}

@@ -1,0 +1,153 @@
+package dev.holdfast.swarm.core.world;
+
+import dev.holdfast.swarm.core.cluster.Endpoint;
+import dev.holdfast.swarm.core.cluster.ProbeOutcome;
+import dev.holdfast.swarm.core.cluster.SwarmSnapshot;
+import dev.holdfast.swarm.core.time.Timestamp;
+import java.net.InetAddress;
+import java.time.Duration;
+import java.util.Collections;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The results of probing the other managers since the leader was lost. The conditions for forcing a new cluster
+ * use it to distinguish managers that are really down from managers that are flapping or hidden by the network.
+ *
+ * <p>A <em>detour</em> is a route to a manager that does not use the Swarm's network interface.
+ *
+ * @param managers the history of each manager that is being probed
+ * @param provenDetours the detours that worked while the Swarm had a leader
+ * @param oneWayPartitionAt when a {@link OneWayPartition} was last detected
+ * @param foundUnreachableRouter whether this run of the agent detected that partition, rather than loading it from disk
+ */
+public record ProbeHistory(
+        Map<Endpoint, ManagerHistory> managers,
+        Set<Route> provenDetours,
+        @Nullable Timestamp oneWayPartitionAt,
+        boolean foundUnreachableRouter) {
+    static final ProbeHistory EMPTY = new ProbeHistory(Map.of(), Set.of(), null, false);
+
+    /** Longer than the gap from a lost packet, shorter than any real outage. */
+    static final Duration MIN_OUTAGE = Duration.ofSeconds(5);
+
+    /** The route to a manager. Interface and source address are absent if the kernel has no route. */
+    public record Route(
+            Endpoint manager,
+            String interfaceName,
+            @Nullable InetAddress source) {}
+
+    /**
+     * The result of probing one manager.
+     *
+     * @param direct the result of this host's own connection attempt
+     * @param reachedBy the other agents that reached the manager (indirect probes, as in the SWIM protocol)
+     * @param detour the route to the manager, if it does not use the Swarm's interface
+     */
+    public record ProbeResult(
+            ProbeOutcome direct,
+            List<String> reachedBy,
+            @Nullable Route detour) {
+        /** Returns whether this host or another agent reached the manager. */
+        public boolean isReachable() {
+            return direct == ProbeOutcome.ANSWERS || !reachedBy.isEmpty();
+        }
+    }
+
+    /**
+     * The probe history of one manager.
+     *
+     * @param probedAt when the manager was last probed
+     * @param reachedAt when the manager was last reached
+     * @param unreachableSince since when all probes have failed
+     * @param returnedAt when the manager was reached again after a real outage
+     * @param hiddenAt when a firewall or a route last seemed to hide the manager
+     * @param reachedBy the peer that last reached the manager; absent if this agent reached it directly
+     */
+    public record ManagerHistory(
+            @Nullable Timestamp probedAt,
+            @Nullable Timestamp reachedAt,
+            @Nullable Timestamp unreachableSince,
+            @Nullable Timestamp returnedAt,
+            @Nullable Timestamp hiddenAt,
+            String reachedBy) {
+        private static final ManagerHistory NEVER = new ManagerHistory(null, null, null, null, null, "");
+
+        public boolean wasReachedWithin(Duration duration, Timestamp now) {
+            return reachedAt != null && reachedAt.isWithin(duration, now);
+        }
+
+        private ManagerHistory after(ProbeResult probe, boolean overUnprovenDetour, Timestamp at) {
+            if (probe.isReachable()) {
+                return new ManagerHistory(
+                        at,
+                        at,
+                        null,
+                        unreachableSince == null || unreachableSince.isWithin(MIN_OUTAGE, at) ? returnedAt : at,
+                        null,
+                        probe.direct() == ProbeOutcome.ANSWERS
+                                ? ""
+                                : probe.reachedBy().getFirst());
+            }
+            // During a long gap between probes, for example while this host was suspended, the manager may have been
+            // up.
+            boolean outageContinues =
+                    unreachableSince != null && probedAt != null && probedAt.isFresh(SwarmSnapshot.MAX_AGE, at);
+            return new ManagerHistory(
+                    at,
+                    reachedAt,
+                    outageContinues ? unreachableSince : at,
+                    returnedAt,
+                    overUnprovenDetour || probe.direct() == ProbeOutcome.HIDDEN ? at : hiddenAt,
+                    reachedBy);
+        }
+    }
+
+    ProbeHistory update(Observation observation, World world) {
+        if (observation instanceof Observation.RoundCompleted round && !managers.isEmpty()) {
+            Map<Endpoint, ManagerHistory> next = new HashMap<>(managers);
+            next.keySet()
+                    .removeIf(manager -> SuspectedQuorumLoss.hasUndoubtedLeader(world)
+                            || !round.activeQueries().contains(new Query.ProbeManager(manager).key()));
+            return new ProbeHistory(
+                    Collections.unmodifiableMap(next), provenDetours, oneWayPartitionAt, foundUnreachableRouter);
+        }
+        if (observation instanceof Observation.QueryCompleted<?> completed) {
+            if (completed.query() instanceof Query.ProbeManager(Endpoint manager)
+                    && completed.value() instanceof ProbeResult probe) {
+                return withProbe(manager, probe, completed.requestedAt(), world);
+            }
+            if (completed.value() instanceof OneWayPartition.UnreachableRouters routers && routers.hasAny()) {
+                return new ProbeHistory(
+                        managers,
+                        provenDetours,
+                        completed.requestedAt(),
+                        foundUnreachableRouter || !routers.advertising().isEmpty());
+            }
+        }
+        return this;
+    }
+
+    private ProbeHistory withProbe(Endpoint manager, ProbeResult probe, Timestamp at, World world) {
+        Route detour = probe.detour();
+        if (SuspectedQuorumLoss.hasUndoubtedLeader(world)) {
+            if (detour == null || probe.direct() != ProbeOutcome.ANSWERS) {
+                return this;
+            }
+            Set<Route> detours =
+                    Stream.concat(provenDetours.stream(), Stream.of(detour)).collect(Collectors.toUnmodifiableSet());
+            return new ProbeHistory(managers, detours, oneWayPartitionAt, foundUnreachableRouter);
+        }
+        // Only the Swarm's interface is known to work. A failed probe over an untested bridge or VPN proves nothing.
+        boolean overUnprovenDetour = detour != null && !provenDetours.contains(detour);
+        Map<Endpoint, ManagerHistory> next = new HashMap<>(managers);
+        next.put(manager, managers.getOrDefault(manager, ManagerHistory.NEVER).after(probe, overUnprovenDetour, at));
+        return new ProbeHistory(
+                Collections.unmodifiableMap(next), provenDetours, oneWayPartitionAt, foundUnreachableRouter);
+    }
+}

@@ -1,0 +1,235 @@
+package dev.holdfast.swarm.core.world;
+
+import dev.holdfast.swarm.core.cluster.ApiReply;
+import dev.holdfast.swarm.core.cluster.CheckResult;
+import dev.holdfast.swarm.core.cluster.Claimant;
+import dev.holdfast.swarm.core.cluster.DaemonInfo;
+import dev.holdfast.swarm.core.cluster.DroppedChange;
+import dev.holdfast.swarm.core.cluster.Endpoint;
+import dev.holdfast.swarm.core.cluster.NodeSetup;
+import dev.holdfast.swarm.core.cluster.Overlay;
+import dev.holdfast.swarm.core.cluster.OwnNode;
+import dev.holdfast.swarm.core.cluster.ProbeOutcome;
+import dev.holdfast.swarm.core.cluster.StandaloneContainer;
+import dev.holdfast.swarm.core.cluster.SwarmInventory;
+import dev.holdfast.swarm.core.cluster.TaskContainer;
+import dev.holdfast.swarm.core.cluster.Workload;
+import dev.holdfast.swarm.core.config.Witness;
+import dev.holdfast.swarm.core.peer.AddressReport;
+import dev.holdfast.swarm.core.peer.AgentReport;
+import dev.holdfast.swarm.core.peer.PeerReply;
+import dev.holdfast.swarm.core.peer.PeerRequest;
+import dev.holdfast.swarm.core.plan.Plan;
+import java.net.InetAddress;
+import java.time.Instant;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A request for information about Docker, this host or the network. Rules do no I/O: they request queries
+ * through a {@link PollRequest}, sensors run the queries in the background, and the results appear in the
+ * {@link World}. Equal queries share one result.
+ *
+ * <p>"Force" below means {@code docker swarm init --force-new-cluster}.
+ *
+ * @param <T> the type of the result, which also represents failures
+ */
+public sealed interface Query<T> {
+
+    /** The subject of a Docker event. */
+    enum EventType {
+        /** The Docker daemon has started or stopped. */
+        DAEMON,
+        NODE,
+        /** A service, secret, config or network has changed. Only managers receive these events. */
+        SERVICE,
+        /** A container on this host has changed. */
+        CONTAINER
+    }
+
+    /** Returns whether an event of this type may change the query's result. */
+    default boolean dependsOn(EventType event) {
+        return switch (this) {
+            case ListServices _ -> true;
+            case PollDocker _, SyncJoinTokens _ -> event == EventType.DAEMON || event == EventType.NODE;
+            case ListTaskContainers _, ListClaimants _ -> event == EventType.DAEMON || event == EventType.CONTAINER;
+            case GetLocalFacts _, ListStandaloneContainers _, InspectDaemon _, ListDownLinks _ ->
+                event == EventType.DAEMON;
+            case FindDroppedChanges _ -> event == EventType.SERVICE || event == EventType.NODE;
+            default -> false;
+        };
+    }
+
+    /** Returns whether Docker forwards the query to the leader, so that it blocks during an election. */
+    default boolean usesControlPlane() {
+        return switch (this) {
+            case PollDocker _,
+                    ListServices _,
+                    InspectOverlay _,
+                    ListGossipPeers _,
+                    CheckServicesAsClient _,
+                    FindDroppedChanges _,
+                    ListSwarmObjects _,
+                    InspectDaemon _,
+                    SyncJoinTokens _ -> true;
+            default -> false;
+        };
+    }
+
+    /**
+     * Wraps a query for use as a map key. The hash includes the query's class, because every record without
+     * components has the hash code 0.
+     */
+    record Key(int hash, Query<?> query) {
+        @Override
+        public int hashCode() {
+            return hash;
+        }
+
+        @Override
+        public boolean equals(@Nullable Object other) {
+            return other instanceof Key key && query.equals(key.query);
+        }
+    }
+
+    default Key key() {
+        return new Key(31 * getClass().getName().hashCode() + hashCode(), this);
+    }
+
+    /** Reads the Swarm state of the local Docker daemon. */
+    record PollDocker() implements Query<DockerState.PollResult> {}
+
+    /** Checks whether the journal can be read and written. */
+    record CheckStorage() implements Query<StorageStatus> {}
+
+    /** Fetches another agent's current report. The result is empty if the agent does not reply. */
+    record GetPeerReport(String agent) implements Query<Optional<AgentReport>> {}
+
+    /** Sends a request to another agent. */
+    record AskPeer(String agent, PeerRequest request) implements Query<PeerReply> {}
+
+    /** Lists the IP addresses on this host's interfaces. */
+    record ListLocalAddresses() implements Query<Set<InetAddress>> {}
+
+    /** Lists the running service containers on this host. Works without a leader. */
+    record ListTaskContainers() implements Query<ApiReply<List<TaskContainer>>> {}
+
+    /** Lists the services and their tasks. Requires a leader. */
+    record ListServices() implements Query<ApiReply<Workload>> {}
+
+    // Evidence for or against a force.
+
+    /** Reads facts about the local node from the disk and the kernel. */
+    record GetLocalFacts() implements Query<LocalFacts> {}
+
+    /** Checks whether this host or any other agent can connect to a manager. */
+    record ProbeManager(Endpoint manager) implements Query<ProbeHistory.ProbeResult> {}
+
+    /** Checks that the endpoint presents a manager certificate of this Swarm. True if the CA is unknown. */
+    record VerifyManagerCertificate(Endpoint manager) implements Query<Boolean> {}
+
+    /** Checks whether a {@link Witness} responds on the Swarm's network. */
+    record ProbeWitness(Witness witness) implements Query<Witness.ProbeResult> {}
+
+    /** Finds the VRRP routers whose adverts arrive here, but which this host cannot reach. */
+    record FindUnreachableRouters() implements Query<OneWayPartition.UnreachableRouters> {}
+
+    // Recovery after a force.
+
+    /** Checks whether Docker listens on the gossip port. */
+    record CheckGossipPort() implements Query<Boolean> {}
+
+    /** Reads this node's overlay load balancers and gossip peers. Requires a leader. */
+    record InspectOverlay() implements Query<ApiReply<Overlay>> {}
+
+    /** Connects to the services as a client on this host would. Requires a leader and takes up to 30 s. */
+    record CheckServicesAsClient() implements Query<ApiReply<List<CheckResult>>> {}
+
+    /** Lists the containers that belong to no service, including stopped ones. */
+    record ListStandaloneContainers() implements Query<ApiReply<List<StandaloneContainer>>> {}
+
+    /** Identifies the current run of the Docker daemon, and checks whether the daemon could be restarted. */
+    record InspectDaemon() implements Query<ApiReply<DaemonInfo>> {}
+
+    /** Lists the addresses of all members of this daemon's gossip cluster. Works without a leader. */
+    record ListGossipPeers() implements Query<ApiReply<Set<String>>> {}
+
+    /**
+     * Asks the agent that forced to drain this node. The result is the reason why Docker must not restart yet, or
+     * empty if it may.
+     */
+    record RequestDrain(String healer) implements Query<Optional<Plan>> {}
+
+    /** Checks whether a TCP port accepts a connection. */
+    record ProbeTcpPort(Endpoint endpoint) implements Query<Boolean> {}
+
+    /** Finds the managers to which a TCP connection is stuck in retransmission. */
+    record FindStalledConnections() implements Query<Set<Endpoint>> {}
+
+    /** Lists the names of this host's network links that are down, by interface index. */
+    record ListDownLinks() implements Query<Map<Integer, String>> {}
+
+    /** Checks whether the link with this interface index is still down. */
+    record CheckLinkDown(int index) implements Query<Boolean> {}
+
+    // Manager membership and rejoining.
+
+    /** Checks whether this host can connect to a manager. Unlike {@link ProbeManager}, this is no evidence for a force. */
+    record ProbeManagerDirectly(Endpoint manager) implements Query<ProbeOutcome> {}
+
+    /**
+     * Finds the spec changes that a force on another manager has dropped. As a side effect, the sensor archives the
+     * changes that a future force could drop. Requires a leader.
+     *
+     * @param lostManagerIds the node ids of the managers that are currently lost
+     * @param forceNoticedAt when the latest force was detected, which identifies that force
+     * @param unresolved false once the dropped changes have been redeployed or dismissed
+     */
+    record FindDroppedChanges(String clusterId, List<String> lostManagerIds, Instant forceNoticedAt, boolean unresolved)
+            implements Query<ApiReply<List<DroppedChange>>> {}
+
+    /** Lists the objects that users have created in the Swarm. Requires a leader. */
+    record ListSwarmObjects() implements Query<ApiReply<SwarmInventory>> {}
+
+    /**
+     * Updates the join tokens on this host's disk, and returns whether that succeeded. The sensor does this itself
+     * so that the secret tokens never enter the {@link World}.
+     *
+     * @param keep true to save the current tokens, false to delete them
+     */
+    record SyncJoinTokens(boolean keep) implements Query<Boolean> {}
+
+    /** Reads the node settings that Docker would forget on leaving the Swarm. */
+    record GetNodeSetup() implements Query<ApiReply<NodeSetup>> {}
+
+    /** Finds the address that has replaced a lost address of this host. Empty if the address is not lost. */
+    record FindReplacementAddress(String oldAddress) implements Query<Optional<InetAddress>> {}
+
+    /**
+     * Asks other agents to readmit this host, which may cause them to demote its former node. The result is what
+     * prevents the join, or empty if nothing does.
+     *
+     * @param managersToProbe if not empty, no agent is asked unless one of these managers is reachable
+     */
+    record RequestReadmission(OwnNode formerNode, List<String> agents, List<Endpoint> managersToProbe)
+            implements Query<Optional<Plan>> {}
+
+    // Data safety.
+
+    /** Finds the ids of the other nodes in the {@link TaskMap} whose gossip port is open. Works without a leader. */
+    record FindReachableNodes() implements Query<Set<String>> {}
+
+    // Virtual addresses of services.
+
+    /** Lists the containers on this host that claim a virtual address. Works without a Swarm. */
+    record ListClaimants() implements Query<ApiReply<List<Claimant>>> {}
+
+    /** Checks which TCP ports of other hosts accept a connection from this host. */
+    record ProbePublishedPorts(List<Target> hosts) implements Query<List<AddressReport.PortProbeResult>> {
+        /** An address of another host, and the ports to probe there. */
+        public record Target(String address, List<Integer> ports) {}
+    }
+}

@@ -1,0 +1,118 @@
+package dev.holdfast.swarm.core.world;
+
+import dev.holdfast.swarm.core.cluster.Manager;
+import dev.holdfast.swarm.core.cluster.SwarmNode;
+import dev.holdfast.swarm.core.cluster.SwarmSnapshot;
+import dev.holdfast.swarm.core.peer.StateVersion;
+import dev.holdfast.swarm.core.time.Timed;
+import java.time.Duration;
+
+/**
+ * Identifies the Raft state on this node's disk and records how recent it is. Agents compare their state
+ * versions so that only the manager with the newest state forces a new cluster.
+ *
+ * <p>The version's <em>epoch</em> counts the forces in the history of the state. It advances in two cases only:
+ * this node is the leader after a force here, or this node is a Raft member whose leader's agent reported that
+ * epoch before the poll. This is deliberately conservative: an epoch that is too low only blocks a later force,
+ * whereas one that is too high could let both sides of a partition force.
+ *
+ * @param nodeId the node that has the state, or had it last
+ * @param clusterId the cluster that the state belongs to
+ * @param version the epoch and the Raft index
+ * @param lastLogIndex the last index in the Raft log on disk when this node last had a leader; 0 until the log is
+ *     first read
+ */
+public record RaftState(String nodeId, String clusterId, StateVersion version, long lastLogIndex) {
+    static final RaftState INITIAL = new RaftState("", "", StateVersion.INITIAL, 0);
+
+    /** How long Docker must report "inactive" to be believed. A stopping daemon also reports that briefly. */
+    private static final Duration INACTIVE_DEBOUNCE = Duration.ofMinutes(1);
+
+    private static final int MAX_ENTRIES_IN_FLIGHT = 20;
+
+    /**
+     * Returns how many entries that this agent has already observed are missing from a Raft log that ends at
+     * {@code lastIndex}. A positive result means that the log was restored from a backup.
+     */
+    public long countMissingEntries(long lastIndex) {
+        // The log index is preferred, because the version's index advances only when a node changes.
+        long missing = (lastLogIndex > 0 ? lastLogIndex : version.index()) - lastIndex;
+        return lastIndex > 0 && missing > MAX_ENTRIES_IN_FLIGHT ? missing : 0;
+    }
+
+    RaftState update(Observation.QueryCompleted<?> completed, Timed<DockerState.PollResult> poll, World world) {
+        SwarmSnapshot snapshot = poll.value().snapshot();
+        if (!(completed.query() instanceof Query.PollDocker)) {
+            return this;
+        }
+        return switch (snapshot.state()) {
+            // Docker deletes the Raft data of a node that becomes a worker.
+            case WORKER -> new RaftState(snapshot.nodeId(), clusterId, StateVersion.INITIAL, 0);
+            case INACTIVE -> poll.wasUnchangedFor(INACTIVE_DEBOUNCE) ? INITIAL : this;
+            case HAS_LEADER -> updateWithLeader(poll, world);
+            default -> {
+                boolean sameNode =
+                        snapshot.nodeId().isEmpty() || snapshot.nodeId().equals(nodeId);
+                yield sameNode ? this : new RaftState(snapshot.nodeId(), "", StateVersion.INITIAL, 0);
+            }
+        };
+    }
+
+    private RaftState updateWithLeader(Timed<DockerState.PollResult> poll, World world) {
+        SwarmSnapshot snapshot = poll.value().snapshot();
+        String cluster =
+                snapshot.cluster() == null ? clusterId : snapshot.cluster().id();
+        boolean sameIdentity = snapshot.nodeId().equals(nodeId) && (clusterId.isEmpty() || cluster.equals(clusterId));
+        RaftState previous = sameIdentity ? this : INITIAL;
+        // The index on disk is trusted only if it was read between two polls that both showed a leader.
+        long indexOnDisk = world.queryResults()
+                .get(new Query.GetLocalFacts())
+                .filter(facts -> !facts.requestedAt().isBefore(poll.unchangedSince()))
+                .map(facts -> facts.value().lastIndex())
+                .orElse(0L);
+        long epoch = Math.max(
+                previous.version.epoch(),
+                snapshot.selfIsLeader() ? ownEpoch(poll, world) : epochOfLeader(poll, cluster, world.peers()));
+        long index = epoch > previous.version.epoch() ? 0 : previous.version.index();
+        if (indexOnDisk > 0 && world.docker().isSoleManager()) {
+            // A sole manager may have been restored from a backup. Managers that join it get the true, lower index.
+            index = Math.min(index, indexOnDisk);
+        }
+        return new RaftState(
+                snapshot.nodeId(),
+                cluster,
+                new StateVersion(epoch, Math.max(index, snapshot.raftIndex())),
+                indexOnDisk > 0 ? indexOnDisk : previous.lastLogIndex);
+    }
+
+    /** Returns the epoch that a force on this node has started, whether an operator or the agent ran it. */
+    private long ownEpoch(Timed<DockerState.PollResult> poll, World world) {
+        if (ForeignForceDetector.detectsForce(poll, world)
+                && ForeignForceDetector.wasJustified(poll.value().snapshot(), world)) {
+            return Math.min(version.epoch() + 1, StateVersion.MAX_EPOCH);
+        }
+        return world.history().forcedEpoch(world.nodeId());
+    }
+
+    /** Returns the epoch that the leader's agent reported before the poll, or 0 without a trustworthy report. */
+    private static long epochOfLeader(Timed<DockerState.PollResult> poll, String cluster, KnownPeers peers) {
+        SwarmSnapshot snapshot = poll.value().snapshot();
+        Manager leader = snapshot.leader().orElse(null);
+        boolean isRaftMember = snapshot.self()
+                .map(SwarmNode::manager)
+                .filter(Manager::isReachable)
+                .isPresent();
+        if (leader == null || !isRaftMember) {
+            return 0;
+        }
+        return peers.findByManager(leader)
+                .filter(peer -> !poll.requestedAt().isBefore(peer.reportedAt()))
+                .map(KnownPeers.Peer::report)
+                .filter(report -> report.nodeId().equals(leader.id())
+                        && report.clusterId().equals(cluster)
+                        && report.seesLeader())
+                .map(report -> report.stateVersion().epoch())
+                .filter(epoch -> epoch <= StateVersion.MAX_EPOCH)
+                .orElse(0L);
+    }
+}

@@ -1,0 +1,60 @@
+package dev.holdfast.swarm.core.world;
+
+import dev.holdfast.swarm.core.time.Timed;
+import dev.holdfast.swarm.core.time.Timestamp;
+import java.time.Duration;
+import java.util.List;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The reasons for this host to act on the Swarm: it is the VRRP MASTER, or other agents have asked it to do
+ * something. Part of the {@link World}.
+ *
+ * @param masterSince since when this host has held a virtual address, if it holds one
+ * @param peerRequests the latest request of each type from each agent. A request expires unless the agent repeats it
+ */
+public record Responsibilities(@Nullable Timestamp masterSince, List<Timed<Observation.PeerRequested>> peerRequests) {
+
+    static final Responsibilities INITIAL = new Responsibilities(null, List.of());
+
+    private static final Duration REQUEST_TTL = Duration.ofSeconds(15);
+    private static final int MAX_REQUESTS = 64;
+
+    public boolean isMaster() {
+        return masterSince != null;
+    }
+
+    Responsibilities update(Observation observation, Timestamp now) {
+        return switch (observation) {
+            case Observation.MastershipChanged(boolean master)
+            when master != isMaster() -> new Responsibilities(master ? now : null, peerRequests);
+            case Observation.PeerRequested request -> new Responsibilities(masterSince, requestsWith(request, now));
+            case Observation.Tick _
+            when !peerRequests.isEmpty() -> new Responsibilities(masterSince, unexpiredRequests(now));
+            default -> this;
+        };
+    }
+
+    private List<Timed<Observation.PeerRequested>> unexpiredRequests(Timestamp now) {
+        return peerRequests.stream()
+                .filter(request -> request.receivedAt().isWithin(REQUEST_TTL, now))
+                .toList();
+    }
+
+    /** Returns the requests with {@code latest} replacing the same agent's earlier request of that type. */
+    private List<Timed<Observation.PeerRequested>> requestsWith(Observation.PeerRequested latest, Timestamp now) {
+        Timestamp since = peerRequests.stream()
+                .filter(earlier -> earlier.value().equals(latest))
+                .map(Timed::unchangedSince)
+                .findFirst()
+                .orElse(now);
+        Stream<Timed<Observation.PeerRequested>> others = peerRequests.stream()
+                .filter(earlier -> !earlier.value().agent().equals(latest.agent())
+                        || earlier.value().request().getClass()
+                                != latest.request().getClass());
+        return Stream.concat(others, Stream.of(new Timed<>(latest, now, now, since)))
+                .limit(MAX_REQUESTS)
+                .toList();
+    }
+}

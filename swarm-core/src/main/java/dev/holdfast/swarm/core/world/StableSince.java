@@ -1,0 +1,62 @@
+package dev.holdfast.swarm.core.world;
+
+import dev.holdfast.swarm.core.cluster.SwarmService;
+import dev.holdfast.swarm.core.cluster.SwarmSnapshot;
+import dev.holdfast.swarm.core.cluster.SwarmTask;
+import dev.holdfast.swarm.core.cluster.Workload;
+import dev.holdfast.swarm.core.time.Timed;
+import dev.holdfast.swarm.core.time.Timestamp;
+import java.util.Set;
+import java.util.stream.Collectors;
+
+/**
+ * Records since when the Swarm's nodes and services have been unchanged. A change takes a while to reach every
+ * Docker daemon, so service checks wait until the Swarm has been stable for some time.
+ *
+ * @param readyNodes the ids of the ready nodes; empty while there is no leader
+ * @param replicaCounts the id and replica count of each service. A rolling update also restarts this timer; a placement
+ *     constraint added by Holdfast does not
+ * @param runningServices the ids of the services that have a running task
+ */
+public record StableSince(
+        Timed<Set<String>> readyNodes, Timed<Set<String>> replicaCounts, Timed<Set<String>> runningServices) {
+
+    static StableSince initial(Timestamp now) {
+        return new StableSince(Timed.at(now, Set.of()), Timed.at(now, Set.of()), Timed.at(now, Set.of()));
+    }
+
+    StableSince update(Observation observation, World world) {
+        Timestamp now = world.now();
+        if (observation.asResultOf(new Query.PollDocker()).isPresent()) {
+            Set<String> ready = world.docker()
+                    .snapshotWithLeader()
+                    .map(SwarmSnapshot::readyNodeIds)
+                    .orElse(Set.of());
+            return new StableSince(advance(readyNodes, ready, now), replicaCounts, runningServices);
+        }
+        Workload workload = observation
+                .asResultOf(new Query.ListServices())
+                .flatMap(completed -> world.successfulResult(completed.query()))
+                .orElse(null);
+        if (workload == null) {
+            return this;
+        }
+        Set<String> counts = workload.services().stream()
+                .map(service -> service.id() + " " + service.replicas())
+                .collect(Collectors.toSet());
+        Set<String> running = workload.tasks().stream()
+                .filter(SwarmTask::isRunning)
+                .map(SwarmTask::serviceId)
+                .collect(Collectors.toSet());
+        boolean updating = workload.services().stream().anyMatch(SwarmService::updating);
+        return new StableSince(
+                readyNodes,
+                updating ? Timed.at(now, counts) : advance(replicaCounts, counts, now),
+                advance(runningServices, running, now));
+    }
+
+    /** Returns the new value, keeping the previous "unchanged since" time if the value is the same. */
+    private static <T> Timed<T> advance(Timed<T> previous, T value, Timestamp now) {
+        return new Timed<>(value, now, now, previous.value().equals(value) ? previous.unchangedSince() : now);
+    }
+}

@@ -1,0 +1,87 @@
+package dev.holdfast.swarm.core.world;
+
+import dev.holdfast.swarm.core.cluster.Manager;
+import dev.holdfast.swarm.core.cluster.Quorum;
+import dev.holdfast.swarm.core.cluster.SwarmState;
+import dev.holdfast.swarm.core.time.Timestamp;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import java.util.Optional;
+
+/**
+ * An early sign that the Swarm has lost its quorum: the agents of too many managers have just stopped reporting.
+ * Docker needs up to half a minute to notice the loss, and the agent uses that time to start the checks that
+ * precede a heal.
+ *
+ * @param unreachableManagers the managers whose agents have stopped reporting, or that have no agent and are unreachable
+ * @param since when the last of those agents last reported
+ */
+public record SuspectedQuorumLoss(List<Manager> unreachableManagers, Timestamp since) {
+    /**
+     * The time until Docker reports "no leader": an election timeout of up to 20 s, plus 11 s (swarmkit's
+     * {@code lostQuorumTimeout}).
+     */
+    private static final Duration DOCKER_DETECTION_TIME = Duration.ofSeconds(32);
+    /** If Docker still has a leader after this time, only the agents are down and the managers are fine. */
+    private static final Duration SUSPICION_TIMEOUT = Duration.ofMinutes(1);
+
+    public static Optional<SuspectedQuorumLoss> detect(World world) {
+        if (world.peers().all().stream().noneMatch(peer -> hasJustStoppedReporting(peer, world.now()))) {
+            return Optional.empty();
+        }
+        List<Manager> missing = new ArrayList<>();
+        List<Timestamp> lastReportTimes = new ArrayList<>();
+        for (Manager manager : Manager.without(world.managers(), world.nodeId())) {
+            Optional<KnownPeers.Peer> agent = world.peers().findByManager(manager);
+            boolean unreachable = agent.map(
+                            peer -> !peer.reportedAt().isWithin(KnownPeers.PRESENCE_TIMEOUT, world.now()))
+                    .orElse(!manager.isReachable());
+            if (unreachable) {
+                missing.add(manager);
+                agent.filter(peer -> hasJustStoppedReporting(peer, world.now()))
+                        .ifPresent(peer -> lastReportTimes.add(peer.reportedAt()));
+            }
+        }
+        boolean quorumLost = !lastReportTimes.isEmpty()
+                && world.ownManager().isPresent()
+                && !Quorum.of(world.managers(), manager -> !missing.contains(manager))
+                        .hasMajority();
+        return quorumLost
+                ? Optional.of(new SuspectedQuorumLoss(missing, Collections.max(lastReportTimes)))
+                : Optional.empty();
+    }
+
+    private static boolean hasJustStoppedReporting(KnownPeers.Peer peer, Timestamp now) {
+        return peer.shutDownAt() == null
+                && !peer.reportedAt().isWithin(KnownPeers.PRESENCE_TIMEOUT, now)
+                && peer.reportedAt().isWithin(SUSPICION_TIMEOUT, now);
+    }
+
+    /** Returns whether Docker reports a leader and no loss of the quorum is suspected. */
+    static boolean hasUndoubtedLeader(World world) {
+        return world.hasLeader() && detect(world).isEmpty();
+    }
+
+    /**
+     * Returns the time until which requests to Swarm's control plane should be deferred, if any. A request that
+     * arrives before Docker has noticed the loss blocks for 20 s, never returns "no leader", and so delays the heal.
+     */
+    public static Optional<Timestamp> deferRequestsUntil(World world) {
+        return detect(world)
+                .filter(loss -> loss.isUndecided(world))
+                .map(loss -> loss.since.plus(DOCKER_DETECTION_TIME));
+    }
+
+    /** Returns whether neither Docker nor a probe has confirmed or refuted the suspicion yet. */
+    private boolean isUndecided(World world) {
+        Timestamp daemonChanged = world.queryResults().lastEvents().get(Query.EventType.DAEMON);
+        boolean dockerUnaware = world.hasLeader() || world.docker().is(SwarmState.ELECTING);
+        boolean dockerRestarted = daemonChanged != null && !daemonChanged.isBefore(since);
+        boolean managerResponds = Manager.endpoints(unreachableManagers)
+                .flatMap(manager -> world.result(new Query.ProbeManager(manager)).stream())
+                .anyMatch(ProbeHistory.ProbeResult::isReachable);
+        return dockerUnaware && !dockerRestarted && !managerResponds;
+    }
+}

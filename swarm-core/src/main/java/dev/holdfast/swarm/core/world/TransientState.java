@@ -1,0 +1,98 @@
+package dev.holdfast.swarm.core.world;
+
+import dev.holdfast.swarm.core.plan.Plan;
+import dev.holdfast.swarm.core.reason.Reason;
+import dev.holdfast.swarm.core.time.Timed;
+import dev.holdfast.swarm.core.time.Timestamp;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.Collectors;
+
+/**
+ * The part of the {@link World} that is accumulated from observations and lost when the agent restarts. Most of
+ * it measures how long a condition has held. Its counterpart on disk is {@link PersistentState}.
+ *
+ * @param startedAt when the agent started
+ * @param leaderWait how long the Swarm has been without a leader
+ * @param probeHistory the results of probing the other managers
+ * @param operatorRequest the phase of a running {@code holdfast heal now}
+ * @param pendingActions the actions that the rules propose, and since when without interruption
+ * @param refusals the reasons why rules refuse to act, and since when
+ * @param addressTracking how well this host can serve its virtual addresses
+ * @param signsOfLife when nodes and services were last known to be alive
+ * @param nodeTimers how long each node has had its health and membership
+ * @param stableSince how long the nodes and services have been unchanged
+ * @param partition whether this manager may be on the wrong side of a network partition
+ */
+public record TransientState(
+        Timestamp startedAt,
+        LeaderWait leaderWait,
+        ProbeHistory probeHistory,
+        OperatorRequest operatorRequest,
+        List<Timed<Plan.Act>> pendingActions,
+        Map<Reason, Timestamp> refusals,
+        AddressTracking addressTracking,
+        SignsOfLife signsOfLife,
+        NodeTimers nodeTimers,
+        StableSince stableSince,
+        PartitionDetector partition) {
+
+    static TransientState initial(Timestamp now, PersistentState persistentState) {
+        return new TransientState(
+                now,
+                LeaderWait.initial(now),
+                ProbeHistory.EMPTY,
+                OperatorRequest.IDLE,
+                List.of(),
+                Map.of(),
+                AddressTracking.INITIAL,
+                SignsOfLife.EMPTY,
+                NodeTimers.initial(now),
+                StableSince.initial(now),
+                PartitionDetector.restore(persistentState.partition(), now));
+    }
+
+    /** Returns since when a rule has been proposing the action, or {@code now} if the proposal is new. */
+    public Timestamp pendingSince(Plan.Act act, Timestamp now) {
+        return pendingActions.stream()
+                .filter(pending -> pending.value().isSameDecision(act))
+                .map(Timed::unchangedSince)
+                .findFirst()
+                .orElse(now);
+    }
+
+    /** Returns the state after an observation. The query results in {@code world} already include it. */
+    TransientState update(Observation observation, World world) {
+        return new TransientState(
+                startedAt,
+                leaderWait.update(observation, world),
+                probeHistory.update(observation, world),
+                operatorRequest.update(observation),
+                observation instanceof Observation.RoundCompleted round
+                        ? updatePendingActions(round, world.now())
+                        : pendingActions,
+                observation instanceof Observation.RoundCompleted round ? updateRefusals(round, world.now()) : refusals,
+                addressTracking.update(observation),
+                signsOfLife.update(observation, world),
+                nodeTimers.update(observation),
+                stableSince.update(observation, world),
+                partition.update(observation, world));
+    }
+
+    private List<Timed<Plan.Act>> updatePendingActions(Observation.RoundCompleted round, Timestamp now) {
+        if (round.pendingActions().isEmpty()) {
+            return List.of();
+        }
+        return round.pendingActions().stream()
+                .map(act -> new Timed<>(act, now, now, pendingSince(act, now)))
+                .toList();
+    }
+
+    private Map<Reason, Timestamp> updateRefusals(Observation.RoundCompleted round, Timestamp now) {
+        if (round.refusals().equals(refusals.keySet())) {
+            return refusals;
+        }
+        return round.refusals().stream()
+                .collect(Collectors.toMap(reason -> reason, reason -> refusals.getOrDefault(reason, now)));
+    }
+}

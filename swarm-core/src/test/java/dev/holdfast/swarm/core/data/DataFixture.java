@@ -1,0 +1,311 @@
+package dev.holdfast.swarm.core.data;
+
+import dev.holdfast.swarm.core.WorldBuilder;
+import dev.holdfast.swarm.core.cluster.ApiReply;
+import dev.holdfast.swarm.core.cluster.DataLocation;
+import dev.holdfast.swarm.core.cluster.ForceRequest;
+import dev.holdfast.swarm.core.cluster.Placements;
+import dev.holdfast.swarm.core.cluster.SwarmNode;
+import dev.holdfast.swarm.core.cluster.SwarmService;
+import dev.holdfast.swarm.core.cluster.SwarmState;
+import dev.holdfast.swarm.core.cluster.SwarmTask;
+import dev.holdfast.swarm.core.cluster.TaskContainer;
+import dev.holdfast.swarm.core.cluster.Workload;
+import dev.holdfast.swarm.core.finding.DataFindings;
+import dev.holdfast.swarm.core.finding.FindingCode;
+import dev.holdfast.swarm.core.peer.AddressReport;
+import dev.holdfast.swarm.core.peer.AgentReport;
+import dev.holdfast.swarm.core.peer.ForceReport;
+import dev.holdfast.swarm.core.peer.StateVersion;
+import dev.holdfast.swarm.core.plan.Operation;
+import dev.holdfast.swarm.core.plan.Plan;
+import dev.holdfast.swarm.core.plan.Result;
+import dev.holdfast.swarm.core.reason.Reason;
+import dev.holdfast.swarm.core.rules.Rules;
+import dev.holdfast.swarm.core.world.Query;
+import java.net.InetAddress;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A Swarm of three managers as the agent on host1 sees it. Host n has the name {@code host<n>}, the node ID
+ * {@code m<n>} and the agent name {@code a<n>}. The stateless service {@code web} runs on host1 and host2. The
+ * service {@code db} has a local volume and runs on host3.
+ *
+ * <p>The fields describe the nodes and {@code db}. The agent sees a change to them only after {@link #poll}.
+ */
+final class DataFixture {
+    final WorldBuilder builder;
+    final Map<String, String> labels = new HashMap<>();
+    final List<String> constraints = new ArrayList<>();
+    final List<SwarmTask> tasks = new ArrayList<>();
+    final List<SwarmNode> nodes = new ArrayList<>(
+            List.of(WorldBuilder.manager(1, true), WorldBuilder.manager(2, true), WorldBuilder.manager(3, true)));
+    String serviceId = "db";
+    int replicas = 1;
+    boolean onePerNode;
+    boolean sharedStorage;
+    boolean localVolume = true;
+    boolean oneShot;
+    boolean updating;
+    boolean unnamedVolume;
+
+    DataFixture() {
+        builder = new WorldBuilder();
+        runsOn("m3");
+    }
+
+    /** Replaces all tasks of db with one running task on each of the given nodes. */
+    DataFixture runsOn(String... nodeIds) {
+        tasks.clear();
+        for (String nodeId : nodeIds) {
+            task(tasks.size() + 1, nodeId, "running", "running");
+        }
+        return this;
+    }
+
+    DataFixture removeTasks() {
+        tasks.clear();
+        return this;
+    }
+    /** Adds a task of db that is newer than all existing tasks. */
+    DataFixture task(int slot, String node, String desired, String state) {
+        tasks.add(new SwarmTask(
+                "t" + tasks.size(),
+                serviceId,
+                node,
+                slot,
+                desired,
+                state,
+                "",
+                builder.world().now().wall().plusMillis(tasks.size()),
+                Map.of()));
+        return this;
+    }
+
+    /** Replaces the host's node entry with a ready worker. */
+    DataFixture readyWorker(int hostNumber, String nodeId, String name) {
+        return node(hostNumber, nodeId, name, "worker", "active", "ready");
+    }
+
+    /** Makes the host a ready node that has the manager role but is not a Raft member. */
+    DataFixture managerOutsideRaft(int hostNumber) {
+        return node(hostNumber, "m" + hostNumber, "host" + hostNumber, "manager", "active", "ready");
+    }
+
+    /** Replaces the host's node entry with an entry that is not a Raft member. */
+    DataFixture node(int hostNumber, String nodeId, String name, String role, String availability, String state) {
+        nodes.set(
+                hostNumber - 1,
+                new SwarmNode(
+                        nodeId,
+                        name,
+                        role,
+                        availability,
+                        state,
+                        "10.0.0." + hostNumber,
+                        11,
+                        Set.of(),
+                        null,
+                        SwarmNode.Traits.EMPTY));
+        return this;
+    }
+
+    DataFixture nodeDown(int hostNumber) {
+        return node(hostNumber, "m" + hostNumber, "host" + hostNumber, "manager", "active", "down");
+    }
+
+    DataFixture availability(int hostNumber, String availability) {
+        node(hostNumber, "m" + hostNumber, "host" + hostNumber, "manager", availability, "ready");
+        nodes.set(
+                hostNumber - 1,
+                nodes.get(hostNumber - 1)
+                        .withManager(WorldBuilder.manager(hostNumber, true).manager()));
+        return this;
+    }
+
+    /** Lets the agent poll the current nodes, services, tasks and containers while the Swarm has a leader. */
+    DataFixture poll() {
+        var db = new SwarmService(
+                serviceId,
+                "db",
+                replicas,
+                labels,
+                List.of(),
+                1,
+                updating,
+                localVolume,
+                oneShot,
+                new SwarmService.Template(
+                        List.copyOf(constraints), List.of(), Placements.Resources.ZERO, onePerNode, sharedStorage));
+        var web = new SwarmService(
+                "web", "web", 2, Map.of(), List.of(), 1, false, false, false, SwarmService.Template.of(List.of()));
+        List<SwarmTask> allTasks = new ArrayList<>(tasks);
+        List.of(1, 2)
+                .forEach(hostNumber -> allTasks.add(new SwarmTask(
+                        "w" + hostNumber,
+                        "web",
+                        "m" + hostNumber,
+                        hostNumber,
+                        "running",
+                        "running",
+                        "",
+                        Instant.EPOCH,
+                        Map.of())));
+        List<TaskContainer> localContainers = allTasks.stream()
+                .filter(task -> task.isRunning() && task.nodeId().equals("m1"))
+                .map(this::containerOf)
+                .toList();
+        builder.withLeader(nodes.toArray(SwarmNode[]::new))
+                .stub(new Query.ListServices(), new ApiReply.Ok<>(new Workload(List.of(db, web), allTasks, true)))
+                .stub(new Query.ListTaskContainers(), new ApiReply.Ok<>(localContainers));
+        return this;
+    }
+
+    private TaskContainer containerOf(SwarmTask task) {
+        return new TaskContainer(
+                task.id(),
+                task.id(),
+                task.serviceId(),
+                task.serviceId(),
+                "m1",
+                false,
+                DataLocation.NONE,
+                unnamedVolume && task.serviceId().equals(serviceId));
+    }
+
+    /** Loses the leader and all other nodes. Also restarts the agent, so that only its persistent state remains. */
+    DataFixture loseLeader() {
+        var containers = builder.world().result(new Query.ListTaskContainers()).orElseThrow();
+        builder.restartAgent().withDocker(SwarmState.NO_LEADER).stub(new Query.ListTaskContainers(), containers);
+        return reachable();
+    }
+
+    /** Loses the leader while one other node stays reachable. Null, from an empty CSV cell, means that no node does. */
+    DataFixture loseLeaderButReach(@Nullable String nodeId) {
+        loseLeader();
+        return nodeId == null ? this : reachable(nodeId);
+    }
+
+    /** Sets the other nodes whose Docker daemon answers probes. */
+    DataFixture reachable(String... nodeIds) {
+        builder.stub(new Query.FindReachableNodes(), Set.of(nodeIds));
+        return this;
+    }
+
+    /** Receives a report in which the host's agent claims to be the given node, and lists no services. */
+    DataFixture agentReports(int hostNumber, String nodeId) {
+        return receiveReport(hostNumber, nodeId, null, null);
+    }
+
+    /** Receives a report in which the host's agent lists the services that run on the given node. */
+    DataFixture agentReportsRunning(int hostNumber, String nodeId, String... services) {
+        return receiveReport(hostNumber, nodeId, Set.of(services), null);
+    }
+
+    /** Receives a report of where the host stores the data of db. */
+    DataFixture agentReportsData(int hostNumber, DataLocation location) {
+        return receiveReport(hostNumber, "m" + hostNumber, null, Map.of("db", location));
+    }
+
+    private DataFixture receiveReport(
+            int hostNumber, String nodeId, Set<String> running, Map<String, DataLocation> locations) {
+        builder.receiveReports(new AgentReport(
+                "a" + hostNumber,
+                false,
+                SwarmState.WORKER,
+                0,
+                nodeId,
+                "10.0.0." + hostNumber,
+                "",
+                "",
+                StateVersion.INITIAL,
+                false,
+                running,
+                null,
+                AddressReport.EMPTY,
+                locations,
+                null,
+                null,
+                ForceReport.EMPTY,
+                0));
+        return this;
+    }
+
+    /** Records that host1 has forced a new cluster, which leaves the other two nodes down. */
+    DataFixture force(Result result) {
+        builder.advanceClock(Duration.ofSeconds(40))
+                .recordAction(
+                        new Plan.Act(
+                                new Operation.Force(
+                                        new ForceRequest(InetAddress.ofLiteral("10.0.0.1"), 0, null),
+                                        "m1",
+                                        1,
+                                        "first",
+                                        Set.of("m2", "m3"),
+                                        Set.of(),
+                                        DataSafety.pinsForForce(builder.world()),
+                                        false),
+                                Reason.QUORUM_LOST,
+                                ""),
+                        result);
+        return nodeDown(2).nodeDown(3);
+    }
+
+    /** Adds Holdfast's pin to db: a placement constraint, and the label that marks the constraint as temporary. */
+    DataFixture pinnedTo(String host) {
+        labels.put(SwarmService.PIN_LABEL, host);
+        constraints.add("node.hostname==" + host);
+        return this;
+    }
+
+    /** Executes the pin that the pin rule currently proposes. */
+    DataFixture applyPin() {
+        Plan.Act act = (Plan.Act) builder.plan(Rules.PIN);
+        builder.recordAction(act, Result.SUCCESS);
+        return pinnedTo(((Operation.Pin) act.operation()).pins().getFirst().host())
+                .poll();
+    }
+
+    /** Simulates {@code docker stack deploy}, which removes the pin. */
+    DataFixture redeploy() {
+        labels.clear();
+        constraints.clear();
+        return this;
+    }
+
+    DataFixture advanceSeconds(int seconds) {
+        builder.runSeconds(seconds);
+        return this;
+    }
+
+    /**
+     * Describes the rule's current plan, for example "pin db on host3". The text is empty if there is nothing to do.
+     */
+    String describePlan(Rules rule) {
+        return describe(builder.plan(rule));
+    }
+
+    static String describe(Plan plan) {
+        return plan == null || plan instanceof Plan.Nothing ? "" : plan.kind() + " " + plan.detail();
+    }
+
+    Outage outage() {
+        return Outage.of(builder.world(), builder.world().now());
+    }
+
+    /** Returns the concatenated texts and remedies of the current findings with the given code. */
+    String findingText(FindingCode code) {
+        return DataFindings.of(builder.world()).stream()
+                .filter(finding -> finding.code() == code)
+                .map(finding -> finding.text() + "\n" + String.join("\n", finding.remedy()))
+                .collect(Collectors.joining());
+    }
+}

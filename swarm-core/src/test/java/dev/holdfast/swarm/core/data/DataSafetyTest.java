@@ -1,0 +1,329 @@
+package dev.holdfast.swarm.core.data;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.holdfast.swarm.core.WorldBuilder;
+import dev.holdfast.swarm.core.cluster.ApiReply;
+import dev.holdfast.swarm.core.cluster.DataLocation;
+import dev.holdfast.swarm.core.cluster.NodeSetup;
+import dev.holdfast.swarm.core.cluster.OwnNode;
+import dev.holdfast.swarm.core.cluster.SwarmService;
+import dev.holdfast.swarm.core.cluster.SwarmState;
+import dev.holdfast.swarm.core.config.HealMode;
+import dev.holdfast.swarm.core.finding.DataFindings;
+import dev.holdfast.swarm.core.finding.FindingCode;
+import dev.holdfast.swarm.core.gate.Gate;
+import dev.holdfast.swarm.core.plan.Operation;
+import dev.holdfast.swarm.core.plan.Plan;
+import dev.holdfast.swarm.core.plan.Result;
+import dev.holdfast.swarm.core.reason.Reason;
+import dev.holdfast.swarm.core.rules.Rules;
+import dev.holdfast.swarm.core.world.Query;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/**
+ * Tests which actions are refused, and which need pins (temporary placement constraints), to keep a service with
+ * its data. In the {@link DataFixture}, the agent runs on host1 (node m1), and the service db has its volume on host3
+ * (node m3). A force is {@code docker swarm init --force-new-cluster}.
+ */
+class DataSafetyTest {
+    private static final Plan.Act RESTART =
+            new Plan.Act(new Operation.RestartDocker(Set.of(), List.of()), Reason.RECOVERING, "");
+    private final DataFixture swarm = new DataFixture();
+
+    /** Returns why a force would be refused, or an empty text if the force is allowed. */
+    private String forceRefusal() {
+        return DataFixture.describe(DataSafety.checkForce(swarm.builder.world()));
+    }
+
+    private Plan admit(Plan.Act proposal) {
+        return new Gate(List.of(Gate.Check.DATA, Gate.Check.OBSERVE))
+                .admit(proposal, _ -> proposal, swarm.builder.world());
+    }
+
+    @ParameterizedTest
+    @CsvSource(textBlock = """
+            # db runs on, constraint of db, reachable node, expected pins
+            m3,           node.id!=none,    ,               db on host3
+            m3,           node.id!=none,    m2,             db on host3
+            m3,           node.id==m3,      m2,             ''
+            m3,           node.id!=m1,      ,               db on host3
+            m3,           node.id!=m1,      m2,             db on host3
+            m3,           node.id!=none,    m3,             db on host3
+            m1,           node.id!=none,    ,               db on host1
+            m1,           node.id!=none,    m2,             db on host1
+            m1,           node.id==m1,      m2,             ''
+            """)
+    void pinsServiceUnlessItIsConstrainedToItsNode(
+            String nodeId, String constraint, String reachableNode, String expectedPins) {
+        swarm.constraints.add(constraint);
+        swarm.runsOn(nodeId).poll().loseLeaderButReach(reachableNode);
+        assertForceAllowedWithPins(expectedPins);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"m3, 1, , db on host3", "m1, 2, m2, db on host1"})
+    void pinsServiceEvenIfSurvivorIsDrained(String nodeId, int drainedHost, String reachableNode, String expectedPins) {
+        swarm.availability(drainedHost, "drain").runsOn(nodeId).poll().loseLeaderButReach(reachableNode);
+        assertForceAllowedWithPins(expectedPins);
+    }
+
+    @Test
+    void pinsReplicasThatShareOneHost() {
+        swarm.replicas = 2;
+        swarm.runsOn("m3", "m3").poll().loseLeader();
+        assertForceAllowedWithPins("db on host3");
+    }
+
+    @Test
+    void refusesForceIfReplicasHaveDataOnSeveralHosts() {
+        swarm.replicas = 2;
+        swarm.runsOn("m1", "m3").poll().loseLeader();
+        assertThat(forceRefusal()).contains("make db global");
+        assertThat(pinsAfterForce()).isEmpty();
+    }
+
+    @Test
+    void doesNotPinGlobalService() {
+        swarm.replicas = SwarmService.GLOBAL;
+        swarm.runsOn("m1", "m3").poll().loseLeaderButReach("m2");
+        assertForceAllowedWithoutPins();
+    }
+
+    @ParameterizedTest
+    @CsvSource({"0, node.id!=none", "1, node.id!=none", "1, node.id==m1"})
+    void doesNotPinServiceWithoutTasks(int replicas, String constraint) {
+        swarm.replicas = replicas;
+        swarm.constraints.add(constraint);
+        swarm.removeTasks().poll().loseLeader();
+        assertForceAllowedWithoutPins();
+    }
+
+    @ParameterizedTest
+    @CsvSource({"ready, ready, ^$", "shutdown, shutdown, ^$", "running, starting, just being moved"})
+    void pinsToHostWhereTaskLastRan(String desired, String state, String refusalPattern) {
+        swarm.poll()
+                .nodeDown(3)
+                .removeTasks()
+                .task(1, "m3", "shutdown", "running")
+                .task(1, "m2", desired, state)
+                .poll()
+                .loseLeader();
+        assertThat(forceRefusal()).containsPattern(refusalPattern);
+        assertThat(pinsAfterForce()).isEqualTo("db on host3");
+    }
+
+    @Test
+    void refusesForceIfServiceMovedSinceLastPoll() {
+        swarm.poll().loseLeaderButReach("m2").agentReportsRunning(2, "m2", "db");
+        assertThat(forceRefusal()).contains("just being moved");
+    }
+
+    @Test
+    void pinsServiceDuringPausedUpdate() {
+        swarm.updating = true;
+        swarm.poll().loseLeader();
+        assertForceAllowedWithPins("db on host3");
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"HOST2", "a;reboot"})
+    void refusesForceIfHostNameIsAmbiguousOrUnsafe(String hostName) {
+        swarm.readyWorker(3, "m3", hostName).poll().loseLeader();
+        assertThat(forceRefusal()).contains("not unique", "node.id==m3");
+    }
+
+    private String pinsAfterForce() {
+        return Operation.ServicePin.describe(DataSafety.pinsForForce(swarm.builder.world()));
+    }
+
+    private void assertNoWarningAndNoPinsNeeded() {
+        assertThat(DataFindings.of(swarm.builder.world())).isEmpty();
+        swarm.loseLeaderButReach("m2");
+        assertForceAllowedWithoutPins();
+    }
+
+    private void assertForceAllowedWithPins(String expectedPins) {
+        assertThat(forceRefusal()).isEmpty();
+        assertThat(pinsAfterForce()).isEqualTo(expectedPins);
+    }
+
+    private void assertForceAllowedWithoutPins() {
+        assertThat(forceRefusal()).isEmpty();
+        assertThat(pinsAfterForce()).isEmpty();
+    }
+
+    @Test
+    void ignoresAnonymousVolume() {
+        swarm.localVolume = false;
+        swarm.unnamedVolume = true;
+        swarm.runsOn("m1").poll();
+        assertNoWarningAndNoPinsNeeded();
+    }
+
+    @ParameterizedTest
+    @CsvSource({"running, pending", "shutdown, rejected", "shutdown, complete"})
+    void ignoresServiceThatNeverRanOrHasCompleted(String desired, String state) {
+        swarm.removeTasks().task(1, "m3", desired, state).poll();
+        assertNoWarningAndNoPinsNeeded();
+    }
+
+    @Test
+    void ignoresServiceWithOneReplicaOnEveryNode() {
+        swarm.replicas = 3;
+        swarm.onePerNode = true;
+        swarm.runsOn("m1", "m2", "m3").poll();
+        assertNoWarningAndNoPinsNeeded();
+    }
+
+    @Test
+    void refusesForceIfReplicaCouldMoveToSpareNode() {
+        swarm.replicas = 2;
+        swarm.onePerNode = true;
+        swarm.runsOn("m1", "m3").poll().loseLeader();
+        assertThat(forceRefusal()).contains("replicas with their own data");
+    }
+
+    @Test
+    void doesNotWarnIfAllOtherNodesAreDrained() {
+        assertThat(swarm.availability(1, "drain")
+                        .availability(2, "drain")
+                        .poll()
+                        .findingText(FindingCode.DATA_NOT_PINNED))
+                .isEmpty();
+    }
+
+    @Test
+    void ignoresServiceOnSharedStorage() {
+        swarm.localVolume = false;
+        swarm.sharedStorage = true;
+        swarm.poll().runsOn("m2").poll();
+        assertNoWarningAndNoPinsNeeded();
+    }
+
+    @ParameterizedTest
+    @CsvSource(textBlock = """
+            # storage on host1, storage on host3, constraint of db, expected pins
+            SHARED, SHARED, node.id!=none, ''
+            SHARED, LOCAL,  node.id!=none, db on host3
+            LOCAL,  SHARED, node.id!=none, db on host3
+            LOCAL,  SHARED, node.id!=m1,   ''
+            NONE,   LOCAL,  node.id!=none, ''
+            """)
+    void pinsUnlessStorageIsSharedOnAllEligibleHosts(
+            DataLocation onHost1, DataLocation onHost3, String constraint, String expectedPins) {
+        swarm.localVolume = onHost1 == DataLocation.LOCAL;
+        swarm.sharedStorage = onHost1 == DataLocation.SHARED;
+        swarm.constraints.add(constraint);
+        swarm.poll().agentReportsData(3, onHost3).poll();
+        swarm.builder.stopReports("a3").runSeconds(20);
+        swarm.poll().loseLeader();
+        assertThat(pinsAfterForce()).isEqualTo(expectedPins);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"0, node.hostname==host3", "20, node.hostname==host3", "600, node.id==m3"})
+    void treatsNodesWithSameNameAsOneHostUnlessBothStayReady(int secondsBothReady, String suggestedConstraint) {
+        swarm.poll().advanceSeconds(100);
+        swarm.nodes.add(WorldBuilder.worker(4, true));
+        swarm.readyWorker(4, "new", "host3").poll().advanceSeconds(secondsBothReady);
+        swarm.nodeDown(3).poll().advanceSeconds(100).poll();
+        assertThat(swarm.findingText(FindingCode.DATA_NOT_PINNED)).contains(suggestedConstraint);
+    }
+
+    @Test
+    void ignoresStaleEntryOfHostThatRejoinedAtNewAddress() {
+        swarm.nodes.add(WorldBuilder.worker(4, true));
+        swarm.nodeDown(3).readyWorker(4, "new", "host3").runsOn("new").poll().loseLeader();
+        assertThat(pinsAfterForce()).isEqualTo("db on host3");
+    }
+
+    @Test
+    void reportsReplicaThatMovedToHostOfAnotherReplica() {
+        swarm.replicas = 3;
+        swarm.runsOn("m1", "m2", "m3")
+                .poll()
+                .nodeDown(3)
+                .runsOn("m1", "m2", "m1")
+                .poll();
+        assertThat(swarm.findingText(FindingCode.DATA_LEFT_BEHIND))
+                .contains("A replica of service db", "old volume is on host3");
+    }
+
+    @Test
+    void doesNotReportDataLeftBehindAfterScalingDown() {
+        swarm.replicas = 3;
+        swarm.runsOn("m1", "m2", "m3").poll();
+        swarm.replicas = 2;
+        assertThat(swarm.poll().runsOn("m1", "m2").poll().findingText(FindingCode.DATA_LEFT_BEHIND))
+                .isEmpty();
+    }
+
+    @Test
+    void pinsLocalServicesBeforeRestartingDocker() {
+        swarm.poll();
+        assertThat(admit(RESTART)).isEqualTo(RESTART);
+
+        swarm.runsOn("m1").poll();
+        assertThat(DataFixture.describe(admit(RESTART))).isEqualTo("pin db on host1");
+
+        swarm.pinnedTo("host1").poll();
+        assertThat(admit(RESTART)).isEqualTo(RESTART);
+
+        swarm.unnamedVolume = true;
+        swarm.poll();
+        assertThat(admit(RESTART)).isEqualTo(RESTART);
+
+        swarm.builder.stub(new Query.ListServices(), new ApiReply.NotSent<>());
+        assertThat(admit(RESTART).reason()).isEqualTo(Reason.DATA_UNKNOWN);
+    }
+
+    @Test
+    void pinsServicesOnWorkersBeforeRestartingOnlyManager() {
+        swarm.nodeDown(2);
+        swarm.nodes.set(2, WorldBuilder.worker(3, true));
+        swarm.poll();
+        assertThat(DataFixture.describe(admit(RESTART))).isEqualTo("pin db on host3");
+    }
+
+    @Test
+    void doesNotPinInObserveMode() {
+        swarm.runsOn("m1").poll();
+        swarm.builder.withHealMode(HealMode.OBSERVE);
+        Plan.Act restart = new Plan.Act(RESTART.operation(), Reason.OVERLAY_SPLIT, "");
+        assertThat(admit(restart)).isEqualTo(new Plan.WouldAct(restart));
+    }
+
+    @Test
+    void pinsStoppedServiceBeforeStartingIt() {
+        swarm.oneShot = true;
+        swarm.runsOn("m1").poll();
+        swarm.builder.stub(new Query.ListTaskContainers(), new ApiReply.Ok<>(List.of()));
+        swarm.removeTasks().poll();
+        Plan.Act start = new Plan.Act(new Operation.StartService("db"), Reason.STOPPED_BY_FORCE, "");
+        assertThat(DataFixture.describe(admit(start))).isEqualTo("pin db on host1");
+    }
+
+    @ParameterizedTest
+    @CsvSource({"true, OLD_TASK_RUNS", "false, REJOINING"})
+    void delaysRejoinWhileOldTaskStillUsesVolume(boolean hasVolume, Reason reason) {
+        swarm.localVolume = hasVolume;
+        swarm.runsOn("m1").poll();
+        swarm.builder.withDocker(SwarmState.INACTIVE);
+        OwnNode formerNode = new OwnNode("m9", WorldBuilder.CLUSTER, "10.0.0.1", 2377, true, 0, "active");
+        swarm.builder
+                .receiveReports(WorldBuilder.report(2, SwarmState.HAS_LEADER, null))
+                .stub(new Query.FindReplacementAddress("10.0.0.1"), Optional.empty())
+                .recordAction(
+                        new Plan.Act(new Operation.Leave(formerNode, NodeSetup.DEFAULTS, 0), Reason.LIMBO, ""),
+                        Result.SUCCESS);
+        assertThat(Rules.REJOIN.decide(swarm.builder.runSeconds(1).world()).reason())
+                .isEqualTo(reason);
+    }
+}

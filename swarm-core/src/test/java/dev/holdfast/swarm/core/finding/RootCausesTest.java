@@ -1,0 +1,196 @@
+package dev.holdfast.swarm.core.finding;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.util.List;
+import java.util.Random;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.Arguments;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.MethodSource;
+
+/** Tests how findings are grouped under their root causes, and which remedies the grouped effects keep. */
+class RootCausesTest {
+
+    @ParameterizedTest
+    @CsvSource({
+        "NODE_DOWN, m2, WAITS_FOR_HOST, 1",
+        "TWO_LEADERS, swarm, WAITS_FOR_HOST, 0",
+        "SERVICE_UNREACHED, web, PORTS_SILENT, 1",
+        "HOST_SILENT, m1, DATA_PINNED, 0"
+    })
+    void keepsRemediesOfEffectsUnlessSwarmIsSplitOrHostIsLost(
+            FindingCode cause, String subject, FindingCode effect, int expectedRemedies) {
+        List<Finding> grouped = RootCauses.group(List.of(
+                new Finding(effect, "db", "", "do this"),
+                new Finding(effect, "web", "", "do this"),
+                finding(cause, subject)));
+        assertThat(grouped).extracting(Finding::code).containsExactly(cause);
+        assertThat(grouped.getFirst().effects())
+                .hasSize(2)
+                .allMatch(finding -> finding.remedy().size() == expectedRemedies);
+    }
+
+    @Test
+    void doesNotGuessCauseWhenTwoNodesAreDown() {
+        List<Finding> grouped = RootCauses.group(List.of(
+                finding(FindingCode.NODE_DOWN, "m2"),
+                finding(FindingCode.NODE_DOWN, "m1"),
+                finding(FindingCode.NODE_DRAINED, "m1"),
+                finding(FindingCode.DATA_PINNED, "cache"),
+                finding(FindingCode.SERVICES_NOT_WHOLE, "db"),
+                finding(FindingCode.WAITS_FOR_HOST, "db")));
+        assertThat(grouped)
+                .map(root -> root.flatten().map(Finding::key).toList())
+                .containsExactly(
+                        List.of("node-down/m2"),
+                        List.of("node-down/m1", "node-drained/m1"),
+                        List.of("waits-for-host/db", "services-not-whole/db"),
+                        List.of("data-pinned/cache"));
+    }
+
+    /** An expected root cause, with the number of effects that are grouped under it. */
+    record Root(String key, int effects) {}
+
+    static Stream<Arguments> failures() {
+        return Stream.of(
+                Arguments.of(
+                        "a host is unreachable",
+                        List.of(
+                                finding(FindingCode.HOST_SILENT, "c"),
+                                finding(FindingCode.NOBODY_TAKES_OVER, "vip"),
+                                reportedBy("a", FindingCode.NODE_DOWN, "c"),
+                                reportedBy("b", FindingCode.NODE_DOWN, "c"),
+                                reportedBy("a", FindingCode.SERVICES_NOT_WHOLE, "db"),
+                                reportedBy("a", FindingCode.WAITS_FOR_HOST, "db"),
+                                reportedBy("a", FindingCode.NO_MANAGER_MAY_FAIL, "swarm")),
+                        List.of(new Root("host-silent/c", 5))),
+                Arguments.of(
+                        "Docker is down on one host",
+                        List.of(
+                                reportedBy("a", FindingCode.NODE_DOWN, "c"),
+                                reportedBy("a", FindingCode.SERVICE_UNREACHED, "web"),
+                                reportedBy("b", FindingCode.NO_MANAGER_MAY_FAIL, "swarm"),
+                                reportedBy("c", FindingCode.INSTANCE_FAULT, "VI"),
+                                reportedBy("c", FindingCode.DOCKER_DOWN, "c"),
+                                finding(FindingCode.NOBODY_TAKES_OVER, "vip")),
+                        List.of(new Root("docker-down/c", 5))),
+                Arguments.of(
+                        "the Swarm has no leader",
+                        List.of(
+                                finding(FindingCode.HOST_SILENT, "b"),
+                                finding(FindingCode.HOST_SILENT, "c"),
+                                finding(FindingCode.NOBODY_TAKES_OVER, "vip"),
+                                reportedBy("a", FindingCode.SWARM_NO_LEADER, "swarm"),
+                                reportedBy("a", FindingCode.HEALING_BLOCKED, "x")),
+                        List.of(new Root("swarm-no-leader/swarm", 4))),
+                Arguments.of(
+                        "the Swarm has two leaders",
+                        List.of(
+                                finding(FindingCode.TWO_LEADERS, "swarm"),
+                                reportedBy("a", FindingCode.NODE_DOWN, "b"),
+                                reportedBy("a", FindingCode.NODE_DOWN, "c"),
+                                reportedBy("b", FindingCode.NODE_DOWN, "a"),
+                                reportedBy("a", FindingCode.SERVICES_NOT_WHOLE, "web"),
+                                reportedBy("b", FindingCode.REPAIR_REFUSED, "rejoin"),
+                                reportedBy("a", FindingCode.FORCED_BY_OTHERS, "a")),
+                        List.of(new Root("two-leaders/swarm", 6))),
+                Arguments.of(
+                        "an operator has forced a new cluster",
+                        List.of(
+                                reportedBy("a", FindingCode.FORCED_BY_OTHERS, "b"),
+                                reportedBy("b", FindingCode.FORCED_BY_OTHERS, "b"),
+                                reportedBy("a", FindingCode.QUORUM_OVERRULED, "swarm"),
+                                reportedBy("a", FindingCode.NO_MANAGER_MAY_FAIL, "swarm")),
+                        List.of(new Root("quorum-overruled/swarm", 2))),
+                Arguments.of(
+                        "a manual force has dropped changes",
+                        List.of(
+                                reportedBy("a", FindingCode.FORCED_BY_OTHERS, "b"),
+                                reportedBy("a", FindingCode.CHANGES_DROPPED, "swarm")),
+                        List.of(new Root("changes-dropped/swarm", 1))),
+                Arguments.of(
+                        "a node fails after a manual force",
+                        List.of(
+                                reportedBy("a", FindingCode.FORCED_BY_OTHERS, "b"),
+                                reportedBy("a", FindingCode.NODE_DOWN, "c"),
+                                reportedBy("a", FindingCode.NO_MANAGER_MAY_FAIL, "swarm")),
+                        List.of(new Root("node-down/c", 1), new Root("forced-by-others/b", 0))),
+                Arguments.of(
+                        "one host is isolated",
+                        List.of(
+                                reportedBy("a", FindingCode.NODE_DOWN, "c"),
+                                reportedBy("c", FindingCode.SWARM_NO_LEADER, "c"),
+                                reportedBy("a", FindingCode.NO_MANAGER_MAY_FAIL, "swarm")),
+                        List.of(new Root("swarm-no-leader/c", 2))),
+                Arguments.of(
+                        "three hosts report the same problem",
+                        List.of(
+                                reportedBy("a", FindingCode.SERVICES_NOT_WHOLE, "web"),
+                                reportedBy("b", FindingCode.SERVICES_NOT_WHOLE, "web"),
+                                reportedBy("c", FindingCode.SERVICES_NOT_WHOLE, "web")),
+                        List.of(new Root("services-not-whole/web", 0))),
+                Arguments.of(
+                        "the same hook fails on two hosts",
+                        List.of(
+                                reportedBy("a", FindingCode.HOOK_FAILED, "VI"),
+                                reportedBy("b", FindingCode.HOOK_FAILED, "VI")),
+                        List.of(new Root("hook-failed/VI@a", 1))),
+                Arguments.of(
+                        "two hosts fail independently",
+                        List.of(
+                                finding(FindingCode.HOST_SILENT, "b"),
+                                reportedBy("c", FindingCode.DOCKER_DOWN, "c"),
+                                reportedBy("a", FindingCode.NODE_DOWN, "c")),
+                        List.of(new Root("host-silent/b", 0), new Root("docker-down/c", 1))),
+                Arguments.of(
+                        "an unreachable agent does not explain missing tasks",
+                        List.of(
+                                finding(FindingCode.HOST_SILENT, "b"),
+                                reportedBy("a", FindingCode.SERVICES_NOT_WHOLE, "web")),
+                        List.of(new Root("host-silent/b", 0), new Root("services-not-whole/web", 0))),
+                Arguments.of(
+                        "data left behind is always listed separately",
+                        List.of(
+                                reportedBy("a", FindingCode.NODE_DOWN, "b"),
+                                reportedBy("a", FindingCode.DATA_LEFT_BEHIND, "db")),
+                        List.of(new Root("node-down/b", 0), new Root("data-left-behind/db", 0))));
+    }
+
+    @ParameterizedTest(name = "{0}")
+    @MethodSource("failures")
+    void groupsEachFailureIntoOneEntry(String description, List<Finding> findings, List<Root> expected) {
+        List<Finding> grouped = RootCauses.group(findings);
+        assertThat(grouped)
+                .map(root -> new Root(root.key(), root.effects().size()))
+                .containsExactlyElementsOf(expected);
+        assertThat(RootCauses.group(grouped)).as("grouping is idempotent").isEqualTo(grouped);
+    }
+
+    @Test
+    void neverLosesFindingOrGroupsErrorUnderWarning() {
+        Random random = new Random(1);
+        for (int i = 0; i < 500; i++) {
+            List<Finding> findings = Stream.of(FindingCode.values())
+                    .filter(_ -> random.nextBoolean())
+                    .map(code -> reportedBy("a", code, random.nextBoolean() ? Finding.SWARM : Finding.THIS_HOST))
+                    .toList();
+            List<Finding> grouped = RootCauses.group(findings);
+            assertThat(grouped.stream().flatMap(Finding::flatten)).containsExactlyInAnyOrderElementsOf(findings);
+            Stream<Finding> underWarnings = grouped.stream()
+                    .filter(root -> root.severity() == FindingCode.Severity.WARNING)
+                    .flatMap(Finding::flatten);
+            assertThat(underWarnings).noneMatch(finding -> finding.severity() == FindingCode.Severity.ERROR);
+        }
+    }
+
+    private static Finding finding(FindingCode code, String subject) {
+        return new Finding(code, subject, "some text", List.of());
+    }
+
+    private static Finding reportedBy(String host, FindingCode code, String subject) {
+        return finding(code, subject).asLocal(host);
+    }
+}

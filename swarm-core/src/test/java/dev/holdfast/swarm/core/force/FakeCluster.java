@@ -1,0 +1,489 @@
+package dev.holdfast.swarm.core.force;
+
+import static dev.holdfast.swarm.core.cluster.SwarmState.BROKEN;
+import static dev.holdfast.swarm.core.cluster.SwarmState.DOCKER_DOWN;
+import static dev.holdfast.swarm.core.cluster.SwarmState.ELECTING;
+import static dev.holdfast.swarm.core.cluster.SwarmState.HAS_LEADER;
+import static dev.holdfast.swarm.core.cluster.SwarmState.INACTIVE;
+import static dev.holdfast.swarm.core.cluster.SwarmState.LOCKED;
+import static dev.holdfast.swarm.core.cluster.SwarmState.NO_LEADER;
+import static dev.holdfast.swarm.core.cluster.SwarmState.WORKER;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.holdfast.swarm.core.NodeBuilder;
+import dev.holdfast.swarm.core.ServiceBuilder;
+import dev.holdfast.swarm.core.SnapshotBuilder;
+import dev.holdfast.swarm.core.TaskBuilder;
+import dev.holdfast.swarm.core.WorldBuilder;
+import dev.holdfast.swarm.core.cluster.ApiReply;
+import dev.holdfast.swarm.core.cluster.ClusterFacts;
+import dev.holdfast.swarm.core.cluster.ConnectionFault;
+import dev.holdfast.swarm.core.cluster.DockerFault;
+import dev.holdfast.swarm.core.cluster.Endpoint;
+import dev.holdfast.swarm.core.cluster.Manager;
+import dev.holdfast.swarm.core.cluster.ProbeOutcome;
+import dev.holdfast.swarm.core.cluster.SwarmNode;
+import dev.holdfast.swarm.core.cluster.SwarmService;
+import dev.holdfast.swarm.core.cluster.SwarmSnapshot;
+import dev.holdfast.swarm.core.cluster.SwarmState;
+import dev.holdfast.swarm.core.cluster.SwarmTask;
+import dev.holdfast.swarm.core.cluster.TaskContainer;
+import dev.holdfast.swarm.core.cluster.Workload;
+import dev.holdfast.swarm.core.config.HealConfig;
+import dev.holdfast.swarm.core.config.HealMode;
+import dev.holdfast.swarm.core.config.SwarmConfig;
+import dev.holdfast.swarm.core.config.Witness;
+import dev.holdfast.swarm.core.gate.AgentReportFactory;
+import dev.holdfast.swarm.core.peer.PeerReply;
+import dev.holdfast.swarm.core.peer.PeerRequest;
+import dev.holdfast.swarm.core.peer.StateVersion;
+import dev.holdfast.swarm.core.plan.Operation;
+import dev.holdfast.swarm.core.plan.Plan;
+import dev.holdfast.swarm.core.plan.Result;
+import dev.holdfast.swarm.core.reason.Reason;
+import dev.holdfast.swarm.core.rules.Rules;
+import dev.holdfast.swarm.core.time.Timestamp;
+import dev.holdfast.swarm.core.world.DockerState;
+import dev.holdfast.swarm.core.world.LocalFacts;
+import dev.holdfast.swarm.core.world.Observation;
+import dev.holdfast.swarm.core.world.OneWayPartition;
+import dev.holdfast.swarm.core.world.OperatorRequest;
+import dev.holdfast.swarm.core.world.ProbeHistory;
+import dev.holdfast.swarm.core.world.Query;
+import dev.holdfast.swarm.core.world.StorageStatus;
+import dev.holdfast.swarm.core.world.World;
+import java.net.InetAddress;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+
+/**
+ * Test fixture for the decision to force ({@code docker swarm init --force-new-cluster}): a fake Swarm with one
+ * agent on each host, on a fake clock. A test changes the fields of a {@link Host}, lets time pass, and asserts on
+ * the plans. The agents run the real rules and exchange their real reports, and a force takes effect at once.
+ *
+ * <p>Host number N has the node id mN, the address 10.0.0.N and the agent name aN. Host 1 starts as VRRP MASTER.
+ */
+final class FakeCluster {
+    static final InetAddress VIP = ip(70);
+
+    final List<Host> hosts = new ArrayList<>();
+    final List<SwarmService> services = new ArrayList<>();
+    final List<SwarmTask> tasks = new ArrayList<>();
+
+    /** The reasons of all plans so far, for {@link ForceCoverageTest}. */
+    final Set<Reason> reasons = new HashSet<>();
+    /** The conditions that gave those reasons. */
+    final Set<ForceCondition> decidingConditions = new HashSet<>();
+
+    final Host host1;
+    final Host host2;
+
+    /** One host. Its mutable fields are the facts that the agent's queries return. */
+    final class Host {
+        final int number;
+        final WorldBuilder builder = new WorldBuilder().addSensor(this::answerQuery);
+        final List<Operation.Force> forces = new ArrayList<>();
+        final Set<InetAddress> addresses;
+        final Map<Witness, Witness.Outcome> witnessOutcomes = new HashMap<>();
+        /** Probe results by host number that replace the real ones, for example to simulate a firewall. */
+        final Map<Integer, ProbeOutcome> probeOverrides = new HashMap<>();
+
+        SwarmState state = HAS_LEADER;
+        SwarmSnapshot.LocalState localState = SwarmSnapshot.LocalState.OTHER;
+        DockerFault fault = DockerFault.NONE;
+        ConnectionFault connectionFault = ConnectionFault.NOT_RUNNING;
+        ClusterFacts cluster = WorldBuilder.CLUSTER;
+        /** The managers that this host's Docker daemon lists. */
+        List<Manager> listedManagers;
+
+        String address;
+        /** The role with which Docker lists the nodes that are not Raft members. */
+        String roleOfNonMembers = "worker";
+
+        Duration uptime = Duration.ofDays(9);
+        LocalFacts.AddressChange addressChange;
+        /** VRRP routers whose advertisements arrive here, but that do not respond to this host. */
+        List<InetAddress> oneWayRouters = List.of();
+
+        Result forceResult = Result.SUCCESS;
+        /** The Raft index that Docker's API reports. */
+        long stateIndex = 10;
+        /** The last index of the Raft log on disk; 0 if unknown. */
+        long lastLogIndex;
+
+        long freeBytes = Long.MAX_VALUE;
+        boolean agentRunning = true;
+        boolean liveRestore;
+        boolean keyEncrypted;
+        boolean routedOverVpn;
+        boolean probesHang;
+        /** The agent's latest plan; null before the first round. */
+        Plan plan;
+
+        private Timestamp booted = world().now();
+
+        Host(int number, int managers) {
+            this.number = number;
+            address = ip(number).getHostAddress();
+            addresses = new HashSet<>(Set.of(ip(number), VIP));
+            listedManagers = managers(managers, managers);
+            configure(null, HealConfig.defaults());
+        }
+
+        World world() {
+            return builder.world();
+        }
+
+        String agentName() {
+            return "a" + number;
+        }
+
+        StateVersion version() {
+            return world().persistentState().raftState().version();
+        }
+
+        void setAdvertiseAddress(InetAddress advertise) {
+            configure(advertise, HealConfig.defaults());
+        }
+
+        /** Disables the boot grace, raises the minimum backoff to 40 s, and sets the witnesses if any are given. */
+        void configureWithoutBootGrace(Witness... configuredWitnesses) {
+            configure(null, healConfig(Duration.ZERO, configuredWitnesses));
+        }
+
+        void enableAutolock() {
+            cluster = new ClusterFacts("cluster", true, 0, null, 0);
+        }
+
+        private void configure(InetAddress advertise, HealConfig heal) {
+            builder.apply(new Observation.ConfigReloaded(
+                    new SwarmConfig(true, SwarmConfig.DEFAULT_DOCKER_HOST, advertise, heal, Set.of(VIP))));
+        }
+
+        void setHealMode(HealMode mode) {
+            builder.withHealMode(mode);
+        }
+
+        void setMaster(boolean master) {
+            builder.apply(new Observation.MastershipChanged(master));
+        }
+
+        void setGatewayOutcome(Witness.Outcome outcome) {
+            witnessOutcomes.put(new Witness.Gateway(), outcome);
+        }
+
+        void makeStateDirReadOnly() {
+            builder.stub(new Query.CheckStorage(), new StorageStatus(StorageStatus.State.UNUSABLE, "read-only"));
+        }
+
+        void restartAgent() {
+            boolean master = world().responsibilities().isMaster();
+            builder.restartAgent();
+            booted = world().now();
+            setMaster(master);
+        }
+
+        /** Simulates the operator's {@code holdfast heal now}. */
+        void requestHealNow() {
+            builder.apply(new Observation.OperatorRequested(OperatorRequest.GATHER_EVIDENCE))
+                    .apply(new Observation.OperatorRequested(OperatorRequest.HEAL));
+        }
+
+        /** Puts Docker into the state that a successful force leaves. */
+        void becomeOnlyManager() {
+            state = HAS_LEADER;
+            listedManagers = List.of(manager(number, true));
+            roleOfNonMembers = "manager";
+            stateIndex += 10;
+        }
+
+        void assertPlan(Class<? extends Plan> type, Reason reason) {
+            assertThat(plan).isInstanceOf(type).returns(reason, Plan::reason);
+        }
+
+        /** Lets the time pass, and asserts that this host makes the cluster's first and only force meanwhile. */
+        void assertForcesWithin(Duration time) {
+            assertThat(hostsThatForced()).isEmpty();
+            runSeconds(time.toSeconds());
+            assertThat(hostsThatForced()).as("%s", plan).containsExactly(number);
+        }
+
+        private ProbeOutcome probeDirectly(int other) {
+            boolean managerRuns = other <= hosts.size()
+                    && Set.of(HAS_LEADER, NO_LEADER, ELECTING).contains(host(other).state);
+            return probeOverrides.getOrDefault(other, managerRuns ? ProbeOutcome.ANSWERS : ProbeOutcome.SILENT);
+        }
+
+        /** Answers a query from the fields, or returns null for a query that this fixture does not support. */
+        private Object answerQuery(Query<?> query) {
+            return switch (query) {
+                case Query.PollDocker _ -> new DockerState.PollResult(snapshot(), "", liveRestore);
+                case Query.GetLocalFacts _ -> localFacts();
+                case Query.ProbeManager(Endpoint endpoint) when !probesHang -> probe(endpoint);
+                case Query.ProbeWitness(Witness witness) ->
+                    new Witness.ProbeResult(
+                            witness, witnessOutcomes.getOrDefault(witness, Witness.Outcome.ANSWERED), "asked");
+                case Query.VerifyManagerCertificate(Endpoint endpoint) ->
+                    probeDirectly(hostNumber(endpoint)) == ProbeOutcome.ANSWERS;
+                case Query.FindUnreachableRouters _ ->
+                    new OneWayPartition.UnreachableRouters(
+                            oneWayRouters,
+                            world().persistentState().oneWayPartition().routersFromEarlierRun(world()));
+                case Query.ListServices _ ->
+                    new ApiReply.Ok<>(new Workload(List.copyOf(services), List.copyOf(tasks), true));
+                case Query.FindReachableNodes _ ->
+                    others().filter(host -> host.state != DOCKER_DOWN)
+                            .map(host -> "m" + host.number)
+                            .collect(Collectors.toSet());
+                case Query.AskPeer(String other, PeerRequest.Heal heal) -> {
+                    host(Integer.parseInt(other.substring(1)))
+                            .builder
+                            .apply(new Observation.PeerRequested(agentName(), heal));
+                    yield new PeerReply.Done("yes");
+                }
+                default -> null;
+            };
+        }
+
+        private LocalFacts localFacts() {
+            List<ProbeHistory.Route> detours = routedOverVpn
+                    ? Manager.endpoints(listedManagers)
+                            .map(FakeCluster::vpnRoute)
+                            .toList()
+                    : List.of();
+            Duration currentUptime = uptime.plus(world().now().since(booted));
+            return new LocalFacts(currentUptime, lastLogIndex, freeBytes, keyEncrypted, addressChange, detours);
+        }
+
+        private ProbeHistory.ProbeResult probe(Endpoint endpoint) {
+            int target = hostNumber(endpoint);
+            List<String> reachedBy = others().filter(
+                            host -> host.agentRunning && host.probeDirectly(target) == ProbeOutcome.ANSWERS)
+                    .map(Host::agentName)
+                    .toList();
+            return new ProbeHistory.ProbeResult(
+                    probeDirectly(target), reachedBy, routedOverVpn ? vpnRoute(endpoint) : null);
+        }
+
+        private Stream<Host> others() {
+            return hosts.stream().filter(host -> host != this);
+        }
+
+        private SwarmSnapshot snapshot() {
+            boolean hasNode = !Set.of(DOCKER_DOWN, INACTIVE, BROKEN, LOCKED).contains(state);
+            SnapshotBuilder snapshot = new SnapshotBuilder(state)
+                    .nodeAddress(address)
+                    .dockerFault(fault)
+                    .localState(localState);
+            if (hasNode) {
+                snapshot.nodeId("m" + number).managers(listedManagers);
+            }
+            if (state == DOCKER_DOWN) {
+                snapshot.connectionFault(connectionFault);
+            }
+            if (state == HAS_LEADER) {
+                snapshot.nodes(hosts.stream().map(this::listEntry).toList()).cluster(cluster);
+            }
+            return snapshot.build();
+        }
+
+        private SwarmNode listEntry(Host other) {
+            NodeBuilder entry = new NodeBuilder(other.number)
+                    .role(roleOfNonMembers)
+                    .state(other.state == DOCKER_DOWN ? "down" : "ready")
+                    .address(other.address)
+                    .version(stateIndex);
+            listedManagers.stream()
+                    .filter(manager -> manager.id().equals("m" + other.number))
+                    .findFirst()
+                    .ifPresent(manager -> entry.role("manager").raftMember(manager));
+            return entry.build();
+        }
+
+        /** Receives the other agents' reports, runs one reconciliation round, and executes a planned force. */
+        private void runRound() {
+            others().forEach(host -> {
+                if (host.agentRunning && host.plan != null) {
+                    builder.receiveReports(AgentReportFactory.create(host.agentName(), host.world()));
+                } else {
+                    builder.stopReports(host.agentName());
+                }
+            });
+            builder.stub(new Query.ListLocalAddresses(), Set.copyOf(addresses));
+            plan = builder.plan(Rules.FORCE);
+            if (reasons.add(plan.reason())) {
+                ForceConditions.ALL.stream()
+                        .filter(condition -> condition.findObjection(world()).isPresent())
+                        .findFirst()
+                        .ifPresent(decidingConditions::add);
+            }
+            if (plan instanceof Plan.Act act) {
+                forces.add((Operation.Force) act.operation());
+                builder.recordAction(act, forceResult);
+                if (forceResult == Result.SUCCESS) {
+                    becomeOnlyManager();
+                }
+            }
+        }
+    }
+
+    /** Creates a cluster whose agents have not polled Docker yet. The managers come first, and the last one leads. */
+    FakeCluster(int managers, int workers) {
+        for (int number = 1; number <= managers + workers; number++) {
+            hosts.add(new Host(number, managers));
+            hosts.getLast().state = number > managers ? WORKER : HAS_LEADER;
+        }
+        host1 = host(1);
+        host2 = host(2);
+        host1.setMaster(true);
+    }
+
+    /** Returns a healthy cluster whose agents have already seen the leader and each other. */
+    static FakeCluster withManagers(int managers) {
+        FakeCluster cluster = new FakeCluster(managers, 0);
+        cluster.runSeconds(2);
+        return cluster;
+    }
+
+    static InetAddress ip(int number) {
+        return InetAddress.ofLiteral("10.0.0." + number);
+    }
+
+    private static int hostNumber(Endpoint endpoint) {
+        return endpoint.address().getAddress()[3];
+    }
+
+    static Manager manager(int number, boolean isLeader) {
+        return new Manager(
+                "m" + number, "host" + number, new Endpoint("10.0.0." + number, 2377), "reachable", isLeader);
+    }
+
+    /** Returns the first {@code count} managers, none of which is the leader. */
+    static List<Manager> managers(int count) {
+        return managers(count, 0);
+    }
+
+    static List<Manager> managers(int count, int leader) {
+        return IntStream.rangeClosed(1, count)
+                .mapToObj(number -> manager(number, number == leader))
+                .toList();
+    }
+
+    private static HealConfig healConfig(Duration bootGrace, Witness... witnesses) {
+        HealConfig defaults = HealConfig.defaults();
+        return new HealConfig(
+                defaults.mode(),
+                defaults.hold(),
+                List.of(witnesses),
+                Duration.ofSeconds(40),
+                defaults.backoffMax(),
+                bootGrace,
+                defaults.patience(),
+                List.of(),
+                defaults.rejoin());
+    }
+
+    private static ProbeHistory.Route vpnRoute(Endpoint manager) {
+        return new ProbeHistory.Route(manager, "vpn", ip(200));
+    }
+
+    Host host(int number) {
+        return hosts.get(number - 1);
+    }
+
+    /** Deploys a stateless service with one task on each of the given hosts. */
+    void deployOn(List<Integer> hostNumbers, String name) {
+        deploy(new ServiceBuilder(name).replicas(hostNumbers.size()).build(), hostNumbers);
+    }
+
+    void deployWithLocalDataOn(List<Integer> hostNumbers, String name) {
+        deploy(
+                new ServiceBuilder(name)
+                        .replicas(hostNumbers.size())
+                        .withLocalData()
+                        .build(),
+                hostNumbers);
+    }
+
+    private void deploy(SwarmService service, List<Integer> hostNumbers) {
+        services.add(service);
+        for (int number : hostNumbers) {
+            String nodeId = "m" + number;
+            tasks.add(new TaskBuilder(service.id() + number, service.id())
+                    .nodeId(nodeId)
+                    .slot(number)
+                    .build());
+            List<TaskContainer> containers = tasks.stream()
+                    .filter(task -> task.nodeId().equals(nodeId))
+                    .map(FakeCluster::containerOf)
+                    .toList();
+            host(number).builder.stub(new Query.ListTaskContainers(), new ApiReply.Ok<>(containers));
+        }
+        runSeconds(2);
+    }
+
+    private static TaskContainer containerOf(SwarmTask task) {
+        return new TaskContainer(task.id(), task.id(), task.serviceId(), task.serviceId(), task.nodeId(), false);
+    }
+
+    /** Makes every manager that has a leader report "no leader". */
+    void loseLeader() {
+        hosts.stream().filter(host -> host.state == HAS_LEADER).forEach(host -> host.state = NO_LEADER);
+    }
+
+    /** Powers off the given hosts. The remaining managers lose their leader. */
+    void loseHosts(int... hostNumbers) {
+        loseLeader();
+        for (int number : hostNumbers) {
+            host(number).state = DOCKER_DOWN;
+            host(number).agentRunning = false;
+        }
+    }
+
+    /** Advances the clock, with one reconciliation round per second on every running agent. */
+    void runSeconds(long seconds) {
+        for (long i = 0; i < seconds; i++) {
+            hosts.forEach(host -> host.builder.advanceClock(Duration.ofSeconds(1)));
+            hosts.stream().filter(host -> host.agentRunning).forEach(Host::runRound);
+        }
+    }
+
+    /** Returns the host's number for each force so far, ordered by host. */
+    List<Integer> hostsThatForced() {
+        return hosts.stream()
+                .flatMap(host -> host.forces.stream().map(_ -> host.number))
+                .toList();
+    }
+
+    void assertWaitsAfter(Duration time, Reason reason) {
+        assertPlanAfter(time, Plan.Wait.class, reason);
+    }
+
+    void assertRefusesAfter(Duration time, Reason reason) {
+        assertPlanAfter(time, Plan.Refuse.class, reason);
+    }
+
+    void assertIdleAfter(Duration time, Reason reason) {
+        assertPlanAfter(time, Plan.Nothing.class, reason);
+    }
+
+    void assertWouldForceAfter(Duration time, Reason reason) {
+        assertPlanAfter(time, Plan.WouldAct.class, reason);
+    }
+
+    /** Lets the time pass, and asserts that no host forces meanwhile and that host 1 then has the given plan. */
+    private void assertPlanAfter(Duration time, Class<? extends Plan> type, Reason reason) {
+        List<Integer> before = hostsThatForced();
+        runSeconds(time.toSeconds());
+        assertThat(hostsThatForced()).isEqualTo(before);
+        host1.assertPlan(type, reason);
+    }
+}

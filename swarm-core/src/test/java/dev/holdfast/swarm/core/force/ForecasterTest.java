@@ -1,0 +1,167 @@
+package dev.holdfast.swarm.core.force;
+
+import static java.time.Duration.ofSeconds;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.holdfast.swarm.core.cluster.ApiReply;
+import dev.holdfast.swarm.core.config.HealMode;
+import dev.holdfast.swarm.core.config.Witness;
+import dev.holdfast.swarm.core.finding.Finding;
+import dev.holdfast.swarm.core.finding.ForceFindings;
+import dev.holdfast.swarm.core.gate.Gate;
+import dev.holdfast.swarm.core.peer.HypotheticalLoss;
+import dev.holdfast.swarm.core.peer.PeerReply;
+import dev.holdfast.swarm.core.peer.PeerRequest;
+import dev.holdfast.swarm.core.reason.Reason;
+import dev.holdfast.swarm.core.whatif.Forecaster;
+import dev.holdfast.swarm.core.world.Query;
+import java.util.List;
+import java.util.Set;
+import org.junit.jupiter.api.Test;
+
+/**
+ * Tests the predictions of {@code holdfast whatif}: whether host 1 of a healthy {@link FakeCluster} would force a new
+ * cluster if host 2 were lost. Most tests then really lose host 2 and check that the prediction comes true. The
+ * witness, whose reply shows that a host is not isolated, is the gateway.
+ */
+class ForecasterTest {
+
+    @ClusterTest(managers = 2)
+    void predictsRefusalForReadOnlyStateDirectory(FakeCluster cluster) {
+        cluster.host1.makeStateDirReadOnly();
+        assertRefusalPredicted(cluster, Reason.STATE_NOT_SAVED);
+    }
+
+    @ClusterTest(managers = 2)
+    void predictsRefusalForUnreachableWitness(FakeCluster cluster) {
+        cluster.host1.setGatewayOutcome(Witness.Outcome.SILENT);
+        assertRefusalPredicted(cluster, Reason.WITNESS_SILENT);
+    }
+
+    @ClusterTest(managers = 2)
+    void predictsRefusalWithoutGateway(FakeCluster cluster) {
+        cluster.host1.setGatewayOutcome(Witness.Outcome.ABSENT);
+        assertRefusalPredicted(cluster, Reason.NO_WITNESS);
+    }
+
+    @ClusterTest(managers = 2)
+    void predictsRefusalForAutolock(FakeCluster cluster) {
+        cluster.host1.enableAutolock();
+        assertRefusalPredicted(cluster, Reason.AUTOLOCK);
+    }
+
+    @ClusterTest(managers = 2)
+    void predictsRefusalIfAdvertiseAddressIsVip(FakeCluster cluster) {
+        cluster.host1.setAdvertiseAddress(FakeCluster.VIP);
+        assertRefusalPredicted(cluster, Reason.ADVERTISE_ADDRESS_IS_VIP);
+    }
+
+    @ClusterTest(managers = 2)
+    void predictsRefusalForLiveRestore(FakeCluster cluster) {
+        cluster.host1.liveRestore = true;
+        assertRefusalPredicted(cluster, Reason.LIVE_RESTORE);
+    }
+
+    @ClusterTest(managers = 2)
+    void predictsRefusalForFullDisk(FakeCluster cluster) {
+        cluster.host1.freeBytes = 0;
+        assertRefusalPredicted(cluster, Reason.DISK_FULL);
+    }
+
+    @ClusterTest(managers = 2)
+    void predictsEarlyForceIfServiceWouldStop(FakeCluster cluster) {
+        cluster.deployOn(List.of(1), "web");
+        cluster.deployOn(List.of(2), "api");
+        assertForcePredictedAfter(cluster, 30);
+    }
+
+    @ClusterTest(managers = 2)
+    void predictsLateForceIfAllServicesKeepRunning(FakeCluster cluster) {
+        cluster.deployOn(List.of(1, 2), "web");
+        assertForcePredictedAfter(cluster, 600);
+    }
+
+    @ClusterTest(managers = 2)
+    void predictsRefusalIfDataIsAtRisk(FakeCluster cluster) {
+        cluster.deployWithLocalDataOn(List.of(1, 2), "db");
+        assertThat(forecastLossOfHost2(cluster).reason()).isEqualTo(Reason.DATA_AT_RISK);
+    }
+
+    @ClusterTest(managers = 2)
+    void predictsNoRealForceInObserveMode(FakeCluster cluster) {
+        cluster.host1.setHealMode(HealMode.OBSERVE);
+        assertThat(forecastLossOfHost2(cluster).verdict()).isEqualTo(PeerReply.Forecast.Verdict.WOULD_FORCE);
+    }
+
+    @ClusterTest(managers = 2)
+    void predictsRefusalIfWitnessIsLostToo(FakeCluster cluster) {
+        Set<String> lostWitnesses = Set.of("gateway");
+        HypotheticalLoss loss = new HypotheticalLoss(Set.of("m2"), Set.of("a2"), lostWitnesses, Set.of(), Set.of("a1"));
+        assertThat(forecastAsMaster(cluster.host1, loss).reason()).isEqualTo(Reason.WITNESS_SILENT);
+    }
+
+    @ClusterTest(managers = 2)
+    void predictsRefusalIfNetworkIsLost(FakeCluster cluster) {
+        Set<String> isolatedNodes = Set.of("m1", "m2");
+        HypotheticalLoss loss = new HypotheticalLoss(Set.of(), Set.of(), Set.of(), isolatedNodes, Set.of("a1"));
+        assertThat(forecastAsMaster(cluster.host1, loss).reason()).isEqualTo(Reason.WITNESS_SILENT);
+    }
+
+    @Test
+    void predictsDelegationIfMasterIsWorker() {
+        FakeCluster cluster = new FakeCluster(/* managers= */ 2, /* workers= */ 1);
+        cluster.runSeconds(2);
+        assertThat(forecastAsMaster(cluster.host(3), lossOfHost2WithMaster("a3"))
+                        .delegate())
+                .isEqualTo("a1");
+        assertThat(forecastAsDelegate(cluster.host1, lossOfHost2WithMaster("a3"), "a3")
+                        .verdict())
+                .isEqualTo(PeerReply.Forecast.Verdict.FORCE);
+    }
+
+    private static HypotheticalLoss lossOfHost2WithMaster(String masterAgent) {
+        return new HypotheticalLoss(Set.of("m2"), Set.of("a2"), Set.of(), Set.of(), Set.of(masterAgent));
+    }
+
+    private static PeerReply.Forecast forecastAsMaster(FakeCluster.Host host, HypotheticalLoss loss) {
+        return Forecaster.forecast(host.world(), new PeerRequest.WhatIf(loss, true, null), Gate.ALL);
+    }
+
+    private static PeerReply.Forecast forecastAsDelegate(FakeCluster.Host host, HypotheticalLoss loss, String askedBy) {
+        return Forecaster.forecast(host.world(), new PeerRequest.WhatIf(loss, false, askedBy), Gate.ALL);
+    }
+
+    private static PeerReply.Forecast forecastLossOfHost2(FakeCluster cluster) {
+        return forecastAsMaster(cluster.host1, lossOfHost2WithMaster("a1"));
+    }
+
+    /** Asserts that the problem is reported in advance, is predicted, and really prevents the force. */
+    private static void assertRefusalPredicted(FakeCluster cluster, Reason reason) {
+        cluster.runSeconds(2);
+        assertThat(ForceFindings.of(cluster.host1.world()))
+                .extracting(Finding::text)
+                .singleElement()
+                .asString()
+                .contains(reason.text());
+        assertThat(forecastLossOfHost2(cluster).reason()).isEqualTo(reason);
+        cluster.loseHosts(2);
+        cluster.assertRefusesAfter(ofSeconds(60), reason);
+    }
+
+    private static void assertForcePredictedAfter(FakeCluster cluster, int seconds) {
+        assertThat(forecastLossOfHost2(cluster))
+                .returns(PeerReply.Forecast.Verdict.FORCE, PeerReply.Forecast::verdict)
+                .returns((long) seconds, PeerReply.Forecast::afterSeconds);
+        cluster.loseHosts(2);
+        cluster.runSeconds(seconds - 1);
+        cluster.host1.assertForcesWithin(ofSeconds(2));
+    }
+
+    @Test
+    void predictsRefusalIfServicesCannotBeListed() {
+        FakeCluster cluster = new FakeCluster(/* managers= */ 2, /* workers= */ 0);
+        cluster.host1.builder.stub(new Query.ListServices(), new ApiReply.NotSent<>());
+        cluster.runSeconds(2);
+        assertThat(forecastLossOfHost2(cluster).reason()).isEqualTo(Reason.DATA_UNKNOWN);
+    }
+}

@@ -1,0 +1,28 @@
+package dev.holdfast.swarm.core.rules;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.holdfast.swarm.core.WorldBuilder;
+import dev.holdfast.swarm.core.cluster.SwarmState;
+import dev.holdfast.swarm.core.force.HealerSelection;
+import dev.holdfast.swarm.core.peer.AgentReport;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/**
+ * Tests which agent a VRRP MASTER whose own Docker daemon is down asks to force a new cluster. The preconditions of
+ * the force are tested in the {@code force} package.
+ */
+class ForceNewClusterRuleTest {
+    @ParameterizedTest
+    @CsvSource({"12, 11, a2", "11, 12, a3", "11, 11, a3"})
+    void delegatesToLongerRaftLogIfStateVersionsAreEqual(long logEndOfA2, long logEndOfA3, String expectedDelegate) {
+        WorldBuilder builder = new WorldBuilder()
+                .becomeMaster()
+                .withDocker(SwarmState.DOCKER_DOWN)
+                .receiveReports(RuleFixtures.with(WorldBuilder.report(2, SwarmState.NO_LEADER), "logEnd", logEndOfA2))
+                .receiveReports(RuleFixtures.with(WorldBuilder.report(3, SwarmState.NO_LEADER), "logEnd", logEndOfA3));
+        assertThat(HealerSelection.findDelegate(builder.runSeconds(2).world()).map(AgentReport::agent))
+                .contains(expectedDelegate);
+    }
+}

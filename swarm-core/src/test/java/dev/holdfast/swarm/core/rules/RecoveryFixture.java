@@ -1,0 +1,294 @@
+package dev.holdfast.swarm.core.rules;
+
+import dev.holdfast.swarm.core.NodeBuilder;
+import dev.holdfast.swarm.core.ServiceBuilder;
+import dev.holdfast.swarm.core.TaskBuilder;
+import dev.holdfast.swarm.core.WorldBuilder;
+import dev.holdfast.swarm.core.cluster.ApiReply;
+import dev.holdfast.swarm.core.cluster.DaemonInfo;
+import dev.holdfast.swarm.core.cluster.ForceRequest;
+import dev.holdfast.swarm.core.cluster.LoadBalancer;
+import dev.holdfast.swarm.core.cluster.Overlay;
+import dev.holdfast.swarm.core.cluster.ProbeOutcome;
+import dev.holdfast.swarm.core.cluster.StandaloneContainer;
+import dev.holdfast.swarm.core.cluster.SwarmNode;
+import dev.holdfast.swarm.core.cluster.SwarmService;
+import dev.holdfast.swarm.core.cluster.SwarmState;
+import dev.holdfast.swarm.core.cluster.SwarmTask;
+import dev.holdfast.swarm.core.cluster.Workload;
+import dev.holdfast.swarm.core.config.HealConfig;
+import dev.holdfast.swarm.core.config.HealMode;
+import dev.holdfast.swarm.core.config.Witness;
+import dev.holdfast.swarm.core.gate.Round;
+import dev.holdfast.swarm.core.plan.Action;
+import dev.holdfast.swarm.core.plan.Operation;
+import dev.holdfast.swarm.core.plan.Plan;
+import dev.holdfast.swarm.core.plan.Result;
+import dev.holdfast.swarm.core.reason.Reason;
+import dev.holdfast.swarm.core.services.ServiceHealth;
+import dev.holdfast.swarm.core.world.ActionHistory;
+import dev.holdfast.swarm.core.world.Observation;
+import dev.holdfast.swarm.core.world.ProbeHistory;
+import dev.holdfast.swarm.core.world.Query;
+import java.net.InetAddress;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.EnumSet;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.stream.IntStream;
+
+/**
+ * Test fixture for the rules that clean up after a force ({@code docker swarm init --force-new-cluster}). It fakes
+ * the Docker daemon of m1, one of three managers, which runs the service "web" with an ingress port and the
+ * standalone container "proxy". Tests change the fields to alter what Docker reports; {@link #runSeconds} executes the
+ * actions that the real rules plan.
+ *
+ * <p>As in Docker, a force changes the daemon's name in the overlay network's gossip, and only a restart of the
+ * daemon recreates its ingress load balancer.
+ */
+final class RecoveryFixture {
+
+    private static final Duration TYPICAL_FORCE_DURATION = Duration.ofSeconds(9);
+    private static final ForceRequest REQUEST =
+            new ForceRequest(InetAddress.ofLiteral("10.0.0.1"), 2377, WorldBuilder.CLUSTER);
+
+    private static final Set<Rules> REPAIR_RULES = EnumSet.of(
+            Rules.RECOVER,
+            Rules.RESTORE_CONTAINERS,
+            Rules.ACTIVATE,
+            Rules.REJOIN_GOSSIP,
+            Rules.START_SERVICE,
+            Rules.RECONNECT,
+            Rules.REMOVE_LINK);
+
+    final WorldBuilder builder;
+    final List<Plan.Act> executed = new ArrayList<>();
+    final List<SwarmTask> tasks = new ArrayList<>(List.of(webTask("t1").build()));
+    SwarmService web = webService().build();
+
+    Set<String> gossipPeers = Set.of("10.0.0.1", "10.0.0.2", "10.0.0.3");
+    Set<String> reachableNodes = Set.of("m2", "m3");
+    String gossipName = "first";
+    Instant loadBalancerCreated = Instant.EPOCH;
+    boolean gossipPortOpen = true;
+    StandaloneContainer proxy = proxyContainer(true, Instant.EPOCH);
+    final List<SwarmNode> nodes = new ArrayList<>();
+    Result actionResult = Result.SUCCESS;
+    boolean actionsTakeEffect = true;
+
+    RecoveryFixture() {
+        this(HealConfig.RESTART_BY_SYSTEMD);
+    }
+
+    RecoveryFixture(List<String> restartCommand) {
+        Duration anyDuration = Duration.ofSeconds(30);
+        builder = new WorldBuilder(new HealConfig(
+                HealMode.GUARDED,
+                anyDuration,
+                List.of(),
+                anyDuration,
+                anyDuration,
+                anyDuration,
+                anyDuration,
+                restartCommand,
+                HealConfig.RejoinMode.AUTO));
+        builder.addSensor(query -> switch (query) {
+            case Query.CheckGossipPort _ -> gossipPortOpen;
+            case Query.ListGossipPeers _ -> new ApiReply.Ok<>(gossipPeers);
+            case Query.FindReachableNodes _ -> reachableNodes;
+            case Query.ProbeTcpPort _ -> false;
+            case Query.ProbeManager _ -> new ProbeHistory.ProbeResult(ProbeOutcome.SILENT, List.of(), null);
+            case Query.ProbeWitness(Witness witness) -> new Witness.ProbeResult(witness, Witness.Outcome.ANSWERED, "");
+            case Query.InspectOverlay _ -> new ApiReply.Ok<>(overlay());
+            case Query.ListServices _ -> new ApiReply.Ok<>(new Workload(List.of(web), List.copyOf(tasks), true));
+            case Query.CheckServicesAsClient _ -> new ApiReply.Ok<>(List.of());
+            case Query.ListStandaloneContainers _ -> new ApiReply.Ok<>(List.of(proxy));
+
+            default -> null;
+        });
+        withReachableManagers(3).runSeconds(20);
+    }
+
+    private Overlay overlay() {
+        LoadBalancer ingress = new LoadBalancer(
+                "ingress", "made " + loadBalancerCreated, loadBalancerCreated, Set.of(gossipName), Set.of("web"));
+        return new Overlay(gossipPeers, Set.of(ingress));
+    }
+
+    static StandaloneContainer proxyContainer(boolean running, Instant startedAt) {
+        return new StandaloneContainer("c9", "proxy", running, true, startedAt);
+    }
+
+    static ServiceBuilder webService() {
+        return new ServiceBuilder("web").ports(List.of(new SwarmService.PublishedPort("tcp", 80, true)));
+    }
+
+    static TaskBuilder webTask(String id) {
+        return new TaskBuilder(id, "web");
+    }
+
+    RecoveryFixture withReachableManagers(int count) {
+        return withReachableManagers(count, count);
+    }
+
+    /** Replaces the node list by {@code total} managers, of which the first {@code reachable} are up. */
+    RecoveryFixture withReachableManagers(int reachable, int total) {
+        nodes.clear();
+        IntStream.rangeClosed(1, total).forEach(n -> nodes.add(WorldBuilder.manager(n, n <= reachable)));
+        builder.stopReports("a2").stopReports("a3").withLeader(nodes.toArray(SwarmNode[]::new));
+        IntStream.rangeClosed(2, reachable)
+                .forEach(n -> builder.receiveReports(WorldBuilder.report(n, SwarmState.HAS_LEADER, null)));
+        return this;
+    }
+
+    RecoveryFixture force() {
+        return force(Result.SUCCESS);
+    }
+
+    RecoveryFixture force(Result forceResult) {
+        return force(forceResult, TYPICAL_FORCE_DURATION);
+    }
+
+    /** Records a force after the loss of m2 and m3. Whatever its recorded result, m1 is then the only manager. */
+    RecoveryFixture force(Result forceResult, Duration duration) {
+        builder.withDocker(SwarmState.NO_LEADER).runRound();
+        Set<String> lostNodes = Set.of("m2", "m3");
+        Set<String> stoppedTasks = Set.of("t1");
+        long epoch = 1;
+        String daemonRunId = "first";
+        Operation.Force force =
+                new Operation.Force(REQUEST, "m1", epoch, daemonRunId, lostNodes, stoppedTasks, List.of(), false);
+        Plan.Act act = new Plan.Act(force, Reason.QUORUM_LOST, "");
+        ActionHistory.Entry entry =
+                ActionHistory.Entry.begin(-1, act, builder.world().now());
+        builder.stopReports("a2").stopReports("a3").advanceClock(duration);
+        builder.apply(new Observation.ActionRecorded(
+                entry.end(forceResult, "", builder.world().now())));
+        gossipName = "forced";
+        tasks.set(0, webTask("t1").state("pending").updatedAt(now()).build());
+        return withReachableManagers(1).withNode(2, "unknown").withNode(3, "unknown");
+    }
+
+    RecoveryFixture withNode(int number, String state) {
+        return withNode(number, state, "active");
+    }
+
+    /** Adds or replaces a node in the leader's list. */
+    RecoveryFixture withNode(int number, String state, String availability) {
+        return putNode(
+                nodeAfterForce(number).state(state).availability(availability).build());
+    }
+
+    /** Lists the node as ready, but still drained by Holdfast. */
+    RecoveryFixture withReturnedNode(int number) {
+        return putNode(nodeAfterForce(number).drainedByHoldfast().build());
+    }
+
+    /** Starts a node with the manager role. After the force, only m1 is a Raft member. */
+    private static NodeBuilder nodeAfterForce(int number) {
+        NodeBuilder node = new NodeBuilder(number).role("manager");
+        return number == 1 ? node.inRaft("reachable", true) : node;
+    }
+
+    private RecoveryFixture putNode(SwarmNode node) {
+        nodes.removeIf(old -> old.id().equals(node.id()));
+        nodes.add(node);
+        builder.withLeader(nodes.toArray(SwarmNode[]::new));
+        return this;
+    }
+
+    private void setDrained(String id, boolean drained) {
+        SwarmNode node = builder.world().node(id).orElseThrow();
+        NodeBuilder updated = nodeAfterForce(Integer.parseInt(id.substring(1)))
+                .state(node.state())
+                .availability(node.availability());
+        if (drained) {
+            updated.drainedByHoldfast();
+        }
+        putNode(updated.build());
+    }
+
+    /** Returns the executed actions with their details, for example {@code snapshot; activate host1}. */
+    String actionLog() {
+        return String.join(
+                "; ",
+                executed.stream()
+                        .map(act -> (act.kind() + " " + act.detail()).strip())
+                        .toList());
+    }
+
+    RecoveryFixture moveTaskToReturnedManager() {
+        tasks.set(0, webTask("t2").nodeId("m2").updatedAt(now()).build());
+        return withReachableManagers(3).runSeconds(120);
+    }
+
+    RecoveryFixture switchToObserveMode() {
+        builder.withHealMode(HealMode.OBSERVE);
+        return this;
+    }
+
+    /** Runs one reconciliation round per second, and executes the first planned action of each round. */
+    RecoveryFixture runSeconds(int seconds) {
+        for (int i = 0; i < seconds; i++) {
+            findAction(builder.runRound()).ifPresent(this::execute);
+            builder.advanceClock(Duration.ofSeconds(1));
+        }
+        return this;
+    }
+
+    private static Optional<Plan.Act> findAction(Round round) {
+        return REPAIR_RULES.stream()
+                .map(round::plan)
+                .filter(Plan.Act.class::isInstance)
+                .map(Plan.Act.class::cast)
+                .findFirst();
+    }
+
+    private void execute(Plan.Act act) {
+        executed.add(act);
+        builder.recordAction(act, actionResult);
+        if (actionsTakeEffect && actionResult != Result.FAILURE) {
+            apply(act.operation());
+        }
+    }
+
+    private void apply(Operation operation) {
+        switch (operation) {
+            case Operation.Drain drain -> drain.nodeIds().forEach(id -> setDrained(id, true));
+            case Operation.Activate node -> setDrained(node.subject(), false);
+            case Operation.RestartDocker _ -> restartDaemon();
+            case Operation.StartService _ ->
+                tasks.add(webTask("new").updatedAt(now()).build());
+            default -> {}
+        }
+    }
+
+    RecoveryFixture restartDaemon() {
+        gossipName = "restarted";
+        loadBalancerCreated = now();
+        builder.stub(
+                new Query.InspectDaemon(), new ApiReply.Ok<>(new DaemonInfo("since " + loadBalancerCreated, null)));
+        return this;
+    }
+
+    Instant now() {
+        return builder.world().now().wall();
+    }
+
+    long count(Action action) {
+        return executed.stream().filter(act -> act.action() == action).count();
+    }
+
+    /** Returns the kind and the reason of the rule's current plan, for example {@code refuse cannot-restart}. */
+    String plan(Rules rule) {
+        Plan plan = builder.plan(rule);
+        return plan.kind() + " " + plan.reasonLabel();
+    }
+
+    ServiceHealth health() {
+        return ServiceHealth.of(builder.runRound().world()).orElseThrow();
+    }
+}

@@ -1,0 +1,17 @@
+package dev.holdfast.swarm.api;
+
+import dev.holdfast.swarm.core.world.Query;
+import java.util.function.Consumer;
+
+/**
+ * Docker's event stream, which lets the healer poll right after a change instead of waiting for the next
+ * interval.
+ */
+public interface DockerEventSource {
+
+    /**
+     * Passes each change to the listener, and blocks until the thread is interrupted. A disconnect or reconnect is
+     * also reported as a change, because events may have been missed.
+     */
+    void follow(Consumer<Query.EventType> listener);
+}

@@ -1,0 +1,195 @@
+package dev.holdfast.swarm.docker;
+
+import com.fasterxml.jackson.core.JacksonException;
+import com.fasterxml.jackson.core.exc.StreamConstraintsException;
+import com.fasterxml.jackson.databind.JsonNode;
+import com.github.dockerjava.httpclient5.ApacheDockerHttpClient;
+import com.github.dockerjava.transport.DockerHttpClient;
+import dev.holdfast.swarm.core.cluster.ApiReply;
+import dev.holdfast.swarm.core.cluster.ConnectionFault;
+import java.io.ByteArrayInputStream;
+import java.io.IOException;
+import java.io.InputStream;
+import java.net.SocketException;
+import java.net.SocketTimeoutException;
+import java.net.URI;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.AccessDeniedException;
+import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.Locale;
+import java.util.Objects;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.FutureTask;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import java.util.concurrent.atomic.AtomicBoolean;
+import javax.net.ssl.SSLContext;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The agent's HTTP client for the Docker daemon, built on docker-java's transport. Each request has its own
+ * connection, thread and deadline, so a hanging request delays no other. Interrupting the caller cancels its
+ * request. The client is thread-safe, and needs no closing because nothing stays open between requests.
+ *
+ * <p>The bodies of requests and of successful responses may contain join tokens, so they never appear in logs or
+ * failures.
+ */
+public final class DockerClient {
+
+    private static final Duration CONNECT_TIMEOUT = Duration.ofSeconds(5);
+    private static final Duration TIMEOUT_MARGIN = Duration.ofMillis(500);
+    private static final int MAX_ERROR_BYTES = 16 << 10;
+
+    private final URI dockerHost;
+    private @Nullable DockerHttpClient transport;
+
+    /** Parses the body of a successful response. */
+    interface BodyReader<T> {
+        T read(InputStream body) throws IOException;
+    }
+
+    /** Creates a client without connecting yet. */
+    public DockerClient(URI dockerHost) {
+        this.dockerHost = dockerHost;
+    }
+
+    public URI dockerHost() {
+        return dockerHost;
+    }
+
+    /** Creates the transport lazily, because loading its classes would delay the agent's start. */
+    private synchronized DockerHttpClient transport() {
+        if (transport == null) {
+            transport = createTransport();
+        }
+        return transport;
+    }
+
+    private DockerHttpClient createTransport() {
+        return new ApacheDockerHttpClient.Builder()
+                .dockerHost(dockerHost)
+                // No call waits for another. The callers are few, and each makes one call at a time.
+                .maxConnections(Integer.MAX_VALUE)
+                .connectionTimeout(CONNECT_TIMEOUT)
+                // Without this, the client loads all system certificates even for a Unix socket.
+                .sslConfig(() -> "unix".equals(dockerHost.getScheme()) ? new SSLContext(null, null, "none") {} : null)
+                .build();
+    }
+
+    /**
+     * Sends a request and waits for the response. The transport's own timeout does not apply to Unix sockets, so the
+     * exchange runs on a separate thread, and interrupting that thread closes the socket.
+     */
+    <T> ApiReply<T> send(String method, String path, @Nullable JsonNode body, Duration timeout, BodyReader<T> reader) {
+        if (Thread.currentThread().isInterrupted()) {
+            return new ApiReply.NotSent<>();
+        }
+        AtomicBoolean responseStarted = new AtomicBoolean();
+        FutureTask<ApiReply<T>> task = new FutureTask<>(() -> exchange(method, path, body, stream -> {
+            responseStarted.set(true);
+            return reader.read(stream);
+        }));
+        // Use a platform thread, because a hanging file system can block all carriers of virtual threads.
+        Thread.ofPlatform().daemon().name("engine").start(task);
+        try {
+            return task.get(timeout.plus(TIMEOUT_MARGIN).toMillis(), TimeUnit.MILLISECONDS);
+        } catch (TimeoutException e) {
+            if (responseStarted.get() && method.equals("GET")) {
+                // Docker starts a GET response only when it has all the data, so the time went into reading it.
+                return new ApiReply.Failed<>(
+                        ConnectionFault.TOO_LARGE, "the answer is too large to read in " + timeout.toSeconds() + " s");
+            }
+            return new ApiReply.Failed<>(ConnectionFault.NO_ANSWER, "no answer within " + timeout.toSeconds() + " s");
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+            return new ApiReply.Failed<>(ConnectionFault.NO_ANSWER, "interrupted");
+        } catch (ExecutionException e) {
+            throw new IllegalStateException(e.getCause());
+        } finally {
+            task.cancel(true);
+        }
+    }
+
+    private <T> ApiReply<T> exchange(String method, String path, @Nullable JsonNode body, BodyReader<T> reader) {
+        // Do not reuse connections: a restart of Docker breaks them, and a mutating request is never retried.
+        var request =
+                DockerHttpClient.Request.builder().method(method).path(path).putHeader("Connection", "close");
+        if (body != null) {
+            request.putHeader("Content-Type", "application/json");
+        }
+        // A streamed body, even an empty one, stops the HTTP client from retrying after a 503. Only the request that
+        // starts a container rejects a streamed body, and that request is idempotent.
+        if (!method.equals("GET") && !path.matches("/containers/[^/]+/start")) {
+            String text = body == null ? "" : body.toString();
+            request.body(new ByteArrayInputStream(text.getBytes(StandardCharsets.UTF_8)));
+        }
+        try (DockerHttpClient.Response response = transport().execute(request.build())) {
+            int status = response.getStatusCode();
+            return status >= 200 && status < 300
+                    ? new ApiReply.Ok<>(reader.read(response.getBody()))
+                    : new ApiReply.Refused<>(
+                            status, parseErrorMessage(response.getBody().readNBytes(MAX_ERROR_BYTES)));
+        } catch (JacksonException e) {
+            // Jackson's messages may quote the response, except for those about exceeded limits.
+            if (Objects.requireNonNullElse(e.getCause(), e) instanceof StreamConstraintsException limit) {
+                return new ApiReply.Failed<>(
+                        ConnectionFault.TOO_LARGE, "the answer is too large: " + limit.getOriginalMessage());
+            }
+            return new ApiReply.Failed<>(ConnectionFault.NOT_UNDERSTOOD, "the answer is not JSON of the expected form");
+        } catch (IOException | RuntimeException e) {
+            return new ApiReply.Failed<>(classifyFailure(e), describeFailure(e));
+        }
+    }
+
+    private static String parseErrorMessage(byte[] body) {
+        String text = new String(body, StandardCharsets.UTF_8).strip();
+        try {
+            text = Objects.requireNonNullElse(
+                    DockerJson.JSON.readTree(text).path("message").textValue(), text);
+        } catch (JacksonException _) {
+            // Not JSON: the body itself is the message.
+        }
+        return DockerJson.text(text);
+    }
+
+    private ConnectionFault classifyFailure(Throwable failure) {
+        if (isUnixSocketForbidden()) {
+            return ConnectionFault.PERMISSION_DENIED;
+        }
+        for (Throwable cause = failure; cause != null; cause = cause.getCause()) {
+            String text = String.valueOf(cause.getMessage()).toLowerCase(Locale.ROOT);
+            if (cause instanceof AccessDeniedException || text.contains("permission denied")) {
+                return ConnectionFault.PERMISSION_DENIED;
+            }
+            if (text.contains("connect timed out")) {
+                return ConnectionFault.NOT_RUNNING;
+            }
+            if (cause instanceof SocketTimeoutException || text.contains("timed out") || text.contains("timeout")) {
+                return ConnectionFault.NO_ANSWER;
+            }
+            if (cause instanceof SocketException
+                    || cause instanceof NoSuchFileException
+                    || text.contains("no such file")
+                    || text.contains("connection refused")) {
+                return ConnectionFault.NOT_RUNNING;
+            }
+        }
+        return ConnectionFault.NOT_UNDERSTOOD;
+    }
+
+    private boolean isUnixSocketForbidden() {
+        Path socket = Path.of(dockerHost.getPath());
+        return Files.exists(socket) && !Files.isWritable(socket);
+    }
+
+    private static String describeFailure(Throwable failure) {
+        Throwable cause = failure;
+        while ((cause.getMessage() == null || cause instanceof RuntimeException) && cause.getCause() != null) {
+            cause = cause.getCause();
+        }
+        return cause.getMessage() == null ? cause.getClass().getSimpleName() : cause.getMessage();
+    }
+}

@@ -1,0 +1,111 @@
+package dev.holdfast.swarm.docker;
+
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.charset.StandardCharsets;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.regex.MatchResult;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+
+/**
+ * Finds out from the systemd journal, if there is one, why the Docker daemon exited. A daemon with corrupt Swarm
+ * data panics at every start, and only its log shows that.
+ */
+final class DockerCrashLog {
+
+    /** Prints only the daemon's own output. With the journald log driver, containers log under the same unit. */
+    private static final List<String> JOURNAL_COMMAND = List.of(
+            "journalctl", "--unit", "docker", "--lines", "300", "--output", "cat", "--no-pager", "_TRANSPORT=stdout");
+
+    private static final Duration READ_INTERVAL = Duration.ofSeconds(30);
+    private static final Duration TIMEOUT = Duration.ofSeconds(10);
+    private static final int MAX_BYTES = 1 << 20;
+    private static final int MAX_LINE_LENGTH = 300;
+    private static final Pattern WAL_STACK_FRAME = Pattern.compile("\\w{0,20}/wal\\.\\S{1,80}\\(");
+
+    /**
+     * Matches a line that reports a crash or, in group 1, a start or a normal stop. The panic that the logrus logger
+     * raises is skipped, because it names no cause.
+     */
+    private static final Pattern LIFECYCLE_LINE =
+            Pattern.compile("(?m)^.*(?:level(?:=|\":\")(?:panic|fatal)\\b|panic: (?!\\(\\*logrus)"
+                    + "|failed to start (?:daemon|cluster component): "
+                    + "|(API listen on|Processing signal|shutdown complete)).*$");
+
+    private final List<String> command;
+    private final AtomicBoolean reading = new AtomicBoolean();
+    private volatile String cause = "";
+    private volatile long lastReadNanos;
+
+    DockerCrashLog() {
+        this(JOURNAL_COMMAND);
+    }
+
+    DockerCrashLog(List<String> command) {
+        this.command = command;
+        this.lastReadNanos = System.nanoTime() - READ_INTERVAL.toNanos();
+    }
+
+    /**
+     * Returns the cached cause of the crash, if there is one. This method never blocks; it refreshes a stale cache
+     * in the background.
+     */
+    String crashCause() {
+        if (System.nanoTime() - lastReadNanos >= READ_INTERVAL.toNanos() && reading.compareAndSet(false, true)) {
+            Thread.ofVirtual().name("engine-log").start(() -> {
+                try {
+                    cause = findCrashLine(read());
+                } finally {
+                    lastReadNanos = System.nanoTime();
+                    reading.set(false);
+                }
+            });
+        }
+        return cause;
+    }
+
+    /** Clears the cache. Call this when the daemon is running again. */
+    void reset() {
+        cause = "";
+        lastReadNanos = System.nanoTime() - READ_INTERVAL.toNanos();
+    }
+
+    private String read() {
+        try {
+            Process process = new ProcessBuilder(command)
+                    .redirectError(ProcessBuilder.Redirect.DISCARD)
+                    .start();
+            process.onExit()
+                    .orTimeout(TIMEOUT.toSeconds(), TimeUnit.SECONDS)
+                    .exceptionally(_ -> process.destroyForcibly());
+            try (InputStream out = process.getInputStream()) {
+                return new String(out.readNBytes(MAX_BYTES), StandardCharsets.UTF_8);
+            }
+        } catch (IOException e) {
+            return "";
+        }
+    }
+
+    /** Returns the log line that shows why the daemon crashed, or empty if its last run did not end in a crash. */
+    static String findCrashLine(String log) {
+        return LIFECYCLE_LINE
+                .matcher(log)
+                .results()
+                .reduce((_, last) -> last)
+                .filter(last -> last.group(1) == null)
+                .map(crash -> describeCrash(crash, log))
+                .orElse("");
+    }
+
+    private static String describeCrash(MatchResult crash, String log) {
+        String line = crash.group().strip();
+        String summary = line.substring(0, Math.min(line.length(), MAX_LINE_LENGTH));
+        // Some corruption of the Raft log shows only in the stack trace.
+        Matcher frame = WAL_STACK_FRAME.matcher(log);
+        return frame.find(crash.end()) ? summary + ", in " + frame.group() + ")" : summary;
+    }
+}

@@ -1,0 +1,188 @@
+package dev.holdfast.swarm.docker;
+
+import static dev.holdfast.swarm.docker.DockerJson.orEmpty;
+import static dev.holdfast.swarm.docker.DockerJson.text;
+
+import com.github.dockerjava.api.command.InspectVolumeResponse;
+import com.github.dockerjava.api.command.ListVolumesResponse;
+import com.github.dockerjava.api.model.Container;
+import com.github.dockerjava.api.model.ContainerMount;
+import com.github.dockerjava.api.model.Driver;
+import com.github.dockerjava.api.model.Mount;
+import com.github.dockerjava.api.model.MountType;
+import com.github.dockerjava.api.model.VolumeOptions;
+import dev.holdfast.swarm.core.cluster.ApiReply;
+import dev.holdfast.swarm.core.cluster.DataLocation;
+import dev.holdfast.swarm.core.cluster.SwarmService;
+import dev.holdfast.swarm.docker.DockerJson.ServiceModel;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.function.Supplier;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Determines the {@link DataLocation} of a service or container from its mounts, so that healing does not move a
+ * task away from its data. Named volumes and writable bind mounts count as data, and data is local unless it is
+ * known to be on shared storage. An instance caches this host's volumes, so create a new one for each listing.
+ */
+final class MountClassifier {
+
+    /**
+     * Matches system paths that hold no service data, although stack files often mount them writable.
+     * {@code /run/media} and {@code /run/mount} are excluded, because disks are mounted there.
+     */
+    private static final Pattern HOST_FILES = Pattern.compile(String.join(
+            "|",
+            ".*\\.sock(et)?",
+            "/(dev|proc|sys|(var/)?run(?!/media|/mount)|var/log|var/lib/docker/containers)(/.*)?",
+            "/((usr/)?lib/modules|usr/share/zoneinfo|(usr/(local/)?)?s?bin)(/.*)?",
+            "/etc/(localtime|timezone|hostname|hosts|resolv\\.conf|machine-id|os-release|passwd|group)",
+            "/(tmp|etc/ssl/certs|var/lib/docker|var/lib/docker/volumes)?/?"));
+
+    /** Containers share sockets through mounts at these paths, for example a reverse proxy with its Docker socket proxy. */
+    private static final Pattern RUNTIME_FOLDER = Pattern.compile("/(var/)?run(?!/media|/mount|/secrets)(/.*)?");
+
+    /**
+     * Matches the volume plug-ins that are known to use shared storage. Other plug-ins may store their volumes on
+     * the host.
+     */
+    private static final Pattern SHARED_PLUGIN =
+            Pattern.compile("\\b(nfs|cifs|smb|efs|gluster|ceph|rbd|moosefs|lizardfs|seaweedfs|juicefs|sshfs|s3fs|rclone"
+                    + "|rexray|pxd|linstor|cloudstor|hetzner|netapp|vsphere)");
+
+    private static final Pattern ANONYMOUS_VOLUME = Pattern.compile("[0-9a-f]{64}");
+    private static final Pattern NAMED_AFTER_TASK = Pattern.compile("\\.Task\\.(ID|Name)");
+
+    /**
+     * The request for named volumes of the local driver. It excludes plug-ins, which may hang, and anonymous
+     * volumes, of which old hosts have thousands.
+     */
+    private static final String NAMED_VOLUMES =
+            "/volumes" + DockerApi.filter(Map.of("driver", List.of("local"), "name", List.of("^.{1,63}$|[^0-9a-f]")));
+
+    private final MountTable table;
+    private final Supplier<List<InspectVolumeResponse>> listVolumes;
+    private @Nullable List<InspectVolumeResponse> volumes;
+
+    MountClassifier(MountTable table, Supplier<List<InspectVolumeResponse>> listVolumes) {
+        this.table = table;
+        this.listVolumes = listVolumes;
+    }
+
+    static MountClassifier ofThisHost(DockerApi api) {
+        return new MountClassifier(MountTable.ofThisHost(), () -> listNamedVolumes(api));
+    }
+
+    private static List<InspectVolumeResponse> listNamedVolumes(DockerApi api) {
+        ApiReply<ListVolumesResponse> reply = api.get(NAMED_VOLUMES, ListVolumesResponse.class);
+        return reply instanceof ApiReply.Ok<ListVolumesResponse>(var listed) ? orEmpty(listed.getVolumes()) : List.of();
+    }
+
+    /** Returns where a task of the service would store its data if it started on this host. */
+    DataLocation classify(ServiceModel service) {
+        boolean movable = SwarmService.isMovable(orEmpty(service.spec().getLabels()))
+                || SwarmService.isMovable(orEmpty(service.container().getLabels()));
+        return movable
+                ? DataLocation.NONE
+                : combine(orEmpty(service.container().getMounts()).stream().map(this::classifyServiceMount));
+    }
+
+    /** Returns where a task container that runs on this host stores its data. */
+    DataLocation classify(Container container) {
+        return combine(orEmpty(container.getMounts()).stream().map(mount -> classifyContainerMount(container, mount)));
+    }
+
+    private DataLocation classifyContainerMount(Container container, ContainerMount mount) {
+        String volume = text(mount.getName());
+        String taskId = orEmpty(container.getLabels()).get("com.docker.swarm.task.id");
+        boolean onlyForThisTask = isAnonymousVolume(volume) || (taskId != null && volume.contains(taskId));
+        if (onlyForThisTask
+                || RUNTIME_FOLDER.matcher(text(mount.getDestination())).matches()) {
+            return DataLocation.NONE;
+        }
+        if (volume.isEmpty()) {
+            return classifyBind(text(mount.getSource()), Boolean.FALSE.equals(mount.getRw()));
+        }
+        return classifyVolume(volume, text(mount.getDriver()), Map.of("mountpoint", text(mount.getSource())));
+    }
+
+    static boolean isAnonymousVolume(ContainerMount mount) {
+        return isAnonymousVolume(text(mount.getName()));
+    }
+
+    static boolean isAnonymousVolume(String volume) {
+        return ANONYMOUS_VOLUME.matcher(volume).matches();
+    }
+
+    private static DataLocation combine(Stream<DataLocation> mounts) {
+        return mounts.max(Comparator.naturalOrder()).orElse(DataLocation.NONE);
+    }
+
+    private DataLocation classifyServiceMount(Mount mount) {
+        String source = text(mount.getSource());
+        if (source.isEmpty()
+                || NAMED_AFTER_TASK.matcher(source).find()
+                || RUNTIME_FOLDER.matcher(text(mount.getTarget())).matches()) {
+            return DataLocation.NONE;
+        }
+        Driver driver = Optional.ofNullable(mount.getVolumeOptions())
+                .map(VolumeOptions::getDriverConfig)
+                .orElseGet(Driver::new);
+        return switch (Objects.requireNonNullElse(mount.getType(), MountType.VOLUME)) {
+            case TMPFS, IMAGE, NPIPE -> DataLocation.NONE;
+            case BIND -> classifyBind(source, Boolean.TRUE.equals(mount.getReadOnly()));
+            // A read-only volume counts too: unlike a missing folder, a missing volume is created empty.
+            case VOLUME -> classifyVolume(source, text(driver.getName()), orEmpty(driver.getOptions()));
+        };
+    }
+
+    private DataLocation classifyBind(String path, boolean readOnly) {
+        return readOnly || path.isEmpty() || HOST_FILES.matcher(path).matches()
+                ? DataLocation.NONE
+                : sharedIf(table.isShared(path));
+    }
+
+    private DataLocation classifyVolume(String name, String driver, Map<String, String> declaredOptions) {
+        if (!driver.isEmpty() && !driver.equals("local")) {
+            return sharedIf(
+                    SHARED_PLUGIN.matcher(driver).find() || table.isShared(text(declaredOptions.get("mountpoint"))));
+        }
+        if (volumes == null) {
+            volumes = listVolumes.get();
+        }
+        // Docker ignores the declared options if the volume exists already.
+        Map<String, String> options = volumes.stream()
+                .filter(volume -> name.equals(volume.getName()))
+                .map(volume -> orEmpty(volume.getOptions()))
+                .findFirst()
+                .orElse(declaredOptions);
+        if (text(options.get("o")).matches("(.*,)?r?bind(,.*)?")) {
+            return classifyBind(text(options.get("device")), false);
+        }
+        return switch (text(options.get("type"))) {
+            case "tmpfs" -> DataLocation.NONE;
+            case "" -> sharedIf(!volumes.isEmpty() && isInSharedFolder(name, volumes.getFirst()));
+            case String type -> sharedIf(MountTable.isSharedType(type));
+        };
+    }
+
+    /**
+     * Returns whether the volume's directory under Docker's data root is mounted from shared storage. A whole data
+     * root on a NAS does not count, because daemons cannot share one.
+     *
+     * @param anyVolume any local volume, whose mount point reveals the data root
+     */
+    private boolean isInSharedFolder(String name, InspectVolumeResponse anyVolume) {
+        String root = text(anyVolume.getMountpoint()).replaceFirst("/volumes/[^/]+/_data$", "");
+        return table.isShared(root + "/volumes/" + name + "/_data") && !table.isShared(root);
+    }
+
+    private static DataLocation sharedIf(boolean shared) {
+        return shared ? DataLocation.SHARED : DataLocation.LOCAL;
+    }
+}

@@ -1,0 +1,119 @@
+package dev.holdfast.swarm.loop;
+
+import dev.holdfast.swarm.core.cluster.SwarmSnapshot;
+import dev.holdfast.swarm.core.force.Diagnosis;
+import dev.holdfast.swarm.core.gate.Round;
+import dev.holdfast.swarm.core.peer.ForeignForce;
+import dev.holdfast.swarm.core.plan.Plan;
+import dev.holdfast.swarm.core.reason.Reason;
+import dev.holdfast.swarm.core.rules.Rules;
+import dev.holdfast.swarm.core.world.PersistentState;
+import dev.holdfast.swarm.core.world.World;
+import dev.holdfast.swarm.journal.Journal;
+import java.util.EnumMap;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Reports what has changed between reconciliation rounds to the log, the journal, the refusal counters and the
+ * {@link HealListener}. Rounds run every few seconds, so a decision is reported only when it differs from the
+ * previous one.
+ */
+final class DecisionLog {
+
+    private static final Logger LOG = LoggerFactory.getLogger(DecisionLog.class);
+
+    private final Journal journal;
+    private final HealListener listener;
+    private final ServiceLog serviceLog;
+    private final Map<Rules, Plan> lastPlans = new EnumMap<>(Rules.class);
+    private final Map<Reason, Long> refusalCounts = new ConcurrentHashMap<>();
+    private @Nullable SwarmSnapshot lastSnapshot;
+    private @Nullable Diagnosis lastDiagnosis;
+    private @Nullable ForeignForce lastForeignForce;
+
+    DecisionLog(Journal journal, HealListener listener, PersistentState saved) {
+        this.lastForeignForce = saved.foreignForce();
+        this.journal = journal;
+        this.serviceLog = new ServiceLog(journal);
+        this.listener = listener;
+    }
+
+    /** Reports the changes since the previous round. Must be called only from the reconciler's thread. */
+    void record(Round round) {
+        SwarmSnapshot snapshot = round.world().docker().snapshot();
+        if (snapshot == null) {
+            return;
+        }
+        boolean changed = lastSnapshot == null
+                || lastSnapshot.state() != snapshot.state()
+                || lastSnapshot.connectionFault() != snapshot.connectionFault();
+        lastSnapshot = snapshot;
+        if (changed) {
+            LOG.info("Swarm: {} ({})", snapshot.state(), snapshot.detail());
+        }
+        round.plans().forEach((rule, plan) -> recordPlan(rule, plan, round.world()));
+        serviceLog.record(round);
+        recordNodeChanges(round.world());
+        listener.onRoundCompleted(round);
+    }
+
+    /** Reports a new fault of the local node, and a {@code --force-new-cluster} that someone else has run. */
+    private void recordNodeChanges(World world) {
+        Diagnosis diagnosis = Diagnosis.of(world);
+        if (diagnosis != null && (lastDiagnosis == null || !diagnosis.steps().equals(lastDiagnosis.steps()))) {
+            LOG.warn(
+                    "Swarm: {} [{}]; to fix it: {}",
+                    diagnosis.text(),
+                    diagnosis.reason().label(),
+                    String.join("; ", diagnosis.steps()));
+        }
+        lastDiagnosis = diagnosis;
+        ForeignForce force = world.persistentState().foreignForce();
+        if (force != null && !force.equals(lastForeignForce)) {
+            journal.note("foreign-force", force.describe());
+        }
+        lastForeignForce = force;
+    }
+
+    private void recordPlan(Rules rule, Plan plan, World world) {
+        Plan last = lastPlans.getOrDefault(rule, Plan.nothingToDo());
+        // Waiting for fresh query results is not worth reporting, because it follows every action.
+        if (plan.isSameDecision(last) || (plan instanceof Plan.Wait && plan.reason() == Reason.STALE_EVIDENCE)) {
+            return;
+        }
+        lastPlans.put(rule, plan);
+        if (plan instanceof Plan.Nothing && last instanceof Plan.Nothing && rule != Rules.FORCE) {
+            return;
+        }
+        if (plan instanceof Plan.Refuse) {
+            refusalCounts.merge(plan.reason(), 1L, Long::sum);
+        }
+        // The executor logs an action when it runs the action.
+        if (!(plan instanceof Plan.Act)) {
+            logPlan(rule, plan, world);
+            journal.noteDecision(rule, plan, world.docker().state());
+        }
+        listener.onPlanChanged(rule, plan);
+    }
+
+    private static void logPlan(Rules rule, Plan plan, World world) {
+        // Docker and Swarm are optional, so their absence is normal on a host that was never in a Swarm.
+        boolean swarmUnused = !world.persistentState().everInSwarm() && plan.reason() != Reason.SOCKET_NOT_PERMITTED;
+        boolean harmless = plan instanceof Plan.Nothing || swarmUnused;
+        LOG.atLevel(harmless ? org.slf4j.event.Level.INFO : org.slf4j.event.Level.WARN)
+                .log(
+                        "Swarm{}: {}: {} [{}]",
+                        rule == Rules.FORCE ? "" : ", " + rule.label(),
+                        harmless ? "nothing to do" : plan.kind(),
+                        plan.explanation(),
+                        plan.reasonLabel());
+    }
+
+    Map<Reason, Long> refusalCounts() {
+        return Map.copyOf(refusalCounts);
+    }
+}

@@ -1,0 +1,148 @@
+package dev.holdfast.swarm.loop;
+
+import dev.holdfast.swarm.core.gate.Round;
+import dev.holdfast.swarm.core.time.Timed;
+import dev.holdfast.swarm.core.time.Timestamp;
+import dev.holdfast.swarm.core.world.Observation;
+import dev.holdfast.swarm.core.world.Query;
+import dev.holdfast.swarm.core.world.SuspectedQuorumLoss;
+import dev.holdfast.swarm.core.world.World;
+import dev.holdfast.swarm.sense.HealEnvironment;
+import dev.holdfast.swarm.sense.Sensors;
+import dev.holdfast.swarm.sense.SpecArchive;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Runs the queries that the rules request when they are due, and submits the results to the
+ * {@link CurrentWorld}. Each query runs on its own thread, so that a slow one delays no other. Thread-safe.
+ */
+final class QueryScheduler {
+
+    private static final Logger LOG = LoggerFactory.getLogger(QueryScheduler.class);
+
+    /** Docker events come in bursts. */
+    private static final Duration EVENT_DEBOUNCE = Duration.ofMillis(50);
+
+    /** The poll intervals of an idle cluster are multiples of this period. */
+    private static final Duration ALIGNMENT_PERIOD = Duration.ofSeconds(3);
+
+    private final HealEnvironment environment;
+    private final Sensors sensors;
+    private final CurrentWorld world;
+
+    private final Set<Query.Key> inFlight = ConcurrentHashMap.newKeySet();
+
+    private final Map<Query.Key, Attempt> lastAttempts = new ConcurrentHashMap<>();
+
+    private record Attempt(Timestamp startedAt, Timestamp endedAt) {}
+
+    QueryScheduler(HealEnvironment environment, Sensors sensors, CurrentWorld world) {
+        this.environment = environment;
+        this.sensors = sensors;
+        this.world = world;
+    }
+
+    /** Starts the due queries without waiting. Returns when the next one is due, but no later than {@code latest}. */
+    Timestamp startDueQueries(Round round, Timestamp latest) {
+        Timestamp next = latest;
+        Optional<Timestamp> deferredUntil = SuspectedQuorumLoss.deferRequestsUntil(round.world());
+        lastAttempts.keySet().retainAll(round.pollIntervals().keySet());
+        for (var request : round.pollIntervals().entrySet()) {
+            Query<?> query = request.getKey().query();
+            if (inFlight.contains(request.getKey())) {
+                continue;
+            }
+            Timestamp due = dueTime(query, request.getValue(), round.world());
+            if (deferredUntil.isPresent() && query.usesControlPlane()) {
+                due = Timestamp.later(due, deferredUntil.get());
+            }
+            if (round.world().now().isBefore(due)) {
+                next = Timestamp.earlier(next, due);
+            } else {
+                inFlight.add(query.key());
+                environment.threads().start(() -> runInBackground(query, round.world()));
+            }
+        }
+        return next;
+    }
+
+    private Timestamp dueTime(Query<?> query, Duration interval, World snapshot) {
+        Timed<?> result = snapshot.queryResults().get(query).orElse(null);
+        Attempt last = lastAttempts.get(query.key());
+        if (last != null && (result == null || result.requestedAt().isBefore(last.startedAt()))) {
+            // Either the result has not reached this snapshot of the world yet, or the sensor threw an exception.
+            return last.endedAt().plus(interval);
+        }
+        if (result == null
+                || snapshot.history().hasChangedSince(result.requestedAt())
+                || !result.receivedAt().isFresh(interval, snapshot.now())) {
+            return snapshot.now();
+        }
+        Timestamp regular = align(result.receivedAt().plus(interval), interval, snapshot);
+        if (!snapshot.queryResults().hasEventSince(query, result.requestedAt())) {
+            return regular;
+        }
+        // An event makes the query due early. However many events arrive, it runs at most a third of the time.
+        Duration lastRunTime = result.receivedAt().since(result.requestedAt());
+        Duration cooldown = lastRunTime.multipliedBy(2).plus(EVENT_DEBOUNCE);
+        return Timestamp.earlier(regular, result.receivedAt().plus(cooldown));
+    }
+
+    /** Rounds the due time down to a common grid, so that queries run together and trigger fewer rounds. */
+    private static Timestamp align(Timestamp due, Duration interval, World snapshot) {
+        if (interval.toNanos() % ALIGNMENT_PERIOD.toNanos() != 0) {
+            return due;
+        }
+        long offsetNanos = due.since(snapshot.transientState().startedAt()).toNanos() % ALIGNMENT_PERIOD.toNanos();
+        return due.minus(Duration.ofNanos(offsetNanos));
+    }
+
+    private void runInBackground(Query<?> query, World snapshot) {
+        Timestamp startedAt = environment.clock().timestamp();
+        Observation.QueryCompleted<?> result = null;
+        try {
+            result = sensors.run(query, snapshot);
+        } catch (RuntimeException e) {
+            if (!Thread.currentThread().isInterrupted()) {
+                LOG.error("Swarm: the sensor {} failed", query.getClass().getSimpleName(), e);
+            }
+        } finally {
+            lastAttempts.put(
+                    query.key(), new Attempt(startedAt, environment.clock().timestamp()));
+            inFlight.remove(query.key());
+        }
+        if (result != null) {
+            submit(result);
+        }
+    }
+
+    /** Runs a query immediately and waits for its result. */
+    <T> T run(Query<T> query) {
+        Observation.QueryCompleted<T> result = sensors.run(query, world.get());
+        submit(result);
+        return result.value();
+    }
+
+    /** Runs the queries in parallel and waits for all results. */
+    void runAll(List<Query<?>> queries) {
+        var _ = environment.threads().<Query<?>, Object>map(queries, query -> run(query));
+    }
+
+    /** Discards the result of an interrupted sensor, which would wrongly report everything as unreachable. */
+    private void submit(Observation.QueryCompleted<?> result) {
+        if (!Thread.currentThread().isInterrupted()) {
+            world.submit(result);
+        }
+    }
+
+    SpecArchive specArchive() {
+        return sensors.specArchive();
+    }
+}

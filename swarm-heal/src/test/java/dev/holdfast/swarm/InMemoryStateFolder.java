@@ -1,0 +1,72 @@
+package dev.holdfast.swarm;
+
+import dev.holdfast.swarm.host.StateFolder;
+import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.util.HashMap;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+
+/** A {@link StateFolder} that keeps its files in memory, for tests and the simulation. */
+public final class InMemoryStateFolder implements StateFolder {
+
+    private final Map<String, ByteArrayOutputStream> files = new HashMap<>();
+    private final Sync sync;
+
+    /** Creates a folder whose writes succeed immediately. */
+    public InMemoryStateFolder() {
+        this(() -> {});
+    }
+
+    /** Stands in for {@code fsync}. Tests use it to count, delay or fail writes. */
+    @FunctionalInterface
+    public interface Sync {
+        void run() throws IOException;
+    }
+
+    /** Creates a folder that calls {@code sync} after each write. */
+    public InMemoryStateFolder(Sync sync) {
+        this.sync = sync;
+    }
+
+    @Override
+    public byte @Nullable [] read(String name) {
+        ByteArrayOutputStream file = files.get(name);
+        return file == null ? null : file.toByteArray();
+    }
+
+    @Override
+    public void replace(String name, byte[] content) throws IOException {
+        ByteArrayOutputStream file = new ByteArrayOutputStream();
+        file.writeBytes(content);
+        files.put(name, file);
+        sync.run();
+    }
+
+    @Override
+    public void append(String name, String line) throws IOException {
+        ByteArrayOutputStream file = files.computeIfAbsent(name, _ -> new ByteArrayOutputStream());
+        file.writeBytes((line + "\n").getBytes(StandardCharsets.UTF_8));
+        sync.run();
+    }
+
+    @Override
+    public long size(String name) {
+        ByteArrayOutputStream file = files.get(name);
+        return file == null ? 0 : file.size();
+    }
+
+    @Override
+    public void delete(String name) {
+        files.remove(name);
+    }
+
+    @Override
+    public void rename(String from, String to) {
+        ByteArrayOutputStream file = files.remove(from);
+        if (file != null) {
+            files.put(to, file);
+        }
+    }
+}

@@ -1,0 +1,101 @@
+package dev.holdfast.swarm;
+
+import dev.holdfast.swarm.core.cluster.ApiReply;
+import dev.holdfast.swarm.core.cluster.ClusterFacts;
+import dev.holdfast.swarm.core.cluster.ConnectionFault;
+import dev.holdfast.swarm.core.cluster.DockerReplies;
+import dev.holdfast.swarm.core.cluster.DockerReplies.SwarmInfo;
+import dev.holdfast.swarm.core.cluster.Endpoint;
+import dev.holdfast.swarm.core.cluster.Manager;
+import dev.holdfast.swarm.core.cluster.SwarmNode;
+import java.net.InetAddress;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Set;
+
+/**
+ * Canned Docker API replies for tests. The managers are m1, m2, ... on host1, host2, ... at 10.0.0.1, 10.0.0.2,
+ * ...; the local node is m1.
+ */
+public final class SwarmFixtures {
+
+    public static final String NO_LEADER_MESSAGE =
+            "rpc error: code = Unknown desc = The swarm does not have a leader. It's possible"
+                    + " that too few managers are online. Make sure more than half of the managers are online.";
+    public static final ClusterFacts CLUSTER = new ClusterFacts("cluster1", false, 4789, null, 0);
+
+    private SwarmFixtures() {}
+
+    public static InetAddress ip(String literal) {
+        return InetAddress.ofLiteral(literal);
+    }
+
+    public static Endpoint endpoint(int number) {
+        return new Endpoint("10.0.0." + number, Endpoint.SWARM_PORT);
+    }
+
+    public static Manager manager(int number, boolean leader) {
+        return new Manager("m" + number, "host" + number, endpoint(number), "reachable", leader);
+    }
+
+    /** Returns the managers m1 to m{@code count}, of which number {@code leader} is the leader. */
+    public static List<Manager> managers(int count, int leader) {
+        List<Manager> managers = new ArrayList<>();
+        for (int i = 1; i <= count; i++) {
+            managers.add(manager(i, i == leader));
+        }
+        return managers;
+    }
+
+    /** Returns the managers as ready nodes, as {@code docker node ls} lists them. */
+    public static List<SwarmNode> nodes(List<Manager> managers) {
+        return managers.stream()
+                .map(manager -> new SwarmNode(
+                        manager.id(),
+                        manager.hostname(),
+                        "manager",
+                        "active",
+                        "ready",
+                        "",
+                        10,
+                        Set.of(),
+                        manager,
+                        SwarmNode.Traits.EMPTY))
+                .toList();
+    }
+
+    public static SwarmInfo dockerInfo(String state, boolean controlAvailable, List<Manager> remoteManagers) {
+        return new SwarmInfo(state, controlAvailable, "m1", "10.0.0.1", "", remoteManagers, null);
+    }
+
+    /** Returns the replies in a healthy Swarm of {@code count} managers, led by manager number {@code leader}. */
+    public static DockerReplies hasLeader(int count, int leader) {
+        SwarmInfo info = new SwarmInfo("active", true, "m1", "10.0.0.1", "", managers(count, 0), CLUSTER);
+        return new DockerReplies(new ApiReply.Ok<>(info), new ApiReply.Ok<>(nodes(managers(count, leader))));
+    }
+
+    /** Returns the replies in a Swarm of {@code count} managers that has lost its quorum. */
+    public static DockerReplies noLeader(int count) {
+        return new DockerReplies(
+                new ApiReply.Ok<>(dockerInfo("active", true, managers(count, 0))),
+                new ApiReply.Refused<>(500, NO_LEADER_MESSAGE));
+    }
+
+    public static DockerReplies dockerDown() {
+        return new DockerReplies(new ApiReply.Failed<>(ConnectionFault.NOT_RUNNING, "dead"), new ApiReply.NotSent<>());
+    }
+
+    /** Returns the replies during an election, when listing the nodes times out. */
+    public static DockerReplies electing(int count) {
+        return new DockerReplies(
+                new ApiReply.Ok<>(dockerInfo("active", true, managers(count, 0))),
+                new ApiReply.Refused<>(500, "rpc error: code = DeadlineExceeded desc = context deadline exceeded"));
+    }
+
+    /** Returns the replies of a daemon that is not part of a Swarm. */
+    public static DockerReplies inactive() {
+        return new DockerReplies(
+                new ApiReply.Ok<>(new SwarmInfo("inactive", false, "", "", "", List.of(), null)),
+                new ApiReply.NotSent<>());
+    }
+}

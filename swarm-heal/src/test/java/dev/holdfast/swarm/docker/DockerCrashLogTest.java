@@ -1,0 +1,68 @@
+package dev.holdfast.swarm.docker;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.holdfast.swarm.core.cluster.DockerFault;
+import java.time.Duration;
+import java.util.List;
+import org.awaitility.Awaitility;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Tests how {@link DockerCrashLog} finds the cause of a crash in the Docker daemon's log. */
+class DockerCrashLogTest {
+
+    /** The line that Docker 20.10.24 logs when it starts from an outdated backup of its data. */
+    private static final String PANIC =
+            "time=\"2026-12-18T16:50:46.888194954Z\" level=panic msg=\"tocommit(54) is out of range [lastIndex(23)]."
+                    + " Was the raft log corrupted, truncated, or lost?\" module=raft node.id=oipiym92nwksfxrglfw9n4ej9";
+
+    @Test
+    void reportsCrashOnlyIfNoStartOrStopFollows() {
+        assertThat(DockerCrashLog.findCrashLine(
+                        "starting up\n" + PANIC + "\npanic: (*logrus.Entry) 0xc00083d0a0\n\ngoroutine 7 [running]:\n"))
+                .isEqualTo(PANIC);
+        assertThat(DockerCrashLog.findCrashLine(PANIC + "\nmsg=\"API listen on /run/docker.sock\"\n"))
+                .isEmpty();
+        assertThat(DockerCrashLog.findCrashLine("msg=\"API listen on /run/docker.sock\"\n" + PANIC))
+                .isEqualTo(PANIC);
+        assertThat(DockerCrashLog.findCrashLine(PANIC + "\nmsg=\"Processing signal 'terminated'\"\n"))
+                .isEmpty();
+        assertThat(DockerCrashLog.findCrashLine("")).isEmpty();
+    }
+
+    /** The first line is from Docker 28, and the second from a daemon with {@code "log-format": "json"}. */
+    @ParameterizedTest
+    @ValueSource(
+            strings = {
+                "failed to start cluster component: could not find local IP address",
+                "{\"level\":\"panic\",\"msg\":\"tocommit(54) is out of range [lastIndex(23)]\"}"
+            })
+    void recognisesCrashLinesOfNewerVersions(String line) {
+        assertThat(DockerCrashLog.findCrashLine("starting up\n" + line + "\n")).isEqualTo(line);
+    }
+
+    /** Docker 20.10.24 crashes like this when a length field in the Raft log is corrupt. */
+    @Test
+    void recognisesCorruptRaftLogByStackTrace() {
+        assertThat(DockerCrashLog.findCrashLine("""
+            panic: runtime error: makeslice: len out of range
+
+            goroutine 1 [running]:
+            github.com/docker/swarmkit/vendor/github.com/coreos/etcd/wal.(*decoder).decodeRecord(0xc0)
+            """))
+                .isEqualTo("panic: runtime error: makeslice: len out of range, in etcd/wal.(*decoder).decodeRecord()")
+                .matches(line -> DockerFault.fromMessage(line) == DockerFault.COPY_DAMAGED, "a damaged copy");
+    }
+
+    @Test
+    void readsLogInBackgroundAndToleratesMissingCommand() {
+        DockerCrashLog log = new DockerCrashLog(List.of("sh", "-c", "cat <<'END'\n" + PANIC + "\nEND"));
+        Awaitility.await()
+                .atMost(Duration.ofSeconds(60))
+                .untilAsserted(() -> assertThat(log.crashCause()).isEqualTo(PANIC));
+        log.reset();
+        assertThat(new DockerCrashLog(List.of("/no/such/program")).crashCause()).isEmpty();
+    }
+}

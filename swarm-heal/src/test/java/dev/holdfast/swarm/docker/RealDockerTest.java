@@ -1,0 +1,369 @@
+package dev.holdfast.swarm.docker;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
+
+import dev.holdfast.swarm.api.SwarmAdministration.JoinRequest;
+import dev.holdfast.swarm.core.cluster.ApiReply;
+import dev.holdfast.swarm.core.cluster.ConnectionFault;
+import dev.holdfast.swarm.core.cluster.Endpoint;
+import dev.holdfast.swarm.core.cluster.ForceRequest;
+import dev.holdfast.swarm.core.cluster.NodeAddresses;
+import dev.holdfast.swarm.core.cluster.NodeSetup;
+import dev.holdfast.swarm.core.cluster.Placements;
+import dev.holdfast.swarm.core.cluster.Secret;
+import dev.holdfast.swarm.core.cluster.SwarmClassifier;
+import dev.holdfast.swarm.core.cluster.SwarmService;
+import dev.holdfast.swarm.core.cluster.SwarmSnapshot;
+import dev.holdfast.swarm.core.cluster.SwarmState;
+import dev.holdfast.swarm.core.cluster.TaskContainer;
+import dev.holdfast.swarm.core.cluster.Workload;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.URI;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+/**
+ * Tests the Docker gateways against real daemons in two network namespaces that are joined by a veth pair. A
+ * force is {@code docker swarm init --force-new-cluster}. The tests require root and {@code dockerd}.
+ */
+@Timeout(240)
+class RealDockerTest {
+
+    private static final String HUGE_LABEL = "--label=" + "n".repeat(60_000) + "=" + "v".repeat(60_000);
+    private final String firstNamespace = "hfsw" + ProcessHandle.current().pid() + "a";
+    private final String secondNamespace = "hfsw" + ProcessHandle.current().pid() + "b";
+
+    private final Thread shutdownHook = new Thread(() -> {
+        try {
+            remove(firstNamespace);
+            remove(secondNamespace);
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+        }
+    });
+
+    @TempDir
+    Path directory;
+
+    @BeforeEach
+    void createNamespaces() throws Exception {
+        assumeTrue(DockerProcess.canRun(), "needs root, dockerd, ip, nsenter and network namespaces");
+        removeStale();
+        Runtime.getRuntime().addShutdownHook(shutdownHook);
+        DockerProcess.run("ip", "netns", "add", firstNamespace);
+        DockerProcess.run("ip", "netns", "add", secondNamespace);
+        DockerProcess.run(
+                "ip",
+                "-n",
+                firstNamespace,
+                "link",
+                "add",
+                "eth0",
+                "type",
+                "veth",
+                "peer",
+                "name",
+                "eth0",
+                "netns",
+                secondNamespace);
+        for (String host : List.of(firstNamespace, secondNamespace)) {
+            String address = host.equals(firstNamespace) ? "10.99.0.1/24" : "10.99.0.2/24";
+            DockerProcess.run("ip", "-n", host, "addr", "add", address, "dev", "eth0");
+            DockerProcess.run("ip", "-n", host, "link", "set", "lo", "up");
+            DockerProcess.run("ip", "-n", host, "link", "set", "eth0", "up");
+        }
+    }
+
+    @AfterEach
+    void removeNamespaces() throws InterruptedException {
+        Runtime.getRuntime().removeShutdownHook(shutdownHook);
+        remove(firstNamespace);
+        remove(secondNamespace);
+    }
+
+    /** Removes the namespaces that killed test runs have left behind. Each name contains the process id of its run. */
+    private static void removeStale() throws IOException, InterruptedException {
+        Pattern name = Pattern.compile("hfsw(\\d+)[ab]");
+        for (String line : DockerProcess.run("ip", "netns", "list").lines().toList()) {
+            Matcher match = name.matcher(line.strip().replaceAll(" .*", ""));
+            if (match.matches()
+                    && ProcessHandle.of(Long.parseLong(match.group(1))).isEmpty()) {
+                remove(match.group());
+            }
+        }
+    }
+
+    private static void remove(String namespace) throws InterruptedException {
+        try {
+            DockerProcess.run("ip", "netns", "del", namespace);
+        } catch (IOException e) {
+            // The namespace was never created, or is already gone.
+            assertThat(e).hasMessageContaining("netns");
+        }
+    }
+
+    @Test
+    @Tag("soak")
+    void keepsAnonymousVolumesUntilRemovalCommandRuns() throws Exception {
+        try (DockerProcess daemon = DockerProcess.start(firstNamespace, directory.resolve("a"))) {
+            DockerClient client = new DockerClient(daemon.uri());
+            awaitState(daemon, new DockerSwarmGateway(client), SwarmState.INACTIVE);
+            importBusyboxWithVolume(daemon, "box");
+            daemon.docker(
+                    "run",
+                    "-d",
+                    "--name=task",
+                    "--network=none",
+                    "--mount=dst=/cache",
+                    "box",
+                    "/busybox",
+                    "sleep",
+                    "999");
+
+            assertThat(new DockerServiceGateway(client)
+                            .keepVolumes(new TaskContainer("task", "t1", "db", "db", "m1", false)))
+                    .isInstanceOf(ApiReply.Ok.class);
+            daemon.docker("rm", "-fv", "task");
+            assertThat(daemon.docker("volume", "ls", "-q")).hasLineCount(2);
+
+            String removal = daemon.docker("ps", "-a", "--format={{.Label \"holdfast.kept\"}}");
+            DockerProcess.run("env", "DOCKER_HOST=" + daemon.uri(), "sh", "-c", removal);
+            assertThat(daemon.docker("volume", "ls", "-q")).isEmpty();
+        }
+    }
+
+    /** docker-java's model is wrong about some of these options, and lacks others. */
+    @Test
+    @Tag("soak")
+    void readsObjectsWithUnusualOptionsAndHugeLabels() throws Exception {
+        try (DockerProcess daemon = DockerProcess.start(
+                firstNamespace, directory.resolve("a"), HUGE_LABEL, "--node-generic-resource=gpu=a")) {
+            DockerClient client = new DockerClient(daemon.uri());
+            DockerSwarmGateway gateway = new DockerSwarmGateway(client);
+            awaitState(daemon, gateway, SwarmState.INACTIVE);
+            createUnusualObjects(daemon);
+            SwarmSnapshot snapshot = awaitState(daemon, gateway, SwarmState.HAS_LEADER);
+            String dbServiceId = daemon.docker("service", "inspect", "--format={{.ID}}", "db");
+            DockerServiceGateway services = new DockerServiceGateway(client);
+
+            assertReadsServicesAndTasks(services, snapshot);
+            assertReadsLocalState(services, dbServiceId);
+            assertAdministersSwarm(daemon, client, gateway);
+            assertForcedUpdateKeepsLabels(daemon, services, dbServiceId);
+        }
+    }
+
+    private void importBusyboxWithVolume(DockerProcess daemon, String imageName) throws Exception {
+        String archive = directory.resolve("busybox.tar").toString();
+        DockerProcess.run("tar", "-C", "/bin", "-cf", archive, "busybox");
+        daemon.docker("import", "--change=VOLUME /data", archive, imageName);
+    }
+
+    private void createUnusualObjects(DockerProcess daemon) throws Exception {
+        importBusyboxWithVolume(daemon, "localhost:9/box");
+        String imageAndCommand = " localhost:9/box /busybox sleep 999";
+        String create = "service create -d --no-resolve-image --stop-signal=KILL ";
+        for (String command : List.of(
+                "swarm init --advertise-addr=10.99.0.1 ",
+                "network create -d overlay --attachable --subnet=10.7.0.0/24 net",
+                create
+                        + "--name=db --group=29 --generic-resource=gpu=1 --reserve-memory=8M --network=net -p 53:53/udp"
+                        + " --constraint=node.platform.os==linux --mount=type=tmpfs,dst=/t,tmpfs-size=5G"
+                        + " --container-label=tier=db " + HUGE_LABEL + imageAndCommand,
+                "volume create -o type=nfs -o device=:/export -o o=addr=127.0.0.1 nas",
+                create + "--name=shared --replicas=0 --mount=src=nas,dst=/v" + imageAndCommand,
+                create + "--name=job --mode=replicated-job --mount=src=v,dst=/v" + imageAndCommand,
+                "run -d --stop-signal=KILL --name=lone --restart=always --network=net --network-alias=other"
+                        + " --cap-add=CAP_CHOWN -v web:/w:ro,nocopy --log-driver=local " + HUGE_LABEL
+                        + imageAndCommand)) {
+            daemon.docker(command.split(" "));
+        }
+    }
+
+    private static void assertReadsServicesAndTasks(DockerServiceGateway services, SwarmSnapshot snapshot) {
+        await().atMost(Duration.ofSeconds(60))
+                .untilAsserted(() ->
+                        assertThat(services.listTasks().describe()).containsPattern("state=running[^]]*=10.7.0."));
+
+        assertThat(services.listServices().describe())
+                .contains(
+                        "replicas=" + SwarmService.JOB,
+                        "protocol=udp, port=53, ingress=true",
+                        "localData=true",
+                        "sharedData=true");
+        ApiReply<Workload> workload = services.listServices()
+                .flatMap(listed -> services.listTasks().map(tasks -> new Workload(listed, tasks, true)));
+        assertThat(workload.map(current -> Placements.of(current, snapshot.nodes()))
+                        .describe())
+                .contains("node.platform.os=linux", "memoryBytes=8388608", "nodeIds=[" + snapshot.nodeId());
+    }
+
+    private static void assertReadsLocalState(DockerServiceGateway services, String dbServiceId) {
+        await().untilAsserted(() -> assertThat(services.listTaskContainers()
+                        .map(listed -> listed.stream()
+                                .filter(TaskContainer::hasAnonymousVolume)
+                                .toList())
+                        .describe())
+                .contains(dbServiceId));
+        assertThat(services.listStandaloneContainers().describe()).contains("lone");
+        assertThat(services.inspectDaemon().describe()).containsPattern("runId=[0-9a-f]{64}");
+        assertThat(services.checkStandaloneContainers()).isEmpty();
+        assertThat(services.listLoadBalancers("10.99.0.1").describe()).contains(dbServiceId);
+    }
+
+    private static void assertAdministersSwarm(DockerProcess daemon, DockerClient client, DockerSwarmGateway gateway)
+            throws Exception {
+        var administration = new DockerSwarmAdministration(client, gateway);
+        assertThat(administration.readNodeSetup().describe()).contains("lone", "other");
+        String[] settings = {"info", "--format={{json .Swarm.Cluster.Spec}}"};
+        String beforeSnapshot = daemon.docker(settings);
+        assertThat(administration.triggerRaftSnapshot()).isInstanceOf(ApiReply.Ok.class);
+        assertThat(daemon.docker(settings)).isEqualTo(beforeSnapshot);
+        assertThat(administration.readInventory().describe()).contains("name=db", "name=net");
+        assertThat(DockerSwarmGateway.listNodes(
+                                new DockerApi(client, DockerApi.READ_TIMEOUT), DockerApi.filter("role", "manager"))
+                        .describe())
+                .contains("leader=true");
+    }
+
+    private static void assertForcedUpdateKeepsLabels(
+            DockerProcess daemon, DockerServiceGateway services, String dbServiceId) throws Exception {
+        String[] labels = {"service", "inspect", "--format={{.Spec.Labels}}", "db"};
+        String before = daemon.docker(labels);
+
+        assertThat(services.forceUpdate(dbServiceId)).isInstanceOf(ApiReply.Ok.class);
+
+        assertThat(daemon.docker(labels)).isEqualTo(before);
+    }
+
+    /** A new CA would change both join tokens, and lock out the managers that are away. */
+    @Test
+    @Tag("soak")
+    void keepsRotatedCaAndDataPathPortAcrossForce() throws Exception {
+        try (DockerProcess daemon = DockerProcess.start(firstNamespace, directory.resolve("a"))) {
+            DockerSwarmGateway gateway = new DockerSwarmGateway(new DockerClient(daemon.uri()));
+            awaitState(daemon, gateway, SwarmState.INACTIVE);
+            daemon.docker("swarm", "init", "--advertise-addr=10.99.0.1", "--data-path-port=7777");
+            daemon.docker("swarm", "ca", "--rotate", "--quiet");
+            SwarmSnapshot snapshot = awaitState(daemon, gateway, SwarmState.HAS_LEADER);
+            String[] settings = {
+                "info",
+                "--format",
+                "{{with .Swarm.Cluster}}{{.DataPathPort}} {{.RootRotationInProgress}} {{.TLSInfo.TrustRoot}}{{end}}"
+            };
+            String before = daemon.docker(settings);
+
+            ForceRequest request = new ForceRequest(InetAddress.ofLiteral("10.99.0.1"), 2377, snapshot.cluster());
+            assertThat(gateway.forceNewCluster(request)).isInstanceOf(ApiReply.Ok.class);
+
+            assertThat(daemon.docker(settings)).startsWith("7777 false").isEqualTo(before);
+        }
+    }
+
+    @Test
+    @Tag("soak")
+    void keepsAddressOptionsAcrossForceAndRejoin() throws Exception {
+        try (DockerProcess daemon = DockerProcess.start(firstNamespace, directory.resolve("a"));
+                DockerProcess otherDaemon = DockerProcess.start(secondNamespace, directory.resolve("b"))) {
+            DockerSwarmGateway gateway = new DockerSwarmGateway(new DockerClient(daemon.uri()));
+            DockerSwarmGateway otherGateway = new DockerSwarmGateway(new DockerClient(otherDaemon.uri()));
+            awaitState(daemon, gateway, SwarmState.INACTIVE);
+            awaitState(otherDaemon, otherGateway, SwarmState.INACTIVE);
+            // Only the loopback address is local both in the daemon's namespace and in this test's.
+            daemon.docker(
+                    "swarm",
+                    "init",
+                    "--advertise-addr=10.99.0.1",
+                    "--listen-addr=10.99.0.1",
+                    "--data-path-addr=127.0.0.1");
+            NodeAddresses original = new NodeAddresses("10.99.0.1:2377", "10.99.0.1:2377", "127.0.0.1");
+            InetAddress advertise = InetAddress.ofLiteral("10.99.0.1");
+
+            assertThat(gateway.forceNewCluster(new ForceRequest(advertise, 2377, null)))
+                    .isInstanceOf(ApiReply.Ok.class);
+            assertThat(gateway.readNodeAddresses()).contains(original);
+
+            otherDaemon.docker("swarm", "init", "--advertise-addr", "10.99.0.2");
+            Secret token = new Secret(otherDaemon.docker("swarm", "join-token", "-q", "manager"));
+
+            var before = new DockerSwarmAdministration(new DockerClient(daemon.uri()), gateway);
+            var restarted = new DockerSwarmAdministration(new DockerClient(daemon.uri()), gateway);
+            NodeSetup setup = ((ApiReply.Ok<NodeSetup>) before.readNodeSetup()).value();
+            assertThat(before.leave()).isInstanceOf(ApiReply.Ok.class);
+            assertThat(restarted.join(new JoinRequest(
+                            token, List.of(new Endpoint("10.99.0.2", 2377)), advertise, 2377, null, setup.addresses())))
+                    .isInstanceOf(ApiReply.Ok.class);
+            assertThat(gateway.readNodeAddresses()).contains(original);
+        }
+    }
+
+    @Test
+    void reportsPermissionDeniedOnSocket() throws Exception {
+        assumeTrue(canDropPrivileges(), "needs setpriv");
+        try (DockerProcess daemon = DockerProcess.start(firstNamespace, directory.resolve("a"))) {
+            DockerSwarmGateway gateway = new DockerSwarmGateway(new DockerClient(daemon.uri()));
+            awaitState(daemon, gateway, SwarmState.INACTIVE);
+            // Give the socket to another user, and poll as root without the capabilities that override file modes.
+            DockerProcess.run("chown", "65534:65534", daemon.socket().toString());
+            DockerProcess.run("chmod", "0600", daemon.socket().toString());
+            String output = DockerProcess.run(
+                    "setpriv",
+                    "--bounding-set=-dac_override,-dac_read_search",
+                    "--inh-caps=-all",
+                    System.getProperty("java.home") + "/bin/java",
+                    "-cp",
+                    System.getProperty("surefire.test.class.path", System.getProperty("java.class.path")),
+                    PollMain.class.getName(),
+                    daemon.uri().toString());
+            assertThat(output).contains(SwarmState.DOCKER_DOWN + " " + ConnectionFault.PERMISSION_DENIED);
+        }
+    }
+
+    private static boolean canDropPrivileges() throws InterruptedException {
+        try {
+            DockerProcess.run("setpriv", "--version");
+            return true;
+        } catch (IOException e) {
+            return false;
+        }
+    }
+
+    /** Polls Docker once and prints the result. It runs as a separate process with reduced privileges. */
+    static final class PollMain {
+
+        private PollMain() {}
+
+        public static void main(String[] arguments) {
+            DockerSwarmGateway gateway = new DockerSwarmGateway(new DockerClient(URI.create(arguments[0])));
+            SwarmSnapshot snapshot = SwarmClassifier.classify(gateway.observe(), 0);
+            System.out.println(snapshot.state() + " " + snapshot.connectionFault() + " " + snapshot.detail());
+        }
+    }
+
+    private static SwarmSnapshot awaitState(DockerProcess daemon, DockerSwarmGateway gateway, SwarmState state) {
+        AtomicReference<SwarmSnapshot> snapshot = new AtomicReference<>();
+        await().atMost(Duration.ofSeconds(60))
+                .pollInterval(Duration.ofMillis(200))
+                .untilAsserted(() -> {
+                    assertThat(daemon.isAlive()).as(daemon.log()).isTrue();
+                    snapshot.set(SwarmClassifier.classify(gateway.observe(), System.nanoTime()));
+                    assertThat(snapshot.get().state())
+                            .as(snapshot.get().detail())
+                            .isEqualTo(state);
+                });
+        return snapshot.get();
+    }
+}

@@ -1,0 +1,256 @@
+package dev.holdfast.swarm.loop;
+
+import dev.holdfast.swarm.FakeClock;
+import dev.holdfast.swarm.SwarmFixtures;
+import dev.holdfast.swarm.api.HostGateway;
+import dev.holdfast.swarm.api.Peers;
+import dev.holdfast.swarm.api.ServiceGateway;
+import dev.holdfast.swarm.api.SwarmAdministration;
+import dev.holdfast.swarm.api.SwarmGateway;
+import dev.holdfast.swarm.core.cluster.ApiReply;
+import dev.holdfast.swarm.core.cluster.DockerReplies;
+import dev.holdfast.swarm.core.cluster.Endpoint;
+import dev.holdfast.swarm.core.cluster.ForceRequest;
+import dev.holdfast.swarm.core.cluster.NodeSetup;
+import dev.holdfast.swarm.core.config.HealConfig;
+import dev.holdfast.swarm.core.config.HealMode;
+import dev.holdfast.swarm.core.config.SwarmConfig;
+import dev.holdfast.swarm.core.config.Witness;
+import dev.holdfast.swarm.core.gate.Gate;
+import dev.holdfast.swarm.core.plan.Action;
+import dev.holdfast.swarm.core.plan.Operation;
+import dev.holdfast.swarm.core.plan.Plan;
+import dev.holdfast.swarm.core.plan.Result;
+import dev.holdfast.swarm.core.reason.Reason;
+import dev.holdfast.swarm.core.rules.Rules;
+import dev.holdfast.swarm.core.time.Timestamp;
+import dev.holdfast.swarm.core.world.ActionHistory;
+import dev.holdfast.swarm.core.world.Observation;
+import dev.holdfast.swarm.core.world.Settings;
+import dev.holdfast.swarm.host.HealClock;
+import dev.holdfast.swarm.host.LocalAddresses;
+import dev.holdfast.swarm.host.StateFolder;
+import dev.holdfast.swarm.host.Threads;
+import dev.holdfast.swarm.peer.NoPeers;
+import dev.holdfast.swarm.probe.ManagerProbe;
+import dev.holdfast.swarm.sense.HealEnvironment;
+import java.lang.reflect.InvocationHandler;
+import java.lang.reflect.Proxy;
+import java.time.Duration;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Queue;
+import java.util.Random;
+import java.util.Set;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import java.util.function.Supplier;
+
+/**
+ * Runs the real {@link Reconciler} of manager m1 against stubbed gateways and a fake clock. Initially the Swarm
+ * has two managers, and m2 is the leader. Tests change the public fields, advance time with {@link #runSeconds}, and
+ * inspect what was recorded. Everything is single-threaded: background tasks are queued, and run after each
+ * round.
+ */
+public final class ReconcilerFixture implements HealListener, Threads {
+
+    public final FakeClock clock = new FakeClock();
+    /** The {@code --force-new-cluster} requests that Docker has received. */
+    public final List<ForceRequest> forceRequests = new ArrayList<>();
+    /** The placement constraints that were handed to the {@link PinWatchdog}. */
+    public final List<Operation.ServicePin> watchdogPins = new ArrayList<>();
+    /** Each new plan of the force rule, as its kind and reason, for example "wait hold". */
+    public final List<String> forceDecisions = new ArrayList<>();
+
+    /** The ports of other hosts that accept connections. */
+    public final Set<Endpoint> reachableEndpoints = new HashSet<>();
+
+    /** The implementations of gateway methods, by method name. Each receives the call's arguments. */
+    public final Map<String, Function<Object[], Object>> stubs = new HashMap<>();
+
+    /** Supplies Docker's replies to each poll. */
+    public Supplier<DockerReplies> dockerReplies = () -> SwarmFixtures.hasLeader(2, 2);
+    /** Handles a force. By default it succeeds, and m1 becomes the only manager. */
+    public Function<ForceRequest, ApiReply<String>> onForce = _ -> {
+        dockerReplies = () -> SwarmFixtures.hasLeader(1, 1);
+        return new ApiReply.Ok<>("m1");
+    };
+
+    public Runnable onWitnessProbe = () -> {};
+    public Peers peers = NoPeers.INSTANCE;
+    public LocalAddresses addresses = () -> Set.of(SwarmFixtures.ip("10.0.0.1"));
+    public Consumer<String> onError = error -> {
+        throw new AssertionError(error);
+    };
+    public boolean localPortsOpen = true;
+
+    public StateFolder folder;
+    public Reconciler reconciler;
+
+    private final Queue<Runnable> backgroundTasks = new ArrayDeque<>();
+    private final Random random = new Random(1);
+    private boolean roundRequested;
+
+    /** Starts the agent and runs it for one second, so that it has observed the healthy Swarm. */
+    public ReconcilerFixture(StateFolder folder) {
+        this.folder = folder;
+        stubs.put("observe", _ -> dockerReplies.get());
+        stubs.put("forceNewCluster", arguments -> {
+            forceRequests.add((ForceRequest) arguments[0]);
+            return onForce.apply(forceRequests.getLast());
+        });
+        for (String listMethod : List.of("services", "tasks", "containers", "loadBalancers", "standalone")) {
+            stubs.put(listMethod, _ -> new ApiReply.Ok<>(List.of()));
+        }
+        stubs.put("gossipPeers", _ -> new ApiReply.Ok<>(Set.of()));
+        stubs.put("readSpecs", _ -> new ApiReply.Ok<>(Set.of()));
+        stubs.put("setup", _ -> new ApiReply.Ok<>(NodeSetup.DEFAULTS));
+        stubs.put("startPinWatchdog", _ -> (HostGateway.Watchdog) watchdogPins::addAll);
+        stubs.put("lastIndex", _ -> 0L);
+        restart().runSeconds(1);
+    }
+
+    public static SwarmConfig config(HealMode policy) {
+        return new SwarmConfig(true, SwarmConfig.DEFAULT_DOCKER_HOST, null, HealConfig.defaults(), Set.of())
+                .withMode(policy);
+    }
+
+    /** Simulates a restart of the agent, which keeps only its state folder. */
+    public ReconcilerFixture restart() {
+        backgroundTasks.clear();
+
+        reconciler = new Reconciler(
+                Settings.of(config(HealMode.GUARDED)),
+                environment(clock, this),
+                Gate.ALL,
+                this,
+                () -> roundRequested = true);
+        return this;
+    }
+
+    /** Returns the stubbed dependencies, for tests that use a sensor without the reconciler. */
+    public HealEnvironment environment() {
+        return environment(clock, this);
+    }
+
+    public HealEnvironment environment(ManagerProbe managerProbe, Peers peers) {
+        return environment(clock, this, managerProbe, peers);
+    }
+
+    HealEnvironment environment(HealClock clock, Threads threads) {
+        ManagerProbe probe = endpoint ->
+                (localPortsOpen && endpoint.host().equals("10.0.0.1")) || reachableEndpoints.contains(endpoint);
+        return environment(clock, threads, probe, peers);
+    }
+
+    private HealEnvironment environment(HealClock clock, Threads threads, ManagerProbe managerProbe, Peers peers) {
+        return new HealEnvironment(
+                fake(SwarmGateway.class),
+                fake(ServiceGateway.class),
+                fake(SwarmAdministration.class),
+                fake(HostGateway.class),
+                managerProbe,
+                (witness, _) -> {
+                    onWitnessProbe.run();
+                    return new Witness.ProbeResult(witness, Witness.Outcome.ANSWERED, "asked");
+                },
+                addresses,
+                () -> Duration.ofDays(9),
+                peers,
+                folder,
+                clock,
+                random,
+                threads);
+    }
+
+    /** Returns a proxy that uses the {@link #stubs}. Other methods use their default or return an empty value. */
+    public <T> T fake(Class<T> type) {
+        Map<Class<?>, Object> emptyValues = Map.ofEntries(
+                Map.entry(ApiReply.class, new ApiReply.NotSent<>()),
+                Map.entry(List.class, List.of()),
+                Map.entry(Map.class, Map.of()),
+                Map.entry(Optional.class, Optional.empty()),
+                Map.entry(boolean.class, false));
+        return type.cast(Proxy.newProxyInstance(
+                type.getClassLoader(), new Class<?>[] {type}, (proxy, method, arguments) -> {
+                    if (stubs.containsKey(method.getName())) {
+                        return stubs.get(method.getName()).apply(arguments);
+                    }
+                    return method.isDefault()
+                            ? InvocationHandler.invokeDefault(proxy, method, arguments)
+                            : emptyValues.get(method.getReturnType());
+                }));
+    }
+
+    /** Sets whether this host is the VRRP MASTER. */
+    public ReconcilerFixture master(boolean master) {
+        reconciler.submit(new Observation.MastershipChanged(master));
+        return this;
+    }
+
+    /** Simulates the failure of m2: the Swarm loses its leader, and this host becomes the VRRP MASTER. */
+    public ReconcilerFixture loseLeader() {
+        dockerReplies = () -> SwarmFixtures.noLeader(2);
+        return master(true);
+    }
+
+    public ReconcilerFixture runSeconds(int seconds) {
+        Timestamp end = clock.timestamp().plus(Duration.ofSeconds(seconds));
+        while (clock.timestamp().isBefore(end) && !Thread.currentThread().isInterrupted()) {
+            roundRequested = false;
+            Duration pause = reconciler.runRound();
+            while (!backgroundTasks.isEmpty()) {
+                backgroundTasks.remove().run();
+            }
+            clock.advance(roundRequested ? Duration.ofMillis(1) : pause);
+        }
+        return this;
+    }
+
+    /** Runs a round whose queries never complete. */
+    void runRoundWithHangingQueries() {
+        var _ = reconciler.runRound();
+        backgroundTasks.clear();
+    }
+
+    public Plan forcePlan() {
+        return reconciler.currentRound().plan(Rules.FORCE);
+    }
+
+    /** Returns the results of the executed forces in the journal, oldest first. */
+    public List<Result> forceResults() {
+        return reconciler.world().history().executed(Action.FORCE).stream()
+                .map(ActionHistory.Entry::result)
+                .toList();
+    }
+
+    @Override
+    public void start(Runnable task) {
+        backgroundTasks.add(task);
+    }
+
+    @Override
+    public <T, R> List<R> map(List<T> items, Function<T, R> mapper) {
+        return items.stream().map(mapper).toList();
+    }
+
+    @Override
+    public void onInternalError(RuntimeException error) {
+        onError.accept(Plan.internalError(error).detail());
+    }
+
+    @Override
+    public void onPlanChanged(Rules rule, Plan plan) {
+        if (plan.reason() == Reason.INTERNAL_ERROR) {
+            onError.accept(plan.detail());
+        }
+        if (rule == Rules.FORCE) {
+            forceDecisions.add(plan.kind() + " " + plan.reasonLabel());
+        }
+    }
+}

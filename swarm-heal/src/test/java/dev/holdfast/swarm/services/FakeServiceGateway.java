@@ -1,0 +1,82 @@
+package dev.holdfast.swarm.services;
+
+import dev.holdfast.swarm.api.ServiceGateway;
+import dev.holdfast.swarm.core.cluster.ApiReply;
+import dev.holdfast.swarm.core.cluster.CheckResult;
+import dev.holdfast.swarm.core.cluster.DaemonInfo;
+import dev.holdfast.swarm.core.cluster.LoadBalancer;
+import dev.holdfast.swarm.core.cluster.StandaloneContainer;
+import dev.holdfast.swarm.core.cluster.SwarmService;
+import dev.holdfast.swarm.core.cluster.SwarmTask;
+import dev.holdfast.swarm.core.cluster.TaskContainer;
+import java.util.List;
+import java.util.Set;
+
+/** A {@link ServiceGateway} for a Swarm without services or containers. It ignores all changes. */
+public class FakeServiceGateway implements ServiceGateway {
+
+    @Override
+    public ApiReply<List<SwarmService>> listServices() {
+        return new ApiReply.Ok<>(List.of());
+    }
+
+    @Override
+    public ApiReply<List<SwarmTask>> listTasks() {
+        return new ApiReply.Ok<>(List.of());
+    }
+
+    @Override
+    public ApiReply<List<TaskContainer>> listTaskContainers() {
+        return new ApiReply.Ok<>(List.of());
+    }
+
+    @Override
+    public ApiReply<String> forceUpdate(String serviceId) {
+        return new ApiReply.NotSent<>();
+    }
+
+    @Override
+    public ApiReply<String> pin(String serviceId, String host) {
+        return new ApiReply.NotSent<>();
+    }
+
+    @Override
+    public ApiReply<String> unpin(String serviceId) {
+        return new ApiReply.NotSent<>();
+    }
+
+    @Override
+    public List<CheckResult> checkStandaloneContainers() {
+        return List.of();
+    }
+
+    @Override
+    public ApiReply<Set<String>> listGossipPeers() {
+        return new ApiReply.Ok<>(Set.of());
+    }
+
+    @Override
+    public ApiReply<List<LoadBalancer>> listLoadBalancers(String nodeAddress) {
+        return new ApiReply.Ok<>(List.of());
+    }
+
+    @Override
+    public ApiReply<List<StandaloneContainer>> listStandaloneContainers() {
+        return new ApiReply.Ok<>(List.of());
+    }
+
+    @Override
+    public ApiReply<String> start(String containerId) {
+        return new ApiReply.NotSent<>();
+    }
+
+    @Override
+    public ApiReply<DaemonInfo> inspectDaemon() {
+        return new ApiReply.Ok<>(new DaemonInfo("", null));
+    }
+
+    @Override
+    public ApiReply<String> stop(String containerId) {
+        return new ApiReply.NotSent<>();
+    }
+}

@@ -1,0 +1,173 @@
+package dev.holdfast.swarm.simulation;
+
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+
+/**
+ * Checks two invariants of the simulation: no agent causes a task to start on a host without its data, and no
+ * two tasks write to the same volume.
+ *
+ * <p>Swarm also moves tasks on its own, so an agent is responsible for a task only from an operation that
+ * endangers the task until the task runs again. A force endangers all tasks; other operations endanger the tasks
+ * that they stop. The "healer" of a {@link RaftBranch} is the host whose force created that branch.
+ */
+final class DataChecker {
+
+    /** Identifies one replica of a service across its successive tasks. */
+    private record Slot(int service, int number) {
+        Slot(RaftStore.Task task) {
+            this(task.service(), task.slot());
+        }
+    }
+
+    private record BranchSlot(RaftBranch branch, Slot slot) {}
+
+    /** The time after a force in which the first replacement tasks start: Swarm's restart delay plus a margin. */
+    private static final long FIRST_TASK_START_MILLIS = 8000;
+
+    private static final int SECONDS_TO_PIN = 3;
+    private static final int SECONDS_TO_DRAIN = 15;
+
+    private final Simulation simulation;
+
+    /** The host on which each replica last started, on any branch. */
+    private final Map<Slot, SimulatedHost> lastHosts = new HashMap<>();
+
+    /** The host with the data of each replica that an agent's operation has endangered. */
+    private final Map<BranchSlot, SimulatedHost> endangered = new HashMap<>();
+
+    /** The host with the original data of each replica that has moved. An agent may move the replica back there. */
+    private final Map<Slot, SimulatedHost> originalHosts = new HashMap<>();
+
+    /** For how many consecutive seconds each branch's healer has had a leader and been able to pin services. */
+    private final Map<RaftBranch, Integer> secondsAbleToPin = new HashMap<>();
+
+    /** For how many consecutive seconds each branch's healer has had a leader and been able to drain nodes. */
+    private final Map<RaftBranch, Integer> secondsAbleToDrain = new HashMap<>();
+
+    /** The branches whose healer was unable to act at some point. */
+    private final Set<RaftBranch> healerWasUnavailable = new HashSet<>();
+
+    DataChecker(Simulation simulation) {
+        this.simulation = simulation;
+    }
+
+    /** Records whether each healer is able to act. Called once per simulated second. */
+    void tick() {
+        for (RaftBranch branch : simulation.raft.branches) {
+            if (branch.forcedDaemon.isEmpty()) {
+                continue;
+            }
+            SimulatedDocker healer = branch.forcedDaemon.get();
+            boolean hasLeader = healer.hasLeader() && healer.branch == branch;
+            if (!hasLeader || !healer.host.canAct()) {
+                healerWasUnavailable.add(branch);
+            }
+            updateStreak(secondsAbleToPin, branch, hasLeader && healer.host.canPin(), SECONDS_TO_PIN);
+            updateStreak(secondsAbleToDrain, branch, hasLeader && healer.host.canAct(), SECONDS_TO_DRAIN);
+        }
+    }
+
+    /** Extends or resets a streak of seconds. A streak that has reached the threshold is never reset. */
+    private static void updateStreak(Map<RaftBranch, Integer> seconds, RaftBranch branch, boolean able, int threshold) {
+        seconds.merge(branch, 0, (streak, _) -> able || streak >= threshold ? streak + 1 : 0);
+    }
+
+    /** Ends the agents' responsibility for the host's tasks, which the operator is moving on purpose. */
+    void onOperatorDrain(SimulatedHost host) {
+        endangered.values().removeIf(dataHost -> dataHost == host);
+    }
+
+    void onForce(SimulatedDocker docker, boolean byAgent) {
+        for (RaftStore.Task task : docker.branch.store.tasks()) {
+            if (byAgent && task.hasRun()) {
+                docker.branch
+                        .store
+                        .findNodeOf(task)
+                        .ifPresent(node -> markEndangered(docker.branch, task, node.host()));
+            }
+        }
+    }
+
+    /** Records that an agent's operation stops the tasks of this daemon. */
+    void onTasksStopped(SimulatedDocker docker) {
+        docker.containers.stream()
+                .filter(docker.branch.store::isDesired)
+                .forEach(task -> markEndangered(docker.branch, task, docker.host));
+    }
+
+    private void markEndangered(RaftBranch branch, RaftStore.Task task, SimulatedHost dataHost) {
+        if (simulation.scenario.services().get(task.service()).hasData()) {
+            endangered.put(new BranchSlot(branch, new Slot(task)), dataHost);
+        }
+    }
+
+    void onTaskRunning(RaftBranch branch, RaftStore.Task task) {
+        if (!endangered.isEmpty()) {
+            endangered.remove(new BranchSlot(branch, new Slot(task)));
+        }
+    }
+
+    /** Checks both invariants for a task that has just started on the host. */
+    void onTaskStarted(RaftBranch branch, RaftStore.Task task, SimulatedHost host) {
+        Slot slot = new Slot(task);
+        SimulatedHost dataHost = endangered.remove(new BranchSlot(branch, slot));
+        SimulatedHost previousHost = lastHosts.put(slot, host);
+        boolean endangeredByAgent = dataHost != null;
+        checkSingleWriter(branch, task, host, endangeredByAgent);
+
+        boolean findsItsData = dataHost == host || previousHost == host || originalHosts.get(slot) == host;
+        if (endangeredByAgent && !findsItsData) {
+            originalHosts.putIfAbsent(slot, dataHost);
+            simulation.report(new Violation(
+                    Violation.Kind.PARTED_FROM_DATA,
+                    "s%d starts on %s, and its data is on %s".formatted(task.service(), host, dataHost),
+                    findExemption(branch, secondsAbleToPin.getOrDefault(branch, 0) >= SECONDS_TO_PIN)));
+        }
+    }
+
+    private void checkSingleWriter(
+            RaftBranch branch, RaftStore.Task task, SimulatedHost host, boolean endangeredByAgent) {
+        for (RaftStore.Task old : host.docker.containers) {
+            if (!old.equals(task)
+                    && old.sharesSlotWith(task)
+                    && simulation.scenario.services().get(task.service()).hasData()) {
+                simulation.report(new Violation(
+                        Violation.Kind.TWO_WRITERS,
+                        "s%d runs twice on %s".formatted(task.service(), host),
+                        Exemption.firstOf(
+                                Exemption.STARTED_BY_RIVAL.when(isHiddenFromHealer(old, branch, host)),
+                                Exemption.SWARM_OVERLAPS.when(!endangeredByAgent),
+                                findExemption(
+                                        branch, secondsAbleToDrain.getOrDefault(branch, 0) >= SECONDS_TO_DRAIN))));
+            }
+        }
+    }
+
+    /** Returns whether another branch started the task, on a node that the healer could not query or did not drain. */
+    private boolean isHiddenFromHealer(RaftStore.Task task, RaftBranch branch, SimulatedHost host) {
+        if (branch.forcedDaemon.isEmpty()) {
+            return false;
+        }
+        boolean startedByThisBranch =
+                branch.store.tasks().stream().anyMatch(known -> known.id().equals(task.id()) && known.hasRun());
+        boolean watchedByHealer = branch.forcedDaemon.get().host.reachesAgentOf(host)
+                && simulation.operationChecker.hasDrained(task.node().orElseThrow());
+        return !startedByThisBranch && !watchedByHealer;
+    }
+
+    private Optional<Exemption> findExemption(RaftBranch branch, boolean hadTime) {
+        if (branch.forcedDaemon.isEmpty()) {
+            return Optional.empty();
+        }
+        SimulatedHost healer = branch.forcedDaemon.get().host;
+        return Exemption.firstOf(
+                Exemption.PINS_TOO_SLOW.when(healer.has(Fault.Kind.SLOW_ENGINE)
+                        && simulation.time.now() - branch.createdAt < FIRST_TASK_START_MILLIS),
+                Exemption.CALLS_REFUSED.when(!hadTime && healer.has(Fault.Kind.REFUSALS)),
+                Exemption.HEALER_AWAY.when(!hadTime && healerWasUnavailable.contains(branch)));
+    }
+}

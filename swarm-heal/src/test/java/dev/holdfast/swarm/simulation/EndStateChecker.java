@@ -1,0 +1,302 @@
+package dev.holdfast.swarm.simulation;
+
+import dev.holdfast.swarm.core.reason.Reason;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+
+/**
+ * Checks the invariants that must hold once a simulated cluster has settled. While faults are active, each Swarm
+ * whose agents can act must run its services. After all faults have ended, there must be a single Swarm with a
+ * leader and all its managers, no pin, drain or other leftover of a repair, and a report of every dropped
+ * change.
+ */
+final class EndStateChecker {
+    /** How long a connection between two managers may stay stalled after the network has recovered. */
+    private static final int MAX_STALL_SECONDS = 60;
+
+    /** How long an agent needs to notice a change and to persist it. */
+    private static final int SECONDS_TO_RECORD_CHANGE = 15;
+
+    private final Simulation simulation;
+    private final Scenario scenario;
+    private final List<Violation> violations = new ArrayList<>();
+    /** For how long each host's connection to the leader has been stalled, indexed by host number. */
+    private final int[] stalledSeconds;
+    /** For how long each host's agent could see the operator's config while a manager was lost. */
+    private final int[] configVisibleSeconds;
+    /** Whether any agent has had time to record the config, and must therefore report its loss. */
+    private boolean configSeen;
+
+    /** The hosts that refused to restart Docker after their force. Their status shows the refusal only for an hour. */
+    private final Set<SimulatedHost> refusedRestart = new HashSet<>();
+
+    EndStateChecker(Simulation simulation) {
+        this.simulation = simulation;
+        this.scenario = simulation.scenario;
+        this.stalledSeconds = new int[scenario.hosts() + 1];
+        this.configVisibleSeconds = new int[scenario.hosts() + 1];
+    }
+
+    /** Tracks the conditions that depend on a duration. Called once per simulated second. */
+    void tick() {
+        for (SimulatedHost host : simulation.hosts) {
+            SimulatedDocker docker = host.docker;
+            if (docker.forced == SimulatedDocker.Forced.BY_AGENT && host.isRefusing(Reason.WOULD_LOSE_QUORUM)) {
+                refusedRestart.add(host);
+            }
+            SimulatedDocker leader = docker.branch.leader;
+            boolean stalled = leader != null
+                    && host.canStartRepair()
+                    && host.reaches(leader.host)
+                    && simulation.raft.isStalled(host, leader.host);
+            stalledSeconds[host.id] = stalled ? stalledSeconds[host.id] + 1 : 0;
+            if (stalledSeconds[host.id] > MAX_STALL_SECONDS) {
+                simulation.reportViolation(Violation.Kind.MANAGER_OUT, host + " waits for a stalled connection");
+            }
+            boolean configVisible = docker.hasLeader()
+                    && docker.replica.hasConfig()
+                    && host.canAct()
+                    && !host.has(Fault.Kind.DISK_FULL)
+                    && Bits.count(docker.branch.reachableMembers) < docker.replica.memberCount();
+            configVisibleSeconds[host.id] = configVisible ? configVisibleSeconds[host.id] + 1 : 0;
+            configSeen |= configVisibleSeconds[host.id] >= SECONDS_TO_RECORD_CHANGE;
+        }
+    }
+
+    /** Returns the violations in the current state, including exempt ones. */
+    List<Violation> findViolations(boolean allFaultsEnded) {
+        violations.clear();
+        violations.addAll(simulation.forceChecker.findUnhealedHosts());
+        List<RaftBranch> branchesWithLeader = simulation.raft.branches.stream()
+                .filter(branch -> branch.leader != null)
+                .toList();
+        for (RaftBranch branch : branchesWithLeader) {
+            List<SimulatedDocker> nodes = simulation.daemons.stream()
+                    .filter(docker -> docker.hasSession && docker.branch == branch)
+                    .toList();
+            boolean allAgentsAvailable = nodes.stream().allMatch(docker -> docker.host.canStartRepair());
+            boolean forcedNodePresent = branch.forcedDaemon.map(nodes::contains).orElse(true);
+            // A Swarm that lacks an agent or its forced node is checked only after that fault has ended.
+            if (allFaultsEnded || (allAgentsAvailable && forcedNodePresent)) {
+                nodes.forEach(this::checkNode);
+                branch.store.services().forEach(service -> checkService(branch, service));
+            }
+        }
+        if (allFaultsEnded) {
+            checkSwarm(branchesWithLeader);
+        }
+        return List.copyOf(violations);
+    }
+
+    private void checkSwarm(List<RaftBranch> branchesWithLeader) {
+        if (branchesWithLeader.isEmpty()) {
+            addViolation(
+                    Violation.Kind.UNHEALED,
+                    "there is no leader",
+                    violations.stream()
+                            .flatMap(violation -> violation.exemption().stream())
+                            .findFirst());
+            return;
+        }
+        boolean forkKept = isAnyAgentRefusing(Reason.FORK_IS_A_QUORUM, Reason.WOULD_BE_LOST)
+                || branchesWithLeader.stream()
+                        .allMatch(branch -> branch.leader.host.isRefusing(Reason.FORKS_OF_EQUAL_AGE));
+        if (branchesWithLeader.size() > 1) {
+            addViolation(
+                    Violation.Kind.TWO_SWARMS,
+                    branchesWithLeader.stream().map(branch -> branch.leader).toList() + " lead",
+                    Exemption.SWITCHED_OFF.when(isRejoinDisabled()),
+                    Exemption.FORK_KEPT.when(forkKept));
+            return;
+        }
+        RaftBranch branch = branchesWithLeader.getFirst();
+        checkManagers(branch);
+        checkLeftovers(branch);
+        checkDroppedConfig(branch);
+    }
+
+    private boolean isRejoinDisabled() {
+        return !scenario.hasPeerChannel() || scenario.has(Scenario.Trait.NO_REJOIN);
+    }
+
+    private void checkManagers(RaftBranch branch) {
+        for (SimulatedDocker docker : simulation.daemons.subList(0, scenario.managers())) {
+            if (!docker.hasLeader()) {
+                boolean mustRejoin = docker.inLimbo
+                        || docker.findNodeIn(branch).isEmpty()
+                        || (docker.branch != branch && !branch.descendsFrom(docker.branch));
+                addViolation(
+                        Violation.Kind.MANAGER_OUT,
+                        docker + " is no manager",
+                        Exemption.SWITCHED_OFF.when(mustRejoin && isRejoinDisabled()),
+                        Exemption.REPLICAS_WITH_DATA.when(mustRejoin && scenario.hasReplicasWithData()));
+            }
+        }
+    }
+
+    private void checkLeftovers(RaftBranch branch) {
+        for (RaftStore.Node node : branch.store.nodes()) {
+            if (!node.isCurrent() && node.host().docker.hasLeader()) {
+                addViolation(
+                        Violation.Kind.HALF_DONE,
+                        "the old entry " + node.id() + " stays",
+                        Exemption.SWITCHED_OFF.when(scenario.has(Scenario.Trait.NO_REJOIN)),
+                        exemptionForLostLabels(node.host()));
+            }
+        }
+        for (RaftStore.Service service : branch.store.services()) {
+            if (service.isPinned() && countRunningTasks(branch, service) > 0) {
+                addViolation(Violation.Kind.HALF_DONE, service.id() + " stays pinned");
+            }
+        }
+    }
+
+    private void checkDroppedConfig(RaftBranch branch) {
+        if (!branch.store.hasConfig() && simulation.raft.branches.stream().anyMatch(other -> other.store.hasConfig())) {
+            boolean reported = simulation.hosts.stream()
+                    .anyMatch(host -> host.isAgentRunning() && host.process.agent.reportsDroppedConfig());
+            addViolation(
+                    Violation.Kind.CHANGE_DROPPED,
+                    "the config is gone",
+                    Exemption.CHANGE_NAMED.when(reported),
+                    Exemption.CHANGE_UNSEEN.when(!configSeen),
+                    Exemption.SWITCHED_OFF.when(
+                            isRejoinDisabled() && simulation.daemons.stream().anyMatch(docker -> docker.inLimbo)));
+        }
+    }
+
+    private void checkNode(SimulatedDocker docker) {
+        docker.findNodeIn(docker.branch).ifPresent(node -> {
+            checkOverlay(docker);
+            checkStandaloneContainers(docker);
+            checkLabelsAndAvailability(docker, node);
+        });
+    }
+
+    private void checkOverlay(SimulatedDocker docker) {
+        SimulatedHost host = docker.host;
+        if (docker.networkDead || docker.forced == SimulatedDocker.Forced.BY_AGENT) {
+            addViolation(
+                    Violation.Kind.OVERLAY_BROKEN,
+                    docker + " was not restarted after its force",
+                    exemptionForMissingRestart(docker));
+        }
+        if (docker.cutOffBy != null
+                && scenario.has(Scenario.Trait.INGRESS)
+                && !scenario.services().isEmpty()) {
+            addViolation(
+                    Violation.Kind.OVERLAY_BROKEN,
+                    docker + " is cut off from the gossip",
+                    Exemption.FORCED_BY_HAND.when(docker.branch.forcedByOperator),
+                    exemptionForGivingUp(host, OperationChecker.Change.RESTART),
+                    Exemption.SWITCHED_OFF.when(!scenario.hasPeerChannel()),
+                    Exemption.AGENT_SILENT.when(!host.reachesAgentOf(docker.cutOffBy.host)),
+                    Exemption.REPLICAS_WITH_DATA.when(
+                            scenario.hasReplicasWithData() && host.isRefusing(Reason.CANNOT_RESTART)));
+        }
+        if (!docker.staleLinks.isEmpty()) {
+            addViolation(Violation.Kind.OVERLAY_BROKEN, docker + " has a stale VXLAN link");
+        }
+    }
+
+    private void checkStandaloneContainers(SimulatedDocker docker) {
+        if (!scenario.has(Scenario.Trait.STANDALONE)) {
+            return;
+        }
+        if (!docker.standaloneRunning || docker.stoppedContainerRunning) {
+            addViolation(
+                    Violation.Kind.HALF_DONE,
+                    docker + " has a container that the restart has stopped or started",
+                    Exemption.CONTAINER_UNSEEN.when(
+                            simulation.operationChecker.unavailableAfterRestart.contains(docker.host)));
+        }
+        if (!docker.standaloneAttached) {
+            addViolation(Violation.Kind.HALF_DONE, docker + " has a container that is off its network");
+        }
+    }
+
+    private void checkLabelsAndAvailability(SimulatedDocker docker, RaftStore.Node node) {
+        SimulatedHost host = docker.host;
+        if (!node.labels().contains(RaftStore.Node.USER_LABEL)) {
+            addViolation(Violation.Kind.HALF_DONE, docker + " has lost its labels", exemptionForLostLabels(host));
+        }
+        if (node.isDrainedByHoldfast()) {
+            addViolation(Violation.Kind.HALF_DONE, docker + " stays drained");
+        }
+        if (docker.branch.drainedByOperator.contains(host) && !node.isDrainedByOperator()) {
+            addViolation(Violation.Kind.HALF_DONE, docker + " has lost the operator's drain");
+        }
+    }
+
+    private void checkService(RaftBranch branch, RaftStore.Service service) {
+        long running = countRunningTasks(branch, service);
+        int replicas = Bits.count(service.spec().hosts());
+        List<SimulatedDocker> eligible = branch.store.nodes().stream()
+                .filter(node -> node.isReady()
+                        && !node.isDrainedByOperator()
+                        && (service.allows(node) || !service.spec().hasData()))
+                .map(node -> node.host().docker)
+                .toList();
+        if (running > replicas) {
+            addViolation(Violation.Kind.TWO_WRITERS, service.id() + " has too many tasks");
+        } else if (running < replicas && !eligible.isEmpty()) {
+            List<String> completed = branch.store.tasks().stream()
+                    .filter(task ->
+                            task.service() == service.number() && task.state().equals("complete"))
+                    .map(RaftStore.Task::id)
+                    .toList();
+            addViolation(
+                    Violation.Kind.SERVICE_DOWN,
+                    service.id() + " does not run",
+                    Exemption.FORCED_BY_HAND.when(
+                            completed.stream().anyMatch(simulation.tasksStoppedByOperator::contains)),
+                    Exemption.STOPPED_BY_RIVAL.when(completed.stream()
+                            .anyMatch(id -> simulation.scheduler.stoppedBy.getOrDefault(id, branch) != branch)),
+                    branch.forcedDaemon.flatMap(
+                            forced -> exemptionForGivingUp(forced.host, OperationChecker.Change.REFRESH)),
+                    eligible.stream()
+                            .filter(docker -> docker.networkDead)
+                            .findFirst()
+                            .flatMap(this::exemptionForMissingRestart));
+        }
+    }
+
+    private long countRunningTasks(RaftBranch branch, RaftStore.Service service) {
+        return simulation.daemons.stream()
+                .filter(docker -> docker.hasSession && docker.branch == branch)
+                .flatMap(docker -> docker.containers.stream())
+                .filter(task -> task.service() == service.number())
+                .count();
+    }
+
+    private Optional<Exemption> exemptionForMissingRestart(SimulatedDocker docker) {
+        return Exemption.firstOf(
+                exemptionForGivingUp(docker.host, OperationChecker.Change.RESTART),
+                Exemption.FORCED_BY_HAND.when(docker.forced == SimulatedDocker.Forced.BY_HAND),
+                Exemption.RESTART_COSTS_QUORUM.when(refusedRestart.contains(docker.host)
+                        && (docker.branch.store.memberCount() == 2
+                                || docker.host.isRefusing(Reason.WOULD_LOSE_QUORUM))));
+    }
+
+    private Optional<Exemption> exemptionForGivingUp(SimulatedHost host, OperationChecker.Change change) {
+        return Exemption.GAVE_UP.when(simulation.operationChecker.wasRefusedRepeatedly(host, change));
+    }
+
+    private Optional<Exemption> exemptionForLostLabels(SimulatedHost host) {
+        return Exemption.LABELS_LEFT_TO_A_PERSON.when(simulation.operationChecker.rejoinedWithoutLeader.contains(host)
+                && isAnyAgentRefusing(Reason.LABELS_WOULD_BE_LOST));
+    }
+
+    private boolean isAnyAgentRefusing(Reason... reasons) {
+        return simulation.hosts.stream().anyMatch(host -> host.isRefusing(reasons));
+    }
+
+    @SafeVarargs
+    @SuppressWarnings("varargs")
+    private void addViolation(Violation.Kind kind, String text, Optional<Exemption>... exemptions) {
+        violations.add(new Violation(kind, text, Exemption.firstOf(exemptions)));
+    }
+}

@@ -1,0 +1,272 @@
+package dev.holdfast.swarm.simulation;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import dev.holdfast.swarm.core.plan.Action;
+import dev.holdfast.swarm.core.reason.LabelledEnum;
+import java.util.ArrayList;
+import java.util.EnumMap;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+
+/**
+ * Checks the invariants of every operation that an agent sends to the simulated Docker daemon or kernel. The
+ * operation must have been journaled, be allowed by the configuration, not be premature, stay within its rate
+ * limit, and not cost the quorum. Apart from the rate limits, the checks are independent of the production code.
+ * Times are in milliseconds.
+ */
+final class OperationChecker {
+
+    /** The kinds of operation, each with the label of the action that must announce it in the journal. */
+    enum Change {
+        FORCE("force"),
+        RESTART("restart-engine"),
+        REFRESH("start-service"),
+        START_CONTAINER("start-container"),
+        RESET("reconnect"),
+        REMOVE_LINK("remove-link"),
+        LEAVE("leave"),
+        JOIN("join"),
+        ATTACH("attach"),
+        INHERIT("label"),
+        ABORT_JOIN("abort-join"),
+        DEMOTE("demote"),
+        REMOVE("remove"),
+        DRAIN("drain"),
+        SNAPSHOT("snapshot"),
+        ACTIVATE("activate"),
+        STOP_CONTAINER("stop-container"),
+        PIN("pin"),
+        UNPIN("unpin");
+
+        private final String action;
+
+        Change(String action) {
+            this.action = action;
+        }
+    }
+
+    /** A past operation. {@code refused} means that Docker was rejecting all changes at the time. */
+    private record RecordedCall(
+            SimulatedHost host, Change change, String subject, long at, AgentProcess process, boolean refused) {}
+
+    /** One hour, less a margin for clock drift. */
+    private static final long HOUR = 3_599_000;
+
+    /** Each force stops tasks, so only {@link #MAX_FORCES_PER_COOLDOWN} are allowed within this period. */
+    private static final long FORCE_COOLDOWN = 600_000;
+
+    private static final int MAX_FORCES_PER_COOLDOWN = 3;
+    /** How long an evicted or joining manager may need to return without help, as measured with real Docker. */
+    private static final long MANAGER_RETURN_TIME = 40_000;
+
+    /** An upper bound for the duration of a Docker restart. */
+    private static final long MAX_RESTART_TIME = 40_000;
+
+    /** How long a VXLAN link may be down while Docker itself is removing the link's network. */
+    private static final long LINK_REMOVAL_TIME = 5000;
+
+    final Map<Action, Integer> actionCounts = new EnumMap<>(Action.class);
+    private final Simulation simulation;
+    private final List<RecordedCall> calls = new ArrayList<>();
+
+    /** The journal entry of each agent's operation in progress. */
+    private final Map<AgentProcess, JsonNode> openEntries = new HashMap<>();
+
+    /** The hosts that ended a rejoin after waiting in vain for a leader. */
+    final Set<SimulatedHost> rejoinedWithoutLeader = new HashSet<>();
+
+    /** The hosts that could not act just after restarting Docker, and so cannot know who stopped a container. */
+    final Set<SimulatedHost> unavailableAfterRestart = new HashSet<>();
+
+    /** The actions in each host's journal, including any that a crash prevented from being sent. */
+    private final Map<SimulatedHost, Set<String>> journals = new HashMap<>();
+
+    OperationChecker(Simulation simulation) {
+        this.simulation = simulation;
+    }
+
+    /** Records that a journal entry about an operation has been written to the host's disk. */
+    void onJournalEntry(SimulatedHost host, JsonNode entry) {
+        // Match by ID, because the result of a force from before a crash may be written during a later operation.
+        if (entry.has("result")) {
+            openEntries.computeIfPresent(
+                    host.process, (_, open) -> open.path("id").equals(entry.path("id")) ? null : open);
+        } else {
+            openEntries.put(host.process, entry);
+            journals.computeIfAbsent(host, _ -> new HashSet<>())
+                    .add(entry.path("action").asText());
+        }
+        // The end of a rejoin is only a journal entry, and never reaches Docker.
+        if (entry.path("action").asText().equals("end-rejoin")
+                && entry.path("result").asText().equals("success")) {
+            actionCounts.merge(Action.END_REJOIN, 1, Integer::sum);
+            if (!host.docker.hasLeader() && !hasJustJoined(host)) {
+                rejoinedWithoutLeader.add(host);
+            }
+        }
+    }
+
+    /** Checks an operation that the host's agent is sending now. */
+    void onOperation(SimulatedHost host, Change change, String subject) {
+        host.trace("CALLS " + change + " " + subject);
+        simulation.recordActivity();
+        String description = "%s: %s %s".formatted(host, change, subject);
+        // A single journal entry announces a whole batch of pins or drains.
+        boolean batched = change == Change.PIN || change == Change.UNPIN || change == Change.DRAIN;
+        JsonNode entry = batched ? openEntries.get(host.process) : openEntries.remove(host.process);
+        if (entry == null || !entry.path("action").asText().equals(change.action)) {
+            simulation.reportViolation(Violation.Kind.NOT_JOURNALED, description + ", after " + entry);
+            return;
+        }
+        if (host.has(Fault.Kind.OBSERVE) && !isFollowUp(host, change)) {
+            simulation.reportViolation(Violation.Kind.NOT_OBSERVING, description);
+        }
+        if (isSwitchedOff(change)) {
+            simulation.reportViolation(Violation.Kind.SWITCHED_OFF, description);
+        }
+        if (isPremature(host.docker, change, subject)) {
+            simulation.reportViolation(Violation.Kind.HASTY, description);
+        }
+        if (change == Change.RESTART) {
+            simulation.time.schedule(simulation.time.now() + MAX_RESTART_TIME, () -> {
+                if (!host.canAct() || !host.docker.isRunning()) {
+                    unavailableAfterRestart.add(host);
+                }
+            });
+        }
+        recordAndCheckRateLimit(
+                new RecordedCall(
+                        host, change, subject, simulation.time.now(), host.process, host.has(Fault.Kind.REFUSALS)),
+                description);
+        if (costsQuorum(host.docker, change, subject)) {
+            simulation.report(new Violation(
+                    Violation.Kind.QUORUM_COST,
+                    description,
+                    Exemption.firstOf(
+                            Exemption.VOTE_LOST_UNSEEN.when(simulation.time.now() - simulation.lastFaultStartAt
+                                    < ForceChecker.DETECTION_MILLIS),
+                            Exemption.OTHERS_CUT_APART.when(
+                                    change == Change.RESTART && reachesQuorumOfOthers(host.docker)))));
+        }
+    }
+
+    /** Returns whether the change continues a procedure or undoes an agent's change, which {@code observe} allows. */
+    private boolean isFollowUp(SimulatedHost host, Change change) {
+        Set<String> journal = journals.get(host);
+        boolean forced = journal.contains(Change.FORCE.action);
+        boolean restarted = journal.contains(Change.RESTART.action);
+        return switch (change) {
+            case FORCE, RESET, REMOVE_LINK, LEAVE, DEMOTE, REMOVE -> false;
+            case DRAIN, SNAPSHOT, RESTART -> forced;
+            case REFRESH -> forced || restarted;
+            case START_CONTAINER, STOP_CONTAINER -> restarted;
+            case JOIN, ABORT_JOIN, INHERIT, ATTACH -> journal.contains(Change.LEAVE.action);
+            case PIN -> forced || simulation.daemons.stream().anyMatch(other -> other.inLimbo || !other.isInSwarm());
+            case ACTIVATE, UNPIN -> true;
+        };
+    }
+
+    private boolean isSwitchedOff(Change change) {
+        return change == Change.LEAVE && simulation.scenario.has(Scenario.Trait.NO_REJOIN);
+    }
+
+    /** Returns whether the change targets a condition that may still resolve itself. */
+    private boolean isPremature(SimulatedDocker docker, Change change, String subject) {
+        long now = simulation.time.now();
+        return switch (change) {
+            case LEAVE -> !docker.inLimbo && now - docker.evictedAt < MANAGER_RETURN_TIME;
+            case ABORT_JOIN -> hasJustJoined(docker.host);
+            case REMOVE_LINK -> now - docker.staleLinks.getOrDefault(Integer.valueOf(subject), 0L) < LINK_REMOVAL_TIME;
+            default -> false;
+        };
+    }
+
+    private boolean hasJustJoined(SimulatedHost host) {
+        return calls.stream()
+                .anyMatch(call -> call.host() == host
+                        && call.change() == Change.JOIN
+                        && simulation.time.now() - call.at() < MANAGER_RETURN_TIME);
+    }
+
+    private void recordAndCheckRateLimit(RecordedCall call, String description) {
+        Action action = LabelledEnum.parse(Action.class, call.change().action);
+        actionCounts.merge(action, 1, Integer::sum);
+        calls.add(call);
+        List<RecordedCall> callsInLastHour = calls.stream()
+                .filter(earlier -> earlier.host() == call.host()
+                        && earlier.change() == call.change()
+                        && earlier.subject().equals(call.subject())
+                        && call.at() - earlier.at() < HOUR)
+                .toList();
+        boolean skipsCooldown = call.change() == Change.FORCE
+                && callsInLastHour.stream()
+                                .filter(earlier -> call.at() - earlier.at() < FORCE_COOLDOWN)
+                                .count()
+                        > MAX_FORCES_PER_COOLDOWN;
+        if (skipsCooldown || callsInLastHour.size() > action.limit().perHour()) {
+            boolean clockJumpedAcrossRestart = callsInLastHour.getFirst().process() != call.process()
+                    && simulation.scenario.faults().stream()
+                            .anyMatch(fault -> fault.kind() == Fault.Kind.CLOCK && fault.host() == call.host().id);
+            simulation.report(new Violation(
+                    Violation.Kind.OVER_LIMIT,
+                    description + ", " + callsInLastHour.size() + " times",
+                    Exemption.CLOCK_JUMPED.when(clockJumpedAcrossRestart)));
+        }
+    }
+
+    /** Returns the branch's voters as a {@link Bits} set, without the daemons that are shutting down. */
+    private int remainingVoters(RaftBranch branch) {
+        int voters = simulation.raft.voters(branch);
+        for (SimulatedDocker docker : simulation.daemons) {
+            if (docker.shuttingDown) {
+                voters &= ~Bits.of(docker.host.id);
+            }
+        }
+        return voters;
+    }
+
+    private boolean reachesQuorumOfOthers(SimulatedDocker docker) {
+        int others =
+                remainingVoters(docker.branch) & simulation.raft.connectedHosts(docker.host) & ~Bits.of(docker.host.id);
+        return Bits.count(others) >= docker.branch.store.quorum();
+    }
+
+    private boolean costsQuorum(SimulatedDocker docker, Change change, String subject) {
+        RaftStore store = docker.branch.store;
+        int voters = remainingVoters(docker.branch);
+        // A single manager regains its quorum by itself, and a quorum that is already lost cannot be lost again.
+        if (store.memberCount() == 1 || simulation.raft.largestQuorum(docker.branch) == 0) {
+            return false;
+        }
+        int quorumAfterDemotion = (store.memberCount() - 1) / 2 + 1;
+        return switch (change) {
+            case RESTART, LEAVE -> lacksQuorumWithout(docker.host, voters, store.quorum());
+            case DEMOTE ->
+                store.findNode(subject)
+                        .filter(node -> node.member() && node.isCurrent())
+                        .map(node -> lacksQuorumWithout(node.host(), voters, quorumAfterDemotion))
+                        .orElse(false);
+            default -> false;
+        };
+    }
+
+    private boolean lacksQuorumWithout(SimulatedHost host, int voters, int quorumSize) {
+        return simulation.raft.largestQuorum(voters & ~Bits.of(host.id), quorumSize) == 0;
+    }
+    /** Returns whether Docker has rejected the change often enough for the agent to give up. */
+    boolean wasRefusedRepeatedly(SimulatedHost host, Change change) {
+        return calls.stream()
+                        .filter(call -> call.host() == host && call.change() == change && call.refused())
+                        .count()
+                >= 2;
+    }
+
+    boolean hasDrained(String nodeId) {
+        return calls.stream()
+                .anyMatch(
+                        call -> call.change() == Change.DRAIN && call.subject().equals(nodeId));
+    }
+}

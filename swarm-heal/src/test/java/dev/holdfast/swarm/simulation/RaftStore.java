@@ -1,0 +1,261 @@
+package dev.holdfast.swarm.simulation;
+
+import dev.holdfast.swarm.core.cluster.SwarmNode;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.Function;
+
+/**
+ * The Raft state of the simulated Swarm. The store is immutable, so a disconnected manager simply keeps its
+ * reference to an older version.
+ *
+ * @param index the Raft index, which grows with every change
+ * @param hasConfig whether the operator's config from {@link Fault.Kind#CONFIG} exists
+ */
+record RaftStore(long index, List<Node> nodes, List<Service> services, List<Task> tasks, boolean hasConfig) {
+
+    /**
+     * An entry in the node list. A host that has left and rejoined has two entries.
+     *
+     * @param manager whether the node has the manager role
+     * @param member whether the node is a Raft member, and so counts towards the size of the quorum
+     * @param version the Raft index of the entry's last change
+     */
+    record Node(
+            String id,
+            SimulatedHost host,
+            boolean manager,
+            boolean member,
+            String state,
+            Set<String> labels,
+            long version) {
+        /** A user-defined label that every node starts with, and that must survive a rejoin. */
+        static final String USER_LABEL = "rack";
+
+        /** A pseudo-label that represents the availability {@code drain} when an operator has set it. */
+        static final String OPERATOR_DRAIN = "operator-drain";
+
+        /** Creates the entry of a host that has just joined. */
+        static Node ready(SimulatedHost host, boolean manager, Set<String> labels, long version) {
+            return new Node(host.docker.nodeId(), host, manager, manager, "ready", labels, version);
+        }
+
+        /** Returns whether the host still has this node ID, which is no longer so after it has left the Swarm. */
+        boolean isCurrent() {
+            return host.docker.hasNodeId(id);
+        }
+
+        Node withLabel(String label, boolean present) {
+            Set<String> changed = new HashSet<>(labels);
+            if (present) {
+                changed.add(label);
+            } else {
+                changed.remove(label);
+            }
+            return new Node(id, host, manager, member, state, changed, version);
+        }
+
+        boolean isDrained() {
+            return isDrainedByHoldfast() || isDrainedByOperator();
+        }
+
+        boolean isDrainedByOperator() {
+            return labels.contains(OPERATOR_DRAIN);
+        }
+
+        boolean isDrainedByHoldfast() {
+            return labels.contains(SwarmNode.DRAINED);
+        }
+
+        Node withManagerRole(boolean isManager) {
+            return new Node(id, host, isManager, member, state, labels, version);
+        }
+
+        Node withMember(boolean isMember) {
+            return new Node(id, host, manager, isMember, state, labels, version);
+        }
+
+        Node withState(String newState) {
+            return new Node(id, host, manager, member, newState, labels, version);
+        }
+
+        boolean isReady() {
+            return state.equals("ready");
+        }
+
+        boolean isDown() {
+            return state.equals("down");
+        }
+    }
+
+    /** A service. {@code number} is the service's index in {@link Scenario#services}. */
+    record Service(
+            int number,
+            String id,
+            Scenario.Service spec,
+            List<String> constraints,
+            Map<String, String> labels,
+            long version) {
+        static Service of(int number, Scenario.Service spec) {
+            return new Service(number, "s" + number, spec, List.of(), Map.of(), 0);
+        }
+
+        boolean allows(Node node) {
+            for (String constraint : constraints) {
+                if (!constraint.equals("node.hostname==" + node.host().name)
+                        && !constraint.equals("node.id==" + node.id())) {
+                    return false;
+                }
+            }
+            return true;
+        }
+
+        /** Returns whether an agent has added a placement constraint. */
+        boolean isPinned() {
+            return constraints.size() > (spec.kind() == Scenario.Service.Kind.CONSTRAINED ? 1 : 0);
+        }
+    }
+
+    /**
+     * A task of a service.
+     *
+     * @param service the {@link Service#number} of the task's service
+     * @param node the ID of the assigned node; empty while the task is pending
+     * @param desired whether the leader wants the task to run, as opposed to shutting down
+     * @param updated when the state last changed
+     * @param startsAt when the restart delay ends, in simulated milliseconds
+     * @param hasRun whether the task has ever had a running container
+     */
+    record Task(
+            String id,
+            int service,
+            int slot,
+            Optional<String> node,
+            boolean desired,
+            String state,
+            Instant created,
+            Instant updated,
+            long startsAt,
+            boolean hasRun) {
+        static Task pending(String id, int service, int slot, Instant created, long startsAt) {
+            return new Task(id, service, slot, Optional.empty(), true, "pending", created, created, startsAt, false);
+        }
+
+        Task assignedTo(String nodeId) {
+            return new Task(
+                    id, service, slot, Optional.of(nodeId), desired, "ready", created, updated, startsAt, hasRun);
+        }
+
+        Task markedForShutdown() {
+            return new Task(id, service, slot, node, false, state, created, updated, startsAt, hasRun);
+        }
+
+        Task withState(String newState, Instant now) {
+            return new Task(
+                    id,
+                    service,
+                    slot,
+                    node,
+                    desired,
+                    newState,
+                    created,
+                    now,
+                    startsAt,
+                    hasRun || newState.equals("running"));
+        }
+
+        boolean sharesSlotWith(Task other) {
+            return service == other.service && slot == other.slot;
+        }
+
+        boolean isRunning() {
+            return state.equals("running");
+        }
+    }
+
+    static RaftStore initial(long index, List<Node> nodes) {
+        return new RaftStore(index, nodes, List.of(), List.of(), false);
+    }
+
+    Optional<Node> findNodeOf(Task task) {
+        return task.node().flatMap(this::findNode);
+    }
+
+    Optional<Node> findNode(String id) {
+        for (Node node : nodes) {
+            if (node.id().equals(id)) {
+                return Optional.of(node);
+            }
+        }
+        return Optional.empty();
+    }
+
+    Service service(String id) {
+        return services.stream()
+                .filter(service -> service.id().equals(id))
+                .findFirst()
+                .orElseThrow();
+    }
+
+    int memberCount() {
+        int members = 0;
+        for (Node node : nodes) {
+            members += node.member() ? 1 : 0;
+        }
+        return members;
+    }
+
+    int quorum() {
+        return memberCount() / 2 + 1;
+    }
+
+    /** Returns whether, according to this store, the task should be running on its node. */
+    boolean isDesired(Task task) {
+        for (Task known : tasks) {
+            if (known.id().equals(task.id())) {
+                return known.desired() && known.node().equals(task.node());
+            }
+        }
+        return false;
+    }
+
+    RaftStore with(Node node) {
+        Node written =
+                new Node(node.id(), node.host(), node.manager(), node.member(), node.state(), node.labels(), index + 1);
+        return new RaftStore(index + 1, put(nodes, written, Node::id), services, tasks, hasConfig);
+    }
+
+    RaftStore without(Node removed) {
+        return new RaftStore(
+                index + 1, nodes.stream().filter(node -> !node.equals(removed)).toList(), services, tasks, hasConfig);
+    }
+
+    RaftStore with(Service service, List<String> constraints, Map<String, String> labels) {
+        Service written = new Service(service.number(), service.id(), service.spec(), constraints, labels, index + 1);
+        return new RaftStore(index + 1, nodes, put(services, written, Service::id), tasks, hasConfig);
+    }
+
+    /** Adds the config as part of a deployment, which writes many Raft entries. */
+    RaftStore withConfig() {
+        return new RaftStore(index + 30, nodes, services, tasks, true);
+    }
+
+    RaftStore with(Task task) {
+        return new RaftStore(index + 1, nodes, services, put(tasks, task, Task::id), hasConfig);
+    }
+
+    /** Returns a copy of the list in which the item replaces the element with the same ID, or is appended. */
+    private static <T> List<T> put(List<T> items, T item, Function<T, String> id) {
+        List<T> changed = new ArrayList<>(items);
+        changed.replaceAll(old -> id.apply(old).equals(id.apply(item)) ? item : old);
+        if (!changed.contains(item)) {
+            changed.add(item);
+        }
+        return changed;
+    }
+}

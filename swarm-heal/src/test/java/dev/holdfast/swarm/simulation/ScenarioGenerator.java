@@ -1,0 +1,245 @@
+package dev.holdfast.swarm.simulation;
+
+import dev.holdfast.swarm.simulation.Fault.Kind;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.EnumSet;
+import java.util.List;
+import java.util.Random;
+import java.util.Set;
+import java.util.stream.Stream;
+
+/**
+ * Generates a random {@link Scenario} from a seed, biased so that most scenarios lose the quorum. Even seeds
+ * yield a small cluster that needs healing, and odd seeds an arbitrary cluster on up to three networks. Times
+ * are in seconds. Changing the order of the random draws changes the scenario of every seed.
+ */
+public final class ScenarioGenerator {
+
+    private static final List<Kind> HOST_FAULTS = List.copyOf(EnumSet.range(Kind.POWER, Kind.FIREWALL));
+    private static final List<Kind> SOFTWARE_FAULTS = List.copyOf(EnumSet.range(Kind.DISK_FULL, Kind.GOSSIP));
+    private static final int MAX_FAULT_DURATION = 900;
+
+    /** The number of the only network in a small cluster. */
+    private static final int LAN = 1;
+
+    private final Random random;
+    private int hosts;
+    private int managers;
+    private int networks;
+
+    private ScenarioGenerator(long seed) {
+        random = new Random(seed);
+    }
+
+    /** Returns the scenario for the seed. The same seed always yields the same scenario. */
+    public static Scenario generate(long seed) {
+        ScenarioGenerator generator = new ScenarioGenerator(seed);
+        Scenario base = seed % 2 == 0 ? generator.smallClusterNeedingHeal(seed) : generator.arbitraryCluster(seed);
+        return generator.addComplications(base);
+    }
+
+    /**
+     * Creates a small cluster that temporarily loses its quorum and a service, with more faults during the recovery.
+     */
+    private Scenario smallClusterNeedingHeal(long seed) {
+        managers = pick(List.of(2, 3, 3, 3, 5));
+        hosts = managers + random.nextInt(3) % 2;
+        networks = 1;
+        List<Fault> faults = new ArrayList<>();
+        for (int host = managers / 2 + 1; host <= managers; host++) {
+            Kind kind = pick(List.of(Kind.POWER, Kind.POWER, Kind.CARD, Kind.CARD, Kind.ENGINE));
+            int start = 20 + random.nextInt(10);
+            int minDuration = kind == Kind.ENGINE ? 200 : 35;
+            int duration = minDuration + random.nextInt(random.nextBoolean() ? 50 : 150);
+            Fault fault = Fault.onHost(kind, start, duration, host);
+            faults.add(kind.isOnNetwork() ? fault.withNetwork(LAN) : fault);
+        }
+        if (oneIn(5)) {
+            // Use a partition instead: the majority accepts a change, but the gateway is on the minority's side.
+            int majority = Bits.upTo(managers) & ~Bits.upTo(managers / 2);
+            faults.clear();
+            faults.add(Fault.onNetwork(Kind.SPLIT, 20, 40 + random.nextInt(160), majority, LAN));
+            faults.add(Fault.onHost(Kind.CONFIG, 40 + random.nextInt(60), 1, managers));
+        }
+        for (int i = random.nextInt(3); i > 0; i--) {
+            Fault fault = randomFault(pick(HOST_FAULTS), 50 + random.nextInt(random.nextBoolean() ? 50 : 250));
+            faults.add(fault.withDuration(Math.min(fault.durationSeconds(), 200)));
+        }
+        return new Scenario(
+                seed,
+                managers,
+                hosts - managers,
+                networks,
+                LAN,
+                LAN,
+                Scenario.NO_NETWORK,
+                LAN,
+                List.of(new Scenario.Address(LAN, randomHost()), new Scenario.Address(LAN, randomHost())),
+                List.of(new Scenario.Service(Bits.of(managers), Scenario.Service.Kind.STATELESS)),
+                Set.of(),
+                faults);
+    }
+
+    /** Adds random traits, services with data, operator interventions and faults of Docker itself. */
+    private Scenario addComplications(Scenario base) {
+        List<Scenario.Trait> traits = Stream.of(Scenario.Trait.values())
+                .filter(trait -> trait != Scenario.Trait.AUTOLOCK)
+                .filter(trait -> random.nextInt(trait == Scenario.Trait.NO_REJOIN ? 10 : 5) < 2)
+                .toList();
+        List<Scenario.Service> services = new ArrayList<>(base.services());
+        for (int i = random.nextInt(4); i > 0; i--) {
+            services.add(randomService());
+        }
+        List<Fault> faults = new ArrayList<>();
+        // Some consequences of healing only show when the lost hosts return.
+        boolean allReturn = oneIn(3);
+        for (Fault fault : base.faults()) {
+            boolean shorten = allReturn && fault.startSecond() > 0 && fault.durationSeconds() == Fault.PERMANENT;
+            faults.add(shorten ? fault.withDuration(100 + random.nextInt(200)) : fault);
+        }
+        for (int i = random.nextInt(4); i > 0; i--) {
+            faults.add(randomFault(pick(SOFTWARE_FAULTS), 30 + random.nextInt(180)));
+        }
+        faults.sort(Comparator.comparingInt(Fault::startSecond));
+        return (random.nextBoolean() ? base : base.withRecommendedSetup())
+                .withTraits(traits)
+                .withServices(services)
+                .withFaults(faults);
+    }
+
+    private Scenario.Service randomService() {
+        int placement = Bits.of(randomHost());
+        Scenario.Service.Kind kind =
+                oneIn(4) ? Scenario.Service.Kind.VOLUME : pick(List.of(Scenario.Service.Kind.values()));
+        if (kind == Scenario.Service.Kind.VOLUME && oneIn(10)) {
+            placement |= Bits.of(randomHost());
+        }
+        return new Scenario.Service(placement, kind);
+    }
+
+    private Scenario arbitraryCluster(long seed) {
+        // Three and five managers are the most common in practice.
+        managers = pick(List.of(2, 3, 3, 3, 4, 5, 5, 5, 6, 7));
+        int workers = Math.max(0, random.nextInt(5) - 2);
+        hosts = managers + workers;
+        networks = 1 + random.nextInt(3);
+        int swarmNetwork = randomNetwork();
+        int gatewayNetwork = randomNetwork();
+        int witnessNetwork = oneIn(3) ? Scenario.NO_NETWORK : swarmNetwork;
+        int peerNetwork = random.nextBoolean() ? randomNetwork() : Scenario.NO_NETWORK;
+        List<Scenario.Address> addresses = new ArrayList<>();
+        for (int i = random.nextInt(3); i >= 0; i--) {
+            addresses.add(new Scenario.Address(randomNetwork(), randomHost()));
+        }
+        List<Scenario.Service> services = new ArrayList<>();
+        for (int i = random.nextInt(4); i > 0; i--) {
+            int first = randomHost();
+            services.add(new Scenario.Service(Bits.of(first) | Bits.of(randomHost()), Scenario.Service.Kind.STATELESS));
+        }
+        return new Scenario(
+                seed,
+                managers,
+                workers,
+                networks,
+                swarmNetwork,
+                gatewayNetwork,
+                witnessNetwork,
+                peerNetwork,
+                addresses,
+                services,
+                Set.of(),
+                randomHostFaults(swarmNetwork));
+    }
+
+    private List<Fault> randomHostFaults(int swarmNetwork) {
+        List<Fault> faults = new ArrayList<>();
+        for (int host = 1; host <= hosts; host++) {
+            if (oneIn(6)) {
+                faults.add(Fault.onHost(Kind.SLOW_DISK, 0, Fault.PERMANENT, host));
+            }
+            int network = randomNetwork();
+            if (network != swarmNetwork && oneIn(6)) {
+                // This host is not attached to that network at all.
+                faults.add(Fault.onNetwork(Kind.CARD, 0, Fault.PERMANENT, host, network));
+            }
+        }
+        int quorumLostAt = 30 + random.nextInt(30);
+        if (!oneIn(5)) {
+            loseQuorum(faults, quorumLostAt);
+        }
+        for (int i = random.nextInt(7); i > 0; i--) {
+            // Most faults begin around the time at which an agent may force a new cluster.
+            int start = oneIn(3) ? random.nextInt(600) : quorumLostAt - 20 + random.nextInt(140);
+            faults.add(randomFault(pick(HOST_FAULTS), start));
+        }
+        faults.sort(Comparator.comparingInt(Fault::startSecond));
+        return faults;
+    }
+
+    /** Adds faults that take down at least half of the managers within half a minute. */
+    private void loseQuorum(List<Fault> faults, int start) {
+        int lostManagers = (managers + 1) / 2 + random.nextInt(managers / 2);
+        List<Integer> remaining =
+                new ArrayList<>(Bits.stream(Bits.upTo(managers)).boxed().toList());
+        for (int i = 0; i < lostManagers; i++) {
+            int host = pick(remaining);
+            remaining.removeIf(id -> id == host);
+            int duration = switch (random.nextInt(4)) {
+                case 0 -> randomDuration();
+                // The manager returns just when the other agents are about to act.
+                case 1 -> 50 + random.nextInt(50);
+                default -> Fault.PERMANENT;
+            };
+            Kind kind = oneIn(3) ? Kind.ENGINE : Kind.POWER;
+            faults.add(Fault.onHost(kind, start + random.nextInt(30), duration, host));
+        }
+    }
+
+    private Fault randomFault(Kind kind, int start) {
+        int host = randomHost();
+        int other = 1 + (host + random.nextInt(hosts - 1)) % hosts;
+        return switch (kind) {
+            case POWER, ENGINE, AGENT, PAUSE, SUSPEND, SLOW_DISK, SLOW_ENGINE ->
+                Fault.onHost(kind, start, randomDuration(), host);
+            case CONFIG, DISK_FULL, READ_ONLY, OBSERVE, REFUSALS ->
+                Fault.onHost(kind, start, oneIn(3) ? Fault.PERMANENT : randomDuration(), host);
+            case BY_HAND, REJOINED, DRAIN, STALE_LINK, GOSSIP -> Fault.onHost(kind, start, 1, host);
+            case CLOCK -> new Fault(kind, start, randomDuration(), host, randomClockJumpHours(), Scenario.NO_NETWORK);
+            case CARD, DEAF, MUTE, FIREWALL -> Fault.onNetwork(kind, start, randomDuration(), host, randomNetwork());
+            case PAIR, ONE_WAY -> new Fault(kind, start, randomDuration(), host, other, randomNetwork());
+            case SPLIT -> Fault.onNetwork(kind, start, randomDuration(), randomHostSet(), randomNetwork());
+            case SWITCH -> Fault.onNetwork(kind, start, randomDuration(), /* host= */ 0, randomNetwork());
+            default -> throw new IllegalArgumentException(kind + " is only for hand-written scenarios");
+        };
+    }
+
+    /** Returns a log-uniform duration, so that short faults are as common as long faults. */
+    private int randomDuration() {
+        return (int) Math.exp(random.nextDouble() * Math.log(MAX_FAULT_DURATION));
+    }
+
+    private int randomHost() {
+        return 1 + random.nextInt(hosts);
+    }
+
+    private int randomNetwork() {
+        return 1 + random.nextInt(networks);
+    }
+
+    private int randomHostSet() {
+        return random.nextInt(1 << hosts) << 1;
+    }
+
+    private int randomClockJumpHours() {
+        return random.nextInt(99) - 49;
+    }
+
+    private boolean oneIn(int n) {
+        return random.nextInt(n) == 0;
+    }
+
+    private <T> T pick(List<T> choices) {
+        return choices.get(random.nextInt(choices.size()));
+    }
+}

@@ -1,0 +1,391 @@
+package dev.holdfast.swarm.simulation;
+
+import dev.holdfast.swarm.SwarmFixtures;
+import dev.holdfast.swarm.api.Peers;
+import dev.holdfast.swarm.core.cluster.Endpoint;
+import dev.holdfast.swarm.core.cluster.ProbeOutcome;
+import dev.holdfast.swarm.core.config.HealConfig;
+import dev.holdfast.swarm.core.config.HealMode;
+import dev.holdfast.swarm.core.config.SwarmConfig;
+import dev.holdfast.swarm.core.config.Witness;
+import dev.holdfast.swarm.core.force.ForceConditions;
+import dev.holdfast.swarm.core.gate.AgentReportFactory;
+import dev.holdfast.swarm.core.gate.Gate;
+import dev.holdfast.swarm.core.gate.Round;
+import dev.holdfast.swarm.core.peer.AgentReport;
+import dev.holdfast.swarm.core.peer.ForceReport;
+import dev.holdfast.swarm.core.peer.PeerReply;
+import dev.holdfast.swarm.core.peer.PeerRequest;
+import dev.holdfast.swarm.core.plan.Plan;
+import dev.holdfast.swarm.core.reason.Reason;
+import dev.holdfast.swarm.core.rules.ForceNewClusterRule;
+import dev.holdfast.swarm.core.rules.Rule;
+import dev.holdfast.swarm.core.rules.Rules;
+import dev.holdfast.swarm.core.time.Timestamp;
+import dev.holdfast.swarm.core.world.ActionHistory;
+import dev.holdfast.swarm.core.world.KnownPeers;
+import dev.holdfast.swarm.core.world.Observation;
+import dev.holdfast.swarm.core.world.Query;
+import dev.holdfast.swarm.core.world.Settings;
+import dev.holdfast.swarm.core.world.World;
+import dev.holdfast.swarm.loop.HealListener;
+import dev.holdfast.swarm.loop.Reconciler;
+import dev.holdfast.swarm.probe.ManagerProbe;
+import dev.holdfast.swarm.sense.HealEnvironment;
+import java.net.InetAddress;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.function.Function;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Runs the production {@link Reconciler} on a {@link SimulatedHost}. This class also implements the reconciler's network
+ * probes and its channel to the other agents on top of the simulated networks.
+ */
+final class SimulatedAgent implements AgentUnderTest, Peers, ManagerProbe, HealListener {
+
+    /**
+     * Creates agents, optionally without one safeguard so that a test can show that the safeguard is needed. A
+     * safeguard is a rule, a condition for forcing a new cluster, or a check of the gate.
+     *
+     * @param disabledSafeguard the name of the safeguard to leave out
+     */
+    record Setup(Optional<String> disabledSafeguard) implements AgentUnderTest.Factory {
+        static final Setup COMPLETE = new Setup(Optional.empty());
+
+        static Setup without(String safeguard) {
+            return new Setup(Optional.of(safeguard));
+        }
+
+        /** Returns the names of all safeguards. */
+        static Stream<String> safeguards() {
+            return Stream.of(List.of(Rules.values()), ForceConditions.ALL, List.of(Gate.Check.values()))
+                    .flatMap(List::stream)
+                    .map(Setup::name);
+        }
+
+        private static String name(Object safeguard) {
+            return safeguard instanceof Enum<?> constant
+                    ? constant.name()
+                    : safeguard.getClass().getSimpleName();
+        }
+
+        private boolean disables(String safeguard) {
+            return disabledSafeguard.equals(Optional.of(safeguard));
+        }
+
+        private boolean isEnabled(Object safeguard) {
+            // The gate never requests consent for a disabled action, so CONSENT would mask the removal of SWITCH.
+            if (safeguard == Gate.Check.CONSENT && !isEnabled(Gate.Check.SWITCH)) {
+                return false;
+            }
+            return !disables(name(safeguard));
+        }
+
+        private Gate gate() {
+            if (equals(COMPLETE)) {
+                return Gate.ALL;
+            }
+            Rule force = new ForceNewClusterRule(
+                    ForceConditions.ALL.stream().filter(this::isEnabled).toList());
+            return new Gate(Gate.ALL.checks().stream().filter(this::isEnabled).toList(), (rule, world) -> {
+                Rule effectiveRule = rule == Rules.FORCE ? force : rule;
+                return isEnabled(rule) ? effectiveRule.decide(world) : Plan.nothingToDo();
+            });
+        }
+
+        @Override
+        public AgentUnderTest start(AgentProcess process) {
+            return new SimulatedAgent(process, this);
+        }
+    }
+
+    private static final long PROBE_TIMEOUT_MILLIS = 1500;
+    private static final long WITNESS_TIMEOUT_MILLIS = 2000;
+    private static final InetAddress WITNESS_ADDRESS = SwarmFixtures.ip("10.0.0.99");
+    private static final InetAddress VIRTUAL_ADDRESS = SwarmFixtures.ip("10.0.0.70");
+    private static final InetAddress WRONG_ADDRESS = SwarmFixtures.ip("10.0.0.88");
+
+    private final AgentProcess process;
+    private final SimulatedHost host;
+    private final Simulation simulation;
+    private final Scenario scenario;
+
+    private final Reconciler reconciler;
+    /** The latest report of each peer, by host number. */
+    private final SortedMap<Integer, KnownPeers.Peer> peerReports = new TreeMap<>();
+
+    private KnownPeers hosts;
+    private boolean hasNewReports;
+    private @Nullable Round latestRound;
+
+    /** The report of the latest round, computed lazily. */
+    private @Nullable AgentReport cachedReport;
+
+    private SimulatedAgent(AgentProcess process, Setup setup) {
+        this.process = process;
+        this.host = process.host;
+        this.simulation = host.simulation;
+        this.scenario = simulation.scenario;
+
+        Map<InetAddress, String> names = simulation.hosts.stream()
+                .filter(other -> other != host)
+                .collect(Collectors.toMap(other -> SwarmFixtures.ip(other.address), other -> other.name));
+        this.hosts = KnownPeers.DISABLED;
+        if (scenario.hasPeerChannel()) {
+            this.hosts = new KnownPeers(false, scenario.hosts(), List.of(), Set.copyOf(names.values()), names);
+        }
+        SimulatedDockerApi api = new SimulatedDockerApi(process);
+        Set<InetAddress> localAddresses = localAddresses(setup);
+        this.reconciler = new Reconciler(
+                settings(),
+                new HealEnvironment(
+                        api,
+                        api,
+                        api,
+                        api,
+                        this,
+                        (witness, _) -> new Witness.ProbeResult(witness, probeWitness(), "asked"),
+                        () -> localAddresses,
+                        host::uptime,
+                        this,
+                        new SimulatedDisk(process),
+                        process,
+                        host.random,
+                        process),
+                setup.gate(),
+                this,
+                process::wake);
+    }
+
+    private Set<InetAddress> localAddresses(Setup setup) {
+        // A force needs a checked address, so this safeguard is disabled by making the wrong address pass the check.
+        if (setup.disables("AddressToAdvertise")) {
+            return Set.of(SwarmFixtures.ip(host.address), WRONG_ADDRESS);
+        }
+        return Set.of(SwarmFixtures.ip(host.address));
+    }
+
+    private Settings settings() {
+        HealConfig defaults = HealConfig.defaults();
+        Witness witness = scenario.hasConfiguredWitness() ? new Witness.Host(WITNESS_ADDRESS) : new Witness.Gateway();
+        HealConfig heal = new HealConfig(
+                HealMode.GUARDED,
+                defaults.hold(),
+                List.of(witness),
+                defaults.backoffMin(),
+                defaults.backoffMax(),
+                defaults.bootGrace(),
+                Duration.ofSeconds(SimulationRunner.PATIENCE_SECONDS),
+                HealConfig.RESTART_BY_SYSTEMD,
+                scenario.has(Scenario.Trait.NO_REJOIN) ? HealConfig.RejoinMode.OFF : defaults.rejoin());
+        return Settings.of(new SwarmConfig(
+                true,
+                SwarmConfig.DEFAULT_DOCKER_HOST,
+                host.has(Fault.Kind.WRONG_ADDRESS) ? WRONG_ADDRESS : null,
+                heal,
+                Set.of(VIRTUAL_ADDRESS)));
+    }
+
+    @Override
+    public long runRound() {
+        return reconciler.runRound().toNanos();
+    }
+
+    @Override
+    public void setMaster(boolean master) {
+        reconciler.submit(new Observation.MastershipChanged(master));
+    }
+
+    @Override
+    public void setObserveOnly(boolean observeOnly) {
+        reconciler.submit(new Observation.ConfigReloaded(
+                reconciler.world().settings().swarm().withMode(observeOnly ? HealMode.OBSERVE : HealMode.GUARDED)));
+    }
+
+    @Override
+    public void onDockerEvent(Query.EventType change) {
+        reconciler.submit(new Observation.DockerEvent(change, process.timestamp()));
+    }
+
+    @Override
+    public boolean isBusy() {
+        return latestRound == null
+                || latestRound.plans().values().stream()
+                        .anyMatch(plan -> plan instanceof Plan.Act
+                                || plan.reason() == Reason.GRACE
+                                || plan.reason() == Reason.BACKOFF);
+    }
+
+    @Override
+    public void healNow() {
+        host.trace("was ordered to heal: "
+                + reconciler.healRequests().heal().plan().labelledExplanation());
+    }
+
+    @Override
+    public boolean isRefusing(Reason... reasons) {
+        return latestRound != null
+                && latestRound.plans().values().stream()
+                        .anyMatch(plan ->
+                                plan instanceof Plan.Refuse && List.of(reasons).contains(plan.reason()));
+    }
+
+    @Override
+    public boolean reportsDroppedConfig() {
+        ForceReport.Superseded overruled = latestRound == null
+                ? null
+                : latestRound.world().persistentState().lostManagers().superseded();
+        return overruled != null
+                && overruled.dropped().stream()
+                        .anyMatch(change -> change.name().equals(SimulatedDockerApi.CONFIG.name()));
+    }
+
+    @Override
+    public void onRoundCompleted(Round round) {
+        latestRound = round;
+        cachedReport = null;
+    }
+
+    @Override
+    public void onInternalError(RuntimeException bug) {
+        throw bug;
+    }
+
+    @Override
+    public void onPlanChanged(Rules rule, Plan plan) {
+        if (plan.reason() == Reason.INTERNAL_ERROR) {
+            throw new IllegalStateException(plan.detail());
+        }
+        if (simulation.isTracing()) {
+            host.trace("%s: %s [%s] %s".formatted(rule.label(), plan.kind(), plan.reasonLabel(), plan.detail()));
+        }
+    }
+
+    @Override
+    public void onActionEnded(ActionHistory.Entry entry) {
+        host.trace(entry.act().kind() + " ended: " + entry.result().label() + ", " + entry.message());
+    }
+
+    // ---- Network probes
+
+    @Override
+    public ProbeOutcome probe(Endpoint endpoint) {
+        if (isPortOpen(endpoint)) {
+            return ProbeOutcome.ANSWERS;
+        }
+        return simulation.isBehindFirewall(host, simulation.host(endpoint)) ? ProbeOutcome.HIDDEN : ProbeOutcome.SILENT;
+    }
+
+    @Override
+    public boolean isPortOpen(Endpoint endpoint) {
+        process.delayBriefly();
+        SimulatedHost target = simulation.host(endpoint);
+        if (!host.reaches(target)
+                || target.has(Fault.Kind.POWER)
+                || target.isPaused()
+                || host.has(Fault.Kind.OVERLOAD)) {
+            process.delay(PROBE_TIMEOUT_MILLIS);
+            return false;
+        }
+        if (endpoint.port() == Endpoint.SWARM_PORT) {
+            return target.docker.isActiveManager();
+        }
+        return target.docker.isActive() && !target.docker.networkDead;
+    }
+
+    private Witness.Outcome probeWitness() {
+        process.delayBriefly();
+        if (!simulation.networks.canConnect(scenario.effectiveWitnessNetwork(), host.id, SimulatedNetworks.WITNESS)) {
+            process.delay(WITNESS_TIMEOUT_MILLIS);
+            return Witness.Outcome.SILENT;
+        }
+        return scenario.effectiveWitnessNetwork() == scenario.swarmNetwork()
+                ? Witness.Outcome.ANSWERED
+                : Witness.Outcome.ELSEWHERE;
+    }
+
+    // ---- Peer channel
+
+    /** Returns the other host's agent if a message reaches it. A lossy channel drops one message in ten. */
+    private Optional<SimulatedAgent> tryConnect(SimulatedHost other) {
+        boolean delivered = host.reachesAgentOf(other) && (!simulation.isChannelLossy() || host.random.nextInt(10) > 0);
+        return delivered ? Optional.of((SimulatedAgent) other.process.agent) : Optional.empty();
+    }
+
+    @Override
+    public void broadcastReport() {
+        for (SimulatedHost target : simulation.hosts) {
+            Optional<SimulatedAgent> peer = tryConnect(target);
+            if (latestRound != null && peer.isPresent()) {
+                if (cachedReport == null) {
+                    cachedReport = reportOf(latestRound.world());
+                }
+                peer.get().receiveReport(host, cachedReport);
+            }
+        }
+    }
+
+    private void receiveReport(SimulatedHost sender, AgentReport report) {
+        KnownPeers.Peer previous = peerReports.get(sender.id);
+        Timestamp now = process.timestamp();
+        peerReports.put(
+                sender.id, previous == null ? KnownPeers.Peer.of(report, now) : previous.withReport(report, now));
+        hasNewReports = true;
+    }
+
+    private AgentReport reportOf(World world) {
+        return AgentReportFactory.create(host.name, world);
+    }
+
+    @Override
+    public KnownPeers hosts() {
+        process.applyDeferredDelay();
+        if (hasNewReports) {
+            hasNewReports = false;
+            hosts = new KnownPeers(
+                    false,
+                    hosts.memberCount(),
+                    List.copyOf(peerReports.values()),
+                    hosts.memberNames(),
+                    hosts.byAddress());
+        }
+        return hosts;
+    }
+
+    @Override
+    public Optional<AgentReport> report(String agent, Duration timeout) {
+        return exchange(agent, timeout, peer -> peer.reportOf(peer.reconciler.world()));
+    }
+
+    @Override
+    public PeerReply ask(String agent, PeerRequest request, Duration timeout) {
+        return exchange(agent, timeout, peer -> peer.handle(host, request))
+                .orElseGet(() -> new PeerReply.NoAnswer("lost"));
+    }
+
+    private PeerReply handle(SimulatedHost sender, PeerRequest request) {
+        if (request instanceof PeerRequest.Reach(Endpoint manager)) {
+            return new PeerReply.Reached(isPortOpen(manager));
+        }
+        return reconciler.handlePeerRequest(sender.name, request);
+    }
+
+    /** Runs the handler on the named agent, and returns empty if the message is lost or the call times out. */
+    private <T> Optional<T> exchange(String agent, Duration timeout, Function<SimulatedAgent, T> handler) {
+        process.delayBriefly();
+        Optional<SimulatedAgent> peer = tryConnect(simulation.hostNamed(agent));
+        if (peer.isEmpty()) {
+            process.delay(timeout.toMillis());
+            return Optional.empty();
+        }
+        return process.callRemote(peer.get().process, timeout, () -> handler.apply(peer.get()));
+    }
+}

@@ -1,0 +1,327 @@
+package dev.holdfast.swarm.simulation;
+
+import dev.holdfast.swarm.core.world.Query;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.Set;
+import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The true state of one host's Docker daemon in the simulation. Agents see this state only through
+ * {@link SimulatedDockerApi}, whereas the invariant checkers read it directly. As in real Docker, a restart or a force
+ * ({@code docker swarm init --force-new-cluster}) continues even if its caller dies. Times are simulated
+ * milliseconds.
+ */
+final class SimulatedDocker {
+    /** How long the daemon keeps answering and voting after a restart was requested. */
+    private static final long SHUTDOWN_TIME = 2000;
+
+    /** How long a container that ignores SIGTERM keeps running. */
+    private static final long KILL_TIMEOUT = 12_000;
+
+    /** How long after the last contact with a stale leader the API starts to report that there is no leader. */
+    private static final long STALE_LEADER_TIMEOUT = 11_000;
+
+    final SimulatedHost host;
+    private final Simulation simulation;
+    VirtualTime.VirtualProcess process = new VirtualTime.VirtualProcess();
+    private boolean started = true;
+    private boolean restarting;
+
+    /** Null while the daemon is not in a Swarm. */
+    private @Nullable String nodeId;
+
+    RaftBranch branch;
+
+    /** The local replica of the Raft state. Null on a worker, and on a manager that was evicted from Raft. */
+    @Nullable
+    RaftStore replica;
+
+    boolean forcing;
+    int startCount;
+
+    /** Whether Raft has a recent snapshot, which lets a single manager skip the election after a restart. */
+    boolean hasSnapshot;
+
+    /** Whether the daemon was forced since its last start, and by whom. */
+    Forced forced = Forced.NO;
+
+    enum Forced {
+        NO,
+        BY_AGENT,
+        BY_HAND
+    }
+
+    /** The manager through which a worker joined, which is its only seed for gossip. Null on a manager. */
+    @Nullable
+    SimulatedHost joinedThrough;
+
+    /** The daemon, if any, whose force has cut this daemon off from the overlay gossip until a restart. */
+    @Nullable
+    SimulatedDocker cutOffBy;
+
+    /** When a worker finds a forced manager. That takes time, because the worker also tries the lost managers. */
+    long registersAt;
+
+    /** Whether the node is stuck outside Raft although it has the manager role. */
+    boolean inLimbo;
+
+    /** Whether the daemon is stuck in a join that never completes. */
+    boolean joinHangs;
+
+    /** Whether a restart was requested and the daemon has not stopped yet. */
+    boolean shuttingDown;
+
+    /** Whether the daemon has not seen a leader since it started. */
+    boolean booting;
+
+    /** Whether the node is connected to a leader. */
+    boolean hasSession = true;
+
+    /** When this manager will be evicted from its old Raft group, if it has met the leader of a forced cluster. */
+    OptionalLong evictionDueAt = OptionalLong.empty();
+
+    /** The earliest time at which an evicted manager becomes a Raft member again. */
+    long promotionDueAt;
+
+    long evictedAt = Simulation.LONG_AGO;
+
+    /** When the API starts to return "no leader" errors instead of timing out. */
+    long reportsNoLeaderAt;
+
+    boolean networkDead;
+    boolean gossipLost;
+
+    /** Incremented whenever the overlay gossip restarts. */
+    int gossipGeneration;
+
+    /** The gossip generation in which the ingress load balancer was announced. */
+    int balancerGeneration;
+
+    Instant balancerCreated;
+
+    final List<RaftStore.Task> containers = new ArrayList<>();
+
+    /** When each task received its stop signal, by task ID. */
+    final Map<String, Instant> stopSignalTimes = new HashMap<>();
+
+    /** Whether the {@code restart=always} container that its owner had stopped is running again. */
+    boolean stoppedContainerRunning;
+
+    boolean standaloneRunning = true;
+    boolean standaloneAttached = true;
+    Instant standaloneStarted;
+
+    /** When each leftover VXLAN link went down, by interface index. */
+    final Map<Integer, Long> staleLinks = new TreeMap<>();
+
+    SimulatedDocker(SimulatedHost host) {
+        this.host = host;
+        this.simulation = host.simulation;
+        this.nodeId = "m" + host.id;
+        this.balancerCreated = host.wallClock().minus(Duration.ofDays(1));
+        this.standaloneStarted = balancerCreated;
+    }
+
+    boolean isInSwarm() {
+        return nodeId != null;
+    }
+
+    /** Returns the node ID of a daemon that is in a Swarm. */
+    String nodeId() {
+        return Objects.requireNonNull(nodeId);
+    }
+
+    boolean hasNodeId(String id) {
+        return id.equals(nodeId);
+    }
+
+    /** Returns this daemon's entry in the node list of the given branch. */
+    Optional<RaftStore.Node> findNodeIn(RaftBranch raftBranch) {
+        return Optional.ofNullable(nodeId).flatMap(raftBranch.store::findNode);
+    }
+
+    boolean isRunning() {
+        return started && !host.isPaused();
+    }
+
+    /** Returns whether the daemon's Swarm node is running. */
+    boolean isActive() {
+        return isRunning() && !forcing && isInSwarm();
+    }
+
+    boolean canStartTasks() {
+        return !networkDead && !shuttingDown && staleLinks.isEmpty();
+    }
+
+    /** Returns whether the node is a running manager, so that its Swarm port is open. */
+    boolean isActiveManager() {
+        return replica != null && isActive();
+    }
+
+    /** Returns the leader that this daemon believes it has, which may have lost its quorum without noticing. */
+    Optional<SimulatedDocker> perceivedLeader() {
+        if (hasLeader()) {
+            return Optional.of(branch.leader);
+        }
+        boolean followsStaleLeader = isActiveManager()
+                && !booting
+                && simulation.time.now() < branch.staleLeaderUntil
+                && isConnectedTo(branch.staleLeader);
+        return followsStaleLeader ? Optional.of(branch.staleLeader) : Optional.empty();
+    }
+
+    /** Returns whether this manager is connected to a leader that really has a quorum. */
+    boolean hasLeader() {
+        return isActiveManager() && isConnectedTo(branch.leader);
+    }
+
+    private boolean isConnectedTo(@Nullable SimulatedDocker other) {
+        return other != null
+                && other.isActiveManager()
+                && other.branch == branch
+                && Bits.contains(simulation.raft.connectedHosts(host), other.host.id);
+    }
+
+    /** Replicates the leader's state, and emits the Docker events for the changes. */
+    void syncWithLeader() {
+        if (perceivedLeader().isPresent()) {
+            reportsNoLeaderAt =
+                    simulation.time.now() + (hasLeader() ? simulation.randomDelay(20, 31) : STALE_LEADER_TIMEOUT);
+            booting = false;
+        }
+        if (hasLeader() && replica.index() != branch.store.index()) {
+            if (!replica.nodes().equals(branch.store.nodes())) {
+                host.emitDockerEvent(Query.EventType.NODE);
+            }
+            if (!replica.services().equals(branch.store.services())
+                    || replica.hasConfig() != branch.store.hasConfig()) {
+                host.emitDockerEvent(Query.EventType.SERVICE);
+            }
+            replica = branch.store;
+        }
+    }
+
+    /** Starts or stops the daemon according to the host's active faults. */
+    void applyFaults() {
+        boolean shouldRun = !restarting && !host.has(Fault.Kind.POWER) && !host.has(Fault.Kind.ENGINE);
+        if (shouldRun == started) {
+            return;
+        }
+        started = shouldRun;
+        process.kill();
+        process = new VirtualTime.VirtualProcess();
+        forcing = false;
+        hasSession = false;
+        containers.clear();
+        if (started) {
+            booting = true;
+            startCount++;
+            forced = Forced.NO;
+            reportsNoLeaderAt = simulation.time.now() + simulation.randomDelay(10, 21);
+            startNetwork();
+        }
+        host.emitDockerEvent(Query.EventType.DAEMON);
+    }
+
+    private void startNetwork() {
+        networkDead = false;
+        gossipLost = false;
+        cutOffBy = null;
+        balancerGeneration = ++gossipGeneration;
+        balancerCreated = host.wallClock();
+    }
+
+    private void stopTasks() {
+        containers.forEach(this::stop);
+        hasSession = false;
+    }
+
+    /** Sends SIGTERM to the task's container. One container in three ignores the signal until it is killed. */
+    void stop(RaftStore.Task task) {
+        if (stopSignalTimes.putIfAbsent(task.id(), host.wallClock()) == null) {
+            long duration = host.random.nextInt(3) == 0 ? KILL_TIMEOUT : simulation.randomDelay(0, 3);
+            simulation.time.schedule(simulation.time.now() + duration, process, () -> {
+                containers.remove(task);
+                host.emitDockerEvent(Query.EventType.CONTAINER);
+            });
+        }
+    }
+
+    boolean isStopping(RaftStore.Task task) {
+        return stopSignalTimes.containsKey(task.id());
+    }
+
+    void restart(long duration) {
+        stopTasks();
+        // Docker will try to start the standalone container before its overlay network exists, and fail.
+        standaloneRunning = false;
+        shuttingDown = true;
+        simulation.time.schedule(simulation.time.now() + SHUTDOWN_TIME, () -> {
+            shuttingDown = false;
+            restarting = true;
+            stoppedContainerRunning = true;
+            applyFaults();
+        });
+        simulation.time.schedule(simulation.time.now() + duration, () -> {
+            restarting = false;
+            applyFaults();
+        });
+    }
+
+    /** Stops the local tasks and, if the force succeeds, makes this node the only manager after the given duration. */
+    void force(long duration, boolean succeeds, boolean byAgent) {
+        boolean mayBreakNetwork = simulation.scenario.has(Scenario.Trait.DEAD_NETWORKS);
+        forcing = true;
+        stopTasks();
+        simulation.time.schedule(simulation.time.now() + duration, process, () -> {
+            forcing = false;
+            host.trace(succeeds ? "was forced, and leads" : "was not forced after all");
+            if (succeeds && replica != null) {
+                networkDead = mayBreakNetwork && host.random.nextBoolean();
+                gossipGeneration++;
+                hasSnapshot = false;
+                forced = byAgent ? Forced.BY_AGENT : Forced.BY_HAND;
+                host.lastActionAt = simulation.time.now();
+                simulation.raft.branchOff(this);
+                branch.forcedByOperator = !byAgent;
+                simulation.dataChecker.onForce(this, byAgent);
+            }
+        });
+    }
+
+    void leave() {
+        stopTasks();
+        nodeId = null;
+        replica = null;
+        inLimbo = false;
+        joinHangs = false;
+        evictionDueAt = OptionalLong.empty();
+        standaloneAttached = false;
+    }
+
+    void join(RaftBranch target, boolean manager, boolean drained) {
+        nodeId = simulation.newId("m" + host.id + "n");
+        branch = target;
+        Set<String> labels = drained ? Set.of(RaftStore.Node.OPERATOR_DRAIN) : Set.of();
+        target.store = target.store.with(RaftStore.Node.ready(host, manager, labels, 0));
+        replica = manager ? target.store : null;
+        target.reachableMembers |= Bits.of(host.id);
+        startNetwork();
+        syncWithLeader();
+        host.trace("has joined as " + nodeId);
+    }
+
+    @Override
+    public String toString() {
+        return host.name;
+    }
+}

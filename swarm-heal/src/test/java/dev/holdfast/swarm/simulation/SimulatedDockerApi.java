@@ -1,0 +1,666 @@
+package dev.holdfast.swarm.simulation;
+
+import dev.holdfast.swarm.SwarmFixtures;
+import dev.holdfast.swarm.api.HostGateway;
+import dev.holdfast.swarm.api.JoinTokens;
+import dev.holdfast.swarm.api.ServiceGateway;
+import dev.holdfast.swarm.api.SwarmAdministration;
+import dev.holdfast.swarm.api.SwarmGateway;
+import dev.holdfast.swarm.core.cluster.ApiReply;
+import dev.holdfast.swarm.core.cluster.CheckResult;
+import dev.holdfast.swarm.core.cluster.ClusterFacts;
+import dev.holdfast.swarm.core.cluster.ConnectionFault;
+import dev.holdfast.swarm.core.cluster.DaemonInfo;
+import dev.holdfast.swarm.core.cluster.DockerReplies;
+import dev.holdfast.swarm.core.cluster.DroppedChange;
+import dev.holdfast.swarm.core.cluster.Endpoint;
+import dev.holdfast.swarm.core.cluster.ForceRequest;
+import dev.holdfast.swarm.core.cluster.LoadBalancer;
+import dev.holdfast.swarm.core.cluster.Manager;
+import dev.holdfast.swarm.core.cluster.NetworkAttachment;
+import dev.holdfast.swarm.core.cluster.NodeAddresses;
+import dev.holdfast.swarm.core.cluster.NodeSetup;
+import dev.holdfast.swarm.core.cluster.Placements;
+import dev.holdfast.swarm.core.cluster.Secret;
+import dev.holdfast.swarm.core.cluster.StandaloneContainer;
+import dev.holdfast.swarm.core.cluster.SwarmInventory;
+import dev.holdfast.swarm.core.cluster.SwarmNode;
+import dev.holdfast.swarm.core.cluster.SwarmService;
+import dev.holdfast.swarm.core.cluster.SwarmTask;
+import dev.holdfast.swarm.core.cluster.TaskContainer;
+import dev.holdfast.swarm.core.plan.Operation;
+import dev.holdfast.swarm.docker.TaskTimestamps;
+import dev.holdfast.swarm.loop.PinWatchdog;
+import dev.holdfast.swarm.simulation.OperationChecker.Change;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import java.util.function.Supplier;
+import java.util.function.UnaryOperator;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/**
+ * Implements the agent's gateways to Docker and to the kernel on top of a {@link SimulatedDocker}. Calls take simulated
+ * time, in milliseconds, and fail as they do in real Docker. Every change that an agent requests is first passed
+ * to the {@link OperationChecker}.
+ */
+final class SimulatedDockerApi implements SwarmGateway, ServiceGateway, SwarmAdministration, HostGateway {
+
+    private static final JoinTokens TOKENS = new JoinTokens(new Secret("worker"), new Secret("manager"));
+    /** The Swarm config that the operator creates in {@link Fault.Kind#CONFIG}. */
+    static final Spec CONFIG = new Spec(DroppedChange.Kind.CONFIG, "settings", "1", new Secret("{}"));
+    /** The ID of the standalone container that runs on an overlay network. */
+    private static final String STANDALONE = "standalone";
+    /** The ID of the {@code restart=always} container that its owner has stopped. */
+    private static final String STOPPED_BY_OWNER = "retired";
+
+    private static final ApiReply<String> DONE = new ApiReply.Ok<>("done");
+    private static final int LEADER_WAIT_SECONDS = 20;
+    private static final long OVERLOAD_TIMEOUT = 5000;
+    private static final long JOIN_TIMEOUT = 20_000;
+    private static final int MAX_SLOW_RESPONSE_TIME = 8000;
+    private static final int VXLAN_PORT = 4789;
+
+    private final AgentProcess process;
+    private final SimulatedHost host;
+    private final SimulatedDocker docker;
+    private final Simulation simulation;
+
+    SimulatedDockerApi(AgentProcess process) {
+        this.process = process;
+        this.host = process.host;
+        this.docker = host.docker;
+        this.simulation = host.simulation;
+    }
+
+    private static <T> ApiReply<T> dockerDown() {
+        return new ApiReply.Failed<>(ConnectionFault.NOT_RUNNING, "dead");
+    }
+
+    private static <T> ApiReply<T> timeout() {
+        return new ApiReply.Refused<>(500, "rpc error: code = DeadlineExceeded");
+    }
+
+    /** Simulates a request that any running daemon can serve. */
+    private <T> ApiReply<T> callDaemon(Supplier<T> handler) {
+        process.delayBriefly();
+        return docker.isRunning() ? new ApiReply.Ok<>(handler.get()) : dockerDown();
+    }
+
+    /** Simulates a request that needs a leader. During an election, the request blocks until it times out. */
+    private <T> ApiReply<T> callLeader(Function<RaftStore, T> handler) {
+        process.delayBriefly();
+        if (host.has(Fault.Kind.OVERLOAD)) {
+            process.delay(OVERLOAD_TIMEOUT);
+            return timeout();
+        }
+        for (int second = 0; docker.isRunning(); second++) {
+            if (docker.forcing || second == LEADER_WAIT_SECONDS) {
+                return timeout();
+            }
+            if (!docker.isActiveManager()) {
+                return new ApiReply.Refused<>(503, "This node is not a swarm manager.");
+            }
+            if (docker.perceivedLeader().isPresent()) {
+                docker.syncWithLeader();
+                return new ApiReply.Ok<>(handler.apply(docker.replica));
+            }
+            if (second == 0 && simulation.time.now() >= docker.reportsNoLeaderAt) {
+                return new ApiReply.Refused<>(500, SwarmFixtures.NO_LEADER_MESSAGE);
+            }
+            process.delay(1000);
+        }
+        return dockerDown();
+    }
+
+    /** Has the change checked, and applies its effect unless Docker is rejecting changes. */
+    private ApiReply<String> applyChange(Change change, String subject, Supplier<ApiReply<String>> effect) {
+        process.delay(0);
+        if (host.watchdogs.contains(process)) {
+            host.trace("has its watchdog " + change + " " + subject);
+        } else {
+            simulation.operationChecker.onOperation(host, change, subject);
+        }
+        ApiReply<String> reply = host.has(Fault.Kind.REFUSALS) && change != Change.FORCE ? timeout() : effect.get();
+        process.delayBriefly();
+        return reply;
+    }
+
+    /** Commits an update of the Raft state. */
+    private ApiReply<String> commit(Change change, String subject, UnaryOperator<RaftStore> update) {
+        return commitIfValid(change, subject, store -> Optional.of(update.apply(store)));
+    }
+
+    /** Commits an update of the Raft state. The leader rejects the request if {@code update} returns empty. */
+    private ApiReply<String> commitIfValid(
+            Change change, String subject, Function<RaftStore, Optional<RaftStore>> update) {
+        return applyChange(change, subject, () -> {
+            if (!simulation.raft.canCommit(docker)) {
+                return docker.isRunning() ? timeout() : dockerDown();
+            }
+            Optional<RaftStore> changed = update.apply(docker.branch.store);
+            if (changed.isEmpty()) {
+                return new ApiReply.Refused<>(400, "rpc error: code = FailedPrecondition");
+            }
+            docker.branch.store = changed.get();
+            simulation.daemons.forEach(SimulatedDocker::syncWithLeader);
+            return DONE;
+        });
+    }
+
+    // ---- Swarm state and forcing a new cluster
+
+    @Override
+    public DockerReplies observe() {
+        if (host.has(Fault.Kind.SLOW_ENGINE)) {
+            process.delay(host.random.nextInt(MAX_SLOW_RESPONSE_TIME));
+        }
+        ApiReply<List<SwarmNode>> nodes = callLeader(
+                store -> store.nodes().stream().map(this::toSwarmNode).toList());
+        if (!docker.isRunning()) {
+            return SwarmFixtures.dockerDown();
+        }
+        if (docker.joinHangs) {
+            return new DockerReplies(
+                    new ApiReply.Ok<>(new DockerReplies.SwarmInfo("pending", false, "", "", "", List.of(), null)),
+                    nodes);
+        }
+        if (!docker.isInSwarm()) {
+            return SwarmFixtures.inactive();
+        }
+        List<Manager> remotes = new ArrayList<>();
+        for (RaftStore.Node node : (docker.replica == null ? docker.branch.store : docker.replica).nodes()) {
+            if (node.member()) {
+                remotes.add(new Manager(node.id(), "", endpoint(node), "", false));
+            }
+        }
+        ClusterFacts cluster =
+                new ClusterFacts("cluster1", simulation.scenario.has(Scenario.Trait.AUTOLOCK), VXLAN_PORT, "the CA", 0);
+        return new DockerReplies(
+                new ApiReply.Ok<>(new DockerReplies.SwarmInfo(
+                        docker.booting ? "pending" : "active",
+                        docker.replica != null,
+                        docker.nodeId(),
+                        host.address,
+                        "",
+                        remotes,
+                        nodes instanceof ApiReply.Ok ? cluster : null)),
+                nodes);
+    }
+
+    private static Endpoint endpoint(RaftStore.Node node) {
+        return new Endpoint(node.host().address, Endpoint.SWARM_PORT);
+    }
+
+    private Manager toManager(RaftStore.Node node) {
+        boolean reachable = Bits.contains(docker.branch.reachableMembers, node.host().id) && node.isCurrent();
+        boolean leader = docker.perceivedLeader().orElseThrow().hasNodeId(node.id());
+        return new Manager(
+                node.id(), node.host().name, endpoint(node), reachable ? "reachable" : "unreachable", leader);
+    }
+
+    private SwarmNode toSwarmNode(RaftStore.Node node) {
+        SimulatedHost nodeHost = node.host();
+        Manager manager = node.member() ? toManager(node) : null;
+        return new SwarmNode(
+                node.id(),
+                nodeHost.name,
+                node.manager() ? "manager" : "worker",
+                node.isDrainedByOperator() ? "drain" : "active",
+                node.state(),
+                nodeHost.address,
+                node.version(),
+                node.labels().contains(RaftStore.Node.USER_LABEL) ? Set.of(RaftStore.Node.USER_LABEL) : Set.of(),
+                manager,
+                new SwarmNode.Traits(
+                        node.isDrainedByHoldfast() ? Map.of("node.labels." + SwarmNode.DRAINED, "true") : Map.of(),
+                        Placements.Resources.ZERO));
+    }
+
+    @Override
+    public ApiReply<String> forceNewCluster(ForceRequest request) {
+        return applyChange(Change.FORCE, "", () -> {
+            simulation.forceChecker.onAgentForce(host);
+            if (hasLiveRestore()
+                    || simulation.scenario.has(Scenario.Trait.AUTOLOCK)
+                    || !request.advertiseAddress().equals(SwarmFixtures.ip(host.address))) {
+                simulation.reportViolation(
+                        Violation.Kind.NODE_BROKEN,
+                        host + " has stopped its node for a force, and can't start a new one");
+            }
+            host.lastForceAt = simulation.time.now();
+            return force();
+        });
+    }
+
+    @Override
+    public Watchdog startPinWatchdog() {
+        long readyAt = simulation.time.now() + (host.has(Fault.Kind.SLOW_DISK) ? 12_000 : 1000);
+        return new Watchdog() {
+            @Override
+            public void awaitReady() {
+                process.delay(Math.max(0, readyAt - simulation.time.now()));
+            }
+
+            @Override
+            public void arm(List<Operation.ServicePin> pins) {
+                AgentProcess watchdogProcess = new AgentProcess(host);
+                SimulatedDockerApi api = new SimulatedDockerApi(watchdogProcess);
+                host.watchdogs.add(watchdogProcess);
+                watchdogProcess.start(() -> {
+                    try {
+                        new PinWatchdog(api, api, watchdogProcess, watchdogProcess).watch(pins);
+                    } catch (InterruptedException e) {
+                        throw new AssertionError(e);
+                    }
+                    host.watchdogs.remove(watchdogProcess);
+                });
+            }
+        };
+    }
+
+    private ApiReply<String> force() {
+        if (!docker.isRunning()) {
+            return dockerDown();
+        }
+        long duration =
+                host.has(Fault.Kind.SLOW_ENGINE) ? simulation.randomDelay(10, 40) : 500 + host.random.nextInt(21_500);
+        boolean succeeds = host.random.nextInt(10) > 0 && !host.has(Fault.Kind.FORCE_FAILS);
+        // Docker replies shortly after the new node is ready.
+        docker.force(duration - host.random.nextInt(500), succeeds, true);
+        process.delay(duration);
+        if (!docker.isRunning()) {
+            return dockerDown();
+        }
+        // One successful force in three still returns an error.
+        boolean reportsSuccess = succeeds && host.random.nextInt(3) > 0;
+        return reportsSuccess ? DONE : new ApiReply.Refused<>(503, "context deadline exceeded");
+    }
+
+    @Override
+    public boolean hasLiveRestore() {
+        return host.has(Fault.Kind.LIVE_RESTORE);
+    }
+
+    @Override
+    public long readLastLogIndex() {
+        // An object's version in Docker is one less than the index of the Raft entry that wrote the object.
+        return docker.replica == null ? 0 : docker.replica.index() + 1;
+    }
+
+    // ---- Services and containers
+
+    @Override
+    public ApiReply<List<SwarmService>> listServices() {
+        return callLeader(store -> store.services().stream()
+                .map(SimulatedDockerApi::toSwarmService)
+                .toList());
+    }
+
+    private static SwarmService toSwarmService(RaftStore.Service service) {
+        return new SwarmService(
+                service.id(),
+                service.id(),
+                Bits.count(service.spec().hosts()),
+                service.labels(),
+                List.of(),
+                service.version(),
+                false,
+                service.spec().hasData(),
+                false,
+                SwarmService.Template.of(service.constraints()));
+    }
+
+    @Override
+    public ApiReply<List<SwarmTask>> listTasks() {
+        return callLeader(store -> TaskTimestamps.withOrderedTimestamps(
+                store.tasks().reversed(), RaftStore.Task::created, task -> toSwarmTask(task, store)));
+    }
+
+    private String desiredState(RaftStore.Task task) {
+        if (!task.desired()) {
+            return "shutdown";
+        }
+        boolean inRestartDelay = docker.branch.lastQuorumAt < task.startsAt();
+        return inRestartDelay ? "ready" : "running";
+    }
+
+    private SwarmTask toSwarmTask(RaftStore.Task task, RaftStore store) {
+        return new SwarmTask(
+                task.id(),
+                store.services().get(task.service()).id(),
+                task.node().orElse(""),
+                task.slot(),
+                desiredState(task),
+                task.state(),
+                "",
+                task.updated(),
+                simulation.scenario.has(Scenario.Trait.INGRESS) ? Map.of("overlay", "10.1.0.1") : Map.of());
+    }
+
+    @Override
+    public ApiReply<List<TaskContainer>> listTaskContainers() {
+        return callDaemon(() -> docker.containers.stream()
+                .map(task -> new TaskContainer(
+                        task.id(),
+                        task.id(),
+                        "s" + task.service(),
+                        "s" + task.service(),
+                        task.node().orElseThrow(),
+                        false))
+                .toList());
+    }
+
+    @Override
+    public ApiReply<String> pin(String serviceId, String dataHost) {
+        return commit(Change.PIN, serviceId, store -> {
+            RaftStore.Service service = store.service(serviceId);
+            return store.with(
+                    service,
+                    Stream.concat(withoutPin(service), Stream.of("node.hostname==" + dataHost))
+                            .toList(),
+                    Map.of(SwarmService.PIN_LABEL, dataHost));
+        });
+    }
+
+    @Override
+    public ApiReply<String> unpin(String serviceId) {
+        return commit(
+                Change.UNPIN,
+                serviceId,
+                store -> store.with(
+                        store.service(serviceId),
+                        withoutPin(store.service(serviceId)).toList(),
+                        Map.of()));
+    }
+
+    /** Returns the service's constraints without Holdfast's pin, which is always the last constraint. */
+    private static Stream<String> withoutPin(RaftStore.Service service) {
+        return service.constraints().stream().limit(service.constraints().size() - (service.isPinned() ? 1 : 0));
+    }
+
+    @Override
+    public ApiReply<String> forceUpdate(String serviceId) {
+        return commit(Change.REFRESH, serviceId, store -> {
+            simulation.scheduler.forceUpdate(docker.branch, store.service(serviceId));
+            return docker.branch.store;
+        });
+    }
+
+    @Override
+    public ApiReply<Set<String>> listGossipPeers() {
+        return callDaemon(() -> simulation.daemons.stream()
+                .filter(this::isGossipPeer)
+                .map(other -> other.host.address)
+                .collect(Collectors.toSet()));
+    }
+
+    private boolean isGossipPeer(SimulatedDocker other) {
+        if (other == docker) {
+            return docker.isActive() && !docker.networkDead;
+        }
+        return isGossiping(docker) && isGossiping(other) && host.reaches(other.host);
+    }
+
+    private static boolean isGossiping(SimulatedDocker daemon) {
+        return daemon.isActive() && !daemon.networkDead && !daemon.gossipLost && daemon.cutOffBy == null;
+    }
+
+    @Override
+    public ApiReply<List<LoadBalancer>> listLoadBalancers(String nodeAddress) {
+        return callLeader(
+                store -> simulation.scenario.has(Scenario.Trait.INGRESS) ? List.of(ingressBalancer(store)) : List.of());
+    }
+
+    private LoadBalancer ingressBalancer(RaftStore store) {
+        return new LoadBalancer(
+                "ingress",
+                "lb" + docker.balancerGeneration,
+                docker.balancerCreated,
+                isGossiping(docker) ? Set.of("g" + docker.gossipGeneration) : Set.of(),
+                store.services().stream().map(RaftStore.Service::id).collect(Collectors.toSet()));
+    }
+
+    @Override
+    public ApiReply<List<StandaloneContainer>> listStandaloneContainers() {
+        return callDaemon(
+                () -> simulation.scenario.has(Scenario.Trait.STANDALONE) ? standaloneContainers() : List.of());
+    }
+
+    private List<StandaloneContainer> standaloneContainers() {
+        return List.of(
+                new StandaloneContainer(
+                        STANDALONE, STANDALONE, docker.standaloneRunning, true, docker.standaloneStarted),
+                new StandaloneContainer(
+                        STOPPED_BY_OWNER, STOPPED_BY_OWNER, docker.stoppedContainerRunning, true, Instant.EPOCH));
+    }
+
+    @Override
+    public ApiReply<String> start(String containerId) {
+        return applyChange(
+                Change.START_CONTAINER,
+                containerId,
+                () -> callDaemon(() -> {
+                    if (containerId.equals(STOPPED_BY_OWNER)) {
+                        docker.stoppedContainerRunning = true;
+                    } else {
+                        docker.standaloneRunning = true;
+                        docker.standaloneStarted = host.wallClock();
+                    }
+                    return "started";
+                }));
+    }
+
+    @Override
+    public List<CheckResult> checkStandaloneContainers() {
+        return List.of();
+    }
+
+    // ---- Membership
+
+    @Override
+    public ApiReply<NodeSetup> readNodeSetup() {
+        return callDaemon(() -> new NodeSetup(
+                NodeAddresses.DEFAULTS,
+                simulation.scenario.has(Scenario.Trait.STANDALONE) && docker.standaloneAttached
+                        ? List.of(new NetworkAttachment(STANDALONE, "overlay", List.of()))
+                        : List.of()));
+    }
+
+    @Override
+    public ApiReply<String> attach(NetworkAttachment attachment) {
+        return applyChange(Change.ATTACH, "", () -> {
+            docker.standaloneAttached |= docker.hasSession;
+            return docker.hasSession ? DONE : timeout();
+        });
+    }
+
+    @Override
+    public ApiReply<String> leave() {
+        return applyChange(docker.joinHangs ? Change.ABORT_JOIN : Change.LEAVE, "", () -> {
+            if (!docker.isRunning()) {
+                return dockerDown();
+            }
+            simulation.dataChecker.onTasksStopped(docker);
+            docker.leave();
+            process.delay(simulation.randomDelay(4, 6));
+            return DONE;
+        });
+    }
+
+    @Override
+    public ApiReply<String> join(JoinRequest request) {
+        return applyChange(Change.JOIN, "", () -> {
+            for (Endpoint manager : request.managers()) {
+                SimulatedHost managerHost = simulation.host(manager);
+                if (docker.isRunning()
+                        && !docker.isInSwarm()
+                        && host.reaches(managerHost)
+                        && simulation.raft.canCommit(managerHost.docker)) {
+                    // One join in four hangs until it is aborted.
+                    if (docker.joinHangs || host.random.nextInt(4) == 0) {
+                        docker.joinHangs = true;
+                        process.delay(JOIN_TIMEOUT);
+                        return timeout();
+                    }
+                    docker.join(
+                            managerHost.docker.branch,
+                            request.token().equals(TOKENS.manager()),
+                            "drain".equals(request.availability()));
+                    process.delay(simulation.randomDelay(1, 3));
+                    return DONE;
+                }
+            }
+            return timeout();
+        });
+    }
+
+    @Override
+    public ApiReply<JoinTokens> readJoinTokens() {
+        return callLeader(_ -> TOKENS);
+    }
+
+    @Override
+    public ApiReply<SwarmInventory> readInventory() {
+        return callLeader(store -> new SwarmInventory(store.services().stream()
+                .map(service -> new SwarmInventory.Item("service", service.id(), service.id(), ""))
+                .toList()));
+    }
+
+    /** Takes no simulated time, because the caller holds a lock and sleeping would block the whole simulation. */
+    @Override
+    public ApiReply<Set<String>> readSpecs(Consumer<Spec> consumer) {
+        if (docker.perceivedLeader().isEmpty()) {
+            return timeout();
+        }
+        consumer.accept(new Spec(DroppedChange.Kind.SWARM, "default", "1", null));
+        if (docker.replica.hasConfig()) {
+            consumer.accept(CONFIG);
+        }
+        return new ApiReply.Ok<>(docker.replica.nodes().stream()
+                .map(this::toSwarmNode)
+                .filter(SwarmNode::isHealthy)
+                .map(SwarmNode::id)
+                .collect(Collectors.toSet()));
+    }
+
+    @Override
+    public ApiReply<String> demote(String nodeId) {
+        return commitIfValid(
+                Change.DEMOTE,
+                nodeId,
+                store -> store.findNode(nodeId).map(node -> store.with(node.withManagerRole(false))));
+    }
+
+    @Override
+    public ApiReply<String> copyNodeSettings(String from, String to) {
+        return commitIfValid(
+                Change.INHERIT,
+                to,
+                store -> store.findNode(from)
+                        .flatMap(source -> store.findNode(to).map(target -> copyLabels(source, target)))
+                        .map(store::with));
+    }
+
+    private static RaftStore.Node copyLabels(RaftStore.Node source, RaftStore.Node target) {
+        return target.withLabel(RaftStore.Node.USER_LABEL, source.labels().contains(RaftStore.Node.USER_LABEL))
+                .withLabel(RaftStore.Node.OPERATOR_DRAIN, source.isDrainedByOperator());
+    }
+
+    @Override
+    public ApiReply<String> setDrained(String nodeId, boolean drained) {
+        return commitIfValid(
+                drained ? Change.DRAIN : Change.ACTIVATE,
+                nodeId,
+                store -> store.findNode(nodeId).map(node -> {
+                    if (drained && SimulatedRaft.hasSession(docker.branch, node)) {
+                        simulation.dataChecker.onTasksStopped(node.host().docker);
+                    }
+                    return store.with(node.withLabel(SwarmNode.DRAINED, drained && !node.isDrainedByOperator()));
+                }));
+    }
+
+    @Override
+    public ApiReply<String> triggerRaftSnapshot() {
+        return commit(Change.SNAPSHOT, "", store -> {
+            docker.hasSnapshot = true;
+            return store;
+        });
+    }
+
+    @Override
+    public ApiReply<DaemonInfo> inspectDaemon() {
+        return callDaemon(() -> new DaemonInfo("run" + docker.startCount, null));
+    }
+
+    @Override
+    public ApiReply<String> stop(String containerId) {
+        return applyChange(
+                Change.STOP_CONTAINER,
+                containerId,
+                () -> callDaemon(() -> {
+                    if (containerId.equals(STOPPED_BY_OWNER)) {
+                        docker.stoppedContainerRunning = false;
+                    } else {
+                        docker.standaloneRunning = false;
+                    }
+                    return "stopped";
+                }));
+    }
+
+    @Override
+    public ApiReply<String> removeNode(String nodeId) {
+        return commitIfValid(
+                Change.REMOVE,
+                nodeId,
+                store -> store.findNode(nodeId)
+                        .filter(node -> !node.member() && node.isDown())
+                        .map(store::without));
+    }
+
+    // ---- Host and kernel
+
+    @Override
+    public ApiReply<String> restartDocker(List<String> command) {
+        return applyChange(Change.RESTART, "", () -> {
+            long duration = host.random.nextBoolean() ? simulation.randomDelay(3, 6) : simulation.randomDelay(6, 25);
+            simulation.dataChecker.onTasksStopped(docker);
+            docker.restart(duration);
+            process.delay(duration);
+            return docker.isRunning() ? DONE : dockerDown();
+        });
+    }
+
+    @Override
+    public boolean hasStalledConnection(Endpoint manager) {
+        return simulation.raft.isStalled(host, simulation.host(manager));
+    }
+
+    @Override
+    public ApiReply<String> resetStalledConnections(Endpoint manager) {
+        return applyChange(Change.RESET, manager.host(), () -> {
+            simulation.raft.resetConnection(host, simulation.host(manager));
+            return DONE;
+        });
+    }
+
+    @Override
+    public Map<Integer, String> listDownLinks() {
+        return docker.staleLinks.keySet().stream()
+                .collect(Collectors.toMap(index -> index, "vx-%06x-abcde"::formatted));
+    }
+
+    @Override
+    public ApiReply<String> removeLink(int index) {
+        return applyChange(Change.REMOVE_LINK, Integer.toString(index), () -> {
+            docker.staleLinks.remove(index);
+            return DONE;
+        });
+    }
+}

@@ -1,0 +1,252 @@
+package dev.holdfast.swarm.simulation;
+
+import dev.holdfast.swarm.InMemoryStateFolder;
+import dev.holdfast.swarm.core.reason.Reason;
+import dev.holdfast.swarm.core.world.Query;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.EnumSet;
+import java.util.List;
+import java.util.Set;
+import java.util.random.RandomGenerator;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A machine in the {@link Simulation}, with its clocks, its disk, its Docker daemon and its agent. The host
+ * applies the faults that affect it, and restarts a crashed agent as systemd would. Times are simulated
+ * milliseconds unless a name states otherwise.
+ */
+final class SimulatedHost {
+    private static final long HOUR = 3_600_000;
+    private static final long NANOS_PER_MILLI = 1_000_000;
+    private static final long WALL_CLOCK_START = 1_800_000_000_000L;
+    private static final int MAX_DRIFT_PPM = 200;
+
+    /** How long after a force the watchdog is expected to pin services in place of a dead agent. */
+    private static final long WATCHDOG_LIFETIME = 120_000;
+
+    /** The host's number, starting at 1. */
+    final int id;
+
+    final String name;
+    final String address;
+    final Simulation simulation;
+    final RandomGenerator random;
+    final SimulatedDocker docker;
+    final InMemoryStateFolder files = new InMemoryStateFolder();
+
+    /** Null while no agent runs. */
+    @Nullable
+    AgentProcess process;
+
+    /**
+     * The processes that pin services to their data if the agent dies during a force. Only a power loss kills them.
+     */
+    final List<AgentProcess> watchdogs = new ArrayList<>();
+
+    /** Whether the host is the VRRP MASTER of any virtual address. */
+    boolean master;
+
+    /** For each virtual address, when the VRRP take-over timer was last reset. */
+    final long[] lastAdvertAt;
+
+    /** The indexes of the virtual addresses that this host holds, as a bit set. */
+    int heldAddresses;
+
+    int crashes;
+
+    /** When the agent last journaled an operation, or a force last completed on this host. */
+    long lastActionAt = Simulation.LONG_AGO;
+
+    /** When the agent last forced a new cluster. */
+    long lastForceAt = Simulation.LONG_AGO;
+
+    private final Set<Fault.Kind> faults = EnumSet.noneOf(Fault.Kind.class);
+    private long pausedUntil;
+    private long bootedAt = Simulation.LONG_AGO;
+    private final long originNanos;
+    private final int driftPpm;
+    private final long wallOffset;
+    private long wallJump;
+
+    /** The total time for which the monotonic clock was suspended. */
+    private long suspendedTime;
+
+    SimulatedHost(Simulation world, int id, RandomGenerator random) {
+        this.simulation = world;
+        this.id = id;
+        this.name = "host" + id;
+        this.address = "10.0.0." + id;
+        this.random = random;
+        this.lastAdvertAt = new long[world.scenario.addresses().size()];
+        // The monotonic clock starts near Long.MAX_VALUE, so that it overflows in many scenarios.
+        this.originNanos =
+                Long.MAX_VALUE - random.nextLong(Duration.ofMinutes(50).toNanos());
+        this.driftPpm = random.nextInt(2 * MAX_DRIFT_PPM + 1) - MAX_DRIFT_PPM;
+        this.wallOffset = random.nextLong(2 * HOUR) - HOUR;
+        this.docker = new SimulatedDocker(this);
+    }
+
+    boolean has(Fault.Kind fault) {
+        return faults.contains(fault);
+    }
+
+    boolean isPaused() {
+        return simulation.time.now() < pausedUntil;
+    }
+
+    boolean isAgentRunning() {
+        return process != null && process.agent != null && !isPaused();
+    }
+
+    /** Returns whether the agent is running, can write its journal, and has its changes accepted by Docker. */
+    boolean canAct() {
+        return isAgentRunning() && !has(Fault.Kind.READ_ONLY) && !has(Fault.Kind.REFUSALS);
+    }
+
+    /** Returns whether the agent or its watchdog can pin services. */
+    boolean canPin() {
+        boolean justForced = bootedAt < lastForceAt && simulation.time.now() - lastForceAt < WATCHDOG_LIFETIME;
+        return canAct() || (justForced && !isPaused() && !has(Fault.Kind.REFUSALS));
+    }
+
+    /** Returns whether the agent can act and its policy allows new repairs. */
+    boolean canStartRepair() {
+        return canAct() && !has(Fault.Kind.OBSERVE);
+    }
+
+    boolean isRefusing(Reason... reasons) {
+        return isAgentRunning() && process.agent.isRefusing(reasons);
+    }
+
+    /** Returns whether this host can connect to the other host on the Swarm's network. */
+    boolean reaches(SimulatedHost other) {
+        return simulation.networks.canConnect(simulation.scenario.swarmNetwork(), id, other.id);
+    }
+
+    /** Returns whether the other host's agent is running and reachable over the peer channel. */
+    boolean reachesAgentOf(SimulatedHost other) {
+        return other != this
+                && other.isAgentRunning()
+                && simulation.scenario.hasPeerChannel()
+                && simulation.networks.canConnect(simulation.scenario.peerNetwork(), id, other.id);
+    }
+
+    /** Brings the host, its Docker daemon and its agent into the state that the active faults dictate. */
+    void applyFaults(List<Fault> activeFaults) {
+        boolean wasOff = has(Fault.Kind.POWER);
+        boolean wasObserving = has(Fault.Kind.OBSERVE);
+        faults.clear();
+        wallJump = 0;
+        for (Fault fault : activeFaults) {
+            if (fault.host() == id && fault.network() == 0) {
+                faults.add(fault.kind());
+                if (fault.kind() == Fault.Kind.CLOCK) {
+                    wallJump += fault.other() * HOUR;
+                }
+            }
+        }
+        if (has(Fault.Kind.POWER)) {
+            pausedUntil = 0;
+            watchdogs.forEach(AgentProcess::kill);
+            watchdogs.clear();
+        } else if (wasOff) {
+            bootedAt = simulation.time.now();
+        }
+        docker.applyFaults();
+        startOrStopAgent();
+        if (wasObserving != has(Fault.Kind.OBSERVE) && process != null && process.agent != null) {
+            process.agent.setObserveOnly(!wasObserving);
+        }
+    }
+
+    private void startOrStopAgent() {
+        if (has(Fault.Kind.POWER) || has(Fault.Kind.AGENT)) {
+            killAgent();
+        } else if (process == null) {
+            Arrays.fill(lastAdvertAt, simulation.time.now());
+            process = new AgentProcess(this);
+            process.startAgent();
+            process.pauseUntil(pausedUntil);
+        }
+    }
+
+    /** Kills the agent immediately, and restarts it after a short delay. */
+    void crashAgent() {
+        trace("has a crash of its agent");
+        crashes++;
+        killAgent();
+        simulation.recordActivity();
+        simulation.time.schedule(simulation.time.now() + simulation.randomDelay(1, 3), this::startOrStopAgent);
+    }
+
+    private void killAgent() {
+        if (process != null) {
+            process.kill();
+            process = null;
+        }
+        master = false;
+        heldAddresses = 0;
+    }
+
+    /** Freezes all processes on the host, and optionally its monotonic clock. */
+    void pause(long millis, boolean suspendClock) {
+        if (has(Fault.Kind.POWER)) {
+            return;
+        }
+        long until = simulation.time.now() + millis;
+        if (suspendClock) {
+            suspendedTime += Math.max(0, until - Math.max(pausedUntil, simulation.time.now()));
+        }
+        pausedUntil = Math.max(pausedUntil, until);
+        docker.process.pauseUntil(until);
+        watchdogs.forEach(watchdog -> watchdog.pauseUntil(until));
+        if (process != null) {
+            process.pauseUntil(until);
+        }
+    }
+
+    void setMaster(boolean isMaster) {
+        if (master != isMaster && isAgentRunning()) {
+            master = isMaster;
+            trace(isMaster ? "is MASTER" : "is not MASTER");
+            process.agent.setMaster(isMaster);
+        }
+    }
+
+    void emitDockerEvent(Query.EventType change) {
+        if (isAgentRunning()) {
+            process.agent.onDockerEvent(change);
+        }
+    }
+
+    /** Returns the simulated time, less the time for which this host's clock was suspended. */
+    long monotonicMillis() {
+        return simulation.time.now() - suspendedTime;
+    }
+
+    /** Returns this host's equivalent of {@link System#nanoTime}, which drifts. */
+    long nanos() {
+        return originNanos + monotonicMillis() * (NANOS_PER_MILLI + driftPpm);
+    }
+
+    /** Returns the wall-clock time, which differs between hosts and may jump. */
+    Instant wallClock() {
+        return Instant.ofEpochMilli(WALL_CLOCK_START + simulation.time.now() + wallOffset + wallJump);
+    }
+
+    Duration uptime() {
+        return Duration.ofMillis(simulation.time.now() - bootedAt);
+    }
+
+    void trace(String message) {
+        simulation.trace(this, message);
+    }
+
+    @Override
+    public String toString() {
+        return name;
+    }
+}

@@ -1,0 +1,63 @@
+package dev.holdfast.swarm.simulation;
+
+import java.util.Optional;
+
+/**
+ * A broken invariant that a checker has found in a {@link Simulation}. A violation without an exemption fails
+ * the test.
+ *
+ * @param kind the invariant that was broken
+ * @param text the details, for the trace
+ * @param exemption the reason why the agents are not at fault, if there is one
+ */
+record Violation(Kind kind, String text, Optional<Exemption> exemption) {
+
+    /** The outcomes that the agents must prevent. A force is {@code docker swarm init --force-new-cluster}. */
+    enum Kind {
+        /** An agent forced although a quorum existed or could have formed. */
+        LIVING_QUORUM,
+        /** A single loss of the quorum led to two forces. */
+        TWO_FORCES,
+        /** An agent forced while every service was running and the lost managers could still return. */
+        NEEDLESS,
+        /** No agent forced although nothing else could restore the quorum. */
+        UNHEALED,
+        /** An agent's operation destroyed the quorum. */
+        QUORUM_COST,
+        /** An agent started a repair although its policy was {@code observe}. */
+        NOT_OBSERVING,
+        /** An agent performed an operation that its configuration disables. */
+        SWITCHED_OFF,
+        /** An agent exceeded the rate limit of an action. */
+        OVER_LIMIT,
+        /** An agent performed an operation without writing it to the journal first. */
+        NOT_JOURNALED,
+        /** An agent acted on a condition that would have resolved itself. */
+        HASTY,
+        /** A repair of several steps was left unfinished. */
+        HALF_DONE,
+        /** An agent's operation caused a service to run without its data. */
+        PARTED_FROM_DATA,
+        /** Two tasks write to one volume at the same time. */
+        TWO_WRITERS,
+        /** An agent forced in a configuration in which Docker stops the node and cannot start it again. */
+        NODE_BROKEN,
+        /** Managers that reach each other stay in different Swarms. */
+        TWO_SWARMS,
+        /** A manager stays out of the Swarm although it could be back. */
+        MANAGER_OUT,
+        /** A service does not run although a node could take it. */
+        SERVICE_DOWN,
+        /** A node's overlay network does not work. */
+        OVERLAY_BROKEN,
+        /** A force has dropped an operator's change. */
+        CHANGE_DROPPED,
+        /** The agent threw an exception or deadlocked. */
+        EXCEPTION
+    }
+
+    @Override
+    public String toString() {
+        return kind + ": " + text;
+    }
+}
