@@ -63,7 +63,7 @@ final class DecisionLog {
 
     /** Reports a new fault of the local node, and a {@code --force-new-cluster} that someone else has run. */
     private void recordNodeChanges(World world) {
-        Diagnosis diagnosis = Diagnosis.of(world);
+        Diagnosis diagnosis = Diagnosis.find(world).orElse(null);
         if (diagnosis != null && (lastDiagnosis == null || !diagnosis.steps().equals(lastDiagnosis.steps()))) {
             LOG.warn(
                     "Swarm: {} [{}]; to fix it: {}",

@@ -361,7 +361,8 @@ class ReconcilerTest {
         var info = new DockerReplies.SwarmInfo("active", true, "m1", "10.0.0.99", "", List.of(), SwarmFixtures.CLUSTER);
         fixture.dockerReplies = () -> new DockerReplies(
                 new ApiReply.Ok<>(info), SwarmFixtures.hasLeader(1, 1).nodes());
-        assertThat(Diagnosis.of(fixture.restart().runSeconds(30).reconciler.world())
+        assertThat(Diagnosis.find(fixture.restart().runSeconds(30).reconciler.world())
+                        .orElseThrow()
                         .reason())
                 .isEqualTo(Reason.ADDRESS_CHANGED);
     }

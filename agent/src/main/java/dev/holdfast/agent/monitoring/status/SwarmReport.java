@@ -114,7 +114,7 @@ public record SwarmReport(
                     List.of(),
                     it.services(),
                     it.isNetworkUp(),
-                    it.checkedAt(),
+                    it.checkedAt().orElse(null),
                     Excerpt.of(it.notChecked()),
                     Excerpt.of(it.faults().stream().map(CheckResult::text).toList()),
                     it.faults().stream().anyMatch(fault -> fault.state() == CheckResult.State.FAILED),
@@ -156,7 +156,7 @@ public record SwarmReport(
     public record ForceCondition(
             boolean holds, String text, @Nullable String objection) {
         static ForceCondition of(ForceConditions.Evaluation checked) {
-            Plan objection = checked.objection();
+            Plan objection = checked.objection().orElse(null);
             return new ForceCondition(
                     objection == null, checked.description(), objection == null ? null : objection.explanation());
         }
@@ -218,7 +218,7 @@ public record SwarmReport(
         Timed<DockerState.PollResult> poll = world.docker().lastPoll();
         Optional<SwarmSnapshot> seen = Optional.ofNullable(world.docker().snapshot());
         boolean heals = world.docker().is(SwarmState.NO_LEADER) && plan.reason() != Reason.NOT_MASTER;
-        Diagnosis sick = Diagnosis.of(world);
+        Diagnosis sick = Diagnosis.find(world).orElse(null);
         Map<Reason, Long> refusals = healing.refusals();
         return new SwarmReport(
                 true,

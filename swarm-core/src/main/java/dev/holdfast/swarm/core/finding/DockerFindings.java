@@ -56,7 +56,7 @@ final class DockerFindings {
     }
 
     private static List<Finding> brokenNode(World world, String host) {
-        if (Diagnosis.of(world) != null) {
+        if (Diagnosis.find(world).isPresent()) {
             // ForceFindings reports an error with a known cause in more detail.
             return List.of();
         }

@@ -28,7 +28,7 @@ public final class ForceFindings {
 
     public static List<Finding> of(World world) {
         List<Finding> findings = new ArrayList<>();
-        Diagnosis diagnosis = Diagnosis.of(world);
+        Diagnosis diagnosis = Diagnosis.find(world).orElse(null);
         if (diagnosis != null) {
             findings.add(new Finding(
                     FindingCode.SWARM_NODE_SICK, Finding.THIS_HOST, toSentence(diagnosis.text()), diagnosis.steps()));

@@ -12,7 +12,6 @@ import java.net.Inet6Address;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
-import org.jspecify.annotations.Nullable;
 
 /**
  * A problem of this Swarm node that needs a manual repair, with the shell commands for the operator. Neither
@@ -33,10 +32,6 @@ public record Diagnosis(Reason reason, String detail, List<String> steps) {
     /** Replaces control characters, so that a peer's name cannot inject a command. */
     public Diagnosis {
         steps = steps.stream().map(step -> step.replaceAll("\\p{Cc}", "?")).toList();
-    }
-
-    public static @Nullable Diagnosis of(World world) {
-        return find(world).orElse(null);
     }
 
     /** Diagnoses this node. Returns empty if no known problem matches. */

@@ -26,7 +26,6 @@ import java.util.Optional;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Decides whether this host may force, that is, run {@code docker swarm init --force-new-cluster}. A force is
@@ -66,7 +65,7 @@ public final class ForceConditions {
      * @param description the requirement, as text for the operator
      * @param objection the plan to follow instead of a force; empty if the condition holds
      */
-    public record Evaluation(String description, @Nullable Plan objection) {}
+    public record Evaluation(String description, Optional<Plan> objection) {}
 
     /** Returns the objection of the first failing condition, or a force if all conditions hold. */
     public static Plan decide(List<ForceCondition> conditions, World world) {
@@ -114,8 +113,7 @@ public final class ForceConditions {
     /** Evaluates every condition in order, without stopping at the first objection. */
     public static List<Evaluation> evaluateAll(World world) {
         return ALL.stream()
-                .map(condition -> new Evaluation(
-                        condition.description(), condition.findObjection(world).orElse(null)))
+                .map(condition -> new Evaluation(condition.description(), condition.findObjection(world)))
                 .toList();
     }
 

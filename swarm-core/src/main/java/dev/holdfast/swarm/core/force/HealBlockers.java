@@ -13,7 +13,6 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Finds the local problems that keep this host from healing a lost quorum however long it waits, such as
@@ -42,12 +41,8 @@ public final class HealBlockers {
         return blockers;
     }
 
-    public static @Nullable Reason findReasonToDelegate(World world) {
-        return findFirstBlocker(world).orElse(null);
-    }
-
     /** Returns why another host must heal instead of this one, or empty if there is no such reason. */
-    public static Optional<Reason> findFirstBlocker(World world) {
+    public static Optional<Reason> findReasonToDelegate(World world) {
         Timed<DockerState.PollResult> poll = world.docker().lastPoll();
         if (poll == null) {
             return Optional.empty();

@@ -140,7 +140,7 @@ public final class HealerSelection {
         return others.stream()
                 .filter(other -> isForcing(other) || isAbleToForce(other))
                 .max(Comparator.comparing(HealerSelection::isForcing).thenComparing(BY_RAFT_STATE))
-                .filter(_ -> HealBlockers.findReasonToDelegate(world) != null && !mayHaveLeader(world));
+                .filter(_ -> HealBlockers.findReasonToDelegate(world).isPresent() && !mayHaveLeader(world));
     }
 
     private static boolean isForcing(AgentReport report) {

@@ -72,7 +72,7 @@ public final class AgentReportFactory {
                 world.successfulResult(new Query.ListTaskContainers())
                         .map(TaskContainer::dataByService)
                         .orElse(null),
-                HealBlockers.findReasonToDelegate(world),
+                HealBlockers.findReasonToDelegate(world).orElse(null),
                 world.persistentState().foreignForce(),
                 world.persistentState().lostManagers().forceReport(world),
                 world.docker().is(SwarmState.NO_LEADER) ? LocalFacts.of(world).lastIndex() : 0);

@@ -48,7 +48,7 @@ public sealed interface RejoinAdmission {
         if (!Readmission.mayRejoin(world, nodeId)) {
             return new Refused(Reason.NOT_READMITTED, "that node has not dropped out");
         }
-        Plan blocker = RemoveOldNodeRule.findLeaveBlocker(world, nodeId);
+        Plan blocker = RemoveOldNodeRule.findLeaveBlocker(world, nodeId).orElse(null);
         if (blocker != null) {
             return new Refused(
                     blocker instanceof Plan.Refuse ? blocker.reason() : Reason.CHANGE_UNDER_WAY,

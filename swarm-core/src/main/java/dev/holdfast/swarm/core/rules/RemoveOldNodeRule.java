@@ -23,7 +23,6 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.regex.Pattern;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Removes the old entry from {@code docker node ls} when a host leaves and joins again under a new node id.
@@ -70,15 +69,11 @@ public final class RemoveOldNodeRule implements Rule {
         return fallback;
     }
 
-    public static @Nullable Plan findLeaveBlocker(World world, String nodeId) {
-        return checkLeave(world, nodeId).orElse(null);
-    }
-
     /**
      * Returns why a node that asks to be readmitted must not leave yet, or empty if it may leave. The result can also
      * be an action that must come first: pinning services to the host that has their data.
      */
-    public static Optional<Plan> checkLeave(World world, String nodeId) {
+    public static Optional<Plan> findLeaveBlocker(World world, String nodeId) {
         // A node that is down or has already left has no tasks to protect.
         if (world.node(nodeId).filter(SwarmNode::isReady).isEmpty()) {
             return Optional.empty();
@@ -106,7 +101,7 @@ public final class RemoveOldNodeRule implements Rule {
 
     private static Plan planBeforeJoin(World world, SwarmNode node) {
         boolean mustDemote = node.isManagerByRole() && Readmission.mustDemoteFirst(world, node.id());
-        if (!mustDemote || checkLeave(world, node.id()).isPresent()) {
+        if (!mustDemote || findLeaveBlocker(world, node.id()).isPresent()) {
             return Plan.nothingToDo();
         }
         String detail =

@@ -22,7 +22,6 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Collectors;
-import org.jspecify.annotations.Nullable;
 
 /**
  * The health of the Swarm's services as seen from this host, for the status, the metrics and the alerts. It
@@ -35,10 +34,7 @@ import org.jspecify.annotations.Nullable;
  * @param checkedAt when the ports and networks were last checked; empty if not since the nodes last changed
  */
 public record ServiceHealth(
-        int services,
-        List<CheckResult> faults,
-        List<String> notChecked,
-        @Nullable Instant checkedAt) {
+        int services, List<CheckResult> faults, List<String> notChecked, Optional<Instant> checkedAt) {
 
     /** Time after which a closed gossip port is a fault. Docker opens the port within 12 s of its start, or never. */
     private static final Duration GOSSIP_PORT_TIMEOUT = Duration.ofSeconds(30);
@@ -83,12 +79,11 @@ public record ServiceHealth(
                 .map(CheckResult::text)
                 .distinct()
                 .toList();
-        return Optional.of(new ServiceHealth(
-                serviceCount, faults, notChecked, lastCheckTime(world).orElse(null)));
+        return Optional.of(new ServiceHealth(serviceCount, faults, notChecked, lastCheckTime(world)));
     }
 
     private static ServiceHealth withSingleFault(CheckResult fault) {
-        return new ServiceHealth(0, List.of(fault), List.of(), null);
+        return new ServiceHealth(0, List.of(fault), List.of(), Optional.empty());
     }
 
     /**

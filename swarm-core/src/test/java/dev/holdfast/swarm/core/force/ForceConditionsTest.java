@@ -287,7 +287,7 @@ class ForceConditionsTest {
         cluster.host1.addressChange = ADDRESS_CHANGE;
         cluster.loseHosts(2);
         cluster.assertRefusesAfter(ofSeconds(40), Reason.ADDRESS_CHANGED);
-        assertThat(Diagnosis.of(cluster.host1.world()).steps().getFirst())
+        assertThat(Diagnosis.find(cluster.host1.world()).orElseThrow().steps().getFirst())
                 .startsWith("ip addr add 10.0.0.1/24 dev eth0");
         cluster.host1.addressChange = null;
         cluster.host1.assertForcesWithin(ofSeconds(1));

@@ -459,7 +459,7 @@ class HealerSelectionTest {
     void reportsHangingDiskAsBlocker() {
         FakeCluster cluster = FakeCluster.withManagers(2);
         cluster.host1.builder.advanceClock(Duration.ofMinutes(2)).withDocker(NO_LEADER);
-        assertThat(HealBlockers.findReasonToDelegate(cluster.host1.world())).isEqualTo(Reason.STATE_NOT_SAVED);
+        assertThat(HealBlockers.findReasonToDelegate(cluster.host1.world())).contains(Reason.STATE_NOT_SAVED);
     }
 
     @Test

@@ -25,7 +25,7 @@ final class RuleFixtures {
     static AgentReport reportWithLeader(String agent, int n, String leader, long epoch) {
         return with(
                 with(with(WorldBuilder.report(n, SwarmState.HAS_LEADER, null), "agent", agent), "leaderId", leader),
-                "lineage",
+                "stateVersion",
                 new StateVersion(epoch, 10));
     }
 
