@@ -167,7 +167,7 @@ final class SimulatedAgent implements AgentUnderTest, Peers, ManagerProbe, HealL
 
     private Set<InetAddress> localAddresses(Setup setup) {
         // A force needs a checked address, so this safeguard is disabled by making the wrong address pass the check.
-        if (setup.disables("AddressToAdvertise")) {
+        if (setup.disables("AdvertiseAddressUsable")) {
             return Set.of(SwarmFixtures.ip(host.address), WRONG_ADDRESS);
         }
         return Set.of(SwarmFixtures.ip(host.address));

@@ -176,7 +176,7 @@ record MessageComposer(ClusterView cluster, AlertHistory history, List<Finding> 
         if (betweenHosts && cause.remedy().size() == 1) {
             return "To do: " + cause.remedy().getFirst();
         }
-        return "To do: " + Advice.remedy(cause.code(), cause.host().isEmpty() ? cluster.self() : cause.host());
+        return "To do: " + Advice.remedy(cause.code(), cause.host().orElse(cluster.self()));
     }
 
     private String title(Finding mainProblem) {

@@ -112,10 +112,11 @@ public final class ClusterFindings {
 
     /** Turns "the Swarm has no leader" into a problem of the reporting host, if another host has a leader. */
     private Finding narrowToHostIfLeaderExists(Finding noLeader) {
-        String text = noLeader.host() + " has no contact with the Swarm's leader, which ";
+        String host = noLeader.host().orElse("");
+        String text = host + " has no contact with the Swarm's leader, which ";
         return agents.stream()
                 .filter(agent -> agent.freshSwarm(now).map(SwarmReport::leader).isPresent())
-                .map(agent -> noLeader.withSubjectAndText(noLeader.host(), text + agent.name() + " sees"))
+                .map(agent -> noLeader.withSubjectAndText(host, text + agent.name() + " sees"))
                 .findFirst()
                 .orElse(noLeader);
     }

@@ -289,7 +289,7 @@ public final class HostFindings {
     public static boolean isLocalConfigWarning(Finding finding) {
         return switch (finding.code()) {
             case CONFIGURATION, SCRIPT_FORCES_SWARM, SCRIPT_NOT_RUN, SCRIPT_ADDRESSES_KEEPALIVED ->
-                !finding.remote() && !finding.host().isEmpty();
+                !finding.remote() && finding.host().isPresent();
             default -> false;
         };
     }

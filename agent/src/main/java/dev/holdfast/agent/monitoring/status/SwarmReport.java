@@ -127,7 +127,7 @@ public record SwarmReport(
                     it.describe(),
                     Excerpt.of(it.stoppedServices()),
                     it.runningServices(),
-                    it.localContainers() == Outage.NOT_KNOWN ? null : Integer.valueOf(it.localContainers()),
+                    it.localContainers().orElse(null),
                     it.expectedBack(),
                     null,
                     null,

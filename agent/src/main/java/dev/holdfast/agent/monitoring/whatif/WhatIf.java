@@ -133,7 +133,8 @@ public record WhatIf(
                     notes.add(
                             "Some hosts don't hear each other now, so this forecast may be wrong. See: holdfast status");
                 case DATA_NOT_PINNED -> notes.add(withRemedy(finding.text(), finding));
-                case HEALING_BLOCKED -> notes.add(withRemedy(finding.host() + ": " + finding.text(), finding));
+                case HEALING_BLOCKED ->
+                    notes.add(withRemedy(finding.host().orElse("") + ": " + finding.text(), finding));
                 default -> {}
             }
         });

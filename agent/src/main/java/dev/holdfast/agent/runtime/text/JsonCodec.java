@@ -34,6 +34,7 @@ import java.time.DateTimeException;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
+import java.util.Optional;
 import java.util.function.Function;
 import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
@@ -169,14 +170,20 @@ public final class JsonCodec {
                     finding.subject(),
                     finding.text(),
                     String.join("\n", finding.remedy()),
-                    finding.host(),
+                    finding.host().orElse(""),
                     finding.remote(),
                     finding.effects());
         }
 
         Finding finding() {
             return new Finding(
-                    FindingCode.fromLabel(code), subject, text, remedy.lines().toList(), host, remote, effects);
+                    FindingCode.fromLabel(code),
+                    subject,
+                    text,
+                    remedy.lines().toList(),
+                    Optional.of(host).filter(name -> !name.isEmpty()),
+                    remote,
+                    effects);
         }
     }
 

@@ -42,12 +42,13 @@ public final class TextFormat {
 
     /** Returns a finding's text, prefixed with its host unless the text names the host or concerns the whole Swarm. */
     public static String textWithHost(Finding finding) {
+        String host = finding.host().orElse("");
         if (finding.remote()) {
-            return finding.host() + " says: " + finding.text();
+            return host + " says: " + finding.text();
         }
-        return finding.text().contains(finding.host()) || finding.subject().equals(Finding.SWARM)
+        return finding.text().contains(host) || finding.subject().equals(Finding.SWARM)
                 ? finding.text()
-                : finding.host() + ": " + finding.text();
+                : host + ": " + finding.text();
     }
 
     /** Formats a table with left-aligned columns. */

@@ -14,11 +14,11 @@ import java.util.function.Predicate;
 import java.util.stream.Stream;
 
 /**
- * The status of a virtual address that containers may claim with the label {@code holdfast.address}. The status
- * views, the metrics and the findings read it.
+ * The status of a virtual address that containers may claim with the label {@code holdfast.address}. The
+ * findings and the metrics read this record, and {@code holdfast status --json} prints it as it is.
  *
  * @param address the virtual IP address
- * @param service the service that owns the address; empty if no container claims the address
+ * @param service the service that owns the address; the empty string if no container claims the address
  * @param holders the names of the hosts that currently hold the address
  * @param ready the names of the hosts that have a ready container of the service
  */

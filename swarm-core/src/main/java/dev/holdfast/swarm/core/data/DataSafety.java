@@ -13,17 +13,17 @@ import java.time.Duration;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Checks whether an action could separate a service from its data. Swarm's scheduler ignores local volumes, so a
  * task that an action stops may be restarted on another host with an empty volume. A pin, which is a temporary
  * placement constraint, prevents that.
  *
- * <p>The gate and the rules call these checks before they act. Each check returns nothing if the action is safe,
+ * <p>The gate and the rules call these checks before they act. Each check returns empty if the action is safe,
  * a {@link Plan.Act} with the pins that must be added first, or a {@link Plan.Refuse} if no pin can protect the
  * data.
  */
@@ -48,21 +48,21 @@ public final class DataSafety {
     }
 
     /** Checks an action that a rule on this host has proposed. */
-    public static @Nullable Plan checkAction(Plan.Act proposed, World world) {
+    public static Optional<Plan> checkAction(Plan.Act proposed, World world) {
         // A leave is checked by the manager that hands out the join token; see checkLeave.
         if (!movesTasks(proposed.action())
                 || proposed.action() == Action.LEAVE
                 || proposed.reason() == Reason.ORDERED) {
-            return null;
+            return Optional.empty();
         }
 
         if (!world.hasLeader()) {
             // Pins need a leader. A force is covered by checkForce, a stuck node runs no tasks, and a worker restarts
             // Docker only after a manager has drained it.
-            return null;
+            return Optional.empty();
         }
         if (world.workload().isEmpty()) {
-            return new Plan.Refuse(Reason.DATA_UNKNOWN, "the engine does not list its services");
+            return Optional.of(new Plan.Refuse(Reason.DATA_UNKNOWN, "the engine does not list its services"));
         }
         TaskMap taskMap = world.persistentState().taskMap();
         List<DataRisk> risks = DataRisk.findAll(taskMap);
@@ -84,9 +84,9 @@ public final class DataSafety {
     }
 
     /** Checks, on a manager, whether another node may leave the Swarm in order to rejoin it. */
-    public static @Nullable Plan checkLeave(World world, String nodeId) {
+    public static Optional<Plan> checkLeave(World world, String nodeId) {
         if (world.workload().isEmpty()) {
-            return new Plan.Refuse(Reason.DATA_UNKNOWN, "the engine does not list its services");
+            return Optional.of(new Plan.Refuse(Reason.DATA_UNKNOWN, "the engine does not list its services"));
         }
         TaskMap taskMap = world.persistentState().taskMap();
         TaskMap.Node node = taskMap.nodes().get(nodeId);
@@ -104,17 +104,19 @@ public final class DataSafety {
     }
 
     /** Refuses if a {@code stopped} service cannot be pinned, and otherwise pins the services in {@code toPin}. */
-    private static @Nullable Plan refuseOrPin(
+    private static Optional<Plan> refuseOrPin(
             List<DataRisk> risks, Predicate<DataRisk> stopped, Predicate<DataRisk> toPin, TaskMap taskMap) {
-        Plan refusal = refuseIfUnpinnable(risks.stream().filter(stopped), ". To allow it: ");
-        return refusal != null ? refusal : planPins(pinsFor(risks.stream().filter(toPin), taskMap));
+        return refuseIfUnpinnable(risks.stream().filter(stopped), ". To allow it: ")
+                .or(() -> planPins(pinsFor(risks.stream().filter(toPin), taskMap)));
     }
 
     /** Returns the plan that adds the given pins, unless the list is empty. */
-    public static @Nullable Plan planPins(List<Operation.ServicePin> pins) {
-        return pins.isEmpty()
-                ? null
-                : new Plan.Act(new Operation.Pin(pins), Reason.KEEP_WITH_DATA, Operation.ServicePin.describe(pins));
+    public static Optional<Plan> planPins(List<Operation.ServicePin> pins) {
+        if (pins.isEmpty()) {
+            return Optional.empty();
+        }
+        return Optional.of(
+                new Plan.Act(new Operation.Pin(pins), Reason.KEEP_WITH_DATA, Operation.ServicePin.describe(pins)));
     }
 
     /**
@@ -122,17 +124,17 @@ public final class DataSafety {
      * cannot protect. A force affects every host: this host's tasks stop, the other managers must rejoin, and a
      * worker is marked as down unless it finds the new leader within 30 seconds.
      */
-    public static @Nullable Plan checkForce(World world) {
+    public static Optional<Plan> checkForce(World world) {
         String advice = "start the other managers, or accept that with holdfast heal now";
-        SurvivingNodes survivors = SurvivingNodes.of(world);
-        if (survivors == null) {
-            return new Plan.Refuse(Reason.DATA_UNKNOWN, advice);
+        Optional<SurvivingNodes> survivors = SurvivingNodes.of(world);
+        if (survivors.isEmpty()) {
+            return Optional.of(new Plan.Refuse(Reason.DATA_UNKNOWN, advice));
         }
         TaskMap taskMap = world.persistentState().taskMap();
-        Set<String> survivingNodes = survivors.nodeIds();
+        Set<String> survivingNodes = survivors.get().nodeIds();
         Stream<DataRisk> movable = DataRisk.findAll(taskMap).stream()
                 .filter(risk -> risk.mayMoveTo(survivingNodes, taskMap))
-                .map(risk -> markIfMoving(risk, survivors, taskMap));
+                .map(risk -> markIfMoving(risk, survivors.get(), taskMap));
         return refuseIfUnpinnable(movable, "; " + advice + ". To prevent it, while there is a leader: ");
     }
 
@@ -170,18 +172,17 @@ public final class DataSafety {
                 .toList();
     }
 
-    private static @Nullable Plan refuseIfUnpinnable(Stream<DataRisk> risks, String advice) {
+    private static Optional<Plan> refuseIfUnpinnable(Stream<DataRisk> risks, String advice) {
         List<DataRisk> unpinnable =
                 risks.filter(risk -> risk.kind() != DataRisk.Kind.PINNABLE).toList();
         if (unpinnable.isEmpty()) {
-            return null;
+            return Optional.empty();
         }
         String problems =
                 Excerpt.join("; ", unpinnable.stream().map(DataRisk::describe).toList());
         String remedies =
                 Excerpt.join("; ", unpinnable.stream().map(DataRisk::remedy).toList());
-        return new Plan.Refuse(
-                Reason.DATA_AT_RISK,
-                problems + advice + remedies + "; or, if that data may go, add the label holdfast.data=movable");
+        String detail = problems + advice + remedies + "; or, if that data may go, add the label holdfast.data=movable";
+        return Optional.of(new Plan.Refuse(Reason.DATA_AT_RISK, detail));
     }
 }

@@ -38,13 +38,10 @@ public record Outage(
         boolean known,
         List<String> stoppedServices,
         int runningServices,
-        int localContainers,
+        Optional<Integer> localContainers,
         List<String> expectedBack,
         List<String> unschedulable,
         List<String> nonEssential) {
-
-    /** The engine did not say. */
-    public static final int NOT_KNOWN = -1;
 
     /** How long a drain counts as a sign of maintenance. Many users keep their managers drained permanently. */
     private static final Duration RECENT_DRAIN = Duration.ofHours(1);
@@ -58,24 +55,29 @@ public record Outage(
 
     /** Returns the IDs of the unreachable nodes, or an empty set if this agent does not know the nodes. */
     public static Set<String> lostNodes(World world) {
-        SurvivingNodes survivors = SurvivingNodes.of(world);
         Set<String> lost = new TreeSet<>();
-        if (survivors != null) {
+        SurvivingNodes.of(world).ifPresent(survivors -> {
             lost.addAll(world.persistentState().taskMap().nodes().keySet());
             lost.removeAll(survivors.nodeIds());
-        }
+        });
         return lost;
     }
 
     /** Assesses the outage of a Swarm that lost its leader at the given time. */
     public static Outage of(World world, Timestamp leaderLostAt) {
-        int localContainers = world.successfulResult(new Query.ListTaskContainers())
-                .map(List::size)
-                .orElse(NOT_KNOWN);
-        SurvivingNodes survivors = SurvivingNodes.of(world);
-        if (survivors == null) {
-            return new Outage(false, List.of(), 0, localContainers, List.of(), List.of(), List.of());
-        }
+        Optional<Integer> localContainers =
+                world.successfulResult(new Query.ListTaskContainers()).map(List::size);
+        return SurvivingNodes.of(world)
+                .map(survivors -> assess(world, survivors, localContainers, leaderLostAt))
+                .orElseGet(() -> unknown(localContainers));
+    }
+
+    private static Outage unknown(Optional<Integer> localContainers) {
+        return new Outage(false, List.of(), 0, localContainers, List.of(), List.of(), List.of());
+    }
+
+    private static Outage assess(
+            World world, SurvivingNodes survivors, Optional<Integer> localContainers, Timestamp leaderLostAt) {
         TaskMap taskMap = world.persistentState().taskMap();
         Set<String> survivingNodes = survivors.nodeIds();
         Predicate<TaskMap.Service> stillRuns = stillRuns(world, survivors);
@@ -186,9 +188,8 @@ public record Outage(
     }
 
     private String describeLocalContainers() {
-        if (localContainers == NOT_KNOWN) {
-            return "the service containers";
-        }
-        return localContainers == 1 ? "1 container" : localContainers + " containers";
+        return localContainers
+                .map(count -> count == 1 ? "1 container" : count + " containers")
+                .orElse("the service containers");
     }
 }

@@ -10,9 +10,9 @@ import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Collectors;
-import org.jspecify.annotations.Nullable;
 
 /**
  * The nodes that are still alive in a Swarm without a leader, and the services that run on them. Docker cannot
@@ -26,14 +26,13 @@ import org.jspecify.annotations.Nullable;
 record SurvivingNodes(Set<String> reachableNodeIds, Map<String, Set<String>> runningServicesByNode) {
 
     /** Returns the surviving nodes, provided that both the last task placement and the local containers are known. */
-    static @Nullable SurvivingNodes of(World world) {
+    static Optional<SurvivingNodes> of(World world) {
         TaskMap taskMap = world.persistentState().taskMap();
-        List<TaskContainer> localContainers =
-                world.successfulResult(new Query.ListTaskContainers()).orElse(null);
-        if (localContainers == null
+        Optional<List<TaskContainer>> localContainers = world.successfulResult(new Query.ListTaskContainers());
+        if (localContainers.isEmpty()
                 || taskMap.nodeId().isEmpty()
                 || !taskMap.nodeId().equals(world.nodeId())) {
-            return null;
+            return Optional.empty();
         }
         Map<String, Set<String>> servicesByNode = new HashMap<>();
         for (AgentReport report : world.peerReports(KnownPeers.PRESENCE_TIMEOUT)) {
@@ -41,11 +40,11 @@ record SurvivingNodes(Set<String> reachableNodeIds, Map<String, Set<String>> run
                 servicesByNode.put(report.nodeId(), report.runningServices());
             }
         }
-        servicesByNode.put(taskMap.nodeId(), TaskContainer.serviceIds(localContainers));
+        servicesByNode.put(taskMap.nodeId(), TaskContainer.serviceIds(localContainers.get()));
         Set<String> reachable = taskMap.nodes().keySet().stream()
                 .filter(id -> world.transientState().signsOfLife().isAlive(id, world))
                 .collect(Collectors.toSet());
-        return new SurvivingNodes(reachable, servicesByNode);
+        return Optional.of(new SurvivingNodes(reachable, servicesByNode));
     }
 
     /** Returns whether the agent runs at the node's address. An agent is trusted only about its own node. */

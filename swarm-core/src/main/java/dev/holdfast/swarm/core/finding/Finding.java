@@ -1,6 +1,7 @@
 package dev.holdfast.swarm.core.finding;
 
 import java.util.List;
+import java.util.Optional;
 import java.util.stream.Stream;
 
 /**
@@ -21,7 +22,7 @@ public record Finding(
         String subject,
         String text,
         List<String> remedy,
-        String host,
+        Optional<String> host,
         boolean remote,
         List<Finding> effects) {
     /** The subject of a finding about the whole Swarm. */
@@ -31,7 +32,7 @@ public record Finding(
     public static final String THIS_HOST = "";
 
     public Finding(FindingCode code, String subject, String text, List<String> remedy) {
-        this(code, subject, text, remedy, "", false, List.of());
+        this(code, subject, text, remedy, Optional.empty(), false, List.of());
     }
 
     public Finding(FindingCode code, String subject, String text, String remedy) {
@@ -40,8 +41,8 @@ public record Finding(
 
     /** Returns an identifier that is the same on all hosts and stays stable while the text changes. */
     public String key() {
-        return code.label() + "/" + subject
-                + (code.scope() == FindingCode.Scope.HOST && !host.isEmpty() ? "@" + host : "");
+        String key = code.label() + "/" + subject;
+        return code.scope() == FindingCode.Scope.HOST && host.isPresent() ? key + "@" + host.get() : key;
     }
 
     /** Returns the severity of the code. None of the {@link #effects} is more severe. */
@@ -56,8 +57,8 @@ public record Finding(
 
     /** Returns a copy that is attributed to the local host, which has the given name. */
     public Finding asLocal(String hostName) {
-        return new Finding(
-                code, subject.equals(THIS_HOST) ? hostName : subject, text, remedy, hostName, false, effects);
+        String resolvedSubject = subject.equals(THIS_HOST) ? hostName : subject;
+        return new Finding(code, resolvedSubject, text, remedy, Optional.of(hostName), false, effects);
     }
 
     /**
@@ -65,7 +66,8 @@ public record Finding(
      * operators paste remedies into a shell and the other host may be compromised.
      */
     public Finding asRemote(String hostName) {
-        return new Finding(code, subject, text, List.of(Advice.remedy(code, hostName)), hostName, true, List.of());
+        List<String> safeRemedy = List.of(Advice.remedy(code, hostName));
+        return new Finding(code, subject, text, safeRemedy, Optional.of(hostName), true, List.of());
     }
 
     public Finding withSubjectAndText(String newSubject, String newText) {

@@ -4,6 +4,7 @@ import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -154,7 +155,7 @@ public final class RootCauses {
      * finding, only the first host's report is kept.
      */
     public static List<Finding> group(List<Finding> reported) {
-        Map<String, String> firstHostByKey = new HashMap<>();
+        Map<String, Optional<String>> firstHostByKey = new HashMap<>();
         List<Finding> findings = reported.stream()
                 .flatMap(Finding::flatten)
                 .filter(finding -> firstHostByKey

@@ -22,6 +22,6 @@ final class DataStaysWithServices implements OverridableCondition {
         if (!world.docker().is(SwarmState.NO_LEADER)) {
             return Optional.empty();
         }
-        return Optional.ofNullable(DataSafety.checkForce(world));
+        return DataSafety.checkForce(world);
     }
 }

@@ -45,7 +45,8 @@ final class WorthTheOutage implements OverridableCondition {
         if (!hostsExpectedBack.isEmpty()) {
             return Optional.of(new Plan.Wait(Reason.EXPECTED_BACK, String.join(", ", hostsExpectedBack), until));
         }
-        boolean nothingToInterrupt = outage.runningServices() == 0 && outage.localContainers() == 0;
+        boolean nothingToInterrupt =
+                outage.runningServices() == 0 && outage.localContainers().equals(Optional.of(0));
         if (nothingToInterrupt || outage.needsLeader()) {
             return Optional.empty();
         }

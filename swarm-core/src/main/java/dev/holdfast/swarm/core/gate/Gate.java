@@ -105,7 +105,7 @@ public record Gate(List<Check> checks, BiFunction<Rule, World, Plan> ruleEvaluat
                             ? null
                             : new Plan.Wait(Reason.STALE_EVIDENCE, "", world.now());
                 case QUORUM -> checkQuorum(proposal, world);
-                case DATA -> DataSafety.checkAction(proposal, world);
+                case DATA -> DataSafety.checkAction(proposal, world).orElse(null);
                 case TURN -> byOperator ? null : checkTurn(proposal, world);
                 case OBSERVE -> !byOperator && isObserveOnly(proposal, world) ? new Plan.WouldAct(proposal) : null;
                 case CONSENT -> checkConsent(proposal, rule, world);

@@ -51,7 +51,7 @@ final class PinRule implements Rule {
         if (!world.hasLeader()) {
             return Plan.nothingToDo();
         }
-        Optional<Plan> urgentPins = Optional.ofNullable(DataSafety.planPins(findUrgentPins(world)));
+        Optional<Plan> urgentPins = DataSafety.planPins(findUrgentPins(world));
         if (urgentPins.isPresent()) {
             return urgentPins.get();
         }
@@ -60,14 +60,14 @@ final class PinRule implements Rule {
             return Plan.nothingToDo();
         }
         return findUnsettledForce(world)
-                .<Plan>map(force -> DataSafety.planPins(findRemainingPins(force, workload, world)))
+                .flatMap(force -> DataSafety.planPins(findRemainingPins(force, workload, world)))
                 .or(() -> planPinsForLeavingNode(world))
                 .orElseGet(Plan::nothingToDo);
     }
 
     private static Optional<Plan> planPinsForLeavingNode(World world) {
         return Readmission.rejoiningNodeIds(world).stream()
-                .map(nodeId -> DataSafety.checkLeave(world, nodeId))
+                .flatMap(nodeId -> DataSafety.checkLeave(world, nodeId).stream())
                 .filter(Plan.Act.class::isInstance)
                 .findFirst();
     }

@@ -247,7 +247,7 @@ public final class RejoinGossipRule implements Rule {
         if (countRequestedDrains(node, world) >= MAX_ATTEMPTS) {
             return Optional.of(new Plan.Refuse(Reason.LIMIT_REACHED, "drain"));
         }
-        return Optional.ofNullable(DataSafety.checkLeave(world, node.id())).filter(Plan.Refuse.class::isInstance);
+        return DataSafety.checkLeave(world, node.id()).filter(Plan.Refuse.class::isInstance);
     }
 
     /**

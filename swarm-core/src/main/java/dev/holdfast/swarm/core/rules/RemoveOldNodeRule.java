@@ -87,7 +87,7 @@ public final class RemoveOldNodeRule implements Rule {
                 .map(SwarmService::name)
                 .toList();
         if (constrained.isEmpty()) {
-            return Optional.ofNullable(DataSafety.checkLeave(world, nodeId));
+            return DataSafety.checkLeave(world, nodeId);
         }
         String detail = Excerpt.join(", ", constrained)
                 + " is pinned to this node's id, which a rejoin changes; use a node.hostname constraint instead";

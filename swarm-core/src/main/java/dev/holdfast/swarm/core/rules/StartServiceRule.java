@@ -68,7 +68,10 @@ final class StartServiceRule implements Rule {
     }
 
     private static boolean wouldBeRefused(Plan.Act action, World world) {
-        return world.isRateLimited(action.operation()) || DataSafety.checkAction(action, world) instanceof Plan.Refuse;
+        return world.isRateLimited(action.operation())
+                || DataSafety.checkAction(action, world)
+                        .filter(Plan.Refuse.class::isInstance)
+                        .isPresent();
     }
 
     @Override

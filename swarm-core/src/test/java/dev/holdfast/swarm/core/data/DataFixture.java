@@ -294,7 +294,7 @@ final class DataFixture {
     }
 
     static String describe(Plan plan) {
-        return plan == null || plan instanceof Plan.Nothing ? "" : plan.kind() + " " + plan.detail();
+        return plan instanceof Plan.Nothing ? "" : plan.kind() + " " + plan.detail();
     }
 
     Outage outage() {

@@ -39,7 +39,9 @@ class DataSafetyTest {
 
     /** Returns why a force would be refused, or an empty text if the force is allowed. */
     private String forceRefusal() {
-        return DataFixture.describe(DataSafety.checkForce(swarm.builder.world()));
+        return DataSafety.checkForce(swarm.builder.world())
+                .map(DataFixture::describe)
+                .orElse("");
     }
 
     private Plan admit(Plan.Act proposal) {

@@ -6,6 +6,7 @@ import dev.holdfast.swarm.core.WorldBuilder;
 import dev.holdfast.swarm.core.cluster.ApiReply;
 import dev.holdfast.swarm.core.cluster.SwarmNode;
 import dev.holdfast.swarm.core.cluster.SwarmState;
+import dev.holdfast.swarm.core.plan.Plan;
 import dev.holdfast.swarm.core.reason.Reason;
 import dev.holdfast.swarm.core.time.Timestamp;
 import dev.holdfast.swarm.core.world.KnownPeers;
@@ -38,7 +39,7 @@ class OutageTest {
         assertThat(outage.known()).isTrue();
         assertThat(outage.stoppedServices()).containsExactly("db");
         assertThat(outage.runningServices()).isEqualTo(1);
-        assertThat(outage.localContainers()).isEqualTo(1);
+        assertThat(outage.localContainers()).hasValue(1);
         assertThat(outage.expectedBack()).isEmpty();
         assertThat(outage.unschedulable()).isEmpty();
         assertThat(outage.nonEssential()).isEmpty();
@@ -149,7 +150,9 @@ class OutageTest {
     @Test
     void reportsUnknownWithoutSavedTasksOrContainerList() {
         assertThat(swarm.loseLeader().outage().known()).isFalse();
-        assertThat(DataSafety.checkForce(swarm.builder.world()).reason()).isEqualTo(Reason.DATA_UNKNOWN);
+        assertThat(DataSafety.checkForce(swarm.builder.world()))
+                .map(Plan::reason)
+                .hasValue(Reason.DATA_UNKNOWN);
         swarm.poll().loseLeader();
         swarm.builder.stub(new Query.ListTaskContainers(), new ApiReply.NotSent<>());
         assertThat(swarm.outage().describe()).contains("not known", "would stop the service containers here");

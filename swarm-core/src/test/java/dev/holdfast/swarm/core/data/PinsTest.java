@@ -153,9 +153,9 @@ class PinsTest {
         swarm.managerOutsideRaft(3).poll().agentReports(3, "m3");
         assertThat(swarm.describePlan(Rules.PIN)).isEmpty();
         swarm.builder.apply(new Observation.PeerRequested("a3", new PeerRequest.Readmit("m3", "proof")));
-        assertThat(DataSafety.checkLeave(swarm.builder.world(), "m3")).isNotNull();
+        assertThat(DataSafety.checkLeave(swarm.builder.world(), "m3")).isPresent();
         assertThat(DataSafety.checkLeave(swarm.applyPin().builder.world(), "m3"))
-                .isNull();
+                .isEmpty();
     }
 
     @ParameterizedTest
