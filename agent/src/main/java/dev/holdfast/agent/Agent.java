@@ -545,7 +545,7 @@ public final class Agent {
 
     private boolean isHttpOpen() {
         HttpApi api = http;
-        return api == null || api.address() != null;
+        return api == null || api.address().isPresent();
     }
 
     /**

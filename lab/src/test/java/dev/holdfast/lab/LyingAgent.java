@@ -25,7 +25,7 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
-import java.util.Objects;
+import java.util.Optional;
 import java.util.Set;
 
 /**
@@ -96,7 +96,7 @@ final class LyingAgent {
                 channel.peers().stream()
                         .filter(PeerState::connected)
                         .map(PeerState::name)
-                        .filter(Objects::nonNull)
+                        .flatMap(Optional::stream)
                         .forEach(agent -> channel.request(agent, PeerCodec.encode(lie), WITHIN));
             }
             Thread.sleep(200);

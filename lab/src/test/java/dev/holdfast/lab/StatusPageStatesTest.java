@@ -90,7 +90,8 @@ class StatusPageStatesTest {
                         none(),
                         new ServerSentEvents(feed));
                 Browser browser = Browser.start(folder)) {
-            InetSocketAddress address = Await.value("the page to be served", SOON, api::address);
+            InetSocketAddress address = Await.value(
+                    "the page to be served", SOON, () -> api.address().orElse(null));
             for (String name : new TreeSet<>(states.root().keySet())) {
                 Config state = states.getConfig(name);
                 feed.tell(state);

@@ -10,11 +10,9 @@ import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Collectors;
-import org.jspecify.annotations.Nullable;
 
 /**
  * An agent's endpoint for authenticated requests to and from other agents. The channel listens for incoming
@@ -53,7 +51,7 @@ public final class PeerChannel implements AutoCloseable {
         this.identity = new TlsIdentity(name, secrets);
         this.limits = limits;
         this.server = new PeerServer(
-                listenAddress, identity, limits, handler, refusalLog, this::isExpected, this::onPeerConnected);
+                listenAddress, identity, limits, handler, refusalLog, this::isPeerAddress, this::onPeerConnected);
     }
 
     /** Starts listening, and retries on failure; see {@link #listenError()}. */
@@ -62,12 +60,12 @@ public final class PeerChannel implements AutoCloseable {
     }
 
     /** Returns the reason why the channel is not listening, or empty if it is listening. */
-    public String listenError() {
+    public Optional<String> listenError() {
         return server.listenError();
     }
 
-    /** Returns the bound port, or 0 if the channel is not listening. */
-    public int port() {
+    /** Returns the bound port, or empty if the channel is not listening. */
+    public Optional<Integer> port() {
         return server.port();
     }
 
@@ -95,7 +93,7 @@ public final class PeerChannel implements AutoCloseable {
         }
     }
 
-    private boolean isExpected(InetAddress address) {
+    private boolean isPeerAddress(InetAddress address) {
         return peerAddresses.contains(address);
     }
 
@@ -129,7 +127,7 @@ public final class PeerChannel implements AutoCloseable {
     /** Finds a client for the named peer, and prefers a connected one. */
     private synchronized Optional<PeerClient> findClient(String name) {
         return clients.values().stream()
-                .filter(client -> Objects.equals(client.name(), name))
+                .filter(client -> client.name().equals(Optional.of(name)))
                 .max(Comparator.comparing(PeerClient::isConnected));
     }
 
@@ -145,7 +143,7 @@ public final class PeerChannel implements AutoCloseable {
     /** After a connection has ended, lets the clients for the peer's other addresses try immediately. */
     private synchronized void onClientDisconnected(PeerClient disconnected) {
         clients.values().stream()
-                .filter(client -> client != disconnected && Objects.equals(client.name(), disconnected.name()))
+                .filter(client -> client != disconnected && client.name().equals(disconnected.name()))
                 .forEach(PeerClient::reconnectNow);
     }
 
@@ -193,8 +191,8 @@ public final class PeerChannel implements AutoCloseable {
      */
     public record PeerState(
             InetSocketAddress address,
-            @Nullable String name,
+            Optional<String> name,
             boolean connected,
-            @Nullable PeerRefusal refusal,
+            Optional<PeerRefusal> refusal,
             String detail) {}
 }

@@ -127,9 +127,9 @@ final class PeerClient implements AutoCloseable {
         return address;
     }
 
-    @Nullable
-    String name() {
-        return name;
+    /** Returns the name of the agent that last authenticated at this address. */
+    Optional<String> name() {
+        return Optional.ofNullable(name);
     }
 
     boolean isConnected() {
@@ -137,13 +137,18 @@ final class PeerClient implements AutoCloseable {
     }
 
     PeerState state() {
-        String peerName = name;
-        boolean connected =
-                isConnected() || (peerName != null && connectionsByName.isClaimed(peerName) && failure == null);
+        Optional<String> peerName = name();
+        boolean connected = isConnected()
+                || peerName.filter(this::isConnectedAtOtherAddress).isPresent();
         RefusedException lastFailure = failure;
-        return connected || lastFailure == null
-                ? new PeerState(address, peerName, connected, null, "")
-                : new PeerState(address, peerName, false, lastFailure.refusal(), lastFailure.detail());
+        if (connected || lastFailure == null) {
+            return new PeerState(address, peerName, connected, Optional.empty(), "");
+        }
+        return new PeerState(address, peerName, false, Optional.of(lastFailure.refusal()), lastFailure.detail());
+    }
+
+    private boolean isConnectedAtOtherAddress(String peerName) {
+        return connectionsByName.isClaimed(peerName) && failure == null;
     }
 
     /** Cuts the current backoff short. */
@@ -267,8 +272,7 @@ final class PeerClient implements AutoCloseable {
         Session current = session;
         if (current == null) {
             PeerState state = state();
-            return new ChannelResponse.Failure(
-                    state.refusal() == null ? PeerRefusal.UNREACHABLE : state.refusal(), state.detail());
+            return new ChannelResponse.Failure(state.refusal().orElse(PeerRefusal.UNREACHABLE), state.detail());
         }
         if (current.pending.size() >= MAX_PENDING_REQUESTS) {
             return new ChannelResponse.Failure(

@@ -14,6 +14,7 @@ import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.time.Duration;
 import java.util.ArrayDeque;
+import java.util.Optional;
 import java.util.Queue;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
@@ -40,7 +41,7 @@ final class PeerServer implements AutoCloseable {
     private final PeerConnectionLimiter limiter;
     private volatile boolean closed;
     private volatile @Nullable Listener listener;
-    private volatile String listenError = "not started";
+    private volatile @Nullable String listenError = "not started";
 
     /**
      * Creates a server that does not listen until {@link #start} is called.
@@ -73,7 +74,7 @@ final class PeerServer implements AutoCloseable {
         try {
             // The listener needs no client limit, because the PeerConnectionLimiter evicts connections.
             listener = new Listener(listenAddress, Integer.MAX_VALUE, client -> new Session(client).open());
-            listenError = "";
+            listenError = null;
             LOG.info("Peers: listening at {}", formatAddress(listenAddress));
         } catch (IOException e) {
             String reason = "cannot listen at " + formatAddress(listenAddress) + ": " + e.getMessage();
@@ -89,14 +90,13 @@ final class PeerServer implements AutoCloseable {
     }
 
     /** Returns the reason why the server is not listening, or empty if it is listening. */
-    String listenError() {
-        return listenError;
+    Optional<String> listenError() {
+        return Optional.ofNullable(listenError);
     }
 
-    /** Returns the bound port, or 0 if the server is not listening. */
-    int port() {
-        Listener current = listener;
-        return current == null ? 0 : ((InetSocketAddress) current.address()).getPort();
+    /** Returns the bound port, or empty if the server is not listening. */
+    Optional<Integer> port() {
+        return Optional.ofNullable(listener).map(bound -> ((InetSocketAddress) bound.address()).getPort());
     }
 
     int connectionCount() {

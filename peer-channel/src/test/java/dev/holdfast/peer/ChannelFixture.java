@@ -12,6 +12,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
 
@@ -30,7 +31,8 @@ final class ChannelFixture implements AutoCloseable {
     /** A channel and its counters. */
     record Agent(PeerChannel channel, RefusalCounters counters) {
         InetSocketAddress address() {
-            return new InetSocketAddress(InetAddress.getLoopbackAddress(), channel.port());
+            return new InetSocketAddress(
+                    InetAddress.getLoopbackAddress(), channel.port().orElseThrow());
         }
 
         long refusalCount(PeerRefusal refusal) {
@@ -108,7 +110,8 @@ final class ChannelFixture implements AutoCloseable {
     static void awaitConnected(Agent agent, String name) {
         await(
                 name + " to be connected",
-                () -> agent.channel().peers().stream().anyMatch(peer -> peer.connected() && name.equals(peer.name())));
+                () -> agent.channel().peers().stream()
+                        .anyMatch(peer -> peer.connected() && peer.name().equals(Optional.of(name))));
     }
 
     static void awaitRefusal(Agent agent, PeerRefusal refusal) {

@@ -59,8 +59,8 @@ class PeerChannelTest {
         ChannelFixture.awaitRefusal(b, PeerRefusal.WRONG_TOKEN);
         assertThat(a.channel().peers()).singleElement().satisfies(peer -> {
             assertThat(peer.connected()).isFalse();
-            assertThat(peer.name()).isNull();
-            assertThat(peer.refusal()).isEqualTo(PeerRefusal.WRONG_TOKEN);
+            assertThat(peer.name()).isEmpty();
+            assertThat(peer.refusal()).contains(PeerRefusal.WRONG_TOKEN);
         });
         assertThat(a.request("b", "state?"))
                 .isInstanceOfSatisfying(
@@ -161,7 +161,7 @@ class PeerChannelTest {
         ChannelFixture.Agent b = fixture.startAgent("b", ChannelFixture.SECRET);
         a.connect(b);
         ChannelFixture.awaitConnected(a, "b");
-        int port = b.channel().port();
+        int port = b.address().getPort();
         b.channel().close();
         ChannelFixture.await("b's end", () -> a.channel().peers().stream().noneMatch(PeerState::connected));
         assertThat(a.request("b", "x")).isInstanceOf(ChannelResponse.Failure.class);
@@ -304,10 +304,10 @@ class PeerChannelTest {
     @Test
     void retriesBindWhilePortIsInUse() throws Exception {
         ChannelFixture.Agent a = fixture.startAgent("a", ChannelFixture.SECRET);
-        int port = a.channel().port();
+        int port = a.address().getPort();
         ChannelFixture.Agent b =
                 fixture.startAgent("b", port, ChannelFixture.LIMITS, (from, request) -> "b", ChannelFixture.SECRET);
-        assertThat(b.channel().listenError()).contains("cannot listen at 127.0.0.1:" + port);
+        assertThat(b.channel().listenError().orElseThrow()).contains("cannot listen at 127.0.0.1:" + port);
         a.channel().close();
         ChannelFixture.await("b to listen", () -> b.channel().listenError().isEmpty());
     }

@@ -106,7 +106,7 @@ public final class Cli {
     /** Creates a command line that uses this process's terminal, if it has one. */
     public static Cli ofThisProcess(Runner runner, PrintWriter out, PrintWriter err) {
         PrintWriter errors = Printable.writer(err);
-        if (LogSetup.isStderrJournal(System.getenv("JOURNAL_STREAM"))) {
+        if (LogSetup.isStderrJournal(System.getenv())) {
             errors = withJournalPriorities(errors);
         }
         return new Cli(runner, new Output(out, errors, Terminal.ofThisProcess(System.getenv())));

@@ -71,10 +71,9 @@ public final class HttpApi implements AutoCloseable {
         this.supervisor = Thread.ofVirtual().name("http-open").start(this::supervise);
     }
 
-    /** Returns the bound address, if the server is listening. */
-    public @Nullable InetSocketAddress address() {
-        Listener current = server;
-        return current == null ? null : (InetSocketAddress) current.address();
+    /** Returns the bound address, or empty while the server is not listening. */
+    public Optional<InetSocketAddress> address() {
+        return Optional.ofNullable(server).map(listener -> (InetSocketAddress) listener.address());
     }
 
     /** Stops serving and aborts running requests. */

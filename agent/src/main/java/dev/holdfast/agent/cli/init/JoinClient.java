@@ -16,6 +16,7 @@ import java.net.InetSocketAddress;
 import java.security.GeneralSecurityException;
 import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
 import java.util.UUID;
 
 /**
@@ -67,21 +68,22 @@ public final class JoinClient implements AutoCloseable {
         long start = System.nanoTime();
         while (true) {
             PeerState state = channel.peers().getFirst();
-            PeerRefusal refusal = state.refusal();
-            if (state.connected() && state.name() != null) {
-                return state.name();
+            Optional<PeerRefusal> refusal = state.refusal();
+            if (state.connected() && state.name().isPresent()) {
+                return state.name().get();
             }
-            if (refusal == PeerRefusal.WRONG_TOKEN) {
+            if (refusal.equals(Optional.of(PeerRefusal.WRONG_TOKEN))) {
                 throw new InitRefusedException(
                         InitRefusal.WRONG_TOKEN,
                         memberHost + " has another token; print it there: sudo holdfast token");
             }
-            Duration timeout = refusal == PeerRefusal.UNREACHABLE ? UNREACHABLE_TIMEOUT : TIMEOUT;
+            Duration timeout = refusal.equals(Optional.of(PeerRefusal.UNREACHABLE)) ? UNREACHABLE_TIMEOUT : TIMEOUT;
             if (System.nanoTime() - start > timeout.toNanos()) {
                 throw new InitRefusedException(
                         InitRefusal.UNREACHABLE,
                         "no agent answers at " + memberHost + ", TCP port " + address.getPort()
-                                + (refusal == null ? "" : " (" + refusal.text() + ")")
+                                + refusal.map(reason -> " (" + reason.text() + ")")
+                                        .orElse("")
                                 + ". Holdfast must run there, have a token, and no firewall may close that port");
             }
             Thread.sleep(POLL_INTERVAL);

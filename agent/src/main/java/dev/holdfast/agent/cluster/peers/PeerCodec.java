@@ -37,6 +37,7 @@ import java.util.Collection;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Optional;
 import java.util.function.Function;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
@@ -239,6 +240,9 @@ public final class PeerCodec {
 
     /** Rejects null where the JSpecify annotations forbid it. Jackson ignores them. */
     private static void requireComplete(@Nullable Object value, String path) throws DecodeException {
+        if (value instanceof Optional<?> optional && optional.isPresent()) {
+            requireComplete(optional.get(), path);
+        }
         if (value instanceof Collection<?> items) {
             for (Object item : items) {
                 requirePresent(item, path);

@@ -32,7 +32,6 @@ import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
@@ -95,7 +94,7 @@ public final class PeerMessenger implements Peers, AutoCloseable {
     private volatile @Nullable PeerChannel channel;
     private volatile PeerAddresses peerAddresses = PeerAddresses.EMPTY;
 
-    private volatile String fault = "";
+    private volatile @Nullable String openError;
     private volatile boolean closed;
     private @Nullable Thread thread;
     private @Nullable DiscoveryInputs lastDiscoveryInputs;
@@ -228,10 +227,10 @@ public final class PeerMessenger implements Peers, AutoCloseable {
             // Add this host to the member list before listening, so that a joining host never gets a list without it.
             runRound(current);
             newChannel.start();
-            fault = "";
+            openError = null;
         } catch (GeneralSecurityException e) {
-            fault = "the channel can't be opened: " + e.getMessage();
-            LOG.error("Peers: {}", fault);
+            openError = "the channel can't be opened: " + e.getMessage();
+            LOG.error("Peers: {}", openError);
         }
     }
 
@@ -266,7 +265,7 @@ public final class PeerMessenger implements Peers, AutoCloseable {
     /** Updates the members and the addresses to connect to, from the interfaces, the routers and the Swarm. */
     private void discoverPeers(Settings current, List<PeerState> states) {
         reports.evictUnexpectedIfFull(
-                states.stream().map(PeerState::name).filter(Objects::nonNull).collect(Collectors.toSet()));
+                states.stream().map(PeerState::name).flatMap(Optional::stream).collect(Collectors.toSet()));
         Set<InetAddress> localAddresses = hostAddresses.get();
         int port = current.config().listen().getPort();
         Set<InetAddress> candidates = new HashSet<>(swarmAddresses.get());
@@ -298,7 +297,7 @@ public final class PeerMessenger implements Peers, AutoCloseable {
         return states.stream()
                 .filter(PeerState::connected)
                 .map(PeerState::name)
-                .filter(Objects::nonNull)
+                .flatMap(Optional::stream)
                 .collect(Collectors.toSet());
     }
 
@@ -372,9 +371,10 @@ public final class PeerMessenger implements Peers, AutoCloseable {
         Set<String> memberNames = new HashSet<>();
         Map<InetAddress, String> byAddress = new HashMap<>();
         for (PeerState state : states) {
-            String name = state.name();
-            if (name != null) {
-                byAddress.merge(state.address().getAddress(), name, (old, _) -> state.connected() ? name : old);
+            InetAddress address = state.address().getAddress();
+            // If several agents share an IP address, a connected one takes precedence.
+            if (state.connected() || !byAddress.containsKey(address)) {
+                state.name().ifPresent(name -> byAddress.put(address, name));
             }
         }
         if (!isDisabled()) {
@@ -385,10 +385,8 @@ public final class PeerMessenger implements Peers, AutoCloseable {
 
     @Override
     public Optional<AgentReport> report(String agent, Duration timeout) {
-        return ask(agent, new PeerRequest.Report(localReport.get()), timeout)
-                        instanceof PeerReply.Report(AgentReport report)
-                ? Optional.of(report)
-                : Optional.empty();
+        PeerReply reply = ask(agent, new PeerRequest.Report(localReport.get()), timeout);
+        return reply instanceof PeerReply.Report(AgentReport report) ? Optional.of(report) : Optional.empty();
     }
 
     @Override
@@ -529,7 +527,8 @@ public final class PeerMessenger implements Peers, AutoCloseable {
         if (current == null || !current.config().isEnabled()) {
             return PeersStatus.OFF;
         }
-        String currentFault = openChannel == null ? fault : openChannel.listenError();
+        Optional<String> error = openChannel == null ? Optional.ofNullable(openError) : openChannel.listenError();
+        String listenAddress = PeerStatusRows.formatAddress(current.config().listen());
         PeerAddresses addresses = peerAddresses;
         Map<String, Long> refusalsByLabel = counters.snapshot().entrySet().stream()
                 .collect(Collectors.toMap(entry -> entry.getKey().label(), Map.Entry::getValue));
@@ -538,10 +537,7 @@ public final class PeerMessenger implements Peers, AutoCloseable {
         List<PeerState> states = openChannel == null ? List.of() : openChannel.peers();
         return new PeersStatus(
                 true,
-                currentFault.isEmpty()
-                        ? "listening at "
-                                + PeerStatusRows.formatAddress(current.config().listen())
-                        : currentFault,
+                error.orElse("listening at " + listenAddress),
                 addresses.clusterSize(),
                 PeerStatusRows.of(states, addresses, reports.snapshot(), System.nanoTime()),
                 requests.snapshot(),

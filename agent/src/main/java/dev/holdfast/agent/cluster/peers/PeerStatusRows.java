@@ -40,8 +40,7 @@ final class PeerStatusRows {
 
         Map<String, PeersStatus.Peer> rows = new TreeMap<>();
         for (PeerState state : states.stream().sorted(preferredFirst).toList()) {
-            Optional<String> name =
-                    Optional.ofNullable(state.name()).or(() -> addresses.findMemberName(state.address()));
+            Optional<String> name = state.name().or(() -> addresses.findMemberName(state.address()));
             // The leading space sorts addresses without a name first.
             String key = name.orElse(" " + formatAddress(state.address()));
             boolean isMember = memberAddresses.contains(state.address());
@@ -95,10 +94,10 @@ final class PeerStatusRows {
         if (state.connected()) {
             return "";
         }
-        PeerRefusal refusal = state.refusal();
-        if (refusal == null) {
+        if (state.refusal().isEmpty()) {
             return "not connected yet";
         }
+        PeerRefusal refusal = state.refusal().get();
         return refusal.label() + ": " + (state.detail().isEmpty() ? refusal.text() : state.detail());
     }
 

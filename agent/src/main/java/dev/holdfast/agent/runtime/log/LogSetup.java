@@ -19,11 +19,11 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.IdentityHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
-import org.jspecify.annotations.Nullable;
 import org.slf4j.LoggerFactory;
 
 /**
@@ -104,9 +104,7 @@ public final class LogSetup extends ContextAwareBase implements Configurator {
                 switch (format) {
                     case JSON -> LogEncoders.json(context);
                     case TEXT ->
-                        isStderrJournal(System.getenv("JOURNAL_STREAM"))
-                                ? LogEncoders.journal(context)
-                                : LogEncoders.text(context);
+                        isStderrJournal(System.getenv()) ? LogEncoders.journal(context) : LogEncoders.text(context);
                 });
         stderr.start();
         Logger root = context.getLogger(Logger.ROOT_LOGGER_NAME);
@@ -170,17 +168,18 @@ public final class LogSetup extends ContextAwareBase implements Configurator {
     }
 
     /**
-     * Returns whether stderr is connected to systemd's journal.
-     *
-     * @param stream the environment variable {@code JOURNAL_STREAM}: device and inode of the journal stream. Processes
-     *     with a different stderr also inherit it
+     * Returns whether stderr is connected to systemd's journal. The variable {@code JOURNAL_STREAM} holds the device and
+     * inode of the journal's stream. They must be compared, because processes with another stderr inherit the variable.
      */
-    public static boolean isStderrJournal(@Nullable String stream) {
+    public static boolean isStderrJournal(Map<String, String> environment) {
+        String journalId = environment.get("JOURNAL_STREAM");
+        if (journalId == null) {
+            return false;
+        }
         Path stderr = Path.of("/proc/self/fd/2");
         try {
-            return stream != null
-                    && stream.equals(
-                            Files.getAttribute(stderr, "unix:dev") + ":" + Files.getAttribute(stderr, "unix:ino"));
+            return journalId.equals(
+                    Files.getAttribute(stderr, "unix:dev") + ":" + Files.getAttribute(stderr, "unix:ino"));
         } catch (IOException e) {
             return false;
         }

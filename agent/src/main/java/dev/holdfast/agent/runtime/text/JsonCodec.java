@@ -208,6 +208,10 @@ public final class JsonCodec {
                 return super.findSetterInfo(member);
             }
             RecordComponent component = parameter.getDeclaringClass().getRecordComponents()[parameter.getIndex()];
+            if (member.getType().isReferenceType()) {
+                // An Optional, or one of its primitive variants.
+                return JsonSetter.Value.construct(Nulls.AS_EMPTY, Nulls.FAIL);
+            }
             if (component.getAnnotatedType().isAnnotationPresent(Nullable.class)) {
                 return JsonSetter.Value.construct(Nulls.SET, Nulls.FAIL);
             }

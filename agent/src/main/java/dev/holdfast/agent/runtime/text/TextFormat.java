@@ -11,6 +11,7 @@ import java.time.temporal.ChronoUnit;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.function.Function;
 import java.util.stream.Collectors;
@@ -74,9 +75,17 @@ public final class TextFormat {
         return text == null || text.isEmpty() ? "" : title + text + "\n";
     }
 
+    public static String lineIfPresent(String title, Optional<String> text) {
+        return lineIfPresent(title, text.orElse(""));
+    }
+
     /** Returns the prefix and the text, or an empty string if there is no text. */
     public static String prefixIfPresent(String prefix, @Nullable String text) {
         return text == null || text.isEmpty() ? "" : prefix + text;
+    }
+
+    public static String prefixIfPresent(String prefix, Optional<String> text) {
+        return prefixIfPresent(prefix, text.orElse(""));
     }
 
     /** Returns the text in parentheses after a space, or an empty string if the text is empty. */

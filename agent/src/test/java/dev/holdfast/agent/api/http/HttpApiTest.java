@@ -80,7 +80,7 @@ class HttpApiTest {
     void open() {
         api = new HttpApi(
                 ANY_PORT, List.of("swarm.example.com"), pages, streams, Duration.ofMillis(50), spareDescriptors::get);
-        await().until(() -> api.address() != null);
+        await().until(() -> api.address().isPresent());
     }
 
     @AfterEach
@@ -192,7 +192,7 @@ class HttpApiTest {
     /** Sends a request, half-closes the connection as netcat does, and returns the whole response. */
     private String sendRaw(String request) throws IOException {
         try (Socket socket =
-                new Socket(api.address().getAddress(), api.address().getPort())) {
+                new Socket(serverAddress().getAddress(), serverAddress().getPort())) {
             socket.getOutputStream().write(request.getBytes(StandardCharsets.US_ASCII));
             socket.shutdownOutput();
             return new String(socket.getInputStream().readAllBytes(), StandardCharsets.US_ASCII);
@@ -213,7 +213,7 @@ class HttpApiTest {
         try {
             for (int i = 0; i < 40; i++) {
                 Socket socket =
-                        new Socket(api.address().getAddress(), api.address().getPort());
+                        new Socket(serverAddress().getAddress(), serverAddress().getPort());
                 socket.getOutputStream().write("GET /metrics HT".getBytes(StandardCharsets.US_ASCII));
                 stalled.add(socket);
             }
@@ -234,7 +234,7 @@ class HttpApiTest {
                 greedy.add(socket);
                 socket.bind(new InetSocketAddress(InetAddress.ofLiteral("127.0.0." + (10 + i % 8)), 0));
                 try {
-                    socket.connect(api.address());
+                    socket.connect(serverAddress());
                 } catch (SocketException e) {
                     // The server evicted the connection before connect() returned.
                 }
@@ -242,7 +242,7 @@ class HttpApiTest {
             await().until(() ->
                     streams.refusals().getOrDefault(HttpRefusal.TOO_MANY_CONNECTIONS, 0L) == ClientLimits.MAX_CLIENTS);
             try (Socket other = new Socket()) {
-                other.connect(api.address());
+                other.connect(serverAddress());
                 other.getOutputStream().write("GET /readyz HTTP/1.0\r\n\r\n".getBytes(StandardCharsets.US_ASCII));
                 assertThat(new String(other.getInputStream().readAllBytes(), StandardCharsets.US_ASCII))
                         .startsWith("HTTP/1.1 200 OK")
@@ -265,7 +265,7 @@ class HttpApiTest {
     })
     void rejectsMalformedOrOversizedRequests(String start, int paddingBytes, int status) throws Exception {
         try (Socket socket =
-                new Socket(api.address().getAddress(), api.address().getPort())) {
+                new Socket(serverAddress().getAddress(), serverAddress().getPort())) {
             socket.getOutputStream().write((start + "x".repeat(paddingBytes)).getBytes(StandardCharsets.US_ASCII));
             assertThat(new String(socket.getInputStream().readAllBytes(), StandardCharsets.US_ASCII))
                     .startsWith("HTTP/1.1 " + status + " ")
@@ -275,17 +275,17 @@ class HttpApiTest {
 
     @Test
     void stopsServingWhileFileDescriptorsAreScarce() throws Exception {
-        InetSocketAddress address = api.address();
+        InetSocketAddress address = serverAddress();
         try (Socket idle = new Socket(address.getAddress(), address.getPort())) {
             // A response to a later connection proves that the idle one was accepted.
             assertThat(send("GET", "/readyz").statusCode()).isEqualTo(200);
             spareDescriptors.set(false);
             idle.setSoTimeout(10_000);
             assertThat(idle.getInputStream().read()).isNegative();
-            await().until(() -> api.address() == null);
+            await().until(() -> api.address().isEmpty());
         }
         spareDescriptors.set(true);
-        await().until(() -> api.address() != null);
+        await().until(() -> api.address().isPresent());
         assertThat(send("GET", "/readyz").statusCode()).isEqualTo(200);
     }
 
@@ -300,19 +300,19 @@ class HttpApiTest {
                     streams,
                     Duration.ofMillis(50),
                     () -> true);
-            assertThat(waiting.address()).isNull();
+            assertThat(waiting.address()).isEmpty();
         }
         try (waiting) {
-            await().until(() -> waiting.address() != null);
+            await().until(() -> waiting.address().isPresent());
             assertThat(send(waiting, "GET", "/readyz").statusCode()).isEqualTo(200);
         }
     }
 
     @Test
     void refusesConnectionsAfterClose() {
-        InetSocketAddress address = api.address();
+        InetSocketAddress address = serverAddress();
         api.close();
-        assertThat(api.address()).isNull();
+        assertThat(api.address()).isEmpty();
         // Retry, because a child process that another test is forking briefly shares the listening socket.
         await().until(() -> {
             try (Socket _ = new Socket(address.getAddress(), address.getPort())) {
@@ -328,12 +328,17 @@ class HttpApiTest {
     }
 
     private HttpResponse<String> send(HttpApi server, String method, String path) throws Exception {
-        URI uri = new URI("http", null, "127.0.0.1", server.address().getPort(), path, null, null);
+        URI uri = new URI(
+                "http", null, "127.0.0.1", server.address().orElseThrow().getPort(), path, null, null);
         return client.send(
                 HttpRequest.newBuilder(uri)
                         .timeout(Duration.ofSeconds(10))
                         .method(method, HttpRequest.BodyPublishers.noBody())
                         .build(),
                 HttpResponse.BodyHandlers.ofString());
+    }
+
+    private InetSocketAddress serverAddress() {
+        return api.address().orElseThrow();
     }
 }

@@ -61,7 +61,7 @@ class ServerSentEventsTest {
                 streams,
                 Duration.ofMillis(50),
                 () -> true);
-        await().until(() -> api.address() != null);
+        await().until(() -> api.address().isPresent());
     }
 
     @AfterEach
@@ -78,7 +78,7 @@ class ServerSentEventsTest {
 
     private Socket openStream(String sourceAddress) throws IOException {
         Socket socket = new Socket(
-                api.address().getAddress(), api.address().getPort(), InetAddress.ofLiteral(sourceAddress), 0);
+                serverAddress().getAddress(), serverAddress().getPort(), InetAddress.ofLiteral(sourceAddress), 0);
         sockets.add(socket);
         socket.setSoTimeout(40_000);
         socket.getOutputStream()
@@ -177,5 +177,9 @@ class ServerSentEventsTest {
         public Page cluster() {
             return EMPTY;
         }
+    }
+
+    private InetSocketAddress serverAddress() {
+        return api.address().orElseThrow();
     }
 }

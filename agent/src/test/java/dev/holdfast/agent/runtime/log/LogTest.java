@@ -66,9 +66,10 @@ class LogTest {
                 .start();
         String stderrId = new String(stat.getInputStream().readAllBytes(), StandardCharsets.UTF_8).strip();
 
-        assertThat(LogSetup.isStderrJournal(stderrId)).isTrue();
-        assertThat(LogSetup.isStderrJournal(stderrId + "0")).isFalse();
-        assertThat(LogSetup.isStderrJournal(null)).isFalse();
+        assertThat(LogSetup.isStderrJournal(Map.of("JOURNAL_STREAM", stderrId))).isTrue();
+        assertThat(LogSetup.isStderrJournal(Map.of("JOURNAL_STREAM", stderrId + "0")))
+                .isFalse();
+        assertThat(LogSetup.isStderrJournal(Map.of())).isFalse();
     }
 
     @Test
