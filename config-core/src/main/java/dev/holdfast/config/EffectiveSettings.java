@@ -81,7 +81,7 @@ public record EffectiveSettings(SwarmConfig swarm, AlertsConfig alerts, LocalSet
     }
 
     private static HealMode parsePolicy(String value) {
-        return Optional.ofNullable(LabelledEnum.parse(HealMode.class, value))
+        return LabelledEnum.parse(HealMode.class, value)
                 .orElseThrow(() -> new IllegalArgumentException("the policy must be guarded or observe"));
     }
 

@@ -1,9 +1,9 @@
 package dev.holdfast.swarm;
 
 import dev.holdfast.swarm.api.DockerEventSource;
+import dev.holdfast.swarm.core.config.SwarmConfig;
 import dev.holdfast.swarm.core.gate.Gate;
 import dev.holdfast.swarm.core.world.Observation;
-import dev.holdfast.swarm.core.world.Settings;
 import dev.holdfast.swarm.host.HealClock;
 import dev.holdfast.swarm.host.Threads;
 import dev.holdfast.swarm.loop.HealListener;
@@ -40,9 +40,9 @@ public final class SwarmHealer implements AutoCloseable {
      * @param environmentFactory creates the loop's external dependencies, given this healer's thread pool
      */
     public SwarmHealer(
-            Settings settings, Function<Threads, HealEnvironment> environmentFactory, HealListener listener) {
+            SwarmConfig config, Function<Threads, HealEnvironment> environmentFactory, HealListener listener) {
         this.reconciler = new Reconciler(
-                settings, environmentFactory.apply(Threads.of(threads)), Gate.ALL, listener, roundRequests::release);
+                config, environmentFactory.apply(Threads.of(threads)), Gate.ALL, listener, roundRequests::release);
         threads.execute(this::run);
     }
 

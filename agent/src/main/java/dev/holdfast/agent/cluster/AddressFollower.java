@@ -166,7 +166,7 @@ public final class AddressFollower {
     }
 
     private static boolean requestsNewHandOver(Optional<Assessment> previous, Assessment current) {
-        return current.lastHandOver() != null
+        return current.lastHandOver().isPresent()
                 && (previous.isEmpty()
                         || !current.lastHandOver().equals(previous.get().lastHandOver()));
     }

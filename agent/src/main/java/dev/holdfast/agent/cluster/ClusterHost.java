@@ -178,7 +178,7 @@ public final class ClusterHost implements PeerMessenger.LocalMember {
 
     private Optional<InetAddress> swarmNodeAddress() {
         return healer.get()
-                .map(reconciler -> reconciler.world().docker().snapshot())
+                .flatMap(reconciler -> reconciler.world().docker().snapshot())
                 .map(snapshot -> Endpoint.parse(snapshot.nodeAddress(), Endpoint.SWARM_PORT))
                 .map(Endpoint::address);
     }

@@ -27,7 +27,6 @@ import dev.holdfast.swarm.core.world.KnownPeers;
 import dev.holdfast.swarm.core.world.Observation;
 import dev.holdfast.swarm.core.world.PersistentState;
 import dev.holdfast.swarm.core.world.Query;
-import dev.holdfast.swarm.core.world.Settings;
 import dev.holdfast.swarm.core.world.StorageStatus;
 import dev.holdfast.swarm.core.world.World;
 import java.net.InetAddress;
@@ -39,6 +38,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.Function;
@@ -72,7 +72,7 @@ public final class WorldBuilder {
         Timestamp start = new Timestamp(Long.MAX_VALUE - 60_000_000_000L, Instant.parse("2026-01-01T00:00:00Z"));
         world = World.initial(
                 start,
-                Settings.of(new SwarmConfig(true, SwarmConfig.DEFAULT_DOCKER_HOST, null, heal, Set.of())),
+                new SwarmConfig(true, SwarmConfig.DEFAULT_DOCKER_HOST, null, heal, Set.of()),
                 PersistentState.INITIAL);
         stub(new Query.InspectDaemon(), new ApiReply.Ok<>(new DaemonInfo("first", null)));
         stub(new Query.CheckStorage(), StorageStatus.HEALTHY);
@@ -138,7 +138,7 @@ public final class WorldBuilder {
     }
 
     public WorldBuilder withDocker(SwarmSnapshot snapshot) {
-        return stub(new Query.PollDocker(), new DockerState.PollResult(snapshot, "", false));
+        return stub(new Query.PollDocker(), new DockerState.PollResult(snapshot, Optional.empty(), false));
     }
 
     /** Delivers a query result now, and again whenever the query is polled. */
@@ -180,7 +180,7 @@ public final class WorldBuilder {
     /** Simulates a restart of the agent, which keeps only its settings, its persistent state and its journal. */
     public WorldBuilder restartAgent() {
         ActionHistory history = world.history();
-        world = World.initial(world.now(), world.settings(), world.persistentState());
+        world = World.initial(world.now(), world.config(), world.persistentState());
         history.entries().forEach(entry -> apply(new Observation.ActionRecorded(entry)));
         return advanceClock(Duration.ZERO);
     }
@@ -251,7 +251,7 @@ public final class WorldBuilder {
 
     /** Reloads the configuration with this {@code swarm.heal.rejoin}. */
     public WorldBuilder withRejoinMode(HealConfig.RejoinMode mode) {
-        SwarmConfig swarm = world.settings().swarm();
+        SwarmConfig swarm = world.config();
         HealConfig heal = swarm.heal();
         HealConfig changed = new HealConfig(
                 heal.mode(),
@@ -273,6 +273,6 @@ public final class WorldBuilder {
 
     /** Reloads the configuration with the given heal mode. */
     public WorldBuilder withHealMode(HealMode mode) {
-        return apply(new Observation.ConfigReloaded(world().settings().swarm().withMode(mode)));
+        return apply(new Observation.ConfigReloaded(world().config().withMode(mode)));
     }
 }

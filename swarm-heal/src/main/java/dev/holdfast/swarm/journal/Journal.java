@@ -14,6 +14,7 @@ import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.LinkedBlockingQueue;
@@ -178,7 +179,7 @@ public final class Journal {
     }
 
     /** Queues a note that a rule's plan has changed. Never blocks. */
-    public void noteDecision(Rules rule, Plan plan, @Nullable SwarmState state) {
+    public void noteDecision(Rules rule, Plan plan, Optional<SwarmState> state) {
         var _ = notes.offer(JournalCodec.encodeDecision(clock.now(), rule, plan, state));
     }
 

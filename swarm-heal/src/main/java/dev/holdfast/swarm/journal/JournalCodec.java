@@ -4,6 +4,7 @@ import com.fasterxml.jackson.core.JacksonException;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import dev.holdfast.swarm.core.cluster.SwarmState;
 import dev.holdfast.swarm.core.plan.Action;
+import dev.holdfast.swarm.core.plan.Operation;
 import dev.holdfast.swarm.core.plan.Plan;
 import dev.holdfast.swarm.core.plan.Result;
 import dev.holdfast.swarm.core.reason.LabelledEnum;
@@ -16,11 +17,11 @@ import java.time.DateTimeException;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.HexFormat;
+import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BinaryOperator;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Encodes and decodes the lines of the {@link Journal}, one JSON object per line. An operation has one line from
@@ -40,10 +41,10 @@ final class JournalCodec {
         return newLine(at, event).put("detail", detail).toString();
     }
 
-    static String encodeDecision(Instant at, Rules rule, Plan plan, @Nullable SwarmState state) {
+    static String encodeDecision(Instant at, Rules rule, Plan plan, Optional<SwarmState> state) {
         return newLine(at, "decision")
                 .put("rule", rule.label())
-                .put("state", state == null ? "unknown" : state.name())
+                .put("state", state.map(SwarmState::name).orElse("unknown"))
                 .put("decision", plan.kind())
                 .put("reason", plan.reasonLabel())
                 .put("detail", plan.detail())
@@ -95,7 +96,7 @@ final class JournalCodec {
         Instant newest = parseLines(text)
                 .map(JournalCodec::parseTime)
                 .reduce(now.wall(), BinaryOperator.maxBy(Instant::compareTo));
-        return parseLines(text).flatMap(line -> Stream.ofNullable(decodeEntry(line, now, newest)));
+        return parseLines(text).flatMap(line -> decodeEntry(line, now, newest).stream());
     }
 
     private static Instant parseTime(ObjectNode line) {
@@ -118,28 +119,32 @@ final class JournalCodec {
         });
     }
 
-    private static ActionHistory.@Nullable Entry decodeEntry(ObjectNode line, Timestamp now, Instant newest) {
-        Action action = LabelledEnum.parse(Action.class, line.path("action").asText());
-        Reason reason = action == null
-                ? null
-                : LabelledEnum.parse(Reason.class, line.path("reason").asText());
-        if (action == null || reason == null || !line.path("call").isObject()) {
-            return null;
+    private static Optional<ActionHistory.Entry> decodeEntry(ObjectNode line, Timestamp now, Instant newest) {
+        Optional<Action> action =
+                LabelledEnum.parse(Action.class, line.path("action").asText());
+        if (action.isEmpty() || !line.path("call").isObject()) {
+            return Optional.empty();
         }
-        Result result = LabelledEnum.parse(Result.class, line.path("result").asText());
+        Optional<Reason> reason =
+                LabelledEnum.parse(Reason.class, line.path("reason").asText());
+        if (reason.isEmpty()) {
+            return Optional.empty();
+        }
+        Optional<Result> result =
+                LabelledEnum.parse(Result.class, line.path("result").asText());
         String at = line.path("at").asText();
         try {
-            return new ActionHistory.Entry(
+            Operation operation =
+                    StateFolder.JSON.treeToValue(line.path("call"), action.get().operationType());
+            return Optional.of(new ActionHistory.Entry(
                     HexFormat.fromHexDigitsToLong(line.path("id").asText()),
-                    new Plan.Act(StateFolder.JSON.treeToValue(line.path("call"), action.operationType()), reason, ""),
+                    new Plan.Act(operation, reason.get(), ""),
                     toTimestamp(line.path("begun").asText(at), now, newest),
                     toTimestamp(at, now, newest),
-                    result == null || result == Result.RUNNING ? Result.UNKNOWN : result,
-                    result == null
-                            ? "the agent stopped meanwhile"
-                            : line.path("detail").asText());
+                    result.filter(recorded -> recorded != Result.RUNNING).orElse(Result.UNKNOWN),
+                    result.isPresent() ? line.path("detail").asText() : "the agent stopped meanwhile"));
         } catch (JacksonException | DateTimeException | IllegalArgumentException _) {
-            return null;
+            return Optional.empty();
         }
     }
 

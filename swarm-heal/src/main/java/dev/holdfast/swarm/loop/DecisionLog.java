@@ -12,6 +12,7 @@ import dev.holdfast.swarm.core.world.World;
 import dev.holdfast.swarm.journal.Journal;
 import java.util.EnumMap;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -33,7 +34,7 @@ final class DecisionLog {
     private final Map<Reason, Long> refusalCounts = new ConcurrentHashMap<>();
     private @Nullable SwarmSnapshot lastSnapshot;
     private @Nullable Diagnosis lastDiagnosis;
-    private @Nullable ForeignForce lastForeignForce;
+    private Optional<ForeignForce> lastForeignForce;
 
     DecisionLog(Journal journal, HealListener listener, PersistentState saved) {
         this.lastForeignForce = saved.foreignForce();
@@ -44,16 +45,16 @@ final class DecisionLog {
 
     /** Reports the changes since the previous round. Must be called only from the reconciler's thread. */
     void record(Round round) {
-        SwarmSnapshot snapshot = round.world().docker().snapshot();
-        if (snapshot == null) {
+        Optional<SwarmSnapshot> snapshot = round.world().docker().snapshot();
+        if (snapshot.isEmpty()) {
             return;
         }
         boolean changed = lastSnapshot == null
-                || lastSnapshot.state() != snapshot.state()
-                || lastSnapshot.connectionFault() != snapshot.connectionFault();
-        lastSnapshot = snapshot;
+                || lastSnapshot.state() != snapshot.get().state()
+                || lastSnapshot.connectionFault() != snapshot.get().connectionFault();
+        lastSnapshot = snapshot.get();
         if (changed) {
-            LOG.info("Swarm: {} ({})", snapshot.state(), snapshot.detail());
+            LOG.info("Swarm: {} ({})", snapshot.get().state(), snapshot.get().detail());
         }
         round.plans().forEach((rule, plan) -> recordPlan(rule, plan, round.world()));
         serviceLog.record(round);
@@ -72,9 +73,9 @@ final class DecisionLog {
                     String.join("; ", diagnosis.steps()));
         }
         lastDiagnosis = diagnosis;
-        ForeignForce force = world.persistentState().foreignForce();
-        if (force != null && !force.equals(lastForeignForce)) {
-            journal.note("foreign-force", force.describe());
+        Optional<ForeignForce> force = world.persistentState().foreignForce();
+        if (force.isPresent() && !force.equals(lastForeignForce)) {
+            journal.note("foreign-force", force.get().describe());
         }
         lastForeignForce = force;
     }

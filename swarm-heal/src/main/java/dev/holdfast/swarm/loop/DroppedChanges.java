@@ -38,7 +38,7 @@ public final class DroppedChanges {
     /** Returns the dropped changes that this host has archived and that have not been redeployed. */
     public ApiReply<List<DroppedChange>> list() {
         LostManagers lostManagers = world.get().persistentState().lostManagers();
-        return lostManagers.superseded() == null
+        return lostManagers.superseded().isEmpty()
                 ? new ApiReply.Ok<>(List.of())
                 : queries.run(lostManagers.droppedChangesQuery());
     }
@@ -64,7 +64,7 @@ public final class DroppedChanges {
     }
 
     PeerReply dismiss(String requester) {
-        if (world.get().persistentState().lostManagers().superseded() != null) {
+        if (world.get().persistentState().lostManagers().superseded().isPresent()) {
             journal.note("dismissed", "an operator on " + requester + " has given up what the force dropped");
             world.submit(new Observation.PeerRequested(requester, new PeerRequest.Dismiss()));
             // The persistent state is updated only when a query completes, so simulate an event that triggers one.

@@ -24,7 +24,6 @@ import java.io.IOException;
 import java.time.Duration;
 import java.util.LinkedHashSet;
 import java.util.List;
-import java.util.Objects;
 import java.util.Set;
 import java.util.function.Function;
 import org.slf4j.Logger;
@@ -244,7 +243,7 @@ final class Executor {
             case Operation.StartContainer container -> environment.services().start(container.subject());
             case Operation.StartService service -> environment.services().forceUpdate(service.subject());
             case Operation.RestartDocker _ ->
-                environment.host().restartDocker(current.settings().heal().restartCommand());
+                environment.host().restartDocker(current.config().heal().restartCommand());
 
             // The kernel.
             case Operation.Reconnect stalled -> environment.host().resetStalledConnections(stalled.manager());
@@ -279,7 +278,7 @@ final class Executor {
         boolean isLeader = environment
                 .clock()
                 .await(() -> queries.run(new Query.PollDocker()).snapshot().selfIsLeader(), LEADERSHIP_TIMEOUT);
-        SwarmSnapshot snapshot = Objects.requireNonNull(world.get().docker().snapshot());
+        SwarmSnapshot snapshot = world.get().docker().snapshot().orElseThrow();
         String text = reply.describe() + "; afterwards: " + snapshot.state() + ", " + snapshot.detail();
         return isLeader ? new ApiReply.Ok<>(text) : new ApiReply.Failed<>(ConnectionFault.NO_ANSWER, text);
     }

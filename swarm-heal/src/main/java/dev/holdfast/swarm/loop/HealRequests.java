@@ -25,12 +25,11 @@ import dev.holdfast.swarm.journal.Journal;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Objects;
+import java.util.Optional;
 import java.util.concurrent.CancellationException;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Function;
 import java.util.function.Supplier;
-import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -65,7 +64,7 @@ public final class HealRequests {
      * @param entry the journal entry; absent if the request was refused before that, in which case the plan gives
      *     the reason
      */
-    public record Outcome(Plan plan, ActionHistory.@Nullable Entry entry) {}
+    public record Outcome(Plan plan, Optional<ActionHistory.Entry> entry) {}
 
     private final HealClock clock;
     private final Gate gate;
@@ -92,8 +91,8 @@ public final class HealRequests {
     /** Forces a new cluster if {@link ForceConditions#decideOnOperatorRequest} allows it. May take several minutes. */
     public Outcome heal() {
         LOG.warn("Swarm: an operator orders to heal now");
-        Outcome outcome = runExclusively(this::evaluateAndHeal, refusal -> new Outcome(refusal, null));
-        if (outcome.entry() == null) {
+        Outcome outcome = runExclusively(this::evaluateAndHeal, refusal -> new Outcome(refusal, Optional.empty()));
+        if (outcome.entry().isEmpty()) {
             journal.note(
                     "order", "order to heal not carried out: " + outcome.plan().labelledExplanation());
         }
@@ -111,7 +110,7 @@ public final class HealRequests {
 
     private Outcome evaluateAndHeal() {
         Plan plan = gatherEvidence(PROBE_ROUNDS).plan();
-        return plan instanceof Plan.Act ? submitAndAwait() : new Outcome(plan, null);
+        return plan instanceof Plan.Act ? submitAndAwait() : new Outcome(plan, Optional.empty());
     }
 
     private <T> T runExclusively(Supplier<T> work, Function<Plan, T> onBusy) {
@@ -166,10 +165,10 @@ public final class HealRequests {
                         ? decide(current)
                         : new Plan.Refuse(Reason.CHANGE_UNDER_WAY, "");
                 if (!(plan instanceof Plan.Act) && plan.reason() != Reason.STALE_EVIDENCE) {
-                    return new Outcome(plan, null);
+                    return new Outcome(plan, Optional.empty());
                 }
             } else if (entry.result() != Result.RUNNING) {
-                return new Outcome(entry.act(), entry);
+                return new Outcome(entry.act(), Optional.of(entry));
             }
         }
         throw new CancellationException("the agent stops");
@@ -188,9 +187,10 @@ public final class HealRequests {
             return PeerReply.refused(Reason.POLICY_OBSERVE, "");
         }
         if (!current.docker().is(SwarmState.NO_LEADER)
-                && current.history().announcedAction(current.now()) != Action.FORCE) {
+                && !current.history().announcedAction(current.now()).equals(Optional.of(Action.FORCE))) {
             return new PeerReply.Refused(
-                    "other-state", Objects.toString(current.docker().state(), "not polled yet"));
+                    "other-state",
+                    current.docker().state().map(SwarmState::name).orElse("not polled yet"));
         }
         Observation.PeerRequested request = new Observation.PeerRequested(requester, new PeerRequest.Heal());
         if (current.responsibilities().peerRequests().stream()

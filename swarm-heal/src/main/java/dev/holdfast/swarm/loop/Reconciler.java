@@ -1,6 +1,7 @@
 package dev.holdfast.swarm.loop;
 
 import dev.holdfast.swarm.core.address.AddressPolicy;
+import dev.holdfast.swarm.core.config.SwarmConfig;
 import dev.holdfast.swarm.core.gate.Gate;
 import dev.holdfast.swarm.core.gate.Round;
 import dev.holdfast.swarm.core.peer.PeerReply;
@@ -19,7 +20,6 @@ import dev.holdfast.swarm.core.world.AddressTracking;
 import dev.holdfast.swarm.core.world.Observation;
 import dev.holdfast.swarm.core.world.PersistentState;
 import dev.holdfast.swarm.core.world.Query;
-import dev.holdfast.swarm.core.world.Settings;
 import dev.holdfast.swarm.core.world.StorageStatus;
 import dev.holdfast.swarm.core.world.World;
 import dev.holdfast.swarm.journal.Journal;
@@ -77,7 +77,7 @@ public final class Reconciler {
      * @param requestRound schedules a round as soon as possible; must not block
      */
     public Reconciler(
-            Settings settings, HealEnvironment environment, Gate gate, HealListener listener, Runnable requestRound) {
+            SwarmConfig config, HealEnvironment environment, Gate gate, HealListener listener, Runnable requestRound) {
         this.environment = environment;
         this.gate = gate;
         this.listener = listener;
@@ -86,7 +86,7 @@ public final class Reconciler {
                 environment.stateFolder().loadOrNull(PERSISTENT_STATE_FILE, PersistentState.class),
                 PersistentState.INITIAL);
         this.world = new CurrentWorld(
-                World.initial(environment.clock().timestamp(), settings, savedState),
+                World.initial(environment.clock().timestamp(), config, savedState),
                 environment,
                 requestRound,
                 listener);

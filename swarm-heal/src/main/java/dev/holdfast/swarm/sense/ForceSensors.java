@@ -21,6 +21,7 @@ import dev.holdfast.swarm.probe.SwarmCa;
 import java.net.InetAddress;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import java.util.function.Supplier;
 import java.util.stream.IntStream;
@@ -39,7 +40,7 @@ record ForceSensors(HealEnvironment environment, World world) {
                 docker.readLastLogIndex(),
                 docker.freeBytes(),
                 docker.isKeyEncrypted(),
-                findAddressChange(),
+                Optional.ofNullable(findAddressChange()),
                 Manager.endpoints(world.membership().others())
                         .flatMap(manager -> Stream.ofNullable(findDetour(manager)))
                         .toList());
@@ -48,7 +49,7 @@ record ForceSensors(HealEnvironment environment, World world) {
     private LocalFacts.@Nullable AddressChange findAddressChange() {
         InetAddress swarmAddress =
                 world.ownManager().map(Manager::endpoint).map(Endpoint::address).orElse(ownAddress());
-        Set<InetAddress> vips = world.settings().swarm().vips();
+        Set<InetAddress> vips = world.config().vips();
         if (swarmAddress == null || vips.contains(swarmAddress)) {
             return null;
         }
@@ -71,7 +72,7 @@ record ForceSensors(HealEnvironment environment, World world) {
                         .filter(i -> results.get(i) == ProbeOutcome.ANSWERS)
                         .mapToObj(i -> agents.get(i).agent())
                         .toList(),
-                findDetour(manager));
+                Optional.ofNullable(findDetour(manager)));
     }
 
     private ProbeOutcome probeThrough(String agent, Endpoint manager) {
@@ -81,14 +82,15 @@ record ForceSensors(HealEnvironment environment, World world) {
 
     /** Returns true if the Swarm's CA is unknown. Takes ten seconds if the TLS handshake hangs. */
     boolean hasManagerCertificate(Endpoint manager) {
-        ClusterFacts cluster = world.cluster();
-        if (cluster == null || cluster.trustRoot() == null) {
+        Optional<ClusterFacts> cluster = world.cluster();
+        if (cluster.isEmpty() || cluster.get().trustRoot() == null) {
             return true;
         }
         return environment.managerProbe().isPortOpen(manager)
                 && environment
                         .managerProbe()
-                        .isManagerOf(new SwarmCa(cluster.id(), cluster.trustRoot()), manager, world.nodeId());
+                        .isManagerOf(
+                                new SwarmCa(cluster.get().id(), cluster.get().trustRoot()), manager, world.nodeId());
     }
 
     /** Returns the route to the manager if that route does not use the Swarm's network interface. */
@@ -102,8 +104,8 @@ record ForceSensors(HealEnvironment environment, World world) {
         }
         LocalAddresses.Source source = environment.addresses().sourceFor(remoteAddress);
         return source == null
-                ? new ProbeHistory.Route(manager, "", null)
-                : new ProbeHistory.Route(manager, source.interfaceName(), source.address());
+                ? new ProbeHistory.Route(manager, Optional.empty(), Optional.empty())
+                : new ProbeHistory.Route(manager, Optional.of(source.interfaceName()), Optional.of(source.address()));
     }
 
     Witness.ProbeResult probeWitness(Witness witness) {
@@ -129,7 +131,9 @@ record ForceSensors(HealEnvironment environment, World world) {
     }
 
     private @Nullable InetAddress ownAddress() {
-        SwarmSnapshot snapshot = world.docker().snapshot();
-        return snapshot == null ? null : AdvertiseAddress.parseLiteral(snapshot.nodeAddress());
+        Optional<SwarmSnapshot> snapshot = world.docker().snapshot();
+        return snapshot.isEmpty()
+                ? null
+                : AdvertiseAddress.parseLiteral(snapshot.get().nodeAddress());
     }
 }

@@ -28,7 +28,6 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Runs each {@link Query} by doing the I/O for it against Docker, the kernel or the network. Calls block, but
@@ -81,7 +80,8 @@ public final class Sensors {
             case Query.FindUnreachableRouters _ -> new ForceSensors(environment, world).findUnreachableRouters();
 
             // Recovery after a force.
-            case Query.CheckGossipPort _ -> listensOnGossipPort(world.docker().snapshot());
+            case Query.CheckGossipPort _ ->
+                world.docker().snapshot().map(this::listensOnGossipPort).orElse(true);
             case Query.InspectOverlay _ -> requireLeader(world).flatMap(this::inspectOverlay);
             case Query.CheckServicesAsClient _ -> requireLeader(world).flatMap(this::checkAsClient);
             case Query.ListStandaloneContainers _ -> environment.services().listStandaloneContainers();
@@ -129,7 +129,7 @@ public final class Sensors {
         return Optional.ofNullable(AdvertiseAddress.parseLiteral(oldAddress))
                 .map(lost -> environment
                         .addresses()
-                        .replacementFor(lost, world.settings().swarm().vips()))
+                        .replacementFor(lost, world.config().vips()))
                 .map(source -> source.address());
     }
 
@@ -137,14 +137,13 @@ public final class Sensors {
         SwarmGateway docker = environment.swarm();
         return new DockerState.PollResult(
                 SwarmClassifier.classify(docker.observe(), environment.clock().nanos()),
-                docker.dataRoot(),
+                Optional.of(docker.dataRoot()).filter(folder -> !folder.isEmpty()),
                 docker.hasLiveRestore());
     }
 
     /** Returns true for a node without an address, which is not expected to listen. */
-    private boolean listensOnGossipPort(@Nullable SwarmSnapshot snapshot) {
-        return snapshot == null
-                || snapshot.nodeAddress().isEmpty()
+    private boolean listensOnGossipPort(SwarmSnapshot snapshot) {
+        return snapshot.nodeAddress().isEmpty()
                 || environment
                         .managerProbe()
                         .isListeningLocally(new Endpoint(snapshot.nodeAddress(), Endpoint.GOSSIP_PORT));

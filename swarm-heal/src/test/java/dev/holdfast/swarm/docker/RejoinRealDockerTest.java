@@ -26,7 +26,6 @@ import dev.holdfast.swarm.core.plan.Result;
 import dev.holdfast.swarm.core.world.ActionHistory;
 import dev.holdfast.swarm.core.world.KnownPeers;
 import dev.holdfast.swarm.core.world.Observation;
-import dev.holdfast.swarm.core.world.Settings;
 import dev.holdfast.swarm.core.world.World;
 import dev.holdfast.swarm.host.HealClock;
 import dev.holdfast.swarm.host.StateFolder;
@@ -162,7 +161,7 @@ class RejoinRealDockerTest {
                 clock,
                 new Random(),
                 Threads.of(threads));
-        Reconciler loop = new Reconciler(Settings.of(CONFIG), ports, Gate.ALL, new HealListener() {}, () -> {});
+        Reconciler loop = new Reconciler(CONFIG, ports, Gate.ALL, new HealListener() {}, () -> {});
         loop.submit(new Observation.MastershipChanged(true));
         AtomicReference<World> latest = new AtomicReference<>();
         threads.execute(() -> {

@@ -24,6 +24,7 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Optional;
 import java.util.Random;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.IntStream;
@@ -125,7 +126,9 @@ class JournalTest {
         journal.begin(1, DEMOTION);
         for (int i = 0; i < 40; i++) {
             journal.noteDecision(
-                    Rules.FORCE, new Plan.Refuse(Reason.WITNESS_SILENT, "x".repeat(100_000)), SwarmState.NO_LEADER);
+                    Rules.FORCE,
+                    new Plan.Refuse(Reason.WITNESS_SILENT, "x".repeat(100_000)),
+                    Optional.of(SwarmState.NO_LEADER));
             journal.flushNotes();
         }
         assertThat(Files.size(directory.resolve(Journal.FILE))).isLessThan(1 << 20);
@@ -222,7 +225,8 @@ class JournalTest {
         openJournal().begin(2, DEMOTION);
         Journal journal = openJournal();
         journal.confirmSuccess(readEntries().getFirst());
-        journal.noteDecision(Rules.FORCE, new Plan.Refuse(Reason.WITNESS_SILENT, "x".repeat(1 << 20)), null);
+        journal.noteDecision(
+                Rules.FORCE, new Plan.Refuse(Reason.WITNESS_SILENT, "x".repeat(1 << 20)), Optional.empty());
         journal.flushNotes();
         assertThat(readEntries())
                 .extracting(ActionHistory.Entry::result)

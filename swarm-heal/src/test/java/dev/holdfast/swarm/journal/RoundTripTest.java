@@ -20,6 +20,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
@@ -52,6 +53,9 @@ class RoundTripTest {
         if (type instanceof ParameterizedType generic) {
             Type[] items = generic.getActualTypeArguments();
             Object first = filled(items[0]);
+            if (generic.getRawType().equals(Optional.class)) {
+                return Optional.of(first);
+            }
             return items.length == 2
                     ? Map.of(first, filled(items[1]))
                     : generic.getRawType().equals(Set.class) ? Set.of(first) : List.of(first);

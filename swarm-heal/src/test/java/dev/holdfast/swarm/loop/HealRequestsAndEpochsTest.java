@@ -76,7 +76,7 @@ class HealRequestsAndEpochsTest {
                 .extracting(Plan::reasonLabel)
                 .containsExactly("not-master", "hold", "policy-observe");
         assertThat(fixture.runSeconds(100).forceRequests).isEmpty();
-        assertThat(healNow().entry().result()).isEqualTo(Result.SUCCESS);
+        assertThat(healNow().entry().orElseThrow().result()).isEqualTo(Result.SUCCESS);
         assertThat(fixture.forceRequests).hasSize(1);
         assertThat(fixture.reconciler.journal().tail(20).toString()).contains("ordered", "overruled: not-master");
     }
@@ -96,7 +96,7 @@ class HealRequestsAndEpochsTest {
                 () -> fixture.reconciler.world().history().entries().isEmpty()
                         ? SwarmFixtures.noLeader(2)
                         : SwarmFixtures.hasLeader(2, 2);
-        assertThat(healNow().entry().result()).isEqualTo(Result.CANCELLED);
+        assertThat(healNow().entry().orElseThrow().result()).isEqualTo(Result.CANCELLED);
         assertThat(fixture.forceRequests).isEmpty();
     }
 
@@ -120,7 +120,7 @@ class HealRequestsAndEpochsTest {
                         .version()
                         .epoch())
                 .isEqualTo(expectedForces);
-        assertThat(fixture.reconciler.world().persistentState().foreignForce()).isNull();
+        assertThat(fixture.reconciler.world().persistentState().foreignForce()).isEmpty();
     }
 
     @Test

@@ -26,7 +26,6 @@ import dev.holdfast.swarm.core.rules.Rules;
 import dev.holdfast.swarm.core.time.Timestamp;
 import dev.holdfast.swarm.core.world.ActionHistory;
 import dev.holdfast.swarm.core.world.Observation;
-import dev.holdfast.swarm.core.world.Settings;
 import dev.holdfast.swarm.host.HealClock;
 import dev.holdfast.swarm.host.LocalAddresses;
 import dev.holdfast.swarm.host.StateFolder;
@@ -125,11 +124,7 @@ public final class ReconcilerFixture implements HealListener, Threads {
         backgroundTasks.clear();
 
         reconciler = new Reconciler(
-                Settings.of(config(HealMode.GUARDED)),
-                environment(clock, this),
-                Gate.ALL,
-                this,
-                () -> roundRequested = true);
+                config(HealMode.GUARDED), environment(clock, this), Gate.ALL, this, () -> roundRequested = true);
         return this;
     }
 

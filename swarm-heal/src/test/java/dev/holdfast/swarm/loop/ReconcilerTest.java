@@ -253,7 +253,7 @@ class ReconcilerTest {
         Timestamp stopped = fixture.clock.timestamp();
         fixture.reconciler.submit(new Observation.DockerEvent(Query.EventType.DAEMON, stopped));
         Timed<DockerState.PollResult> poll =
-                fixture.runSeconds(1).reconciler.world().docker().lastPoll();
+                fixture.runSeconds(1).reconciler.world().docker().lastPoll().orElseThrow();
         assertThat(poll.value().snapshot().state()).isEqualTo(SwarmState.DOCKER_DOWN);
         assertThat(poll.unchangedSince().since(stopped)).isLessThan(Duration.ofMillis(100));
     }
@@ -273,7 +273,7 @@ class ReconcilerTest {
             }
         };
         try (SwarmHealer healer = new SwarmHealer(
-                fixture.reconciler.world().settings(),
+                fixture.reconciler.world().config(),
                 threads -> fixture.environment(HealClock.system(), threads),
                 failing)) {
             Awaitility.await()

@@ -192,7 +192,7 @@ final class OperationChecker {
     }
 
     private void recordAndCheckRateLimit(RecordedCall call, String description) {
-        Action action = LabelledEnum.parse(Action.class, call.change().action);
+        Action action = LabelledEnum.parse(Action.class, call.change().action).orElseThrow();
         actionCounts.merge(action, 1, Integer::sum);
         calls.add(call);
         List<RecordedCall> callsInLastHour = calls.stream()

@@ -26,7 +26,6 @@ import dev.holdfast.swarm.core.world.ActionHistory;
 import dev.holdfast.swarm.core.world.KnownPeers;
 import dev.holdfast.swarm.core.world.Observation;
 import dev.holdfast.swarm.core.world.Query;
-import dev.holdfast.swarm.core.world.Settings;
 import dev.holdfast.swarm.core.world.World;
 import dev.holdfast.swarm.loop.HealListener;
 import dev.holdfast.swarm.loop.Reconciler;
@@ -173,7 +172,7 @@ final class SimulatedAgent implements AgentUnderTest, Peers, ManagerProbe, HealL
         return Set.of(SwarmFixtures.ip(host.address));
     }
 
-    private Settings settings() {
+    private SwarmConfig settings() {
         HealConfig defaults = HealConfig.defaults();
         Witness witness = scenario.hasConfiguredWitness() ? new Witness.Host(WITNESS_ADDRESS) : new Witness.Gateway();
         HealConfig heal = new HealConfig(
@@ -186,12 +185,12 @@ final class SimulatedAgent implements AgentUnderTest, Peers, ManagerProbe, HealL
                 Duration.ofSeconds(SimulationRunner.PATIENCE_SECONDS),
                 HealConfig.RESTART_BY_SYSTEMD,
                 scenario.has(Scenario.Trait.NO_REJOIN) ? HealConfig.RejoinMode.OFF : defaults.rejoin());
-        return Settings.of(new SwarmConfig(
+        return new SwarmConfig(
                 true,
                 SwarmConfig.DEFAULT_DOCKER_HOST,
                 host.has(Fault.Kind.WRONG_ADDRESS) ? WRONG_ADDRESS : null,
                 heal,
-                Set.of(VIRTUAL_ADDRESS)));
+                Set.of(VIRTUAL_ADDRESS));
     }
 
     @Override
@@ -207,7 +206,7 @@ final class SimulatedAgent implements AgentUnderTest, Peers, ManagerProbe, HealL
     @Override
     public void setObserveOnly(boolean observeOnly) {
         reconciler.submit(new Observation.ConfigReloaded(
-                reconciler.world().settings().swarm().withMode(observeOnly ? HealMode.OBSERVE : HealMode.GUARDED)));
+                reconciler.world().config().withMode(observeOnly ? HealMode.OBSERVE : HealMode.GUARDED)));
     }
 
     @Override
@@ -242,7 +241,12 @@ final class SimulatedAgent implements AgentUnderTest, Peers, ManagerProbe, HealL
     public boolean reportsDroppedConfig() {
         ForceReport.Superseded overruled = latestRound == null
                 ? null
-                : latestRound.world().persistentState().lostManagers().superseded();
+                : latestRound
+                        .world()
+                        .persistentState()
+                        .lostManagers()
+                        .superseded()
+                        .orElse(null);
         return overruled != null
                 && overruled.dropped().stream()
                         .anyMatch(change -> change.name().equals(SimulatedDockerApi.CONFIG.name()));

@@ -10,6 +10,7 @@ import dev.holdfast.swarm.core.world.ActionHistory;
 import dev.holdfast.swarm.core.world.World;
 import dev.holdfast.swarm.loop.HealRequests;
 import java.util.List;
+import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -45,11 +46,11 @@ public final class HealNow {
             List<OverriddenCondition> overruled) {
         static Preview of(HealRequests.Preview preview) {
             World world = preview.world();
-            SwarmSnapshot snapshot = world.docker().snapshot();
+            Optional<SwarmSnapshot> snapshot = world.docker().snapshot();
             Plan plan = preview.plan();
             return new Preview(
-                    world.docker().state(),
-                    snapshot == null ? "" : snapshot.detail(),
+                    world.docker().state().orElse(null),
+                    snapshot.map(SwarmSnapshot::detail).orElse(""),
                     plan instanceof Plan.Act,
                     plan instanceof Plan.Act act && act.operation() instanceof Operation.Force force
                             ? force.request().advertiseAddress().getHostAddress()
@@ -76,12 +77,12 @@ public final class HealNow {
     public record Outcome(Result result, boolean networkWorks, String detail) {
         static Outcome healAndWait(HealRequests requests) {
             HealRequests.Outcome outcome = requests.heal();
-            ActionHistory.Entry entry = outcome.entry();
-            if (entry == null) {
+            Optional<ActionHistory.Entry> entry = outcome.entry();
+            if (entry.isEmpty()) {
                 return new Outcome(Result.CANCELLED, false, outcome.plan().labelledExplanation());
             }
-            boolean networkWorks = entry.result() == Result.SUCCESS && requests.awaitNetwork();
-            return new Outcome(entry.result(), networkWorks, entry.message());
+            boolean networkWorks = entry.get().result() == Result.SUCCESS && requests.awaitNetwork();
+            return new Outcome(entry.get().result(), networkWorks, entry.get().message());
         }
     }
 }

@@ -6,6 +6,7 @@ import dev.holdfast.swarm.core.gate.Round;
 import dev.holdfast.swarm.core.services.Recovery;
 import dev.holdfast.swarm.core.world.AddressTracking;
 import dev.holdfast.swarm.loop.HealListener;
+import java.util.Optional;
 import java.util.function.Consumer;
 
 /**
@@ -30,11 +31,12 @@ public final class HealEventForwarder implements HealListener {
 
     @Override
     public void onRoundCompleted(Round round) {
-        SwarmSnapshot snapshot = round.world().docker().snapshot();
+        Optional<SwarmSnapshot> snapshot = round.world().docker().snapshot();
         // While this host recovers from a force, Docker is disrupted on purpose. Hide that from the trackers, so that
         // the host keeps its virtual address.
-        if (snapshot != null && !Recovery.shouldKeepVip(round.world())) {
-            latestSnapshot.update(snapshot, round.world().persistentState().everInSwarm());
+        if (snapshot.isPresent() && !Recovery.shouldKeepVip(round.world())) {
+            latestSnapshot.update(
+                    snapshot.get(), round.world().persistentState().everInSwarm());
         }
     }
 }

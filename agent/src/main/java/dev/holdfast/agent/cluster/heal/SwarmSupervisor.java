@@ -10,7 +10,6 @@ import dev.holdfast.swarm.core.peer.PeerReply;
 import dev.holdfast.swarm.core.peer.PeerRequest;
 import dev.holdfast.swarm.core.reason.Reason;
 import dev.holdfast.swarm.core.world.Observation;
-import dev.holdfast.swarm.core.world.Settings;
 import dev.holdfast.swarm.docker.DockerClient;
 import dev.holdfast.swarm.docker.DockerEvents;
 import dev.holdfast.swarm.docker.DockerServiceGateway;
@@ -91,18 +90,18 @@ public final class SwarmSupervisor implements AutoCloseable {
         }
         close();
         if (config.enabled()) {
-            start(Settings.of(config));
+            start(config);
         }
     }
 
-    private void start(Settings settings) {
-        DockerClient docker = new DockerClient(settings.swarm().dockerHost());
+    private void start(SwarmConfig config) {
+        DockerClient docker = new DockerClient(config.dockerHost());
         StaleLeaderDetector staleLeaderDetector =
                 new StaleLeaderDetector(SwarmSupervisor::connectionIdleTimes, System::nanoTime);
         SwarmHealer healer =
-                new SwarmHealer(settings, threads -> createPorts(docker, staleLeaderDetector, threads), listener);
+                new SwarmHealer(config, threads -> createPorts(docker, staleLeaderDetector, threads), listener);
         Reconciler reconciler = healer.reconciler();
-        running = new Running(settings.swarm().dockerHost(), healer);
+        running = new Running(config.dockerHost(), healer);
         mastership.setListener(master -> reconciler.submit(new Observation.MastershipChanged(master)));
         healer.subscribeTo(new DockerEvents(docker));
     }
@@ -154,7 +153,7 @@ public final class SwarmSupervisor implements AutoCloseable {
     public boolean isWithoutDocker() {
         return healer().map(Reconciler::world)
                         .filter(world -> !world.persistentState().everInSwarm()
-                                && world.settings().swarm().dockerHost().equals(SwarmConfig.DEFAULT_DOCKER_HOST))
+                                && world.config().dockerHost().equals(SwarmConfig.DEFAULT_DOCKER_HOST))
                         .isPresent()
                 && Files.notExists(Path.of(SwarmConfig.DEFAULT_DOCKER_HOST.getPath()));
     }

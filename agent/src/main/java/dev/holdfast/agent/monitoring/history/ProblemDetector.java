@@ -174,18 +174,18 @@ final class ProblemDetector {
     private boolean wasStopped(String host) {
         return snapshot.hosts()
                 .findByName(host)
-                .map(KnownPeers.Peer::shutDownAt)
+                .flatMap(KnownPeers.Peer::shutDownAt)
                 .isPresent();
     }
 
     private void detectSwarmProblems(Round round) {
         World world = round.world();
-        Timed<DockerState.PollResult> poll = world.docker().lastPoll();
+        Optional<Timed<DockerState.PollResult>> poll = world.docker().lastPoll();
         Optional<ActionHistory.Entry> force = findCurrentForce(world.history());
-        if (poll != null && world.docker().is(SwarmState.NO_LEADER) && snapshot.isSwarmLeaderless()) {
+        if (poll.isPresent() && world.docker().is(SwarmState.NO_LEADER) && snapshot.isSwarmLeaderless()) {
             addLostQuorum(
                     round,
-                    snapshot.now().since(poll.unchangedSince()),
+                    snapshot.now().since(poll.get().unchangedSince()),
                     force.isPresent() ? Duration.ZERO : quorumDebounce());
         } else if (!unreachableHosts.isEmpty() && !world.nodes().stream().allMatch(SwarmNode::isReady)) {
             timeSinceFirstLoss()
@@ -226,7 +226,7 @@ final class ProblemDetector {
 
         // An isolated host would report all remote tasks as lost. Witnesses, such as the gateway, rule isolation out.
         boolean connected =
-                world.settings().heal().effectiveWitnesses().stream().allMatch(witness -> isReachable(witness, world));
+                world.config().heal().effectiveWitnesses().stream().allMatch(witness -> isReachable(witness, world));
         if (connected) {
             Timestamp leaderLastSeen = world.docker().leaderSeenAt();
             Duration outageAge = timeSinceFirstLoss().orElse(snapshot.now().since(leaderLastSeen));

@@ -137,7 +137,7 @@ public final class HealText {
         if (!swarm.master()) {
             return "nothing here; this host only heals when it is MASTER";
         }
-        Reason reason = LabelledEnum.parse(Reason.class, swarm.reason());
+        Reason reason = LabelledEnum.parse(Reason.class, swarm.reason()).orElse(null);
         Instant until = swarm.waitingUntil();
         String when = until == null
                 ? ""

@@ -89,7 +89,7 @@ public final class HostFindings {
         status.healing().ifPresent(this::checkSwarm);
 
         List<SwarmNode> nodes = status.healing()
-                .map(healing -> healing.round().world().docker().snapshot())
+                .flatMap(healing -> healing.round().world().docker().snapshot())
                 .map(SwarmSnapshot::nodes)
                 .orElse(List.of());
         return problems.stream()

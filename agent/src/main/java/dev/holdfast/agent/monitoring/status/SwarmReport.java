@@ -215,19 +215,19 @@ public record SwarmReport(
     public static SwarmReport of(HealerStatus healing) {
         World world = healing.round().world();
         Plan plan = healing.round().plan(Rules.FORCE);
-        Timed<DockerState.PollResult> poll = world.docker().lastPoll();
-        Optional<SwarmSnapshot> seen = Optional.ofNullable(world.docker().snapshot());
+        Timed<DockerState.PollResult> poll = world.docker().lastPoll().orElse(null);
+        Optional<SwarmSnapshot> seen = world.docker().snapshot();
         boolean heals = world.docker().is(SwarmState.NO_LEADER) && plan.reason() != Reason.NOT_MASTER;
         Diagnosis sick = Diagnosis.find(world).orElse(null);
         Map<Reason, Long> refusals = healing.refusals();
         return new SwarmReport(
                 true,
-                world.docker().state(),
+                world.docker().state().orElse(null),
                 seen.map(SwarmSnapshot::detail).orElse(""),
                 seen.map(SwarmSnapshot::connectionFault).orElse(null),
                 poll == null ? null : poll.unchangedSince().wall(),
                 poll == null ? null : poll.receivedAt().wall(),
-                world.settings().heal().mode(),
+                world.config().heal().mode(),
                 world.responsibilities().isMaster(),
                 plan.kind(),
                 plan.reasonLabel(),
@@ -252,10 +252,10 @@ public record SwarmReport(
                         .lastExecuted(Action.FORCE)
                         .map(last -> new LastForce(last.endedAt().wall(), last.result()))
                         .orElse(null),
-                world.persistentState().foreignForce(),
+                world.persistentState().foreignForce().orElse(null),
                 healing.countResults(Action.FORCE),
                 refusals.keySet().stream().collect(Collectors.toMap(Reason::label, refusals::get)),
-                world.settings().heal().effectiveWitnesses().stream()
+                world.config().heal().effectiveWitnesses().stream()
                         .flatMap(witness -> world.result(new Query.ProbeWitness(witness)).stream())
                         .map(WitnessStatus::of)
                         .toList(),

@@ -168,7 +168,7 @@ public final class StatusService implements StatusSource {
                 .map(address -> address.getHostAddress().replaceFirst("%.*", ""))
                 .toList();
         String swarmAddress = status.healing()
-                .map(healing -> healing.round().world().docker().snapshot())
+                .flatMap(healing -> healing.round().world().docker().snapshot())
                 .map(SwarmSnapshot::nodeAddress)
                 .orElse("");
         return HostReport.of(

@@ -172,7 +172,11 @@ class PeerMessengerTest {
             assertThat(messenger.clusterSize()).isEqualTo(3);
             assertThat(NAMES.stream().filter(messenger.hosts()::isMember)).hasSize(3);
             assertThat(messenger.hosts().isMember("stranger")).isFalse();
-            assertThat(NAMES).contains(messenger.hosts().agentAt(new Endpoint(LOOPBACK.getHostAddress(), 2377)));
+            assertThat(NAMES)
+                    .contains(messenger
+                            .hosts()
+                            .agentAt(new Endpoint(LOOPBACK.getHostAddress(), 2377))
+                            .orElseThrow());
             assertThat(messenger.hosts().agentAt(MANAGER)).isEmpty();
         }
         assertThat(messengers.get(1).hosts().all().getFirst().report()).isEqualTo(report("a"));
@@ -264,7 +268,7 @@ class PeerMessengerTest {
 
     private List<String> agentsThatShutDown() {
         return messengers.get(0).hosts().all().stream()
-                .filter(host -> host.shutDownAt() != null)
+                .filter(host -> host.shutDownAt().isPresent())
                 .map(KnownPeers.Peer::name)
                 .toList();
     }

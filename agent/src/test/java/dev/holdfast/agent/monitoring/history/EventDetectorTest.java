@@ -367,13 +367,13 @@ class EventDetectorTest {
         TaskMap tasks = new TaskMap("", Map.of(), List.of(pinnedService("own"), pinnedService("db")), Map.of());
         world = World.initial(
                 now,
-                world.settings(),
+                world.config(),
                 new PersistentState(
                         true,
                         "",
                         empty.knownManagers(),
                         empty.raftState(),
-                        null,
+                        Optional.empty(),
                         empty.oneWayPartition(),
                         tasks,
                         empty.nodeRoles(),
@@ -402,7 +402,7 @@ class EventDetectorTest {
                 true,
                 false,
                 SwarmService.Template.of(List.of(SwarmService.constraintFor("b"))));
-        return new TaskMap.Service(spec, Set.of(), Set.of(), null, null);
+        return new TaskMap.Service(spec, Set.of(), Set.of(), Optional.empty(), null);
     }
 
     /**

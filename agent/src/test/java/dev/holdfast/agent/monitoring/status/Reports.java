@@ -18,7 +18,6 @@ import dev.holdfast.swarm.core.world.KnownPeers;
 import dev.holdfast.swarm.core.world.Observation;
 import dev.holdfast.swarm.core.world.PersistentState;
 import dev.holdfast.swarm.core.world.Query;
-import dev.holdfast.swarm.core.world.Settings;
 import dev.holdfast.swarm.core.world.StorageStatus;
 import dev.holdfast.swarm.core.world.World;
 import java.io.IOException;
@@ -26,6 +25,7 @@ import java.io.UncheckedIOException;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import java.util.stream.IntStream;
 
@@ -92,8 +92,7 @@ public final class Reports {
     public static World world(SwarmState state, ConnectionFault fault, int seconds) {
         World world = World.initial(
                 new Timestamp(0, Instant.EPOCH),
-                Settings.of(
-                        new SwarmConfig(true, SwarmConfig.DEFAULT_DOCKER_HOST, null, HealConfig.defaults(), Set.of())),
+                new SwarmConfig(true, SwarmConfig.DEFAULT_DOCKER_HOST, null, HealConfig.defaults(), Set.of()),
                 PersistentState.INITIAL);
         return afterPolls(world, state, fault, seconds);
     }
@@ -117,7 +116,8 @@ public final class Reports {
                 SwarmSnapshot.LocalState.OTHER);
         World world = before;
         for (int i = 0; i <= seconds; i++) {
-            world = withQueryResult(world, new Query.PollDocker(), new DockerState.PollResult(snapshot, "", false));
+            world = withQueryResult(
+                    world, new Query.PollDocker(), new DockerState.PollResult(snapshot, Optional.empty(), false));
         }
         return withQueryResult(world, new Query.CheckStorage(), StorageStatus.HEALTHY);
     }
@@ -155,7 +155,8 @@ public final class Reports {
                 0,
                 DockerFault.NONE,
                 SwarmSnapshot.LocalState.OTHER);
-        return withQueryResult(world, new Query.PollDocker(), new DockerState.PollResult(snapshot, "", false));
+        return withQueryResult(
+                world, new Query.PollDocker(), new DockerState.PollResult(snapshot, Optional.empty(), false));
     }
 
     /** Returns the world one second later, when the query has returned the given result. */

@@ -90,7 +90,7 @@ public final class AddressPolicy {
     static SortedMap<String, AddressReport> peerReports(World world) {
         SortedMap<String, AddressReport> peers = new TreeMap<>();
         for (KnownPeers.Peer peer : world.peers().all()) {
-            if (peer.shutDownAt() == null && peer.reportedAt().isWithin(KnownPeers.PRESENCE_TIMEOUT, world.now())) {
+            if (peer.shutDownAt().isEmpty() && peer.reportedAt().isWithin(KnownPeers.PRESENCE_TIMEOUT, world.now())) {
                 peers.put(peer.name(), peer.report().serving());
             }
         }
@@ -105,8 +105,14 @@ public final class AddressPolicy {
             Assessment previousRating = previous.assessments()
                     .getOrDefault(
                             router.address(),
-                            new Assessment(Fitness.UNPROVEN, "", null, null, PortRanking.initialState(world.now())));
-            Timed<String> owner = claims.chooseOwner(router, previousRating.owner());
+                            new Assessment(
+                                    Fitness.UNPROVEN,
+                                    "",
+                                    Optional.empty(),
+                                    Optional.empty(),
+                                    PortRanking.initialState(world.now())));
+            Timed<String> owner =
+                    claims.chooseOwner(router, previousRating.owner().orElse(null));
             localClaims.addAll(claims.localClaims(router, owner));
             ratings.put(router.address(), rate(router, owner, previousRating));
         }
@@ -114,7 +120,7 @@ public final class AddressPolicy {
                 previous.agentName(),
                 previous.routers(),
                 claims.containers(),
-                ports.clusterPorts(),
+                Optional.ofNullable(ports.clusterPorts()),
                 Map.copyOf(ratings),
                 new AddressReport(
                         previous.routers(),
@@ -144,15 +150,15 @@ public final class AddressPolicy {
                 .orElseGet(() -> rateByPorts(router, comparison));
         Timestamp now = world.now();
         boolean fitnessChanged = verdict.fitness() != previousRating.fitness();
-        boolean handedOverRecently = previousRating.lastHandOver() != null
-                && previousRating.lastHandOver().isWithin(HAND_OVER_INTERVAL, now);
+        boolean handedOverRecently = previousRating.lastHandOver().isPresent()
+                && previousRating.lastHandOver().get().isWithin(HAND_OVER_INTERVAL, now);
         boolean handsOver =
                 verdict.handOver() && router.role() == ElectionRole.HOLDER && (fitnessChanged || !handedOverRecently);
         return new Assessment(
                 verdict.fitness(),
                 verdict.explanation(),
-                handsOver ? now : previousRating.lastHandOver(),
-                owner,
+                handsOver ? Optional.of(now) : previousRating.lastHandOver(),
+                Optional.ofNullable(owner),
                 comparison);
     }
 

@@ -66,7 +66,7 @@ final class PortRanking {
                         Stream.ofNullable(clusterPortsFromLeader(world)),
                         peers.values().stream().flatMap(peer -> Stream.ofNullable(peer.ports())))
                 .findFirst()
-                .orElse(world.addressTracking().expectedPorts());
+                .orElse(world.addressTracking().expectedPorts().orElse(null));
     }
 
     /** Returns the TCP ports that should answer on every node. Only a manager with a leader knows them. */
@@ -102,7 +102,7 @@ final class PortRanking {
                 .sorted(Comparator.comparing(peer -> peer.getKey().compareTo(addressState.agentName()) < 0))
                 .limit(PROBERS_PER_HOST)
                 .flatMap(peer ->
-                        targets(peer.getValue(), Objects.requireNonNullElse(addressState.expectedPorts(), List.of())))
+                        targets(peer.getValue(), addressState.expectedPorts().orElse(List.of())))
                 .toList());
     }
 
@@ -164,8 +164,8 @@ final class PortRanking {
                         || state.isBetterThan(peer.claimStateFor(router.address()));
             }
         }
-        boolean neverInSwarm =
-                world.docker().lastPoll() != null && !world.persistentState().everInSwarm();
+        boolean neverInSwarm = world.docker().lastPoll().isPresent()
+                && !world.persistentState().everInSwarm();
         boolean nothingToCompare = world.peers().channelDisabled() || (ports == null && neverInSwarm);
         PortComparison latest = PortComparison.UNKNOWN;
         if (!missingPorts.isEmpty()) {

@@ -53,7 +53,7 @@ public record DataRisk(TaskMap.Service service, List<String> dataHosts, Kind kin
         }
         boolean releasedByOperator = spec.isPinReleased() || dataHosts.stream().allMatch(spec::isDataAbandonedOn);
         boolean dataHostsLost = taskMap.nodes().values().stream()
-                .noneMatch(node -> node.downSince() == null && dataHosts.contains(node.host()));
+                .noneMatch(node -> node.downSince().isEmpty() && dataHosts.contains(node.host()));
         if (releasedByOperator && dataHostsLost) {
             return false;
         }
@@ -98,11 +98,11 @@ public record DataRisk(TaskMap.Service service, List<String> dataHosts, Kind kin
 
     /** Returns whether the service's own constraints rule out the host. */
     private static boolean constraintsExclude(TaskMap.Service service, String host, TaskMap taskMap) {
-        Set<String> eligible = service.eligibleNodes();
-        return eligible != null
+        Optional<Set<String>> eligible = service.eligibleNodes();
+        return eligible.isPresent()
                 && taskMap.nodes().values().stream()
                         .anyMatch(node -> node.host().equals(host))
-                && eligible.stream().map(taskMap::hostOf).noneMatch(host::equals);
+                && eligible.get().stream().map(taskMap::hostOf).noneMatch(host::equals);
     }
 
     /** Returns the pin that protects the service, or empty if the service cannot be pinned. */

@@ -91,7 +91,7 @@ public final class DataSafety {
         TaskMap taskMap = world.persistentState().taskMap();
         TaskMap.Node node = taskMap.nodes().get(nodeId);
         // The tasks of a lost node are replaced whether it leaves or not.
-        boolean keepsTasks = node != null && node.downSince() == null;
+        boolean keepsTasks = node != null && node.downSince().isEmpty();
         return refuseOrPin(
                 DataRisk.findAll(taskMap),
                 risk -> keepsTasks && risk.service().runningOn().contains(nodeId),

@@ -150,7 +150,7 @@ public record Outage(
             }
             Optional<TaskMap.Node> node = Optional.ofNullable(
                     world.persistentState().taskMap().nodes().get(manager.id()));
-            node.map(TaskMap.Node::drainedSince)
+            node.flatMap(TaskMap.Node::drainedSince)
                     .filter(drainedAt -> world.now().wall().isBefore(drainedAt.plus(RECENT_DRAIN)))
                     .map(_ -> "was drained")
                     .or(() -> world.peers()

@@ -130,7 +130,7 @@ public final class AddressFindings {
 
     /** Returns whether the unreachable ports should answer on this host. */
     private static boolean isExpectedToServe(Router router, AddressTracking.Assessment rating, World world) {
-        if (rating.owner() != null) {
+        if (rating.owner().isPresent()) {
             return world.addressTracking().report().claimStateFor(router.address()) == State.READY;
         }
         // Constraints may keep a global service off this node on purpose. Only a manager can read them.

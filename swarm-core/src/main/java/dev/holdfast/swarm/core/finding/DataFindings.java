@@ -18,7 +18,6 @@ import dev.holdfast.swarm.core.world.DockerState;
 import dev.holdfast.swarm.core.world.Observation;
 import dev.holdfast.swarm.core.world.PersistentState;
 import dev.holdfast.swarm.core.world.Query;
-import dev.holdfast.swarm.core.world.Settings;
 import dev.holdfast.swarm.core.world.TaskMap;
 import dev.holdfast.swarm.core.world.World;
 import java.time.Duration;
@@ -59,9 +58,12 @@ public final class DataFindings {
             Timestamp now) {
         SwarmConfig config =
                 new SwarmConfig(true, SwarmConfig.DEFAULT_DOCKER_HOST, null, HealConfig.defaults(), Set.of());
-        return of(World.initial(now, Settings.of(config), PersistentState.INITIAL)
+        return of(World.initial(now, config, PersistentState.INITIAL)
                 .update(new Observation.QueryCompleted<>(
-                        new Query.PollDocker(), new DockerState.PollResult(snapshot, "", false), now, now))
+                        new Query.PollDocker(),
+                        new DockerState.PollResult(snapshot, Optional.empty(), false),
+                        now,
+                        now))
                 .update(new Observation.QueryCompleted<>(new Query.ListTaskContainers(), containers, now, now))
                 .update(new Observation.QueryCompleted<>(new Query.ListServices(), workload, now, now)));
     }
@@ -125,7 +127,7 @@ public final class DataFindings {
 
     private static Optional<TaskMap.Node> findLiveNode(String host, TaskMap taskMap) {
         return taskMap.nodes().values().stream()
-                .filter(node -> node.host().equals(host) && node.downSince() == null)
+                .filter(node -> node.host().equals(host) && node.downSince().isEmpty())
                 .findFirst();
     }
 
@@ -201,7 +203,7 @@ public final class DataFindings {
             return false;
         }
         return taskMap.nodes().values().stream()
-                .filter(node -> node.downSince() == null && node.active())
+                .filter(node -> node.downSince().isEmpty() && node.active())
                 .noneMatch(node -> service.isAllowedOn(node.id()) || dataHosts.contains(node.host()));
     }
 

@@ -14,6 +14,7 @@ import dev.holdfast.swarm.core.world.World;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 
 /**
  * Produces the {@link Finding}s about forcing a new cluster ({@code docker swarm init --force-new-cluster}):
@@ -54,13 +55,16 @@ public final class ForceFindings {
                         Reason.STATE_NOT_SAVED.label(),
                         disk.detail() + ". Healing ends when the journal's reserve is used up.",
                         List.of("Free some space there."))));
-        ForeignForce force = world.persistentState().foreignForce();
-        if (force != null
-                && world.now().wall().minus(MANUAL_FORCE_REPORT_PERIOD).isBefore(force.noticedAt())) {
+        Optional<ForeignForce> force = world.persistentState().foreignForce();
+        if (force.isPresent()
+                && world.now()
+                        .wall()
+                        .minus(MANUAL_FORCE_REPORT_PERIOD)
+                        .isBefore(force.get().noticedAt())) {
             findings.add(new Finding(
                     FindingCode.FORCED_BY_OTHERS,
-                    force.host(),
-                    toSentence(force.describe()),
+                    force.get().host(),
+                    toSentence(force.get().describe()),
                     List.of(
                             "Check the services: docker service ls",
                             "If a script did it, remove that script. By hand, use: holdfast heal now")));
@@ -94,10 +98,10 @@ public final class ForceFindings {
     }
 
     private static boolean wasForcedManually(World world) {
-        ForeignForce force = world.persistentState().foreignForce();
-        return force != null
+        Optional<ForeignForce> force = world.persistentState().foreignForce();
+        return force.isPresent()
                 && world.ownManager()
-                        .filter(manager -> manager.hostname().equals(force.host()))
+                        .filter(manager -> manager.hostname().equals(force.get().host()))
                         .isPresent();
     }
 

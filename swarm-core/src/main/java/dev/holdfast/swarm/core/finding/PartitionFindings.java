@@ -60,8 +60,7 @@ public final class PartitionFindings {
      * several managers report dropped changes, the report with the most changes is used.
      */
     private static Optional<Finding> checkDroppedChanges(World world) {
-        Stream<Report> local = Stream.ofNullable(
-                        world.persistentState().lostManagers().superseded())
+        Stream<Report> local = world.persistentState().lostManagers().superseded().stream()
                 .map(superseded -> new Report(localHostName(world), superseded));
         Stream<Report> remote = world.peers().all().stream()
                 .filter(host -> world.peers().isMember(host.name()))

@@ -18,6 +18,7 @@ import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Collectors;
 
@@ -34,29 +35,29 @@ public final class ServiceFindings {
     private ServiceFindings() {}
 
     public static List<Finding> of(World world) {
-        SwarmSnapshot snapshot = world.docker().snapshot();
+        Optional<SwarmSnapshot> snapshot = world.docker().snapshot();
         ServiceHealth health = ServiceHealth.of(world).orElse(null);
-        if (snapshot == null || health == null) {
+        if (snapshot.isEmpty() || health == null) {
             return List.of();
         }
         Map<Key, List<String>> messagesByKey = new LinkedHashMap<>();
         health.faults()
                 .forEach(fault -> messagesByKey
-                        .computeIfAbsent(keyOf(fault, snapshot), _ -> new ArrayList<>())
+                        .computeIfAbsent(keyOf(fault, snapshot.get()), _ -> new ArrayList<>())
                         .add(fault.text()));
         List<Finding> findings = new ArrayList<>();
         messagesByKey.forEach((key, messages) -> findings.add(
                 new Finding(key.code(), key.subject(), Excerpt.join("; ", messages), List.of(remedy(key)))));
         List<String> remotePorts = world.successfulResult(new Query.ListServices())
                 .filter(_ -> holdsAllAddresses(world))
-                .map(workload -> describeRemotePorts(snapshot, workload))
+                .map(workload -> describeRemotePorts(snapshot.get(), workload))
                 .orElse(List.of());
         if (!remotePorts.isEmpty()) {
             findings.add(new Finding(
                     FindingCode.PORT_NOT_AT_VIP,
                     Finding.THIS_HOST,
                     Excerpt.join("; ", remotePorts) + " (host mode), but "
-                            + snapshot.self().map(SwarmNode::hostname).orElse("this host")
+                            + snapshot.get().self().map(SwarmNode::hostname).orElse("this host")
                             + " holds the virtual address: its clients get no answer there",
                     List.of(
                             "sudo holdfast address allow ADDRESS   # an address for that service; or make it global, or tie it to its nodes",

@@ -31,9 +31,9 @@ final class AdvertiseAddressUsable implements ForceCondition {
 
     /** Chooses and validates the address to advertise. Returns empty until the host's addresses have been polled. */
     static Optional<AdvertiseAddress> chooseAddress(World world) {
-        SwarmSnapshot snapshot = world.docker().snapshot();
-        SwarmConfig config = world.settings().swarm();
-        String nodeAddress = snapshot == null ? "" : snapshot.nodeAddress();
+        Optional<SwarmSnapshot> snapshot = world.docker().snapshot();
+        SwarmConfig config = world.config();
+        String nodeAddress = snapshot.map(SwarmSnapshot::nodeAddress).orElse("");
         return world.result(new Query.ListLocalAddresses())
                 .map(localAddresses ->
                         AdvertiseAddress.choose(config.advertiseAddress(), nodeAddress, localAddresses, config.vips()));

@@ -26,7 +26,7 @@ final class BootGraceElapsed implements OverridableCondition {
     public Optional<Plan> findObjection(World world) {
         LeaderWait waiting = world.transientState().leaderWait();
         Optional<Timestamp> hostBoot = waiting.hadLeader() ? Optional.empty() : findBootTime(world);
-        Optional<Timestamp> dockerStart = Optional.ofNullable(waiting.startup().pendingSince());
+        Optional<Timestamp> dockerStart = waiting.startup().pendingSince();
         return Stream.concat(hostBoot.stream(), dockerStart.stream())
                 .max(Timestamp::compareTo)
                 .flatMap(start -> waitForGraceAfter(start, Reason.BOOT_GRACE, "", world));
@@ -42,7 +42,7 @@ final class BootGraceElapsed implements OverridableCondition {
 
     /** Returns a wait until {@code boot-grace} after the event, or empty if that time has passed. */
     static Optional<Plan.Wait> waitForGraceAfter(Timestamp event, Reason reason, String detailSuffix, World world) {
-        Duration grace = world.settings().heal().bootGrace();
+        Duration grace = world.config().heal().bootGrace();
         if (!event.isWithin(grace, world.now())) {
             return Optional.empty();
         }

@@ -36,11 +36,11 @@ public record Diagnosis(Reason reason, String detail, List<String> steps) {
 
     /** Diagnoses this node. Returns empty if no known problem matches. */
     public static Optional<Diagnosis> find(World world) {
-        SwarmSnapshot snapshot = world.docker().snapshot();
-        if (snapshot == null || NodeFacts.hasNoSymptoms(world)) {
+        Optional<SwarmSnapshot> snapshot = world.docker().snapshot();
+        if (snapshot.isEmpty() || NodeFacts.hasNoSymptoms(world)) {
             return Optional.empty();
         }
-        return find(snapshot, NodeFacts.of(world));
+        return find(snapshot.get(), NodeFacts.of(world));
     }
 
     static Optional<Diagnosis> find(SwarmSnapshot snapshot, NodeFacts facts) {

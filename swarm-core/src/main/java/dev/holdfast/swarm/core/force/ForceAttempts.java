@@ -44,7 +44,7 @@ public final class ForceAttempts {
      * together.
      */
     static Duration backoffAfter(ActionHistory.Entry lastForce, World world) {
-        HealConfig heal = world.settings().heal();
+        HealConfig heal = world.config().heal();
         if (lastForce.result() != Result.FAILURE) {
             return lastForce.result() == Result.SUCCESS ? Duration.ZERO : heal.backoffMax();
         }

@@ -21,7 +21,6 @@ import dev.holdfast.swarm.core.world.World;
 import java.net.InetAddress;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
@@ -122,7 +121,8 @@ public final class ForceConditions {
                 instanceof AdvertiseAddress.Usable(InetAddress address))) {
             throw new IllegalStateException("no condition asks for the address");
         }
-        ForceRequest request = new ForceRequest(address, ownRaftPort(world), world.cluster());
+        ForceRequest request =
+                new ForceRequest(address, ownRaftPort(world), world.cluster().orElse(null));
         String daemonRunId = world.successfulResult(new Query.InspectDaemon())
                 .map(DaemonInfo::runId)
                 .orElse("");
@@ -140,8 +140,7 @@ public final class ForceConditions {
     }
 
     private static int ownRaftPort(World world) {
-        List<Manager> listedByDocker =
-                Objects.requireNonNull(world.docker().snapshot()).managers();
+        List<Manager> listedByDocker = world.docker().snapshot().orElseThrow().managers();
         return Stream.concat(world.managers().stream(), listedByDocker.stream())
                 .filter(manager -> manager.id().equals(world.nodeId()))
                 .flatMap(manager -> Stream.ofNullable(manager.endpoint()))
@@ -165,7 +164,7 @@ public final class ForceConditions {
 
     private static String describeEvidence(World world) {
         List<String> parts = new ArrayList<>(List.of(NoQuorumAlive.describeCounts(world)));
-        for (Witness witness : world.settings().heal().effectiveWitnesses()) {
+        for (Witness witness : world.config().heal().effectiveWitnesses()) {
             world.result(new Query.ProbeWitness(witness)).ifPresent(answer -> parts.add(answer.detail()));
         }
         parts.add(Outage.of(world, world.docker().leaderSeenAt()).describe());

@@ -59,15 +59,15 @@ public final class ForceEvidence {
      * MASTER, because a host whose link is down is not MASTER and must still notice that it is cut off.
      */
     public static List<PollRequest> backgroundPollRequests(World world) {
-        Timed<DockerState.PollResult> poll = world.docker().lastPoll();
-        if (poll == null) {
+        Optional<Timed<DockerState.PollResult>> poll = world.docker().lastPoll();
+        if (poll.isEmpty()) {
             return List.of();
         }
         boolean hasLeader = world.hasLeader();
         boolean idle = hasLeader
                 || world.docker().is(SwarmState.WORKER)
                 || !world.persistentState().everInSwarm();
-        Duration interval = idle && areLocalFactsCurrent(poll, world) ? IDLE_POLL_INTERVAL : FAST_POLL_INTERVAL;
+        Duration interval = idle && areLocalFactsCurrent(poll.get(), world) ? IDLE_POLL_INTERVAL : FAST_POLL_INTERVAL;
         List<PollRequest> requests = new ArrayList<>(List.of(
                 new PollRequest(new Query.GetLocalFacts(), interval),
                 new PollRequest(new Query.ListLocalAddresses(), idle ? ADDRESS_POLL_INTERVAL : FAST_POLL_INTERVAL)));
@@ -136,7 +136,7 @@ public final class ForceEvidence {
     }
 
     private static List<Query.ProbeWitness> witnessQueries(World world) {
-        return world.settings().heal().effectiveWitnesses().stream()
+        return world.config().heal().effectiveWitnesses().stream()
                 .map(Query.ProbeWitness::new)
                 .toList();
     }
@@ -169,8 +169,8 @@ public final class ForceEvidence {
         if (probes == null) {
             return Liveness.NOT_ASKED;
         }
-        boolean alive = probes.wasReachedWithin(world.settings().heal().hold(), world.now())
-                || probes.unreachableSince() == null;
+        boolean alive = probes.wasReachedWithin(world.config().heal().hold(), world.now())
+                || probes.unreachableSince().isEmpty();
         return alive ? Liveness.ANSWERS : Liveness.SILENT;
     }
 
@@ -201,14 +201,11 @@ public final class ForceEvidence {
     /** Returns whether an unreachable manager may be running behind a firewall, a wrong route or a one-way link. */
     static boolean isHidden(Manager manager, World world) {
         ProbeHistory.ManagerHistory probes = findProbeHistory(manager, world).orElse(null);
-        if (probes == null || probes.unreachableSince() == null) {
+        if (probes == null || probes.unreachableSince().isEmpty()) {
             return false;
         }
-        return isRecent(Optional.ofNullable(probes.hiddenAt()), world)
-                || isRecent(
-                        Optional.ofNullable(
-                                world.transientState().probeHistory().oneWayPartitionAt()),
-                        world);
+        return isRecent(probes.hiddenAt(), world)
+                || isRecent(world.transientState().probeHistory().oneWayPartitionAt(), world);
     }
 
     private static boolean isRecent(Optional<Timestamp> blockedAt, World world) {
@@ -221,8 +218,8 @@ public final class ForceEvidence {
     static String describeManager(Manager manager, World world) {
         return manager.displayName()
                 + findProbeHistory(manager, world)
-                        .filter(probes -> !probes.reachedBy().isEmpty())
-                        .map(probes -> " as " + probes.reachedBy() + " says")
+                        .flatMap(ProbeHistory.ManagerHistory::reachedBy)
+                        .map(agent -> " as " + agent + " says")
                         .orElse("");
     }
 

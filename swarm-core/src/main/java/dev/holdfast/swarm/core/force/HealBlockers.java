@@ -43,8 +43,8 @@ public final class HealBlockers {
 
     /** Returns why another host must heal instead of this one, or empty if there is no such reason. */
     public static Optional<Reason> findReasonToDelegate(World world) {
-        Timed<DockerState.PollResult> poll = world.docker().lastPoll();
-        if (poll == null) {
+        Optional<Timed<DockerState.PollResult>> poll = world.docker().lastPoll();
+        if (poll.isEmpty()) {
             return Optional.empty();
         }
         Optional<Diagnosis> diagnosis = Diagnosis.find(world);
@@ -54,7 +54,7 @@ public final class HealBlockers {
         if (new LeaderLost().findObjection(world).orElse(null) instanceof Plan.Refuse refusal) {
             boolean isTransient =
                     world.docker().is(SwarmState.ELECTING) || world.docker().is(SwarmState.STARTING);
-            return isTransient && !poll.wasUnchangedFor(STUCK_TIMEOUT)
+            return isTransient && !poll.get().wasUnchangedFor(STUCK_TIMEOUT)
                     ? Optional.empty()
                     : Optional.of(refusal.reason());
         }
@@ -75,9 +75,9 @@ public final class HealBlockers {
     private static Optional<Plan> checkStateDirectory(World world) {
         Timed<StorageStatus> disk =
                 world.queryResults().get(new Query.CheckStorage()).orElse(null);
-        Timed<DockerState.PollResult> poll = world.docker().lastPoll();
+        Optional<Timed<DockerState.PollResult>> poll = world.docker().lastPoll();
         Timestamp lastChecked = disk == null ? world.transientState().startedAt() : disk.receivedAt();
-        if (poll != null && !lastChecked.isWithin(STUCK_TIMEOUT, poll.receivedAt())) {
+        if (poll.isPresent() && !lastChecked.isWithin(STUCK_TIMEOUT, poll.get().receivedAt())) {
             return Optional.of(new Plan.Refuse(Reason.STATE_NOT_SAVED, "its disk hangs"));
         }
         if (disk != null && disk.value().state() == StorageStatus.State.UNUSABLE) {

@@ -70,7 +70,7 @@ public final class HealerSelection {
         boolean awaitsFirstReport = !world.peers().channelDisabled()
                 && world.peers().all().isEmpty()
                 && world.transientState().startedAt().isWithin(FIRST_REPORT_TIMEOUT, world.now());
-        boolean isCutOff = world.transientState().leaderWait().cutOffSince() != null;
+        boolean isCutOff = world.transientState().leaderWait().cutOffSince().isPresent();
         boolean masterHasLeader = world.clusterReports(KnownPeers.PRESENCE_TIMEOUT).stream()
                 .anyMatch(report -> report.master() && report.seesLeader());
         return awaitsFirstReport || isCutOff || masterHasLeader;
@@ -83,7 +83,7 @@ public final class HealerSelection {
     public static Optional<Timestamp> responsibleSince(World world) {
         if (world.responsibilities().isMaster()
                 || world.responsibilities().peerRequests().isEmpty()) {
-            return Optional.ofNullable(world.responsibilities().masterSince());
+            return world.responsibilities().masterSince();
         }
         boolean otherMasterHeals = world.clusterReports(SwarmSnapshot.MAX_AGE).stream()
                 .anyMatch(other -> isHealer(other) && other.stateVersion().compareTo(world.stateVersion()) >= 0);
@@ -133,7 +133,7 @@ public final class HealerSelection {
                 : world.peerReports(SwarmSnapshot.MAX_AGE);
         // After its own force, this node can appear as a worker or be down, and still come up as leader.
         boolean mayHaveForced =
-                world.history().announcedAction(world.now()) != null || ForceAttempts.countConsecutive(world) > 0;
+                world.history().announcedAction(world.now()).isPresent() || ForceAttempts.countConsecutive(world) > 0;
         if (mayHaveForced || others.stream().anyMatch(other -> isHealer(other) || other.seesLeader())) {
             return Optional.empty();
         }

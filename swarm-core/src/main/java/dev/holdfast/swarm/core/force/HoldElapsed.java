@@ -39,16 +39,16 @@ final class HoldElapsed implements OverridableCondition {
 
     @Override
     public Optional<Plan> findObjection(World world) {
-        Timed<DockerState.PollResult> poll = world.docker().lastPoll();
-        if (poll == null) {
+        Optional<Timed<DockerState.PollResult>> poll = world.docker().lastPoll();
+        if (poll.isEmpty()) {
             return Optional.empty();
         }
-        Timestamp start = holdStart(poll, world);
-        Duration hold = world.settings().heal().hold();
-        if (!start.isWithin(hold, poll.receivedAt())) {
+        Timestamp start = holdStart(poll.get(), world);
+        Duration hold = world.config().heal().hold();
+        if (!start.isWithin(hold, poll.get().receivedAt())) {
             return Optional.empty();
         }
-        long elapsedSeconds = Math.max(0, poll.receivedAt().since(start).toSeconds());
+        long elapsedSeconds = Math.max(0, poll.get().receivedAt().since(start).toSeconds());
         String detail = "for " + elapsedSeconds + " of " + hold.toSeconds() + " s";
         return Optional.of(new Plan.Wait(Reason.HOLD, detail, start.plus(hold)));
     }
@@ -89,9 +89,8 @@ final class HoldElapsed implements OverridableCondition {
 
         // A MASTER's request to heal restarts the hold only if the MASTER could still choose another survivor.
         boolean onlySurvivor = lossTimes.size() == otherManagers.size();
-        Optional<Timestamp> responsibleSince = onlySurvivor
-                ? Optional.ofNullable(world.responsibilities().masterSince())
-                : HealerSelection.responsibleSince(world);
+        Optional<Timestamp> responsibleSince =
+                onlySurvivor ? world.responsibilities().masterSince() : HealerSelection.responsibleSince(world);
         // The loss itself moves the VIP. Only a later move shows that the network has changed again.
         Optional<Timestamp> laterMove = responsibleSince.filter(time -> !quorumLost.isWithin(DETECTION_DELAY, time));
         return Optional.of(laterMove.orElse(quorumLost));
@@ -99,7 +98,7 @@ final class HoldElapsed implements OverridableCondition {
 
     private static Optional<Timestamp> unreachableSince(Manager manager, World world) {
         Timestamp firstFailedProbe = ForceEvidence.findProbeHistory(manager, world)
-                .map(ProbeHistory.ManagerHistory::unreachableSince)
+                .flatMap(ProbeHistory.ManagerHistory::unreachableSince)
                 .orElse(null);
         if (firstFailedProbe == null) {
             return Optional.empty();

@@ -21,23 +21,24 @@ final class LeaderLost implements ForceCondition {
 
     @Override
     public Optional<Plan> findObjection(World world) {
-        SwarmSnapshot snapshot = world.docker().snapshot();
-        if (snapshot == null) {
+        Optional<SwarmSnapshot> snapshot = world.docker().snapshot();
+        if (snapshot.isEmpty()) {
             return Optional.of(new Plan.Wait(Reason.FIRST_LOOK, "", world.now()));
         }
-        return switch (snapshot.state()) {
+        return switch (snapshot.get().state()) {
             case NO_LEADER -> Optional.empty();
-            case HAS_LEADER -> Optional.of(new Plan.Nothing(Reason.HAS_LEADER, snapshot.detail()));
+            case HAS_LEADER ->
+                Optional.of(new Plan.Nothing(Reason.HAS_LEADER, snapshot.get().detail()));
             case DOCKER_DOWN -> {
-                boolean permissionDenied = snapshot.connectionFault() == ConnectionFault.PERMISSION_DENIED;
-                yield refuse(permissionDenied ? Reason.SOCKET_NOT_PERMITTED : Reason.ENGINE_DOWN, snapshot);
+                boolean permissionDenied = snapshot.get().connectionFault() == ConnectionFault.PERMISSION_DENIED;
+                yield refuse(permissionDenied ? Reason.SOCKET_NOT_PERMITTED : Reason.ENGINE_DOWN, snapshot.get());
             }
-            case INACTIVE -> refuse(Reason.NOT_IN_SWARM, snapshot);
-            case LOCKED -> refuse(Reason.SWARM_LOCKED, snapshot);
-            case WORKER -> refuse(Reason.NOT_A_MANAGER, snapshot);
-            case STARTING -> refuse(Reason.MANAGER_STARTING, snapshot);
-            case ELECTING -> refuse(Reason.ELECTION_RUNNING, snapshot);
-            case BROKEN -> refuse(Reason.NODE_BROKEN, snapshot);
+            case INACTIVE -> refuse(Reason.NOT_IN_SWARM, snapshot.get());
+            case LOCKED -> refuse(Reason.SWARM_LOCKED, snapshot.get());
+            case WORKER -> refuse(Reason.NOT_A_MANAGER, snapshot.get());
+            case STARTING -> refuse(Reason.MANAGER_STARTING, snapshot.get());
+            case ELECTING -> refuse(Reason.ELECTION_RUNNING, snapshot.get());
+            case BROKEN -> refuse(Reason.NODE_BROKEN, snapshot.get());
         };
     }
 

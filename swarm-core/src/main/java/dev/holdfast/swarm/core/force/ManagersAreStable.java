@@ -26,7 +26,7 @@ final class ManagersAreStable implements OverridableCondition {
 
     @Override
     public Optional<Plan> findObjection(World world) {
-        Duration hold = world.settings().heal().hold();
+        Duration hold = world.config().heal().hold();
         List<ProbeHistory.ManagerHistory> reachable = new ArrayList<>();
         List<ProbeHistory.ManagerHistory> unreachable = new ArrayList<>();
         for (ProbeHistory.ManagerHistory manager :
@@ -41,14 +41,13 @@ final class ManagersAreStable implements OverridableCondition {
             return Optional.empty();
         }
         // A manager that has just returned may have joined a cluster that was forced elsewhere.
-        Optional<Plan> afterReturn = waitAfterLatest(
-                reachable, manager -> Optional.ofNullable(manager.returnedAt()), Reason.RETURN_GRACE, world);
+        Optional<Plan> afterReturn =
+                waitAfterLatest(reachable, manager -> manager.returnedAt(), Reason.RETURN_GRACE, world);
         if (afterReturn.isPresent()) {
             return afterReturn;
         }
         // After a force elsewhere, the old managers close their ports for most of a minute before they rejoin.
-        return waitAfterLatest(
-                unreachable, manager -> Optional.ofNullable(manager.reachedAt()), Reason.GONE_GRACE, world);
+        return waitAfterLatest(unreachable, manager -> manager.reachedAt(), Reason.GONE_GRACE, world);
     }
 
     /** Returns a wait until {@code boot-grace} after the latest event of any manager, or empty if that has passed. */
@@ -59,7 +58,8 @@ final class ManagersAreStable implements OverridableCondition {
             World world) {
         List<Plan.Wait> waits = new ArrayList<>();
         for (ProbeHistory.ManagerHistory manager : managers) {
-            String source = manager.reachedBy().isEmpty() ? "" : ", as " + manager.reachedBy() + " says";
+            String source =
+                    manager.reachedBy().map(agent -> ", as " + agent + " says").orElse("");
             eventTime
                     .apply(manager)
                     .flatMap(time -> BootGraceElapsed.waitForGraceAfter(time, reason, source, world))

@@ -15,7 +15,6 @@ import dev.holdfast.swarm.core.world.RaftState;
 import dev.holdfast.swarm.core.world.World;
 import java.time.Duration;
 import java.util.List;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.function.Predicate;
 
@@ -60,22 +59,20 @@ record NodeFacts(
      * several times in each reconciliation round.
      */
     static boolean hasNoSymptoms(World world) {
-        DockerState.PollResult poll =
-                Objects.requireNonNull(world.docker().lastPoll()).value();
+        DockerState.PollResult poll = world.docker().lastPoll().orElseThrow().value();
         LocalFacts local = LocalFacts.of(world);
         if (SwarmState.isOutOfOrder(poll.snapshot().state())) {
             return poll.snapshot().dockerFault() == DockerFault.NONE;
         }
         return !poll.liveRestore()
-                && local.addressChange() == null
+                && local.addressChange().isEmpty()
                 && local.freeBytes() >= RAFT_FILE_BYTES
                 && world.persistentState().raftState().countMissingEntries(local.lastIndex()) == 0
                 && !hasLastForceFailed(world);
     }
 
     static NodeFacts of(World world) {
-        Timed<DockerState.PollResult> poll =
-                Objects.requireNonNull(world.docker().lastPoll());
+        Timed<DockerState.PollResult> poll = world.docker().lastPoll().orElseThrow();
         LocalFacts local = LocalFacts.of(world);
         RaftState raftState = world.persistentState().raftState();
         long missingRaftEntries =
@@ -93,7 +90,7 @@ record NodeFacts(
                 findAgentIfLeaderless(
                         world,
                         report -> report.runsWithoutLeader() && mayBeNewer(report.stateVersion(), raftState.version())),
-                Optional.ofNullable(local.addressChange()),
+                local.addressChange(),
                 missingRaftEntries,
                 forceFailed,
                 diskFull,

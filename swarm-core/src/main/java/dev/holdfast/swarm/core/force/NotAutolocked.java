@@ -20,10 +20,12 @@ final class NotAutolocked implements ForceCondition {
 
     @Override
     public Optional<Plan> findObjection(World world) {
-        ClusterFacts cluster = world.cluster();
+        Optional<ClusterFacts> cluster = world.cluster();
         // Docker reports the setting only while there is a leader. An agent that has never seen a leader checks
         // whether the node's key is encrypted instead.
-        boolean autolocked = cluster == null ? LocalFacts.of(world).keyEncrypted() : cluster.autolock();
+        boolean autolocked = cluster.isEmpty()
+                ? LocalFacts.of(world).keyEncrypted()
+                : cluster.get().autolock();
         return autolocked ? Optional.of(new Plan.Refuse(Reason.AUTOLOCK, "")) : Optional.empty();
     }
 }

@@ -45,7 +45,7 @@ final class RaftStateIsNewest implements OverridableCondition {
         // An agent that has not reported for the hold time counts as lost.
         return world.peers().all().stream()
                 .filter(host -> host.reportedAt().isWithin(SwarmSnapshot.MAX_AGE, world.now())
-                        || host.reportedAt().isWithin(world.settings().heal().hold(), world.now()))
+                        || host.reportedAt().isWithin(world.config().heal().hold(), world.now()))
                 .filter(host -> isNewer(host.report(), world.stateVersion()) && world.isSameCluster(host.report()))
                 .max(Comparator.comparing(KnownPeers.Peer::report, HealerSelection.BY_RAFT_STATE));
     }
@@ -97,7 +97,7 @@ final class RaftStateIsNewest implements OverridableCondition {
         boolean lostLeaderTogether = world.transientState().leaderWait().hadLeader()
                 && world.docker().leaderSeenAt().isWithin(LeaderWait.MAX_DETECTION_SKEW, otherStoppedAt);
         // A former leader's log proves nothing, because it may end with entries that were never replicated.
-        boolean wasLeader = world.docker().lastLeaderId().equals(world.nodeId());
+        boolean wasLeader = world.docker().wasLastLeader(world.nodeId());
         // The comparison is strict, because Docker's version of a change is the index of the entry before the change.
         boolean localLogHasChange =
                 LocalFacts.of(world).lastIndex() > other.stateVersion().index();
@@ -107,8 +107,8 @@ final class RaftStateIsNewest implements OverridableCondition {
     /** Waits up to {@code swarm.heal.patience} for a host that seems to have healed the Swarm and was then lost. */
     private static Optional<Plan> waitIfLostHostIsNewer(World world) {
         LeaderWait waiting = world.transientState().leaderWait();
-        Timestamp until = waiting.since().plus(world.settings().heal().patience());
-        return Optional.ofNullable(waiting.newerState())
+        Timestamp until = waiting.since().plus(world.config().heal().patience());
+        return waiting.newerState()
                 .filter(_ -> world.now().isBefore(until))
                 .map(sign -> new Plan.Wait(Reason.NEWER_COPY_AWAY, sign.describe(), until));
     }

@@ -21,7 +21,7 @@ final class WitnessesAnswer implements OverridableCondition {
 
     @Override
     public Optional<Plan> findObjection(World world) {
-        for (Witness witness : world.settings().heal().effectiveWitnesses()) {
+        for (Witness witness : world.config().heal().effectiveWitnesses()) {
             Witness.ProbeResult answer =
                     world.result(new Query.ProbeWitness(witness)).orElse(null);
             if (answer == null) {

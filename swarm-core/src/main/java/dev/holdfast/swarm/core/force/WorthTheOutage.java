@@ -38,7 +38,7 @@ final class WorthTheOutage implements OverridableCondition {
             since = Timestamp.later(
                     since, HealerSelection.responsibleSince(world).orElse(since));
         }
-        Timestamp until = since.plus(world.settings().heal().patience());
+        Timestamp until = since.plus(world.config().heal().patience());
         if (!world.now().isBefore(until)) {
             return Optional.empty();
         }

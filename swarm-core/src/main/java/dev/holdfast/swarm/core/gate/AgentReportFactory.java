@@ -45,8 +45,8 @@ public final class AgentReportFactory {
     }
 
     public static AgentReport create(String agent, World world) {
-        Timed<DockerState.PollResult> poll = world.docker().lastPoll();
-        SwarmSnapshot snapshot = world.docker().snapshot();
+        Timed<DockerState.PollResult> poll = world.docker().lastPoll().orElse(null);
+        SwarmSnapshot snapshot = world.docker().snapshot().orElse(null);
         // While Docker hangs, the last snapshot is stale and its state is not reported.
         SwarmSnapshot fresh = world.docker().isFresh(world.now()) ? snapshot : null;
         return new AgentReport(
@@ -67,13 +67,13 @@ public final class AgentReportFactory {
                         : world.successfulResult(new Query.ListTaskContainers())
                                 .map(TaskContainer::serviceIds)
                                 .orElse(null),
-                world.history().announcedAction(world.now()),
+                world.history().announcedAction(world.now()).orElse(null),
                 world.addressTracking().report(),
                 world.successfulResult(new Query.ListTaskContainers())
                         .map(TaskContainer::dataByService)
                         .orElse(null),
                 HealBlockers.findReasonToDelegate(world).orElse(null),
-                world.persistentState().foreignForce(),
+                world.persistentState().foreignForce().orElse(null),
                 world.persistentState().lostManagers().forceReport(world),
                 world.docker().is(SwarmState.NO_LEADER) ? LocalFacts.of(world).lastIndex() : 0);
     }

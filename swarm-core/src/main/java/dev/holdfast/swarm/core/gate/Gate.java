@@ -29,7 +29,6 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.function.BiFunction;
 import java.util.stream.Stream;
-import org.jspecify.annotations.Nullable;
 
 /**
  * The safety checks that every action must pass, whichever {@link Rule} proposes it. The gate either returns the
@@ -95,27 +94,27 @@ public record Gate(List<Check> checks, BiFunction<Rule, World, Plan> ruleEvaluat
         boolean byOperator = proposal.reason() == Reason.ORDERED;
         Plan admitted = proposal;
         for (Check check : checks) {
-            Plan objection = switch (check) {
+            Optional<Plan> objection = switch (check) {
                 case GRACE -> checkGracePeriod(proposal, rule, world);
-                case SWITCH -> checkEnabled(proposal, world.settings().heal());
-                case LIMIT -> byOperator ? null : world.history().checkRateLimit(proposal.operation(), world.now());
+                case SWITCH -> checkEnabled(proposal, world.config().heal());
+                case LIMIT ->
+                    byOperator ? Optional.empty() : world.history().checkRateLimit(proposal.operation(), world.now());
                 case JOURNAL -> checkJournal(world);
-                case FRESH ->
-                    staleQueries(proposal, rule, world).isEmpty()
-                            ? null
-                            : new Plan.Wait(Reason.STALE_EVIDENCE, "", world.now());
+                case FRESH -> checkFreshness(proposal, rule, world);
                 case QUORUM -> checkQuorum(proposal, world);
-                case DATA -> DataSafety.checkAction(proposal, world).orElse(null);
-                case TURN -> byOperator ? null : checkTurn(proposal, world);
-                case OBSERVE -> !byOperator && isObserveOnly(proposal, world) ? new Plan.WouldAct(proposal) : null;
+                case DATA -> DataSafety.checkAction(proposal, world);
+                case TURN -> byOperator ? Optional.empty() : checkTurn(proposal, world);
+                case OBSERVE -> byOperator ? Optional.empty() : checkPolicy(proposal, world);
                 case CONSENT -> checkConsent(proposal, rule, world);
             };
-            if (objection instanceof Plan.Act pin) {
-                admitted =
-                        Objects.requireNonNullElse(world.history().checkRateLimit(pin.operation(), world.now()), pin);
-            } else if (objection != null) {
-                return objection;
+            if (objection.isEmpty()) {
+                continue;
             }
+            if (!(objection.get() instanceof Plan.Act pin)) {
+                return objection.get();
+            }
+            admitted =
+                    world.history().checkRateLimit(pin.operation(), world.now()).orElse(pin);
         }
         return admitted;
     }
@@ -166,7 +165,7 @@ public record Gate(List<Check> checks, BiFunction<Rule, World, Plan> ruleEvaluat
 
     /** Returns whether the policy lets the agent only report the action, not execute it. */
     public static boolean isObserveOnly(Action action, World world) {
-        return action.step() == Action.Step.BEGINS && world.settings().heal().mode() == HealMode.OBSERVE;
+        return action.step() == Action.Step.BEGINS && world.config().heal().mode() == HealMode.OBSERVE;
     }
 
     /** Returns whether, under this policy, a user's script may force a new cluster instead of the agent. */
@@ -182,30 +181,46 @@ public record Gate(List<Check> checks, BiFunction<Rule, World, Plan> ruleEvaluat
                 .isPresent();
     }
 
-    private static @Nullable Plan checkGracePeriod(Plan.Act proposal, Rule rule, World world) {
+    private static Optional<Plan> checkGracePeriod(Plan.Act proposal, Rule rule, World world) {
         Timestamp until =
                 world.transientState().pendingSince(proposal, world.now()).plus(rule.gracePeriod(proposal, world));
-        return world.now().isBefore(until) ? new Plan.Wait(Reason.GRACE, proposal.explanation(), until) : null;
+        if (world.now().isBefore(until)) {
+            return Optional.of(new Plan.Wait(Reason.GRACE, proposal.explanation(), until));
+        }
+        return Optional.empty();
     }
 
-    private static @Nullable Plan checkEnabled(Plan.Act proposal, HealConfig config) {
-        return Set.of(Action.LEAVE, Action.JOIN, Action.ABORT_JOIN).contains(proposal.action())
-                        && config.rejoin() == HealConfig.RejoinMode.OFF
-                ? new Plan.Refuse(Reason.REJOIN_OFF, proposal.explanation())
-                : null;
+    private static Optional<Plan> checkEnabled(Plan.Act proposal, HealConfig config) {
+        if (Set.of(Action.LEAVE, Action.JOIN, Action.ABORT_JOIN).contains(proposal.action())
+                && config.rejoin() == HealConfig.RejoinMode.OFF) {
+            return Optional.of(new Plan.Refuse(Reason.REJOIN_OFF, proposal.explanation()));
+        }
+        return Optional.empty();
     }
 
-    private static @Nullable Plan checkJournal(World world) {
+    private static Optional<Plan> checkJournal(World world) {
         StorageStatus storage = world.result(new Query.CheckStorage()).orElse(null);
         if (storage == null) {
-            return new Plan.Wait(Reason.STALE_EVIDENCE, "the journal is not read yet", world.now());
+            return Optional.of(new Plan.Wait(Reason.STALE_EVIDENCE, "the journal is not read yet", world.now()));
         }
-        return storage.state() == StorageStatus.State.UNUSABLE
-                ? new Plan.Refuse(Reason.STATE_NOT_SAVED, storage.detail())
-                : null;
+        if (storage.state() == StorageStatus.State.UNUSABLE) {
+            return Optional.of(new Plan.Refuse(Reason.STATE_NOT_SAVED, storage.detail()));
+        }
+        return Optional.empty();
     }
 
-    private static @Nullable Plan checkQuorum(Plan.Act proposal, World world) {
+    private static Optional<Plan> checkFreshness(Plan.Act proposal, Rule rule, World world) {
+        if (staleQueries(proposal, rule, world).isEmpty()) {
+            return Optional.empty();
+        }
+        return Optional.of(new Plan.Wait(Reason.STALE_EVIDENCE, "", world.now()));
+    }
+
+    private static Optional<Plan> checkPolicy(Plan.Act proposal, World world) {
+        return isObserveOnly(proposal, world) ? Optional.of(new Plan.WouldAct(proposal)) : Optional.empty();
+    }
+
+    private static Optional<Plan> checkQuorum(Plan.Act proposal, World world) {
         List<Action.Risk> risks = proposal.action().risks();
         List<Manager> managers = world.managers();
         if (!world.hasLeader()) {
@@ -214,7 +229,10 @@ public record Gate(List<Check> checks, BiFunction<Rule, World, Plan> ruleEvaluat
                     world.docker().is(SwarmState.ELECTING) || world.docker().is(SwarmState.NO_LEADER);
             boolean unsafe = risks.contains(Action.Risk.CHANGES_MANAGERS)
                     || (mayVote && proposal.action() == Action.RESTART_ENGINE);
-            return unsafe ? new Plan.Refuse(Reason.NO_LEADER, proposal.explanation()) : null;
+            if (unsafe) {
+                return Optional.of(new Plan.Refuse(Reason.NO_LEADER, proposal.explanation()));
+            }
+            return Optional.empty();
         }
         Quorum remaining;
         if (proposal.action() == Action.DEMOTE) {
@@ -222,18 +240,18 @@ public record Gate(List<Check> checks, BiFunction<Rule, World, Plan> ruleEvaluat
         } else if (risks.contains(Action.Risk.COSTS_A_VOTE) && managers.size() > 1 && !discardsFork(proposal, world)) {
             remaining = Quorum.of(managers, manager -> manager.isReachable() && keepsVoting(manager, proposal, world));
         } else {
-            return null;
+            return Optional.empty();
         }
-        return remaining.hasMajority()
-                ? null
-                : new Plan.Refuse(
-                        Reason.WOULD_LOSE_QUORUM, "after " + proposal.action().label() + ": " + remaining.describe());
+        if (remaining.hasMajority()) {
+            return Optional.empty();
+        }
+        return Optional.of(new Plan.Refuse(
+                Reason.WOULD_LOSE_QUORUM, "after " + proposal.action().label() + ": " + remaining.describe()));
     }
 
     /** Returns whether the node leaves the outdated half of a split cluster, whose quorum may be sacrificed. */
     private static boolean discardsFork(Plan.Act proposal, World world) {
-        return proposal.reason() == Reason.STALE_FORK
-                && world.settings().heal().rejoin() == HealConfig.RejoinMode.FORCE;
+        return proposal.reason() == Reason.STALE_FORK && world.config().heal().rejoin() == HealConfig.RejoinMode.FORCE;
     }
 
     /**
@@ -258,9 +276,9 @@ public record Gate(List<Check> checks, BiFunction<Rule, World, Plan> ruleEvaluat
      * queries its peers, so at least one of two contenders sees the other. The host with the greater node id backs
      * off, and the other retries at once. This is the one-bit mutual exclusion algorithm of Burns and Lynch.
      */
-    private static @Nullable Plan checkTurn(Plan.Act proposal, World world) {
+    private static Optional<Plan> checkTurn(Plan.Act proposal, World world) {
         if (proposal.action().scope() != Action.Scope.CLUSTER) {
-            return null;
+            return Optional.empty();
         }
         AgentReport contender = contenders(SwarmSnapshot.MAX_AGE, world)
                 .map(cached -> fetchedReport(cached, world).orElse(cached))
@@ -268,15 +286,15 @@ public record Gate(List<Check> checks, BiFunction<Rule, World, Plan> ruleEvaluat
                 .min(Comparator.comparing(AgentReport::nodeId))
                 .orElse(null);
         if (contender == null) {
-            return null;
+            return Optional.empty();
         }
         Timestamp until =
                 contender.nodeId().compareTo(world.nodeId()) < 0 ? world.now().plus(FINAL_CHECK_MAX_AGE) : world.now();
-        return new Plan.Wait(
+        return Optional.of(new Plan.Wait(
                 Reason.OTHER_HOST_ACTS,
                 contender.agent() + ": "
                         + Objects.requireNonNull(contender.intent()).label(),
-                until);
+                until));
     }
 
     /** Returns the peers that might act on this cluster. A stopped node has no id and may belong to any cluster. */
@@ -287,10 +305,9 @@ public record Gate(List<Check> checks, BiFunction<Rule, World, Plan> ruleEvaluat
                         || world.nodeId().isEmpty());
     }
 
-    private static @Nullable Plan checkConsent(Plan.Act proposal, Rule rule, World world) {
+    private static Optional<Plan> checkConsent(Plan.Act proposal, Rule rule, World world) {
         return rule.consentQuery(proposal, world)
                 .flatMap(query -> world.result(query)
-                        .orElseGet(() -> Optional.of(new Plan.Wait(Reason.STALE_EVIDENCE, "", world.now()))))
-                .orElse(null);
+                        .orElseGet(() -> Optional.of(new Plan.Wait(Reason.STALE_EVIDENCE, "", world.now()))));
     }
 }

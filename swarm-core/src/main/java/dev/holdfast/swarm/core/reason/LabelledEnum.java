@@ -2,7 +2,7 @@ package dev.holdfast.swarm.core.reason;
 
 import java.util.EnumSet;
 import java.util.Locale;
-import org.jspecify.annotations.Nullable;
+import java.util.Optional;
 
 /**
  * An enum whose constants have a kebab-case label, used in logs, the journal, the status and metrics. Users see
@@ -19,10 +19,9 @@ public interface LabelledEnum {
     }
 
     /** Returns the constant with the given label, if there is one. */
-    static <E extends Enum<E> & LabelledEnum> @Nullable E parse(Class<E> type, String label) {
+    static <E extends Enum<E> & LabelledEnum> Optional<E> parse(Class<E> type, String label) {
         return EnumSet.allOf(type).stream()
                 .filter(constant -> constant.label().equals(label))
-                .findFirst()
-                .orElse(null);
+                .findFirst();
     }
 }

@@ -21,7 +21,6 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Collectors;
@@ -91,7 +90,7 @@ final class ActivateNodeRule implements Rule {
 
     /** Returns when this host drained the node, or empty if the current drain was made by another host. */
     private static Optional<Timestamp> findOwnDrainTime(String nodeId, World world) {
-        Timestamp polledAt = Objects.requireNonNull(world.docker().lastPoll()).requestedAt();
+        Timestamp polledAt = world.docker().lastPoll().orElseThrow().requestedAt();
         for (ActionHistory.Entry entry : world.history().entries().reversed()) {
             boolean activatedBeforePoll = entry.result() == Result.SUCCESS
                     && entry.operation().equals(new Operation.Activate(nodeId))
@@ -132,8 +131,7 @@ final class ActivateNodeRule implements Rule {
                 runningServices.addAll(report.runningServices());
             } else if (report.nodeId().equals(node.id())) {
                 // The agent lists its tasks only after it has noticed that its old leader is gone.
-                taskListPending |= report.seesLeader()
-                        && !report.leaderId().equals(world.docker().lastLeaderId());
+                taskListPending |= report.seesLeader() && !world.docker().wasLastLeader(report.leaderId());
             }
         }
         if (runningServices.isEmpty() && !taskListPending) {

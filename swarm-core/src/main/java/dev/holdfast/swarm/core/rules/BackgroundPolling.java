@@ -99,8 +99,11 @@ public final class BackgroundPolling {
      * agents' reports, or their absence, serve as the early warning.
      */
     private static Duration swarmStateInterval(World world) {
-        return switch (world.docker().state()) {
-            case null -> URGENT_INTERVAL;
+        Optional<SwarmState> state = world.docker().state();
+        if (state.isEmpty()) {
+            return URGENT_INTERVAL;
+        }
+        return switch (state.get()) {
             case NO_LEADER -> world.responsibilities().isMaster() ? URGENT_INTERVAL : FAST_INTERVAL;
             case ELECTING, STARTING -> FAST_INTERVAL;
             default -> hasRecentTrouble(world) ? FAST_INTERVAL : NORMAL_INTERVAL;
@@ -109,10 +112,11 @@ public final class BackgroundPolling {
 
     private static boolean hasRecentTrouble(World world) {
         Timestamp now = world.now();
-        Timed<DockerState.PollResult> poll = world.docker().lastPoll();
-        Timestamp masterSince = world.responsibilities().masterSince();
-        boolean dockerStateChanged = poll != null && poll.unchangedSince().isWithin(TROUBLE_WINDOW, now);
-        boolean becameMaster = masterSince != null && masterSince.isWithin(TROUBLE_WINDOW, now);
+        Optional<Timed<DockerState.PollResult>> poll = world.docker().lastPoll();
+        Optional<Timestamp> masterSince = world.responsibilities().masterSince();
+        boolean dockerStateChanged =
+                poll.isPresent() && poll.get().unchangedSince().isWithin(TROUBLE_WINDOW, now);
+        boolean becameMaster = masterSince.isPresent() && masterSince.get().isWithin(TROUBLE_WINDOW, now);
         boolean acted = world.history().hasChangedSince(now.minus(TROUBLE_WINDOW));
         return dockerStateChanged
                 || becameMaster
@@ -124,6 +128,7 @@ public final class BackgroundPolling {
     private static boolean isInTrouble(KnownPeers.Peer host, Timestamp now) {
         return !host.reportedAt().isWithin(KnownPeers.PRESENCE_TIMEOUT, now)
                 || host.report().runsWithoutLeader()
-                || (host.dockerDownSince() != null && host.dockerDownSince().isWithin(TROUBLE_WINDOW, now));
+                || (host.dockerDownSince().isPresent()
+                        && host.dockerDownSince().get().isWithin(TROUBLE_WINDOW, now));
     }
 }

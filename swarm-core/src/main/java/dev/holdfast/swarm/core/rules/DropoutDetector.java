@@ -84,9 +84,7 @@ record DropoutDetector(
     }
 
     private static boolean hasSameLeader(AgentReport report, DockerState docker) {
-        return docker.is(SwarmState.HAS_LEADER)
-                && !docker.lastLeaderId().isEmpty()
-                && report.leaderId().equals(docker.lastLeaderId());
+        return docker.is(SwarmState.HAS_LEADER) && docker.wasLastLeader(report.leaderId());
     }
 
     Query.AskPeer nodeStatusQuery(AgentReport peer) {
@@ -195,7 +193,7 @@ record DropoutDetector(
         if (peerEpoch > ownEpoch) {
             // Unreachable managers count too: they may return soon.
             boolean isWorkingQuorum = world.hasLeader() && snapshot.managers().size() > 1;
-            if (isWorkingQuorum && world.settings().heal().rejoin() != HealConfig.RejoinMode.FORCE) {
+            if (isWorkingQuorum && world.config().heal().rejoin() != HealConfig.RejoinMode.FORCE) {
                 return refuse(
                         Reason.FORK_IS_A_QUORUM,
                         snapshot.managers().size() + " managers; a newer copy is there, " + describeSource(peer));

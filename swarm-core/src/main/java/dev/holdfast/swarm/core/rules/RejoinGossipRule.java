@@ -276,8 +276,9 @@ public final class RejoinGossipRule implements Rule {
         if (reply instanceof PeerReply.Done) {
             return Optional.empty();
         }
-        Reason reason =
-                reply instanceof PeerReply.Refused refused ? LabelledEnum.parse(Reason.class, refused.reason()) : null;
+        Reason reason = reply instanceof PeerReply.Refused refused
+                ? LabelledEnum.parse(Reason.class, refused.reason()).orElse(null)
+                : null;
         return Optional.of(
                 switch (reason) {
                     case null -> new Plan.Wait(Reason.OVERLAY_SPLIT, reply.describeFailure(), now);

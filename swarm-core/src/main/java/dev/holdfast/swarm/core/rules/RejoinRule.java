@@ -28,7 +28,6 @@ import java.net.InetAddress;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Stream;
@@ -62,11 +61,11 @@ final class RejoinRule implements Rule {
             requests.add(new PollRequest(new Query.ListTaskContainers(), POLL_INTERVAL));
             return List.copyOf(requests);
         }
-        SwarmSnapshot snapshot = world.docker().snapshot();
-        if (snapshot == null) {
+        Optional<SwarmSnapshot> snapshot = world.docker().snapshot();
+        if (snapshot.isEmpty()) {
             return List.of();
         }
-        DropoutDetector detector = DropoutDetector.of(world, snapshot);
+        DropoutDetector detector = DropoutDetector.of(world, snapshot.get());
         if (detector.agentsToAsk().isEmpty()) {
             return List.of();
         }
@@ -75,7 +74,7 @@ final class RejoinRule implements Rule {
                 .forEach(peer -> requests.add(new PollRequest(detector.nodeStatusQuery(peer), POLL_INTERVAL)));
         if (detector.verdict() instanceof DropoutDetector.MustRejoin dropout) {
             requests.add(new PollRequest(new Query.GetNodeSetup(), SLOW_POLL_INTERVAL));
-            if (mustCompareObjects(world, dropout) && snapshot.state() == SwarmState.HAS_LEADER) {
+            if (mustCompareObjects(world, dropout) && snapshot.get().state() == SwarmState.HAS_LEADER) {
                 requests.add(new PollRequest(new Query.ListSwarmObjects(), SLOW_POLL_INTERVAL));
                 requests.add(new PollRequest(inventoryQuery(dropout), SLOW_POLL_INTERVAL));
             }
@@ -91,8 +90,8 @@ final class RejoinRule implements Rule {
 
     @Override
     public Plan decide(World world) {
-        SwarmSnapshot snapshot = world.docker().snapshot();
-        if (snapshot == null) {
+        Optional<SwarmSnapshot> snapshot = world.docker().snapshot();
+        if (snapshot.isEmpty()) {
             return new Plan.Nothing(Reason.FIRST_LOOK, "");
         }
         if (!world.hasResults(pollRequests(world))) {
@@ -100,9 +99,9 @@ final class RejoinRule implements Rule {
         }
         Optional<RejoinProcedure> procedure = RejoinProcedure.findInProgress(world);
         if (procedure.isPresent()) {
-            return procedure.get().nextStep(snapshot);
+            return procedure.get().nextStep(snapshot.get());
         }
-        DropoutDetector detector = DropoutDetector.of(world, snapshot);
+        DropoutDetector detector = DropoutDetector.of(world, snapshot.get());
         return switch (detector.verdict()) {
             case DropoutDetector.Stay(Plan plan) -> plan;
             case DropoutDetector.MustRejoin dropout -> planLeave(world, detector, dropout);
@@ -123,7 +122,7 @@ final class RejoinRule implements Rule {
             return refusal.get();
         }
         // With live-restore enabled, Docker would leave and then refuse every join.
-        if (Objects.requireNonNull(world.docker().lastPoll()).value().liveRestore()) {
+        if (world.docker().lastPoll().orElseThrow().value().liveRestore()) {
             return new Plan.Refuse(Reason.LIVE_RESTORE, "");
         }
         if (ownNode.cluster() == null || ownNode.cluster().trustRoot() == null) {
@@ -144,7 +143,7 @@ final class RejoinRule implements Rule {
      */
     private static boolean mustCompareObjects(World world, DropoutDetector.MustRejoin dropout) {
         return dropout.cause() == Reason.SECOND_FORK
-                || (dropout.isFork() && world.settings().heal().rejoin() != HealConfig.RejoinMode.FORCE);
+                || (dropout.isFork() && world.config().heal().rejoin() != HealConfig.RejoinMode.FORCE);
     }
 
     private static Query.AskPeer inventoryQuery(DropoutDetector.MustRejoin dropout) {
@@ -204,7 +203,7 @@ final class RejoinRule implements Rule {
         Timestamp proposedAt = world.transientState().pendingSince(action, world.now());
         DockerState docker = world.docker();
         Timestamp leaderChangedAt =
-                world.hasLeader() ? Objects.requireNonNull(docker.lastPoll()).unchangedSince() : docker.leaderSeenAt();
+                world.hasLeader() ? docker.lastPoll().orElseThrow().unchangedSince() : docker.leaderSeenAt();
         return GRACE.plus(Timestamp.later(proposedAt, leaderChangedAt).since(proposedAt));
     }
 
@@ -244,7 +243,7 @@ final class RejoinRule implements Rule {
     }
 
     private static DockerFault dockerFault(World world) {
-        return Objects.requireNonNull(world.docker().snapshot()).dockerFault();
+        return world.docker().snapshot().orElseThrow().dockerFault();
     }
 
     /** Returns the host's new address, if it has lost the address by which the Swarm knows it. */
@@ -253,7 +252,7 @@ final class RejoinRule implements Rule {
     }
 
     static AdvertiseAddress chooseAdvertiseAddress(World world, OwnNode ownNode) {
-        SwarmConfig config = world.settings().swarm();
+        SwarmConfig config = world.config();
         return AdvertiseAddress.choose(
                 config.advertiseAddress(),
                 findNewAddress(world, ownNode).map(InetAddress::getHostAddress).orElse(ownNode.address()),

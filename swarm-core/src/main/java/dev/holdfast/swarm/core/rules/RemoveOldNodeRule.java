@@ -52,7 +52,7 @@ public final class RemoveOldNodeRule implements Rule {
     public Plan decide(World world) {
         SwarmSnapshot snapshot = world.docker().snapshotWithLeader().orElse(null);
         Plan fallback = Plan.nothingToDo();
-        if (snapshot == null || world.settings().heal().rejoin() == HealConfig.RejoinMode.OFF) {
+        if (snapshot == null || world.config().heal().rejoin() == HealConfig.RejoinMode.OFF) {
             return fallback;
         }
         Set<String> leaving = Readmission.rejoiningNodeIds(world);

@@ -17,6 +17,7 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 
 /**
  * Returns the standalone containers (those outside any service) to the state that they had before this agent
@@ -80,10 +81,11 @@ final class RestoreContainersRule implements Rule {
      * kept running, any change of a container is intentional.
      */
     private static boolean mayHaveRestarted(ActionHistory.Entry restart, World world) {
-        Timed<DockerState.PollResult> poll = world.docker().lastPoll();
+        Optional<Timed<DockerState.PollResult>> poll = world.docker().lastPoll();
         return restart.wasExecuted()
-                && poll != null
+                && poll.isPresent()
                 && restart.endedAt().isWithin(RESTORE_WINDOW, world.now())
-                && (restart.result() != Result.FAILURE || restart.startedAt().isBefore(poll.unchangedSince()));
+                && (restart.result() != Result.FAILURE
+                        || restart.startedAt().isBefore(poll.get().unchangedSince()));
     }
 }

@@ -34,11 +34,11 @@ public final class DaemonRestart {
     }
 
     private static Optional<String> describeBlocker(World world) {
-        if (world.settings().heal().restartCommand().isEmpty()) {
+        if (world.config().heal().restartCommand().isEmpty()) {
             return Optional.of("swarm.heal.restart-engine names no command");
         }
-        ClusterFacts cluster = world.cluster();
-        if (cluster != null && cluster.autolock()) {
+        Optional<ClusterFacts> cluster = world.cluster();
+        if (cluster.isPresent() && cluster.get().autolock()) {
             return Optional.of("it would start locked");
         }
         return world.successfulResult(new Query.InspectDaemon()).map(DaemonInfo::startError);

@@ -124,8 +124,8 @@ public record Recovery(World world, ActionHistory.Entry forceEntry, Operation.Fo
 
     /** Returns whether the force stopped the Swarm node without starting a new one, which only a restart repairs. */
     public boolean isStuck() {
-        SwarmSnapshot snapshot = world.docker().snapshot();
-        return snapshot != null && snapshot.isStuck();
+        Optional<SwarmSnapshot> snapshot = world.docker().snapshot();
+        return snapshot.isPresent() && snapshot.get().isStuck();
     }
 
     public Phase phase() {

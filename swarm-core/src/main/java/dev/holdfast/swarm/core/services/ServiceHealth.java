@@ -47,14 +47,14 @@ public record ServiceHealth(
      * services, so it has a result only if its own overlay network is dead.
      */
     public static Optional<ServiceHealth> of(World world) {
-        SwarmSnapshot snapshot = world.docker().snapshot();
-        if (snapshot != null && snapshot.state() == SwarmState.WORKER) {
+        Optional<SwarmSnapshot> snapshot = world.docker().snapshot();
+        if (snapshot.isPresent() && snapshot.get().state() == SwarmState.WORKER) {
             return world.queryResults()
                     .get(new Query.CheckGossipPort())
                     .filter(open -> !open.value() && open.wasUnchangedFor(GOSSIP_PORT_TIMEOUT))
-                    .map(_ -> withSingleFault(NetworkCheck.checkOwnGossipPort(snapshot, false)));
+                    .map(_ -> withSingleFault(NetworkCheck.checkOwnGossipPort(snapshot.get(), false)));
         }
-        if (snapshot == null || snapshot.state() != SwarmState.HAS_LEADER) {
+        if (snapshot.isEmpty() || snapshot.get().state() != SwarmState.HAS_LEADER) {
             return Optional.empty();
         }
         Workload workload = world.successfulResult(new Query.ListServices()).orElse(null);
@@ -67,9 +67,10 @@ public record ServiceHealth(
             if (unlistedSince.isWithin(SERVICE_LIST_TIMEOUT, world.now())) {
                 return Optional.empty();
             }
-            return Optional.of(withSingleFault(CheckResult.ofNode(Kind.LIST, snapshot.nodeId(), false, text)));
+            return Optional.of(
+                    withSingleFault(CheckResult.ofNode(Kind.LIST, snapshot.get().nodeId(), false, text)));
         }
-        List<CheckResult> checks = collectResults(world, snapshot, workload);
+        List<CheckResult> checks = collectResults(world, snapshot.get(), workload);
         int serviceCount = (int)
                 workload.services().stream().filter(SwarmService::wantsTasks).count();
         List<CheckResult> faults =

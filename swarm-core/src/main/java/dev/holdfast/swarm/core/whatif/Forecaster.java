@@ -60,7 +60,7 @@ public final class Forecaster {
             // Skip most of a long wait. Only the hold time at its end needs uninterrupted polls.
             Timestamp next = Timestamp.later(
                     world.now().plus(TIME_STEP),
-                    wait.until().minus(realWorld.settings().heal().hold()));
+                    wait.until().minus(realWorld.config().heal().hold()));
             dryRun = dryRun.advanceTo(Timestamp.earlier(next, wait.until()));
         }
     }

@@ -10,7 +10,6 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
-import org.jspecify.annotations.Nullable;
 
 /**
  * The operations that this agent has started, including those of its earlier runs: the in-memory form of the
@@ -143,19 +142,19 @@ public record ActionHistory(List<Entry> entries) {
     }
 
     /** Returns the cluster-wide action that is running or still settling. Other agents wait while there is one. */
-    public @Nullable Action announcedAction(Timestamp now) {
+    public Optional<Action> announcedAction(Timestamp now) {
         for (Entry entry : entries.reversed()) {
             boolean inEffect = entry.result() == Result.RUNNING
                     || (entry.wasExecuted() && entry.endedAt().isWithin(SETTLE_TIME, now));
             if (inEffect && entry.action().scope() == Action.Scope.CLUSTER) {
-                return entry.action();
+                return Optional.of(entry.action());
             }
         }
-        return null;
+        return Optional.empty();
     }
 
     /** Returns the plan that blocks the operation if its {@link Action.Limit} is used up or it is backing off. */
-    public @Nullable Plan checkRateLimit(Operation operation, Timestamp now) {
+    public Optional<Plan> checkRateLimit(Operation operation, Timestamp now) {
         Action.Limit limit = operation.action().limit();
         List<Entry> attempts = entries.reversed().stream()
                 .filter(entry -> entry.result() != Result.RUNNING
@@ -163,19 +162,19 @@ public record ActionHistory(List<Entry> entries) {
                         && entry.endedAt().isWithin(RATE_LIMIT_WINDOW, now))
                 .toList();
         if (attempts.stream().filter(Entry::wasExecuted).count() >= limit.perHour()) {
-            return new Plan.Refuse(
-                    Reason.LIMIT_REACHED, operation.action().label() + ", " + limit.perHour() + " times");
+            return Optional.of(new Plan.Refuse(
+                    Reason.LIMIT_REACHED, operation.action().label() + ", " + limit.perHour() + " times"));
         }
         if (attempts.isEmpty()) {
-            return null;
+            return Optional.empty();
         }
         Entry last = attempts.getFirst();
         Duration backoff = backoffAfter(attempts, operation.action());
         if (!last.endedAt().isWithin(backoff, now)) {
-            return null;
+            return Optional.empty();
         }
         String detail = operation.action().label() + ": " + last.message();
-        return new Plan.Wait(Reason.BACKOFF, detail, last.endedAt().plus(backoff));
+        return Optional.of(new Plan.Wait(Reason.BACKOFF, detail, last.endedAt().plus(backoff)));
     }
 
     /** Returns the delay before the next attempt, given the previous attempts, newest first. */

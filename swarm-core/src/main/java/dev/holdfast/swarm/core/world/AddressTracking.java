@@ -6,7 +6,7 @@ import dev.holdfast.swarm.core.time.Timed;
 import dev.holdfast.swarm.core.time.Timestamp;
 import java.util.List;
 import java.util.Map;
-import org.jspecify.annotations.Nullable;
+import java.util.Optional;
 
 /**
  * How well this host can serve each of its virtual IP addresses, judged by its containers and published ports.
@@ -24,11 +24,11 @@ public record AddressTracking(
         String agentName,
         List<AddressReport.Router> routers,
         List<Claimant> containers,
-        @Nullable List<Integer> expectedPorts,
+        Optional<List<Integer>> expectedPorts,
         Map<String, Assessment> assessments,
         AddressReport report) {
     static final AddressTracking INITIAL =
-            new AddressTracking("", List.of(), List.of(), null, Map.of(), AddressReport.EMPTY);
+            new AddressTracking("", List.of(), List.of(), Optional.empty(), Map.of(), AddressReport.EMPTY);
 
     /** How suitable this host is to hold an address, from best to worst. */
     public enum Fitness {
@@ -53,8 +53,8 @@ public record AddressTracking(
     public record Assessment(
             Fitness fitness,
             String explanation,
-            @Nullable Timestamp lastHandOver,
-            @Nullable Timed<String> owner,
+            Optional<Timestamp> lastHandOver,
+            Optional<Timed<String>> owner,
             PortStatus portStatus) {}
 
     /**

@@ -6,7 +6,6 @@ import dev.holdfast.swarm.core.cluster.SwarmState;
 import dev.holdfast.swarm.core.time.Timed;
 import dev.holdfast.swarm.core.time.Timestamp;
 import java.util.Optional;
-import org.jspecify.annotations.Nullable;
 
 /**
  * The Swarm state of the local Docker daemon, as the regular polls have found it. Part of the {@link World}.
@@ -16,7 +15,7 @@ import org.jspecify.annotations.Nullable;
  * @param leaderSeenAt when a poll last showed a leader, or when this agent started if none has
  * @param lastLeaderId the node id of the last leader that this agent observed
  */
-public record DockerState(@Nullable Timed<PollResult> lastPoll, Timestamp leaderSeenAt, String lastLeaderId) {
+public record DockerState(Optional<Timed<PollResult>> lastPoll, Timestamp leaderSeenAt, Optional<String> lastLeaderId) {
 
     /**
      * The result of one poll.
@@ -25,25 +24,30 @@ public record DockerState(@Nullable Timed<PollResult> lastPoll, Timestamp leader
      * @param liveRestore whether Docker last reported the {@code live-restore} option, which prevents a Swarm node
      *     from starting
      */
-    public record PollResult(SwarmSnapshot snapshot, String dataFolder, boolean liveRestore) {}
+    public record PollResult(SwarmSnapshot snapshot, Optional<String> dataFolder, boolean liveRestore) {}
 
     /** Returns the latest snapshot, or empty before the first poll. */
-    public @Nullable SwarmSnapshot snapshot() {
-        return lastPoll == null ? null : lastPoll.value().snapshot();
+    public Optional<SwarmSnapshot> snapshot() {
+        return lastPoll.map(poll -> poll.value().snapshot());
     }
 
     /** Returns the latest snapshot if it shows a leader. */
     public Optional<SwarmSnapshot> snapshotWithLeader() {
-        return is(SwarmState.HAS_LEADER) ? Optional.ofNullable(snapshot()) : Optional.empty();
+        return is(SwarmState.HAS_LEADER) ? snapshot() : Optional.empty();
     }
 
     /** Returns the latest state, or empty before the first poll. */
-    public @Nullable SwarmState state() {
-        return lastPoll == null ? null : lastPoll.value().snapshot().state();
+    public Optional<SwarmState> state() {
+        return snapshot().map(SwarmSnapshot::state);
     }
 
     public boolean is(SwarmState state) {
-        return state() == state;
+        return lastPoll.isPresent() && lastPoll.get().value().snapshot().state() == state;
+    }
+
+    /** Returns whether the given node is the last leader that this agent observed. */
+    public boolean wasLastLeader(String nodeId) {
+        return lastLeaderId.equals(Optional.of(nodeId));
     }
 
     /** Returns whether this node is the leader and the only manager. */
@@ -56,7 +60,7 @@ public record DockerState(@Nullable Timed<PollResult> lastPoll, Timestamp leader
 
     /** Returns whether the latest poll is recent. This is false before the first poll and while Docker hangs. */
     public boolean isFresh(Timestamp now) {
-        return lastPoll != null && lastPoll.receivedAt().isFresh(SwarmSnapshot.MAX_AGE, now);
+        return lastPoll.isPresent() && lastPoll.get().receivedAt().isFresh(SwarmSnapshot.MAX_AGE, now);
     }
 
     /**
@@ -66,8 +70,8 @@ public record DockerState(@Nullable Timed<PollResult> lastPoll, Timestamp leader
     boolean isOutdatedPoll(Observation observation) {
         return observation
                 .asResultOf(new Query.PollDocker())
-                .filter(completed -> lastPoll != null
-                        && completed.requestedAt().isBefore(lastPoll.requestedAt())
+                .filter(completed -> lastPoll.isPresent()
+                        && completed.requestedAt().isBefore(lastPoll.get().requestedAt())
                         && completed.value().snapshot().state() != SwarmState.HAS_LEADER)
                 .isPresent();
     }
@@ -81,16 +85,15 @@ public record DockerState(@Nullable Timed<PollResult> lastPoll, Timestamp leader
 
     private DockerState withPoll(Observation.QueryCompleted<PollResult> completed) {
         SwarmSnapshot latest = completed.value().snapshot();
-        Timestamp since =
-                continuesLastPoll(latest, completed.receivedAt()) ? lastPoll.unchangedSince() : completed.receivedAt();
+        Timestamp since = continuesLastPoll(latest, completed.receivedAt())
+                ? lastPoll.get().unchangedSince()
+                : completed.receivedAt();
         Timed<PollResult> next = new Timed<>(completed.value(), completed.requestedAt(), completed.receivedAt(), since);
         if (latest.state() == SwarmState.HAS_LEADER) {
             return new DockerState(
-                    next,
-                    completed.receivedAt(),
-                    latest.leader().map(Manager::id).orElse(""));
+                    Optional.of(next), completed.receivedAt(), latest.leader().map(Manager::id));
         }
-        return new DockerState(next, leaderSeenAt, lastLeaderId);
+        return new DockerState(Optional.of(next), leaderSeenAt, lastLeaderId);
     }
 
     private boolean continuesLastPoll(SwarmSnapshot latest, Timestamp now) {
@@ -99,6 +102,6 @@ public record DockerState(@Nullable Timed<PollResult> lastPoll, Timestamp leader
         boolean uninterrupted = isFresh(now) || is(SwarmState.DOCKER_DOWN);
         return uninterrupted
                 && is(latest.state())
-                && lastPoll.value().snapshot().nodeId().equals(latest.nodeId());
+                && lastPoll.get().value().snapshot().nodeId().equals(latest.nodeId());
     }
 }

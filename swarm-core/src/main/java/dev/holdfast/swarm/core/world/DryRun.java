@@ -64,8 +64,7 @@ public record DryRun(World realWorld, HypotheticalLoss loss, World world) {
 
     private Optional<?> predictResult(Query<?> query) {
         return switch (query) {
-            case Query.PollDocker _ ->
-                Optional.ofNullable(realWorld.docker().lastPoll()).map(poll -> withoutLeader(poll.value()));
+            case Query.PollDocker _ -> realWorld.docker().lastPoll().map(poll -> withoutLeader(poll.value()));
             case Query.ProbeManager(Endpoint endpoint) -> Optional.of(predictProbe(endpoint));
             case Query.ProbeWitness witness -> realWorld.result(witness).map(this::predictWitness);
             case Query.InspectDaemon _ -> Optional.of(new ApiReply.NotSent<>());
@@ -81,7 +80,8 @@ public record DryRun(World realWorld, HypotheticalLoss loss, World world) {
         boolean reachable = realWorld.managers().stream()
                 .anyMatch(manager ->
                         endpoint.equals(manager.endpoint()) && manager.isReachable() && staysReachable(manager.id()));
-        return new ProbeHistory.ProbeResult(reachable ? ProbeOutcome.ANSWERS : ProbeOutcome.SILENT, List.of(), null);
+        return new ProbeHistory.ProbeResult(
+                reachable ? ProbeOutcome.ANSWERS : ProbeOutcome.SILENT, List.of(), Optional.empty());
     }
 
     private Set<String> reachableNodes(SwarmSnapshot snapshot) {

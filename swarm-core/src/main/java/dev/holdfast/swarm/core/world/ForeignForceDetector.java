@@ -10,8 +10,8 @@ import dev.holdfast.swarm.core.time.Timed;
 import java.time.Duration;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Optional;
 import java.util.stream.Stream;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Detects a <em>foreign force</em>: a {@code docker swarm init --force-new-cluster} that an operator or a script
@@ -30,20 +30,19 @@ final class ForeignForceDetector {
     private ForeignForceDetector() {}
 
     /** Returns the latest foreign force that this agent has detected or that a peer has reported. */
-    static @Nullable ForeignForce findLatest(Timed<DockerState.PollResult> poll, World world) {
+    static Optional<ForeignForce> findLatest(Timed<DockerState.PollResult> poll, World world) {
         if (detectsForce(poll, world)) {
-            return new ForeignForce(
+            return Optional.of(new ForeignForce(
                     poll.value().snapshot().managers().getFirst().hostname(),
-                    world.now().wall().getEpochSecond());
+                    world.now().wall().getEpochSecond()));
         }
         Stream<ForeignForce> reported = world.peers().all().stream()
                 .map(KnownPeers.Peer::report)
                 .filter(report -> report.foreignForce() != null && world.isSameCluster(report))
                 .flatMap(report -> Stream.ofNullable(report.foreignForce()))
                 .filter(force -> force.noticedAt().isBefore(world.now().wall().plus(MAX_CLOCK_SKEW)));
-        return Stream.concat(Stream.ofNullable(world.persistentState().foreignForce()), reported)
-                .max(Comparator.comparingLong(ForeignForce::epochSecond))
-                .orElse(null);
+        return Stream.concat(world.persistentState().foreignForce().stream(), reported)
+                .max(Comparator.comparingLong(ForeignForce::epochSecond));
     }
 
     /**
@@ -91,8 +90,8 @@ final class ForeignForceDetector {
     static boolean wasJustified(SwarmSnapshot snapshot, World world) {
         LeaderWait leaderWait = world.transientState().leaderWait();
         return leaderWait.leaderLost()
-                && leaderWait.cutOffSince() == null
-                && leaderWait.newerState() == null
+                && leaderWait.cutOffSince().isEmpty()
+                && leaderWait.newerState().isEmpty()
                 && snapshot.raftIndex() >= world.stateVersion().index()
                 && world.clusterReports(SwarmSnapshot.MAX_AGE).stream()
                         .noneMatch(report ->

@@ -6,7 +6,7 @@ import dev.holdfast.swarm.core.cluster.SwarmSnapshot;
 import dev.holdfast.swarm.core.cluster.SwarmState;
 import java.util.Comparator;
 import java.util.List;
-import org.jspecify.annotations.Nullable;
+import java.util.Optional;
 
 /**
  * The managers and cluster settings from the last poll that showed a leader. They are kept in the {@link PersistentState}
@@ -16,9 +16,9 @@ import org.jspecify.annotations.Nullable;
  * @param cluster the cluster's id and settings, if Docker reported them
  * @param managers all managers including this node, sorted by id, with leadership and reachability cleared
  */
-public record KnownManagers(String nodeId, @Nullable ClusterFacts cluster, List<Manager> managers) {
+public record KnownManagers(String nodeId, Optional<ClusterFacts> cluster, List<Manager> managers) {
 
-    static final KnownManagers INITIAL = new KnownManagers("", null, List.of());
+    static final KnownManagers INITIAL = new KnownManagers("", Optional.empty(), List.of());
 
     /** Returns the managers if they were recorded under the given node id, otherwise an empty list. */
     public List<Manager> managersFor(String id) {
@@ -31,7 +31,9 @@ public record KnownManagers(String nodeId, @Nullable ClusterFacts cluster, List<
         }
         return new KnownManagers(
                 snapshot.nodeId(),
-                snapshot.cluster() == null && snapshot.nodeId().equals(nodeId) ? cluster : snapshot.cluster(),
+                snapshot.cluster() == null && snapshot.nodeId().equals(nodeId)
+                        ? cluster
+                        : Optional.ofNullable(snapshot.cluster()),
                 snapshot.managers().stream()
                         .map(manager -> new Manager(manager.id(), manager.hostname(), manager.endpoint(), "", false))
                         .sorted(Comparator.comparing(Manager::id))

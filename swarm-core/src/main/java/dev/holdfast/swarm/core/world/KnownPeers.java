@@ -10,10 +10,8 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
-import org.jspecify.annotations.Nullable;
 
 /**
  * An immutable snapshot of the other Holdfast agents (the peers) and their latest reports. The peer channel
@@ -58,13 +56,13 @@ public record KnownPeers(
     public record Peer(
             AgentReport report,
             Timestamp reportedAt,
-            @Nullable Timestamp shutDownAt,
-            @Nullable Timestamp handedOverAt,
-            @Nullable Timestamp dockerDownSince) {
+            Optional<Timestamp> shutDownAt,
+            Optional<Timestamp> handedOverAt,
+            Optional<Timestamp> dockerDownSince) {
 
         /** Creates a peer from its first report. */
         public static Peer of(AgentReport report, Timestamp now) {
-            return new Peer(report, now, null, null, null).withReport(report, now);
+            return new Peer(report, now, Optional.empty(), Optional.empty(), Optional.empty()).withReport(report, now);
         }
 
         public String name() {
@@ -72,35 +70,31 @@ public record KnownPeers(
         }
 
         public Peer withReport(AgentReport latest, Timestamp now) {
-            Timestamp downSince = switch (latest.state()) {
+            Optional<Timestamp> downSince = switch (latest.state()) {
                 case DOCKER_DOWN -> {
                     Duration downtime =
                             Duration.ofMillis(Math.clamp(latest.stateMillis(), 0, DOCKER_RESTART_TIME.toMillis()));
-                    yield Timestamp.earlier(Objects.requireNonNullElse(dockerDownSince, now), now.minus(downtime));
+                    yield Optional.of(Timestamp.earlier(dockerDownSince.orElse(now), now.minus(downtime)));
                 }
                 // With docker.socket, every poll of a stopped daemon hangs, and the reports in between have no state.
                 case null -> dockerDownSince;
-                default -> null;
+                default -> Optional.empty();
             };
             // A report that was in transit when the peer announced its shutdown does not mean that the peer is back.
             return new Peer(
-                    latest,
-                    now,
-                    shutDownAt != null && shutDownAt.isWithin(MAX_TRANSIT_TIME, now) ? shutDownAt : null,
-                    handedOverAt,
-                    downSince);
+                    latest, now, shutDownAt.filter(at -> at.isWithin(MAX_TRANSIT_TIME, now)), handedOverAt, downSince);
         }
 
         public Peer withShutdown(Timestamp now) {
-            return new Peer(report, reportedAt, now, handedOverAt, dockerDownSince);
+            return new Peer(report, reportedAt, Optional.of(now), handedOverAt, dockerDownSince);
         }
 
         public Peer withoutHandOver() {
-            return new Peer(report, reportedAt, shutDownAt, null, dockerDownSince);
+            return new Peer(report, reportedAt, shutDownAt, Optional.empty(), dockerDownSince);
         }
 
         public Peer withHandOver(Timestamp now) {
-            return new Peer(report, reportedAt, shutDownAt, now, dockerDownSince);
+            return new Peer(report, reportedAt, shutDownAt, Optional.of(now), dockerDownSince);
         }
 
         /**
@@ -109,13 +103,14 @@ public record KnownPeers(
          * @param leaderLostAt when the Swarm lost its leader
          */
         public Optional<String> describePlannedOutage(Timestamp leaderLostAt, Timestamp now) {
-            if (shutDownAt != null && shutDownAt.isWithin(MAX_SHUTDOWN_TIME, leaderLostAt)) {
+            if (shutDownAt.isPresent() && shutDownAt.get().isWithin(MAX_SHUTDOWN_TIME, leaderLostAt)) {
                 return Optional.of("was shut down");
             }
-            if (handedOverAt != null && handedOverAt.isWithin(MAX_SHUTDOWN_TIME, leaderLostAt)) {
+            if (handedOverAt.isPresent() && handedOverAt.get().isWithin(MAX_SHUTDOWN_TIME, leaderLostAt)) {
                 return Optional.of("has handed its address over");
             }
-            boolean restartsDocker = dockerDownSince != null && dockerDownSince.isWithin(DOCKER_RESTART_TIME, now);
+            boolean restartsDocker =
+                    dockerDownSince.isPresent() && dockerDownSince.get().isWithin(DOCKER_RESTART_TIME, now);
             if (restartsDocker && reportedAt.isWithin(SwarmSnapshot.MAX_AGE, now)) {
                 return Optional.of("restarts its engine; the agent waits at most three minutes for that");
             }
@@ -140,7 +135,7 @@ public record KnownPeers(
 
     /** Returns the peer that runs at the manager's address. */
     public Optional<Peer> findByManager(Manager manager) {
-        return Optional.ofNullable(manager.endpoint()).map(this::agentAt).flatMap(this::findByName);
+        return Optional.ofNullable(manager.endpoint()).flatMap(this::agentAt).flatMap(this::findByName);
     }
 
     public boolean isMember(String agent) {
@@ -151,23 +146,23 @@ public record KnownPeers(
      * Returns the name of the agent at a node's address, if known. An agent can claim any node id in its report, so
      * callers use the address to verify the claim.
      */
-    public String agentAt(Endpoint node) {
+    public Optional<String> agentAt(Endpoint node) {
         InetAddress address = node.address();
         String agent = address == null ? null : byAddress.get(address);
         if (agent != null) {
-            return agent;
+            return Optional.of(agent);
         }
         // Agents may use another network than the Swarm. A reported address is then trusted if only one member reports
         // it.
         List<Peer> candidates = all.stream()
                 .filter(peer -> peer.report().nodeAddress().equals(node.host()) && isMember(peer.name()))
                 .toList();
-        return candidates.size() == 1 ? candidates.getFirst().name() : "";
+        return candidates.size() == 1 ? Optional.of(candidates.getFirst().name()) : Optional.empty();
     }
 
     /** Returns whether the agent runs on the host that has the given address in the Swarm. */
     public boolean isAt(String agent, String nodeAddress) {
         return !nodeAddress.isEmpty()
-                && agentAt(new Endpoint(nodeAddress, Endpoint.SWARM_PORT)).equals(agent);
+                && agentAt(new Endpoint(nodeAddress, Endpoint.SWARM_PORT)).equals(Optional.of(agent));
     }
 }

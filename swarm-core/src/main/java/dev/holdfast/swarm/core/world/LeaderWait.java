@@ -12,10 +12,8 @@ import dev.holdfast.swarm.core.time.Timestamp;
 import java.net.InetAddress;
 import java.time.Duration;
 import java.util.List;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.stream.Stream;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Tracks how long this manager has been waiting for a Swarm leader, and what it has learned in that time. The
@@ -36,8 +34,8 @@ public record LeaderWait(
         boolean hadLeader,
         boolean leaderLost,
         Startup startup,
-        @Nullable Timestamp cutOffSince,
-        @Nullable NewerStateEvidence newerState) {
+        Optional<Timestamp> cutOffSince,
+        Optional<NewerStateEvidence> newerState) {
     /** Two agents may notice the same loss of the leader this far apart. */
     public static final Duration MAX_DETECTION_SKEW = SwarmSnapshot.MAX_AGE.multipliedBy(2);
 
@@ -61,24 +59,27 @@ public record LeaderWait(
      * @param stopped whether the daemon was last found not running
      * @param pendingSince since when the node has been pending
      */
-    public record Startup(boolean stopped, @Nullable Timestamp pendingSince) {
-        private static final Startup INITIAL = new Startup(false, null);
+    public record Startup(boolean stopped, Optional<Timestamp> pendingSince) {
+        private static final Startup INITIAL = new Startup(false, Optional.empty());
 
         /** After this time a slow router no longer explains a missing address. */
         private static final Duration MAX_ADDRESS_WAIT = Duration.ofMinutes(30);
 
         private Startup after(SwarmSnapshot snapshot, World world) {
             if (snapshot.state() == SwarmState.DOCKER_DOWN) {
-                return snapshot.connectionFault() == ConnectionFault.NOT_RUNNING ? new Startup(true, null) : this;
+                return snapshot.connectionFault() == ConnectionFault.NOT_RUNNING
+                        ? new Startup(true, Optional.empty())
+                        : this;
             }
             // If the node restarts itself while it is pending, Docker reports "error" from then on.
             boolean starting = snapshot.localState() == SwarmSnapshot.LocalState.PENDING
-                    || (snapshot.localState() == SwarmSnapshot.LocalState.ERROR && (stopped || pendingSince != null));
+                    || (snapshot.localState() == SwarmSnapshot.LocalState.ERROR
+                            && (stopped || pendingSince.isPresent()));
             if (!starting) {
                 return INITIAL;
             }
-            boolean restartTimer = pendingSince == null || lacksAddress(snapshot, world);
-            return new Startup(false, restartTimer ? world.now() : pendingSince);
+            boolean restartTimer = pendingSince.isEmpty() || lacksAddress(snapshot, world);
+            return new Startup(false, restartTimer ? Optional.of(world.now()) : pendingSince);
         }
 
         /** After a power cut the DHCP server may boot last. While this host has no address, nor do the others. */
@@ -94,7 +95,7 @@ public record LeaderWait(
     }
 
     static LeaderWait initial(Timestamp now) {
-        return new LeaderWait(now, false, false, Startup.INITIAL, null, null);
+        return new LeaderWait(now, false, false, Startup.INITIAL, Optional.empty(), Optional.empty());
     }
 
     LeaderWait update(Observation observation, World world) {
@@ -114,7 +115,8 @@ public record LeaderWait(
 
     private LeaderWait withPoll(SwarmSnapshot snapshot, World world) {
         if (snapshot.state() == SwarmState.HAS_LEADER) {
-            return new LeaderWait(world.docker().leaderSeenAt(), true, false, Startup.INITIAL, null, null);
+            return new LeaderWait(
+                    world.docker().leaderSeenAt(), true, false, Startup.INITIAL, Optional.empty(), Optional.empty());
         }
         if (snapshot.state() != SwarmState.NO_LEADER) {
             return new LeaderWait(
@@ -130,23 +132,24 @@ public record LeaderWait(
                 true,
                 startup.after(snapshot, world),
                 cutOffSince,
-                findNewerState(world).orElse(newerState));
+                findNewerState(world).or(() -> newerState));
     }
 
     private LeaderWait withWitnessResult(Timestamp at, World world) {
-        boolean allReachable = world.settings().heal().effectiveWitnesses().stream()
+        boolean allReachable = world.config().heal().effectiveWitnesses().stream()
                 .allMatch(witness -> world.result(new Query.ProbeWitness(witness))
                         .map(answer -> answer.outcome() == Witness.Outcome.ANSWERED)
-                        .orElse(cutOffSince == null));
+                        .orElse(cutOffSince.isEmpty()));
         // The wait restarts when this host's isolation ends: another manager may be in mid-force, with its port
         // closed.
-        boolean wasCutOff = allReachable && cutOffSince != null && !cutOffSince.isWithin(ProbeHistory.MIN_OUTAGE, at);
+        boolean wasCutOff =
+                allReachable && cutOffSince.isPresent() && !cutOffSince.get().isWithin(ProbeHistory.MIN_OUTAGE, at);
         return new LeaderWait(
                 wasCutOff ? world.now() : since,
                 hadLeader,
                 leaderLost,
                 startup,
-                allReachable ? null : Objects.requireNonNullElse(cutOffSince, at),
+                allReachable ? Optional.empty() : Optional.of(cutOffSince.orElse(at)),
                 newerState);
     }
 
@@ -168,7 +171,7 @@ public record LeaderWait(
     private static boolean hasDivergedState(KnownPeers.Peer peer, DockerState docker) {
         String leader = peer.report().leaderId();
         return !docker.leaderSeenAt().isWithin(SwarmSnapshot.MAX_AGE, peer.reportedAt())
-                || (!leader.isEmpty() && !leader.equals(docker.lastLeaderId()));
+                || (!leader.isEmpty() && !docker.wasLastLeader(leader));
     }
 
     /**

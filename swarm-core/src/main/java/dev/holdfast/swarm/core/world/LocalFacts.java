@@ -3,7 +3,7 @@ package dev.holdfast.swarm.core.world;
 import java.net.InetAddress;
 import java.time.Duration;
 import java.util.List;
-import org.jspecify.annotations.Nullable;
+import java.util.Optional;
 
 /**
  * Facts about the local Swarm node that are read from the disk and the kernel, and so are available without the
@@ -21,9 +21,10 @@ public record LocalFacts(
         long lastIndex,
         long freeBytes,
         boolean keyEncrypted,
-        @Nullable AddressChange addressChange,
+        Optional<AddressChange> addressChange,
         List<ProbeHistory.Route> detours) {
-    private static final LocalFacts UNKNOWN = new LocalFacts(Duration.ZERO, 0, Long.MAX_VALUE, false, null, List.of());
+    private static final LocalFacts UNKNOWN =
+            new LocalFacts(Duration.ZERO, 0, Long.MAX_VALUE, false, Optional.empty(), List.of());
 
     /** A change of this host's address. The Swarm still uses the old address. */
     public record AddressChange(InetAddress oldAddress, InetAddress newAddress, String interfaceName) {

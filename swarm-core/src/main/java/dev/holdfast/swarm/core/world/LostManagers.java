@@ -18,7 +18,6 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Tracks the managers that this node's quorum has lost, in order to detect that one of them forced a new
@@ -43,8 +42,9 @@ public record LostManagers(
         Instant hadLeaderUntil,
         boolean evicted,
         Instant forceNoticedAt,
-        @Nullable Superseded superseded) {
-    static final LostManagers INITIAL = new LostManagers("", List.of(), Instant.EPOCH, false, Instant.EPOCH, null);
+        Optional<Superseded> superseded) {
+    static final LostManagers INITIAL =
+            new LostManagers("", List.of(), Instant.EPOCH, false, Instant.EPOCH, Optional.empty());
 
     /** How long a manager must be healthy again to count as returned. By then its agent has reported any force. */
     private static final Duration RETURN_GRACE = Duration.ofSeconds(30);
@@ -76,7 +76,7 @@ public record LostManagers(
         if (!world.hasLeader() || nothingToTrack) {
             return List.of();
         }
-        boolean idle = superseded == null
+        boolean idle = superseded.isEmpty()
                 && lost.isEmpty()
                 && world.successfulResult(droppedChangesQuery()).isPresent();
         return List.of(new PollRequest(droppedChangesQuery(), idle ? IDLE_POLL_INTERVAL : ACTIVE_POLL_INTERVAL));
@@ -84,7 +84,7 @@ public record LostManagers(
 
     public Query.FindDroppedChanges droppedChangesQuery() {
         return new Query.FindDroppedChanges(
-                clusterId, lost.stream().map(LostManager::id).toList(), forceNoticedAt, superseded != null);
+                clusterId, lost.stream().map(LostManager::id).toList(), forceNoticedAt, superseded.isPresent());
     }
 
     /** Returns the information about past forces that this agent reports to its peers. */
@@ -93,7 +93,7 @@ public record LostManagers(
                 timeSinceOwnForce(world)
                         .map(age -> Math.clamp(age.toSeconds(), 0, Integer.MAX_VALUE))
                         .orElse(null),
-                superseded);
+                superseded.orElse(null));
     }
 
     /** Returns the time since the latest force on this node, whether the agent or an operator ran it. */
@@ -101,7 +101,7 @@ public record LostManagers(
         Stream<Duration> byAgent = world.history().executed(Action.FORCE).stream()
                 .filter(entry -> entry.result() != Result.FAILURE)
                 .map(entry -> world.now().since(entry.startedAt()));
-        Stream<Duration> byOperator = Stream.ofNullable(world.persistentState().foreignForce())
+        Stream<Duration> byOperator = world.persistentState().foreignForce().stream()
                 .filter(force -> world.managers().stream()
                         .anyMatch(manager -> manager.id().equals(world.nodeId())
                                 && manager.hostname().equals(force.host())))
@@ -110,11 +110,11 @@ public record LostManagers(
     }
 
     LostManagers update(Observation.QueryCompleted<?> completed, SwarmSnapshot snapshot, World world) {
-        if (superseded != null && isDismissalRequested(world)) {
-            return withSuperseded(null);
+        if (superseded.isPresent() && isDismissalRequested(world)) {
+            return withSuperseded(Optional.empty());
         }
-        if (superseded != null && completed.query().equals(droppedChangesQuery())) {
-            Superseded previous = superseded;
+        if (superseded.isPresent() && completed.query().equals(droppedChangesQuery())) {
+            Superseded previous = superseded.get();
             return world.successfulResult(droppedChangesQuery())
                     .map(dropped -> withDroppedChanges(previous, dropped))
                     .orElse(this);
@@ -139,11 +139,11 @@ public record LostManagers(
     private boolean wasJustEvicted(SwarmSnapshot snapshot, World world) {
         return snapshot.state() == SwarmState.WORKER
                 && !lost.isEmpty()
-                && !world.docker().lastLeaderId().isEmpty()
+                && world.docker().lastLeaderId().isPresent()
                 && world.docker().leaderSeenAt().isWithin(EVICTION_WINDOW, world.now());
     }
 
-    private LostManagers withSuperseded(@Nullable Superseded latest) {
+    private LostManagers withSuperseded(Optional<Superseded> latest) {
         return new LostManagers(clusterId, lost, hadLeaderUntil, evicted, forceNoticedAt, latest);
     }
 
@@ -151,10 +151,11 @@ public record LostManagers(
         // A force over a working quorum that never dropped anything stays on record until an operator dismisses it.
         boolean resolved = dropped.isEmpty()
                 && (!previous.quorumHadLeader() || !previous.dropped().isEmpty());
+        if (resolved) {
+            return withSuperseded(Optional.empty());
+        }
         return withSuperseded(
-                resolved
-                        ? null
-                        : new Superseded(previous.forcedBy(), previous.quorumHadLeader(), dropped.size(), dropped));
+                Optional.of(new Superseded(previous.forcedBy(), previous.quorumHadLeader(), dropped.size(), dropped)));
     }
 
     private LostManagers updateWithLeader(String cluster, SwarmSnapshot snapshot, World world) {
@@ -176,10 +177,11 @@ public record LostManagers(
     }
 
     private LostManagers supersededBy(DetectedForce force, String cluster, Instant now) {
-        boolean quorumWasAlive =
-                evicted || force.at().isBefore(hadLeaderUntil) || (superseded != null && superseded.quorumHadLeader());
+        boolean quorumWasAlive = evicted
+                || force.at().isBefore(hadLeaderUntil)
+                || (superseded.isPresent() && superseded.get().quorumHadLeader());
         Superseded notice = new Superseded(force.manager().host(), quorumWasAlive, null, List.of());
-        return new LostManagers(cluster, List.of(), hadLeaderUntil, false, now, notice);
+        return new LostManagers(cluster, List.of(), hadLeaderUntil, false, now, Optional.of(notice));
     }
 
     private List<LostManager> findLostManagers(SwarmSnapshot snapshot, World world) {

@@ -14,11 +14,9 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Collectors;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Detects that this manager may be on the wrong side of a network partition.
@@ -35,11 +33,12 @@ import org.jspecify.annotations.Nullable;
  * @param witnessDeadline the time from which the witnesses count as lost; absent while one of them responds
  */
 public record PartitionDetector(
-        String clusterId,
+        Optional<String> clusterId,
         List<String> provenWitnesses,
         Map<Endpoint, Timestamp> rivals,
-        @Nullable Timestamp witnessDeadline) {
-    private static final PartitionDetector INITIAL = new PartitionDetector("", List.of(), Map.of(), null);
+        Optional<Timestamp> witnessDeadline) {
+    private static final PartitionDetector INITIAL =
+            new PartitionDetector(Optional.empty(), List.of(), Map.of(), Optional.empty());
 
     private static final Duration IDLE_PROBE_INTERVAL = Duration.ofSeconds(6);
     private static final Duration ALERT_PROBE_INTERVAL = Duration.ofSeconds(1);
@@ -51,8 +50,8 @@ public record PartitionDetector(
     private static final Duration RESPONSIVE_RIVAL_TIMEOUT = Duration.ofMinutes(2);
 
     /** The part of the detector that survives a restart of the agent. */
-    public record Saved(String clusterId, List<String> provenWitnesses, Set<Endpoint> rivals) {
-        static final Saved INITIAL = new Saved("", List.of(), Set.of());
+    public record Saved(Optional<String> clusterId, List<String> provenWitnesses, Set<Endpoint> rivals) {
+        static final Saved INITIAL = new Saved(Optional.empty(), List.of(), Set.of());
     }
 
     /** Restores the detector at startup. The witnesses get no grace period, because a partition may be old. */
@@ -61,7 +60,7 @@ public record PartitionDetector(
                 saved.clusterId(),
                 saved.provenWitnesses(),
                 saved.rivals().stream().collect(Collectors.toMap(rival -> rival, _ -> now.plus(RIVAL_TIMEOUT))),
-                saved.provenWitnesses().isEmpty() ? null : now);
+                saved.provenWitnesses().isEmpty() ? Optional.empty() : Optional.of(now));
     }
 
     /** Returns the state to persist, reusing {@code previous} if nothing has changed. */
@@ -85,12 +84,12 @@ public record PartitionDetector(
         if (clusterId.isEmpty() || !isActive(world)) {
             return List.of();
         }
-        boolean idle = witnessDeadline == null && rivals.isEmpty();
+        boolean idle = witnessDeadline.isEmpty() && rivals.isEmpty();
         Duration interval = idle ? IDLE_PROBE_INTERVAL : ALERT_PROBE_INTERVAL;
         List<PollRequest> requests = new ArrayList<>();
         witnessQueries(world).forEach(witness -> requests.add(new PollRequest(witness, interval)));
         for (Endpoint manager : idle ? List.<Endpoint>of() : otherManagers(world)) {
-            if (witnessDeadline != null || rivals.containsKey(manager)) {
+            if (witnessDeadline.isPresent() || rivals.containsKey(manager)) {
                 requests.add(new PollRequest(new Query.ProbeManagerDirectly(manager), interval));
             }
         }
@@ -110,19 +109,19 @@ public record PartitionDetector(
                         .orElse(this);
             }
             boolean isProbe = query instanceof Query.ProbeWitness || query instanceof Query.ProbeManagerDirectly;
-            if (isProbe && !clusterId.isEmpty() && isActive(world)) {
+            if (isProbe && clusterId.isPresent() && isActive(world)) {
                 return evaluateProbes(world);
             }
         }
-        return witnessDeadline == null || isActive(world)
+        return witnessDeadline.isEmpty() || isActive(world)
                 ? this
-                : new PartitionDetector(clusterId, provenWitnesses, rivals, null);
+                : new PartitionDetector(clusterId, provenWitnesses, rivals, Optional.empty());
     }
 
     /** Drops rivals that are no longer managers: an operator has resolved the conflict by a force or a demotion. */
     private PartitionDetector retainCurrentManagers(SwarmSnapshot snapshot) {
-        if (snapshot.cluster() != null && !snapshot.cluster().id().equals(clusterId)) {
-            return new PartitionDetector(snapshot.cluster().id(), List.of(), Map.of(), null);
+        if (snapshot.cluster() != null && !Optional.of(snapshot.cluster().id()).equals(clusterId)) {
+            return new PartitionDetector(Optional.of(snapshot.cluster().id()), List.of(), Map.of(), Optional.empty());
         }
         Map<Endpoint, Timestamp> next = new HashMap<>(rivals);
         next.keySet()
@@ -131,7 +130,7 @@ public record PartitionDetector(
     }
 
     private PartitionDetector evaluateProbes(World world) {
-        List<String> configured = world.settings().heal().effectiveWitnesses().stream()
+        List<String> configured = world.config().heal().effectiveWitnesses().stream()
                 .map(Witness::toString)
                 .toList();
         List<Optional<Witness.Outcome>> outcomes = witnessQueries(world).stream()
@@ -140,18 +139,20 @@ public record PartitionDetector(
         // A force needs all witnesses, so reaching one of them rules out a force on the other side.
         if (outcomes.contains(Optional.of(Witness.Outcome.ANSWERED))) {
             return new PartitionDetector(
-                    clusterId, rivals.isEmpty() ? configured : provenWitnesses, withoutHarmlessRivals(world), null);
+                    clusterId,
+                    rivals.isEmpty() ? configured : provenWitnesses,
+                    withoutHarmlessRivals(world),
+                    Optional.empty());
         }
         boolean probesPending = outcomes.stream().anyMatch(Optional::isEmpty);
         if (probesPending) {
             return this;
         }
         if (rivals.isEmpty() && !provenWitnesses.equals(configured)) {
-            return new PartitionDetector(clusterId, provenWitnesses, rivals, null);
+            return new PartitionDetector(clusterId, provenWitnesses, rivals, Optional.empty());
         }
-        Timestamp deadline =
-                Objects.requireNonNullElse(witnessDeadline, world.now().plus(WITNESS_TIMEOUT));
-        return new PartitionDetector(clusterId, provenWitnesses, findRivals(deadline, world), deadline);
+        Timestamp deadline = witnessDeadline.orElse(world.now().plus(WITNESS_TIMEOUT));
+        return new PartitionDetector(clusterId, provenWitnesses, findRivals(deadline, world), Optional.of(deadline));
     }
 
     /** Returns the rivals while no witness responds. */
@@ -192,11 +193,11 @@ public record PartitionDetector(
 
     /** The detector stays active while there is a rival, because changing the policy does not undo its force. */
     private boolean isActive(World world) {
-        return world.settings().heal().mode() == HealMode.GUARDED || !rivals.isEmpty();
+        return world.config().heal().mode() == HealMode.GUARDED || !rivals.isEmpty();
     }
 
     private List<Query.ProbeWitness> witnessQueries(World world) {
-        return world.settings().heal().effectiveWitnesses().stream()
+        return world.config().heal().effectiveWitnesses().stream()
                 .filter(witness -> rivals.isEmpty() || provenWitnesses.contains(witness.toString()))
                 .map(Query.ProbeWitness::new)
                 .toList();

@@ -4,7 +4,7 @@ import dev.holdfast.swarm.core.cluster.SwarmSnapshot;
 import dev.holdfast.swarm.core.cluster.SwarmState;
 import dev.holdfast.swarm.core.peer.ForeignForce;
 import dev.holdfast.swarm.core.time.Timed;
-import org.jspecify.annotations.Nullable;
+import java.util.Optional;
 
 /**
  * The part of the {@link World} that survives a restart of the agent: facts that Docker forgets, or reports only
@@ -30,7 +30,7 @@ public record PersistentState(
         String dataFolder,
         KnownManagers knownManagers,
         RaftState raftState,
-        @Nullable ForeignForce foreignForce,
+        Optional<ForeignForce> foreignForce,
         OneWayPartition oneWayPartition,
         TaskMap taskMap,
         NodeRoles nodeRoles,
@@ -43,7 +43,7 @@ public record PersistentState(
             "/var/lib/docker",
             KnownManagers.INITIAL,
             RaftState.INITIAL,
-            null,
+            Optional.empty(),
             OneWayPartition.EMPTY,
             TaskMap.EMPTY,
             NodeRoles.INITIAL,
@@ -53,18 +53,18 @@ public record PersistentState(
 
     /** Returns the state after an observation. The query results in {@code world} already include it. */
     PersistentState update(Observation observation, World world) {
-        Timed<DockerState.PollResult> poll = world.docker().lastPoll();
-        if (!(observation instanceof Observation.QueryCompleted<?> completed) || poll == null) {
+        Optional<Timed<DockerState.PollResult>> poll = world.docker().lastPoll();
+        if (!(observation instanceof Observation.QueryCompleted<?> completed) || poll.isEmpty()) {
             return this;
         }
         boolean isPoll = completed.query() instanceof Query.PollDocker;
-        SwarmSnapshot snapshot = poll.value().snapshot();
+        SwarmSnapshot snapshot = poll.get().value().snapshot();
         PersistentState next = new PersistentState(
                 everInSwarm || !snapshot.nodeId().isEmpty() || snapshot.state() == SwarmState.LOCKED,
-                poll.value().dataFolder().isEmpty() ? dataFolder : poll.value().dataFolder(),
+                poll.get().value().dataFolder().orElse(dataFolder),
                 isPoll ? knownManagers.update(snapshot) : knownManagers,
-                raftState.update(completed, poll, world),
-                isPoll ? ForeignForceDetector.findLatest(poll, world) : foreignForce,
+                raftState.update(completed, poll.get(), world),
+                isPoll ? ForeignForceDetector.findLatest(poll.get(), world) : foreignForce,
                 oneWayPartition.update(observation, world),
                 taskMap.update(completed.query(), world),
                 nodeRoles.update(completed, snapshot, world),

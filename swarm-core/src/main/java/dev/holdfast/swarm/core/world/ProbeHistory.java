@@ -10,10 +10,10 @@ import java.util.Collections;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
-import org.jspecify.annotations.Nullable;
 
 /**
  * The results of probing the other managers since the leader was lost. The conditions for forcing a new cluster
@@ -29,18 +29,15 @@ import org.jspecify.annotations.Nullable;
 public record ProbeHistory(
         Map<Endpoint, ManagerHistory> managers,
         Set<Route> provenDetours,
-        @Nullable Timestamp oneWayPartitionAt,
+        Optional<Timestamp> oneWayPartitionAt,
         boolean foundUnreachableRouter) {
-    static final ProbeHistory EMPTY = new ProbeHistory(Map.of(), Set.of(), null, false);
+    static final ProbeHistory EMPTY = new ProbeHistory(Map.of(), Set.of(), Optional.empty(), false);
 
     /** Longer than the gap from a lost packet, shorter than any real outage. */
     static final Duration MIN_OUTAGE = Duration.ofSeconds(5);
 
     /** The route to a manager. Interface and source address are absent if the kernel has no route. */
-    public record Route(
-            Endpoint manager,
-            String interfaceName,
-            @Nullable InetAddress source) {}
+    public record Route(Endpoint manager, Optional<String> interfaceName, Optional<InetAddress> source) {}
 
     /**
      * The result of probing one manager.
@@ -49,10 +46,7 @@ public record ProbeHistory(
      * @param reachedBy the other agents that reached the manager (indirect probes, as in the SWIM protocol)
      * @param detour the route to the manager, if it does not use the Swarm's interface
      */
-    public record ProbeResult(
-            ProbeOutcome direct,
-            List<String> reachedBy,
-            @Nullable Route detour) {
+    public record ProbeResult(ProbeOutcome direct, List<String> reachedBy, Optional<Route> detour) {
         /** Returns whether this host or another agent reached the manager. */
         public boolean isReachable() {
             return direct == ProbeOutcome.ANSWERS || !reachedBy.isEmpty();
@@ -70,40 +64,50 @@ public record ProbeHistory(
      * @param reachedBy the peer that last reached the manager; absent if this agent reached it directly
      */
     public record ManagerHistory(
-            @Nullable Timestamp probedAt,
-            @Nullable Timestamp reachedAt,
-            @Nullable Timestamp unreachableSince,
-            @Nullable Timestamp returnedAt,
-            @Nullable Timestamp hiddenAt,
-            String reachedBy) {
-        private static final ManagerHistory NEVER = new ManagerHistory(null, null, null, null, null, "");
+            Optional<Timestamp> probedAt,
+            Optional<Timestamp> reachedAt,
+            Optional<Timestamp> unreachableSince,
+            Optional<Timestamp> returnedAt,
+            Optional<Timestamp> hiddenAt,
+            Optional<String> reachedBy) {
+        private static final ManagerHistory NEVER = new ManagerHistory(
+                Optional.empty(),
+                Optional.empty(),
+                Optional.empty(),
+                Optional.empty(),
+                Optional.empty(),
+                Optional.empty());
 
         public boolean wasReachedWithin(Duration duration, Timestamp now) {
-            return reachedAt != null && reachedAt.isWithin(duration, now);
+            return reachedAt.isPresent() && reachedAt.get().isWithin(duration, now);
         }
 
-        private ManagerHistory after(ProbeResult probe, boolean overUnprovenDetour, Timestamp at) {
+        private ManagerHistory update(ProbeResult probe, boolean overUnprovenDetour, Timestamp at) {
+            Optional<Timestamp> now = Optional.of(at);
             if (probe.isReachable()) {
+                boolean endsOutage =
+                        unreachableSince.isPresent() && !unreachableSince.get().isWithin(MIN_OUTAGE, at);
+                boolean reachedDirectly = probe.direct() == ProbeOutcome.ANSWERS;
                 return new ManagerHistory(
-                        at,
-                        at,
-                        null,
-                        unreachableSince == null || unreachableSince.isWithin(MIN_OUTAGE, at) ? returnedAt : at,
-                        null,
-                        probe.direct() == ProbeOutcome.ANSWERS
-                                ? ""
-                                : probe.reachedBy().getFirst());
+                        now,
+                        now,
+                        /* unreachableSince= */ Optional.empty(),
+                        endsOutage ? now : returnedAt,
+                        /* hiddenAt= */ Optional.empty(),
+                        reachedDirectly
+                                ? Optional.empty()
+                                : Optional.of(probe.reachedBy().getFirst()));
             }
-            // During a long gap between probes, for example while this host was suspended, the manager may have been
-            // up.
-            boolean outageContinues =
-                    unreachableSince != null && probedAt != null && probedAt.isFresh(SwarmSnapshot.MAX_AGE, at);
+            // During a long gap between probes, such as a suspend of this host, the manager may have been up.
+            boolean noGap = probedAt.isPresent() && probedAt.get().isFresh(SwarmSnapshot.MAX_AGE, at);
+            boolean outageContinues = noGap && unreachableSince.isPresent();
+            boolean seemsHidden = overUnprovenDetour || probe.direct() == ProbeOutcome.HIDDEN;
             return new ManagerHistory(
-                    at,
+                    now,
                     reachedAt,
-                    outageContinues ? unreachableSince : at,
+                    outageContinues ? unreachableSince : now,
                     returnedAt,
-                    overUnprovenDetour || probe.direct() == ProbeOutcome.HIDDEN ? at : hiddenAt,
+                    seemsHidden ? now : hiddenAt,
                     reachedBy);
         }
     }
@@ -126,7 +130,7 @@ public record ProbeHistory(
                 return new ProbeHistory(
                         managers,
                         provenDetours,
-                        completed.requestedAt(),
+                        Optional.of(completed.requestedAt()),
                         foundUnreachableRouter || !routers.advertising().isEmpty());
             }
         }
@@ -134,19 +138,19 @@ public record ProbeHistory(
     }
 
     private ProbeHistory withProbe(Endpoint manager, ProbeResult probe, Timestamp at, World world) {
-        Route detour = probe.detour();
+        Optional<Route> detour = probe.detour();
         if (SuspectedQuorumLoss.hasUndoubtedLeader(world)) {
-            if (detour == null || probe.direct() != ProbeOutcome.ANSWERS) {
+            if (detour.isEmpty() || probe.direct() != ProbeOutcome.ANSWERS) {
                 return this;
             }
-            Set<Route> detours =
-                    Stream.concat(provenDetours.stream(), Stream.of(detour)).collect(Collectors.toUnmodifiableSet());
+            Set<Route> detours = Stream.concat(provenDetours.stream(), Stream.of(detour.get()))
+                    .collect(Collectors.toUnmodifiableSet());
             return new ProbeHistory(managers, detours, oneWayPartitionAt, foundUnreachableRouter);
         }
         // Only the Swarm's interface is known to work. A failed probe over an untested bridge or VPN proves nothing.
-        boolean overUnprovenDetour = detour != null && !provenDetours.contains(detour);
+        boolean overUnprovenDetour = detour.isPresent() && !provenDetours.contains(detour.get());
         Map<Endpoint, ManagerHistory> next = new HashMap<>(managers);
-        next.put(manager, managers.getOrDefault(manager, ManagerHistory.NEVER).after(probe, overUnprovenDetour, at));
+        next.put(manager, managers.getOrDefault(manager, ManagerHistory.NEVER).update(probe, overUnprovenDetour, at));
         return new ProbeHistory(
                 Collections.unmodifiableMap(next), provenDetours, oneWayPartitionAt, foundUnreachableRouter);
     }

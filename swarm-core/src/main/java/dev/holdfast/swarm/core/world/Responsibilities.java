@@ -4,8 +4,8 @@ import dev.holdfast.swarm.core.time.Timed;
 import dev.holdfast.swarm.core.time.Timestamp;
 import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
 import java.util.stream.Stream;
-import org.jspecify.annotations.Nullable;
 
 /**
  * The reasons for this host to act on the Swarm: it is the VRRP MASTER, or other agents have asked it to do
@@ -14,21 +14,22 @@ import org.jspecify.annotations.Nullable;
  * @param masterSince since when this host has held a virtual address, if it holds one
  * @param peerRequests the latest request of each type from each agent. A request expires unless the agent repeats it
  */
-public record Responsibilities(@Nullable Timestamp masterSince, List<Timed<Observation.PeerRequested>> peerRequests) {
+public record Responsibilities(Optional<Timestamp> masterSince, List<Timed<Observation.PeerRequested>> peerRequests) {
 
-    static final Responsibilities INITIAL = new Responsibilities(null, List.of());
+    static final Responsibilities INITIAL = new Responsibilities(Optional.empty(), List.of());
 
     private static final Duration REQUEST_TTL = Duration.ofSeconds(15);
     private static final int MAX_REQUESTS = 64;
 
     public boolean isMaster() {
-        return masterSince != null;
+        return masterSince.isPresent();
     }
 
     Responsibilities update(Observation observation, Timestamp now) {
         return switch (observation) {
             case Observation.MastershipChanged(boolean master)
-            when master != isMaster() -> new Responsibilities(master ? now : null, peerRequests);
+            when master != isMaster() ->
+                new Responsibilities(master ? Optional.of(now) : Optional.empty(), peerRequests);
             case Observation.PeerRequested request -> new Responsibilities(masterSince, requestsWith(request, now));
             case Observation.Tick _
             when !peerRequests.isEmpty() -> new Responsibilities(masterSince, unexpiredRequests(now));

@@ -54,7 +54,7 @@ public record SuspectedQuorumLoss(List<Manager> unreachableManagers, Timestamp s
     }
 
     private static boolean hasJustStoppedReporting(KnownPeers.Peer peer, Timestamp now) {
-        return peer.shutDownAt() == null
+        return peer.shutDownAt().isEmpty()
                 && !peer.reportedAt().isWithin(KnownPeers.PRESENCE_TIMEOUT, now)
                 && peer.reportedAt().isWithin(SUSPICION_TIMEOUT, now);
     }

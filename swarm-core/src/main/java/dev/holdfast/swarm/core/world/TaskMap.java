@@ -25,7 +25,6 @@ import java.util.function.BinaryOperator;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Records which services ran on which nodes when the Swarm last had a leader. Docker lists no tasks without a
@@ -75,8 +74,8 @@ public record TaskMap(
             long version,
             boolean active,
             Instant firstListedAt,
-            @Nullable Instant drainedSince,
-            @Nullable Instant downSince) {
+            Optional<Instant> drainedSince,
+            Optional<Instant> downSince) {
 
         /**
          * Returns whether two different hosts share a name. A host that rejoins at a new address also has two entries,
@@ -92,7 +91,9 @@ public record TaskMap(
                     : Collections.max(List.of(firstListedAt, other.firstListedAt))
                             .plus(STALE_READY_TIME);
             return !now.isBefore(overlapDeadline)
-                    && Stream.of(downSince, other.downSince).allMatch(at -> at == null || at.isAfter(overlapDeadline));
+                    && Stream.of(downSince, other.downSince)
+                            .flatMap(Optional::stream)
+                            .allMatch(at -> at.isAfter(overlapDeadline));
         }
 
         private Node namedById() {
@@ -112,7 +113,7 @@ public record TaskMap(
             SwarmService spec,
             Set<String> runningOn,
             Set<String> startingOn,
-            @Nullable Set<String> eligibleNodes,
+            Optional<Set<String>> eligibleNodes,
             DataLocation dataLocation) {
 
         /**
@@ -120,9 +121,9 @@ public record TaskMap(
          * to exclude, Holdfast has misread a constraint and treats every node as allowed.
          */
         public boolean isAllowedOn(String node) {
-            return eligibleNodes == null
-                    || eligibleNodes.contains(node)
-                    || (!spec.isPinned() && !eligibleNodes.containsAll(runningOn));
+            return eligibleNodes.isEmpty()
+                    || eligibleNodes.get().contains(node)
+                    || (!spec.isPinned() && !eligibleNodes.get().containsAll(runningOn));
         }
     }
 
@@ -148,7 +149,7 @@ public record TaskMap(
                 && service.startingOn().isEmpty()
                 && service.runningOn().stream()
                         .map(nodes::get)
-                        .allMatch(node -> node != null && node.downSince() == null);
+                        .allMatch(node -> node != null && node.downSince().isEmpty());
     }
 
     TaskMap update(Query<?> completedQuery, World world) {
@@ -180,9 +181,8 @@ public record TaskMap(
             Optional<Node> previous = Optional.ofNullable(nodes.get(node.id()));
             boolean isDrained = node.availability().equals("drain");
             Instant firstListedAt = previous.map(Node::firstListedAt).orElse(now);
-            Instant drainedSince = isDrained ? previous.map(Node::drainedSince).orElse(now) : null;
-            Instant downSince =
-                    node.isReady() ? null : previous.map(Node::downSince).orElse(now);
+            Instant drainedSince = previous.flatMap(Node::drainedSince).orElse(now);
+            Instant downSince = previous.flatMap(Node::downSince).orElse(now);
             result.put(
                     node.id(),
                     new Node(
@@ -192,8 +192,8 @@ public record TaskMap(
                             node.version(),
                             node.isActive(),
                             firstListedAt,
-                            drainedSince,
-                            downSince));
+                            isDrained ? Optional.of(drainedSince) : Optional.empty(),
+                            node.isReady() ? Optional.empty() : Optional.of(downSince)));
         }
         List<Node> allNodes = List.copyOf(result.values());
         result.replaceAll((_, node) -> hasUsableHostName(node, allNodes, now) ? node : node.namedById());
@@ -242,7 +242,7 @@ public record TaskMap(
                     spec.toPersistentForm(hasLocalData(spec, reported, mayStartHere), hasFinished(tasksOf.apply(spec))),
                     running,
                     startingNodes(tasksOf.apply(spec)),
-                    eligible.get(spec.id()),
+                    Optional.ofNullable(eligible.get(spec.id())),
                     reported));
         }
         return List.copyOf(result);
@@ -291,8 +291,8 @@ public record TaskMap(
         return service.runningOn().stream()
                 .map(nodes::get)
                 .anyMatch(node -> node != null
-                        && node.downSince() != null
-                        && now.isBefore(node.downSince().plus(RESCHEDULE_TIMEOUT)));
+                        && node.downSince().isPresent()
+                        && now.isBefore(node.downSince().get().plus(RESCHEDULE_TIMEOUT)));
     }
 
     /** Returns the nodes with a starting task. A service that failed recently has none, as it may never come up. */

@@ -9,6 +9,7 @@ import dev.holdfast.swarm.core.cluster.SwarmSnapshot;
 import dev.holdfast.swarm.core.cluster.SwarmState;
 import dev.holdfast.swarm.core.cluster.TaskContainer;
 import dev.holdfast.swarm.core.cluster.Workload;
+import dev.holdfast.swarm.core.config.SwarmConfig;
 import dev.holdfast.swarm.core.peer.AgentReport;
 import dev.holdfast.swarm.core.peer.HypotheticalLoss;
 import dev.holdfast.swarm.core.peer.StateVersion;
@@ -20,14 +21,13 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
-import org.jspecify.annotations.Nullable;
 
 /**
  * An immutable snapshot of everything that the healer knows. Rules, the gate and findings are pure functions of
  * it, and {@link #update} derives the next snapshot from an {@link Observation}.
  *
  * @param now the time of the snapshot
- * @param settings the configuration in effect
+ * @param config the configuration in effect
  * @param responsibilities whether this host is the VRRP MASTER, and what other agents have asked it to do
  * @param peers the other agents and their latest reports
  * @param queryResults the latest result of each query
@@ -38,7 +38,7 @@ import org.jspecify.annotations.Nullable;
  */
 public record World(
         Timestamp now,
-        Settings settings,
+        SwarmConfig config,
         Responsibilities responsibilities,
         KnownPeers peers,
         QueryResults queryResults,
@@ -48,15 +48,15 @@ public record World(
         TransientState transientState) {
 
     /** Returns the world of an agent that has just started. */
-    public static World initial(Timestamp now, Settings settings, PersistentState memory) {
+    public static World initial(Timestamp now, SwarmConfig config, PersistentState memory) {
         return new World(
                 now,
-                settings,
+                config,
                 Responsibilities.INITIAL,
                 KnownPeers.DISABLED,
                 QueryResults.EMPTY,
                 ActionHistory.EMPTY,
-                new DockerState(null, now, ""),
+                new DockerState(Optional.empty(), now, Optional.empty()),
                 memory,
                 TransientState.initial(now, memory));
     }
@@ -69,7 +69,7 @@ public record World(
         Timestamp time = observation instanceof Observation.Tick tick ? tick.now() : now;
         World next = new World(
                 time,
-                settings.after(observation),
+                observation instanceof Observation.ConfigReloaded reloaded ? reloaded.config() : config,
                 responsibilities.update(observation, time),
                 observation instanceof Observation.Tick tick ? tick.peers() : peers,
                 queryResults.update(observation),
@@ -82,7 +82,7 @@ public record World(
         // The derived state is updated second, because it reads the components that were updated above.
         return new World(
                 time,
-                next.settings,
+                next.config,
                 next.responsibilities,
                 next.peers,
                 next.queryResults,
@@ -144,38 +144,40 @@ public record World(
 
     /** Returns whether the rate limit or a backoff blocks the operation, so that a rule can prefer another one. */
     public boolean isRateLimited(Operation operation) {
-        return history.checkRateLimit(operation, now) != null;
+        return history.checkRateLimit(operation, now).isPresent();
     }
 
     /** Returns this node's id, if it has one. While Docker is down or broken, returns the last known id. */
     public String nodeId() {
-        SwarmSnapshot snapshot = docker.snapshot();
-        if (snapshot == null) {
+        Optional<SwarmSnapshot> snapshot = docker.snapshot();
+        if (snapshot.isEmpty()) {
             return "";
         }
-        boolean idUnavailable = snapshot.nodeId().isEmpty() && SwarmState.isOutOfOrder(snapshot.state());
-        return idUnavailable ? persistentState.knownManagers().nodeId() : snapshot.nodeId();
+        boolean idUnavailable = snapshot.get().nodeId().isEmpty()
+                && SwarmState.isOutOfOrder(snapshot.get().state());
+        return idUnavailable
+                ? persistentState.knownManagers().nodeId()
+                : snapshot.get().nodeId();
     }
 
     /** Returns the cluster's id and settings from when this node last had a leader, if it ever had one. */
-    public @Nullable ClusterFacts cluster() {
+    public Optional<ClusterFacts> cluster() {
         return persistentState.knownManagers().nodeId().equals(nodeId())
                 ? persistentState.knownManagers().cluster()
-                : null;
+                : Optional.empty();
     }
 
     /** Returns the id of the {@link #cluster}, if known. */
     public String clusterId() {
-        ClusterFacts cluster = cluster();
-        return cluster == null ? "" : cluster.id();
+        return cluster().map(ClusterFacts::id).orElse("");
     }
 
     /** Returns the managers as listed by the current leader, else by the last leader, else by the local daemon. */
     public List<Manager> managers() {
-        SwarmSnapshot snapshot = docker.snapshot();
+        Optional<SwarmSnapshot> snapshot = docker.snapshot();
         List<Manager> known = persistentState.knownManagers().managersFor(nodeId());
-        return snapshot != null && (snapshot.state() == SwarmState.HAS_LEADER || known.isEmpty())
-                ? snapshot.managers()
+        return snapshot.isPresent() && (snapshot.get().state() == SwarmState.HAS_LEADER || known.isEmpty())
+                ? snapshot.get().managers()
                 : known;
     }
 
@@ -188,17 +190,21 @@ public record World(
 
     /** Returns the other managers, according to both the last leader and the local daemon. */
     public RaftMembership membership() {
-        SwarmSnapshot snapshot = docker.snapshot();
-        if (snapshot == null || snapshot.nodeId().isEmpty()) {
+        Optional<SwarmSnapshot> snapshot = docker.snapshot();
+        if (snapshot.isEmpty() || snapshot.get().nodeId().isEmpty()) {
             return RaftMembership.UNKNOWN;
         }
         return RaftMembership.of(
-                snapshot.nodeId(), persistentState.knownManagers().managersFor(snapshot.nodeId()), snapshot.managers());
+                snapshot.get().nodeId(),
+                persistentState.knownManagers().managersFor(snapshot.get().nodeId()),
+                snapshot.get().managers());
     }
 
     /** Returns whether the agent runs at the address of another manager. An agent's own claim is not trusted. */
     public boolean isManagerAgent(String agent) {
-        return Manager.endpoints(membership().others()).map(peers::agentAt).anyMatch(agent::equals);
+        return Manager.endpoints(membership().others())
+                .flatMap(manager -> peers.agentAt(manager).stream())
+                .anyMatch(agent::equals);
     }
 
     /** Returns whether the reporting agent's node belongs to this node's cluster. */
@@ -210,13 +216,16 @@ public record World(
 
     /** Returns whether {@link #membership} contains the node, without the cost of building it. */
     private boolean isOtherManager(String id) {
-        SwarmSnapshot snapshot = docker.snapshot();
-        return snapshot != null
-                && !snapshot.nodeId().isEmpty()
-                && !snapshot.nodeId().equals(id)
+        Optional<SwarmSnapshot> snapshot = docker.snapshot();
+        return snapshot.isPresent()
+                && !snapshot.get().nodeId().isEmpty()
+                && !snapshot.get().nodeId().equals(id)
                 && Stream.concat(
-                                persistentState.knownManagers().managersFor(snapshot.nodeId()).stream(),
-                                snapshot.managers().stream())
+                                persistentState
+                                        .knownManagers()
+                                        .managersFor(snapshot.get().nodeId())
+                                        .stream(),
+                                snapshot.get().managers().stream())
                         .anyMatch(manager -> manager.id().equals(id));
     }
 

@@ -302,7 +302,7 @@ class AddressPolicyTest {
         a.builder.withDocker(SwarmState.NO_LEADER);
         a.openPorts = NO_PORTS;
         assertThat(runSeconds(4)).startsWith(OUTDONE);
-        assertThat(a.assessment().lastHandOver()).isNotNull();
+        assertThat(a.assessment().lastHandOver()).isPresent();
     }
 
     @Test
@@ -353,7 +353,7 @@ class AddressPolicyTest {
         claimAddressOnAllHosts(addressKind);
         a.setContainers(webContainer("a", state));
         assertThat(runSeconds(1)).containsExactly(expected, FIT, FIT);
-        assertThat(a.assessment().lastHandOver() != null).isEqualTo(expected == OUTDONE);
+        assertThat(a.assessment().lastHandOver().isPresent()).isEqualTo(expected == OUTDONE);
     }
 
     @ParameterizedTest
@@ -371,7 +371,7 @@ class AddressPolicyTest {
         a.openPorts = NO_PORTS;
         b.builder.stub(new Query.ListClaimants(), new ApiReply.Failed<>(ConnectionFault.NOT_RUNNING, ""));
         assertThat(runSeconds(12)).containsExactly(OUTDONE, OUTDONE, FIT);
-        assertThat(a.assessment().lastHandOver()).isNotNull();
+        assertThat(a.assessment().lastHandOver()).isPresent();
     }
 
     @Test
@@ -386,7 +386,7 @@ class AddressPolicyTest {
                         .assessments()
                         .get(VIP)
                         .lastHandOver())
-                .isNotNull();
+                .isPresent();
     }
 
     @Test
@@ -399,7 +399,7 @@ class AddressPolicyTest {
                 Map.of(SwarmService.CLAIM_KEY, VIP),
                 new SwarmTask("b", "s", "m2", 0, "shutdown", "running", "", Instant.EPOCH, Map.of()));
         assertThat(runSeconds(1)).containsExactly(FIT, OUTDONE, FIT);
-        assertThat(b.assessment().lastHandOver()).isNotNull();
+        assertThat(b.assessment().lastHandOver()).isPresent();
         assertThat(ServiceAddress.listAll(c.builder.world()))
                 .containsExactly(new ServiceAddress(VIP, "web", List.of("b"), List.of("a", "c")));
     }

@@ -59,6 +59,7 @@ import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
@@ -109,7 +110,7 @@ final class FakeCluster {
         String roleOfNonMembers = "worker";
 
         Duration uptime = Duration.ofDays(9);
-        LocalFacts.AddressChange addressChange;
+        Optional<LocalFacts.AddressChange> addressChange = Optional.empty();
         /** VRRP routers whose advertisements arrive here, but that do not respond to this host. */
         List<InetAddress> oneWayRouters = List.of();
 
@@ -225,7 +226,7 @@ final class FakeCluster {
         /** Answers a query from the fields, or returns null for a query that this fixture does not support. */
         private Object answerQuery(Query<?> query) {
             return switch (query) {
-                case Query.PollDocker _ -> new DockerState.PollResult(snapshot(), "", liveRestore);
+                case Query.PollDocker _ -> new DockerState.PollResult(snapshot(), Optional.empty(), liveRestore);
                 case Query.GetLocalFacts _ -> localFacts();
                 case Query.ProbeManager(Endpoint endpoint) when !probesHang -> probe(endpoint);
                 case Query.ProbeWitness(Witness witness) ->
@@ -270,7 +271,9 @@ final class FakeCluster {
                     .map(Host::agentName)
                     .toList();
             return new ProbeHistory.ProbeResult(
-                    probeDirectly(target), reachedBy, routedOverVpn ? vpnRoute(endpoint) : null);
+                    probeDirectly(target),
+                    reachedBy,
+                    routedOverVpn ? Optional.of(vpnRoute(endpoint)) : Optional.empty());
         }
 
         private Stream<Host> others() {
@@ -392,7 +395,7 @@ final class FakeCluster {
     }
 
     private static ProbeHistory.Route vpnRoute(Endpoint manager) {
-        return new ProbeHistory.Route(manager, "vpn", ip(200));
+        return new ProbeHistory.Route(manager, Optional.of("vpn"), Optional.of(ip(200)));
     }
 
     Host host(int number) {

@@ -284,12 +284,12 @@ class ForceConditionsTest {
 
     @ClusterTest(managers = 2)
     void refusesWhileHostAddressIsChanged(FakeCluster cluster) {
-        cluster.host1.addressChange = ADDRESS_CHANGE;
+        cluster.host1.addressChange = Optional.of(ADDRESS_CHANGE);
         cluster.loseHosts(2);
         cluster.assertRefusesAfter(ofSeconds(40), Reason.ADDRESS_CHANGED);
         assertThat(Diagnosis.find(cluster.host1.world()).orElseThrow().steps().getFirst())
                 .startsWith("ip addr add 10.0.0.1/24 dev eth0");
-        cluster.host1.addressChange = null;
+        cluster.host1.addressChange = Optional.empty();
         cluster.host1.assertForcesWithin(ofSeconds(1));
     }
 
@@ -681,10 +681,10 @@ class ForceConditionsTest {
         cluster.assertRefusesAfter(ofSeconds(2), Reason.QUORUM_WITHOUT_US);
         cluster.loseHosts(3);
         cluster.assertRefusesAfter(ofSeconds(40), Reason.QUORUM_STILL_POSSIBLE);
-        cluster.host1.addressChange = ADDRESS_CHANGE;
+        cluster.host1.addressChange = Optional.of(ADDRESS_CHANGE);
         cluster.loseHosts(2);
         cluster.assertRefusesAfter(ofSeconds(40), Reason.ADDRESS_CHANGED);
-        cluster.host1.addressChange = null;
+        cluster.host1.addressChange = Optional.empty();
         cluster.host1.makeStateDirReadOnly();
         cluster.assertRefusesAfter(ofSeconds(1), Reason.STATE_NOT_SAVED);
     }
@@ -847,7 +847,7 @@ class ForceConditionsTest {
                     new ProbeHistory.ProbeResult(
                             aliveManagers.contains(manager) ? ProbeOutcome.ANSWERS : ProbeOutcome.SILENT,
                             List.of(),
-                            null));
+                            Optional.empty()));
         }
         return new NoQuorumAlive().findObjection(builder.world()).map(Plan::reason);
     }

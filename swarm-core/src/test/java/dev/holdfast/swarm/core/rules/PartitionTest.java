@@ -16,6 +16,7 @@ import dev.holdfast.swarm.core.cluster.SwarmNode;
 import dev.holdfast.swarm.core.cluster.SwarmSnapshot;
 import dev.holdfast.swarm.core.cluster.SwarmState;
 import dev.holdfast.swarm.core.config.HealMode;
+import dev.holdfast.swarm.core.config.SwarmConfig;
 import dev.holdfast.swarm.core.config.Witness;
 import dev.holdfast.swarm.core.finding.Finding;
 import dev.holdfast.swarm.core.finding.FindingCode;
@@ -23,7 +24,6 @@ import dev.holdfast.swarm.core.finding.PartitionFindings;
 import dev.holdfast.swarm.core.world.Observation;
 import dev.holdfast.swarm.core.world.PartitionDetector;
 import dev.holdfast.swarm.core.world.Query;
-import dev.holdfast.swarm.core.world.Settings;
 import java.net.InetAddress;
 import java.time.Duration;
 import java.util.HashSet;
@@ -92,9 +92,9 @@ class PartitionTest {
 
     /** Applies the current field values, lets the time pass, and returns whether m1 then has a rival. */
     private boolean hasRivalAfter(int seconds) {
-        Settings old = builder.world().settings();
+        SwarmConfig old = builder.world().config();
         builder.apply(new Observation.ConfigReloaded(
-                RuleFixtures.with(old.swarm(), "heal", RuleFixtures.with(old.heal(), "witnesses", witnesses))
+                RuleFixtures.with(old, "heal", RuleFixtures.with(old.heal(), "witnesses", witnesses))
                         .withMode(mode)));
         builder.withDocker(snapshot());
         for (int i = 0; i < seconds; i++) {

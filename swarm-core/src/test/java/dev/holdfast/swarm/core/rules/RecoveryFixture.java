@@ -100,7 +100,7 @@ final class RecoveryFixture {
             case Query.ListGossipPeers _ -> new ApiReply.Ok<>(gossipPeers);
             case Query.FindReachableNodes _ -> reachableNodes;
             case Query.ProbeTcpPort _ -> false;
-            case Query.ProbeManager _ -> new ProbeHistory.ProbeResult(ProbeOutcome.SILENT, List.of(), null);
+            case Query.ProbeManager _ -> new ProbeHistory.ProbeResult(ProbeOutcome.SILENT, List.of(), Optional.empty());
             case Query.ProbeWitness(Witness witness) -> new Witness.ProbeResult(witness, Witness.Outcome.ANSWERED, "");
             case Query.InspectOverlay _ -> new ApiReply.Ok<>(overlay());
             case Query.ListServices _ -> new ApiReply.Ok<>(new Workload(List.of(web), List.copyOf(tasks), true));

@@ -342,7 +342,14 @@ class RejoinRuleTest {
             case LIVE_RESTORE ->
                 builder.stub(
                         new Query.PollDocker(),
-                        RuleFixtures.with(builder.world().docker().lastPoll().value(), "liveRestore", true));
+                        RuleFixtures.with(
+                                builder.world()
+                                        .docker()
+                                        .lastPoll()
+                                        .orElseThrow()
+                                        .value(),
+                                "liveRestore",
+                                true));
             case AUTHORITY_UNKNOWN -> {
                 builder.withLeader(manager(1), leader(2));
                 ClusterFacts withoutCa = RuleFixtures.with(WorldBuilder.CLUSTER, "trustRoot", null);

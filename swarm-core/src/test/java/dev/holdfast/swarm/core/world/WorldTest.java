@@ -35,7 +35,7 @@ class WorldTest {
         return peer.describePlannedOutage(now, now);
     }
 
-    private static DockerState.PollResult pollResult(SwarmState state, String nodeId, String folder) {
+    private static DockerState.PollResult pollResult(SwarmState state, String nodeId, Optional<String> folder) {
         return new DockerState.PollResult(
                 new SwarmSnapshot(
                         state,
@@ -57,9 +57,9 @@ class WorldTest {
     @CsvSource({"DOCKER_DOWN, '', false", "INACTIVE, '', false", "WORKER, w1, true", "LOCKED, '', true"})
     void remembersSwarmMembershipAndDataFolderAcrossRestart(SwarmState state, String nodeId, boolean wasInSwarm) {
         PersistentState persisted = new WorldBuilder()
-                .stub(new Query.PollDocker(), pollResult(state, nodeId, "/data/docker"))
+                .stub(new Query.PollDocker(), pollResult(state, nodeId, Optional.of("/data/docker")))
                 .restartAgent()
-                .stub(new Query.PollDocker(), pollResult(SwarmState.DOCKER_DOWN, "", ""))
+                .stub(new Query.PollDocker(), pollResult(SwarmState.DOCKER_DOWN, "", Optional.empty()))
                 .world()
                 .persistentState();
         assertThat(persisted.everInSwarm()).isEqualTo(wasInSwarm);
@@ -74,7 +74,7 @@ class WorldTest {
                 .advanceClock(Duration.ofSeconds(gapSeconds))
                 .withDocker(state)
                 .world();
-        assertThat(world.docker().lastPoll().wasUnchangedFor(Duration.ofSeconds(gapSeconds)))
+        assertThat(world.docker().lastPoll().orElseThrow().wasUnchangedFor(Duration.ofSeconds(gapSeconds)))
                 .isEqualTo(unchanged);
     }
 
@@ -137,7 +137,10 @@ class WorldTest {
         WorldBuilder builder = new WorldBuilder().withDocker(fastPoll);
         Timestamp now = builder.world().now();
         builder.apply(new Observation.QueryCompleted<>(
-                new Query.PollDocker(), pollResult(slowPoll, "m1", ""), now.minus(Duration.ofSeconds(1)), now));
-        assertThat(builder.world().docker().state()).isEqualTo(SwarmState.HAS_LEADER);
+                new Query.PollDocker(),
+                pollResult(slowPoll, "m1", Optional.empty()),
+                now.minus(Duration.ofSeconds(1)),
+                now));
+        assertThat(builder.world().docker().state()).contains(SwarmState.HAS_LEADER);
     }
 }
