@@ -1,8 +1,15 @@
 package dev.holdfast.peer;
 
+import static dev.holdfast.peer.ChannelFixture.LIMITS;
+import static dev.holdfast.peer.ChannelFixture.SECRET;
+import static dev.holdfast.peer.ChannelFixture.TIMEOUT;
+import static dev.holdfast.peer.ChannelFixture.await;
+import static dev.holdfast.peer.ChannelFixture.awaitConnected;
+import static dev.holdfast.peer.ChannelFixture.awaitRefusal;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.holdfast.peer.ChannelFixture.Agent;
 import dev.holdfast.peer.PeerChannel.ChannelResponse;
 import dev.holdfast.peer.PeerChannel.PeerState;
 import java.io.DataOutputStream;
@@ -43,23 +50,23 @@ class HostilePeersTest {
     private static final byte TLS_HANDSHAKE = 0x16;
 
     private final ChannelFixture fixture = new ChannelFixture();
-    private ChannelFixture.Agent a;
-    private ChannelFixture.Agent b;
+    private Agent a;
+    private Agent b;
 
     @BeforeEach
     void connect() {
-        a = fixture.startAgent("a", ChannelFixture.SECRET);
-        b = fixture.startAgent("b", ChannelFixture.SECRET);
+        a = fixture.startAgent("a", SECRET);
+        b = fixture.startAgent("b", SECRET);
         a.connect(b);
-        ChannelFixture.awaitConnected(a, "b");
+        awaitConnected(a, "b");
     }
 
     @AfterEach
     void verifyLegitimatePeerStillWorks() throws Exception {
-        ChannelFixture.await(
+        await(
                 "b's answer",
                 () -> a.request("b", "still there?").equals(new ChannelResponse.Success("a asked b: still there?")));
-        ChannelFixture.await("only a to be left", () -> b.channel().connectionCount() == 1);
+        await("only a to be left", () -> b.channel().connectionCount() == 1);
         fixture.close();
     }
 
@@ -72,14 +79,14 @@ class HostilePeersTest {
 
     /** Opens a TLS connection to "b" with the correct secret. */
     private SSLSocket connectAuthenticated() throws IOException {
-        SSLSocket socket = new RawTlsClient(ChannelFixture.SECRET).connect(b.address());
+        SSLSocket socket = new RawTlsClient(SECRET).connect(b.address());
         fixture.closeLater(socket);
         return socket;
     }
 
     private static boolean isClosed(Socket socket) {
         try {
-            socket.setSoTimeout((int) ChannelFixture.TIMEOUT.toMillis());
+            socket.setSoTimeout((int) TIMEOUT.toMillis());
             while (socket.getInputStream().read() >= 0) {
                 // Discard remaining output, such as a TLS alert.
             }
@@ -97,7 +104,7 @@ class HostilePeersTest {
         Socket socket = connectPlain();
         socket.getOutputStream().write(text.getBytes(StandardCharsets.UTF_8));
         assertThat(isClosed(socket)).isTrue();
-        ChannelFixture.awaitRefusal(b, PeerRefusal.NOT_TLS);
+        awaitRefusal(b, PeerRefusal.NOT_TLS);
     }
 
     @Test
@@ -125,16 +132,16 @@ class HostilePeersTest {
         socket.getOutputStream().write(new byte[] {TLS_HANDSHAKE, 3, 3, 0x40, 0});
         socket.getOutputStream().write(new byte[PeerConnection.MAX_HANDSHAKE_BYTES]);
         assertThat(isClosed(socket)).isTrue();
-        ChannelFixture.awaitRefusal(b, PeerRefusal.TOO_LARGE);
+        awaitRefusal(b, PeerRefusal.TOO_LARGE);
     }
 
     @Test
     void refusesReplayOfRecordedConnection() throws Exception {
         TcpProxy proxy = new TcpProxy(b.address());
         fixture.closeLater(proxy);
-        ChannelFixture.Agent c = fixture.startAgent("c", ChannelFixture.SECRET);
+        Agent c = fixture.startAgent("c", SECRET);
         c.channel().connect(List.of(proxy.address()));
-        ChannelFixture.awaitConnected(c, "b");
+        awaitConnected(c, "b");
         assertThat(c.request("b", "force!")).isInstanceOf(ChannelResponse.Success.class);
         byte[] recorded = proxy.recorded();
         c.channel().close();
@@ -142,7 +149,7 @@ class HostilePeersTest {
         Socket socket = connectPlain();
         socket.getOutputStream().write(recorded);
         assertThat(isClosed(socket)).isTrue();
-        ChannelFixture.awaitRefusal(b, PeerRefusal.HANDSHAKE_FAILED);
+        awaitRefusal(b, PeerRefusal.HANDSHAKE_FAILED);
     }
 
     @ParameterizedTest
@@ -162,7 +169,7 @@ class HostilePeersTest {
                     })
                     .isInstanceOf(IOException.class);
         }
-        ChannelFixture.awaitRefusal(b, refusal);
+        awaitRefusal(b, refusal);
     }
 
     private static final class TrustAllManager extends X509ExtendedTrustManager {
@@ -192,12 +199,12 @@ class HostilePeersTest {
 
     @Test
     void refusesOversizedFrameFromItsLengthPrefix() throws Exception {
-        for (int length : new int[] {Integer.MAX_VALUE, -1, ChannelFixture.LIMITS.maxFrameBytes() + 5}) {
+        for (int length : new int[] {Integer.MAX_VALUE, -1, LIMITS.maxFrameBytes() + 5}) {
             long before = b.refusalCount(PeerRefusal.TOO_LARGE);
             SSLSocket socket = connectAuthenticated();
             new DataOutputStream(socket.getOutputStream()).writeInt(length);
             assertThat(isClosed(socket)).isTrue();
-            ChannelFixture.await("the refusal of " + length, () -> b.refusalCount(PeerRefusal.TOO_LARGE) > before);
+            await("the refusal of " + length, () -> b.refusalCount(PeerRefusal.TOO_LARGE) > before);
         }
     }
 
@@ -210,7 +217,7 @@ class HostilePeersTest {
             SSLSocket socket = connectAuthenticated();
             socket.getOutputStream().write(frame);
             assertThat(isClosed(socket)).isTrue();
-            ChannelFixture.await("the refusal", () -> b.refusalCount(PeerRefusal.MALFORMED) > before);
+            await("the refusal", () -> b.refusalCount(PeerRefusal.MALFORMED) > before);
         }
     }
 
@@ -219,7 +226,7 @@ class HostilePeersTest {
     void timesOutHandshakeSentByteByByte() throws Exception {
         Socket socket = connectPlain();
         sendSlowly(socket, new byte[] {TLS_HANDSHAKE, 3, 1, 2, 0});
-        ChannelFixture.awaitRefusal(b, PeerRefusal.TOO_SLOW);
+        awaitRefusal(b, PeerRefusal.TOO_SLOW);
         assertThat(isClosed(socket)).isTrue();
     }
 
@@ -227,7 +234,7 @@ class HostilePeersTest {
     void timesOutRequestSentByteByByte() throws Exception {
         SSLSocket socket = connectAuthenticated();
         sendSlowly(socket, new byte[] {0, 0, 0x7F, 0});
-        ChannelFixture.awaitRefusal(b, PeerRefusal.TOO_SLOW);
+        awaitRefusal(b, PeerRefusal.TOO_SLOW);
         assertThat(isClosed(socket)).isTrue();
     }
 
@@ -251,14 +258,13 @@ class HostilePeersTest {
     void closesConnectionThatSendsNothing() throws Exception {
         Socket socket = connectPlain();
         assertThat(isClosed(socket)).isTrue();
-        ChannelFixture.awaitRefusal(b, PeerRefusal.TOO_SLOW);
+        awaitRefusal(b, PeerRefusal.TOO_SLOW);
     }
 
     @Test
     void disconnectsClientThatNeverReadsResponses() throws Exception {
-        ChannelFixture.Agent chatty = fixture.startAgent(
-                "chatty", ChannelFixture.LIMITS, (from, request) -> "x".repeat(60_000), ChannelFixture.SECRET);
-        SSLSocket socket = new RawTlsClient(ChannelFixture.SECRET).connect(chatty.address());
+        Agent chatty = fixture.startAgent("chatty", LIMITS, (from, request) -> "x".repeat(60_000), SECRET);
+        SSLSocket socket = new RawTlsClient(SECRET).connect(chatty.address());
         fixture.closeLater(socket);
         Thread.startVirtualThread(() -> {
             try {
@@ -271,10 +277,9 @@ class HostilePeersTest {
                 // Closed by the other side.
             }
         });
-        ChannelFixture.await(
-                "the client to be disconnected", () -> chatty.channel().connectionCount() == 0);
+        await("the client to be disconnected", () -> chatty.channel().connectionCount() == 0);
         a.connect(b, chatty);
-        ChannelFixture.awaitConnected(a, "chatty");
+        awaitConnected(a, "chatty");
         assertThat(a.request("chatty", "x")).isInstanceOf(ChannelResponse.Success.class);
     }
 
@@ -283,16 +288,16 @@ class HostilePeersTest {
         List<Socket> sockets = new ArrayList<>();
         int peakConnections = 0;
         for (int i = 0; i < 2000; i++) {
-            ChannelFixture.await("a place in the backlog", () -> tryConnect(sockets));
+            await("a place in the backlog", () -> tryConnect(sockets));
             peakConnections = Math.max(peakConnections, b.channel().connectionCount());
             if (i % 500 == 0) {
-                ChannelFixture.await("b's answer", () -> a.request("b", "x") instanceof ChannelResponse.Success);
+                await("b's answer", () -> a.request("b", "x") instanceof ChannelResponse.Success);
             }
         }
         for (Socket socket : sockets) {
             socket.close();
         }
-        assertThat(peakConnections).isLessThanOrEqualTo(1 + ChannelFixture.LIMITS.maxPendingHandshakes());
+        assertThat(peakConnections).isLessThanOrEqualTo(1 + LIMITS.maxPendingHandshakes());
         assertThat(b.refusalCount(PeerRefusal.TOO_MANY)).isPositive();
     }
 
@@ -319,8 +324,8 @@ class HostilePeersTest {
         AtomicBoolean finished = new AtomicBoolean();
         fixture.closeLater(() -> finished.set(true));
         b.connect(a);
-        ChannelFixture.awaitConnected(b, "a");
-        for (int i = 0; i < 3 * ChannelFixture.LIMITS.maxConnectionsPerAddress(); i++) {
+        awaitConnected(b, "a");
+        for (int i = 0; i < 3 * LIMITS.maxConnectionsPerAddress(); i++) {
             Thread.startVirtualThread(() -> {
                 while (!finished.get()) {
                     try (Socket socket = new Socket()) {
@@ -335,10 +340,10 @@ class HostilePeersTest {
                 }
             });
         }
-        ChannelFixture.awaitRefusal(b, PeerRefusal.TOO_MANY);
-        ChannelFixture.Agent c = fixture.startAgent("c", ChannelFixture.SECRET);
+        awaitRefusal(b, PeerRefusal.TOO_MANY);
+        Agent c = fixture.startAgent("c", SECRET);
         c.connect(b);
-        ChannelFixture.awaitConnected(c, "b");
+        awaitConnected(c, "b");
         c.channel().close();
         finished.set(true);
     }
@@ -357,11 +362,11 @@ class HostilePeersTest {
                     // The test is over.
                 }
             });
-            ChannelFixture.Agent c = fixture.startAgent("c", ChannelFixture.SECRET);
+            Agent c = fixture.startAgent("c", SECRET);
             c.channel()
                     .connect(List.of(
                             new InetSocketAddress(InetAddress.ofLiteral("127.0.0.1"), mailServer.getLocalPort())));
-            ChannelFixture.awaitRefusal(c, PeerRefusal.NOT_TLS);
+            awaitRefusal(c, PeerRefusal.NOT_TLS);
             assertThat(c.channel().peers())
                     .as("text from the foreign server")
                     .allMatch(peer -> peer.detail().isEmpty());

@@ -1,8 +1,16 @@
 package dev.holdfast.peer;
 
+import static dev.holdfast.peer.ChannelFixture.LIMITS;
+import static dev.holdfast.peer.ChannelFixture.OTHER_SECRET;
+import static dev.holdfast.peer.ChannelFixture.SECRET;
+import static dev.holdfast.peer.ChannelFixture.TIMEOUT;
+import static dev.holdfast.peer.ChannelFixture.await;
+import static dev.holdfast.peer.ChannelFixture.awaitConnected;
+import static dev.holdfast.peer.ChannelFixture.awaitRefusal;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.holdfast.peer.ChannelFixture.Agent;
 import dev.holdfast.peer.PeerChannel.ChannelResponse;
 import dev.holdfast.peer.PeerChannel.PeerState;
 import dev.holdfast.peer.net.Listener;
@@ -37,12 +45,12 @@ class PeerChannelTest {
 
     @Test
     void exchangesRequestsWithSameSecret() {
-        ChannelFixture.Agent a = fixture.startAgent("a", ChannelFixture.SECRET);
-        ChannelFixture.Agent b = fixture.startAgent("b", ChannelFixture.SECRET);
+        Agent a = fixture.startAgent("a", SECRET);
+        Agent b = fixture.startAgent("b", SECRET);
         a.connect(b);
         b.connect(a);
-        ChannelFixture.awaitConnected(a, "b");
-        ChannelFixture.awaitConnected(b, "a");
+        awaitConnected(a, "b");
+        awaitConnected(b, "a");
 
         assertThat(a.request("b", "state?")).isEqualTo(new ChannelResponse.Success("a asked b: state?"));
         assertThat(b.request("a", "état? ✓")).isEqualTo(new ChannelResponse.Success("b asked a: état? ✓"));
@@ -51,12 +59,12 @@ class PeerChannelTest {
 
     @Test
     void refusesDifferentSecretOnBothSides() {
-        ChannelFixture.Agent a = fixture.startAgent("a", ChannelFixture.SECRET);
-        ChannelFixture.Agent b = fixture.startAgent("b", ChannelFixture.OTHER_SECRET);
+        Agent a = fixture.startAgent("a", SECRET);
+        Agent b = fixture.startAgent("b", OTHER_SECRET);
         a.connect(b);
 
-        ChannelFixture.awaitRefusal(a, PeerRefusal.WRONG_TOKEN);
-        ChannelFixture.awaitRefusal(b, PeerRefusal.WRONG_TOKEN);
+        awaitRefusal(a, PeerRefusal.WRONG_TOKEN);
+        awaitRefusal(b, PeerRefusal.WRONG_TOKEN);
         assertThat(a.channel().peers()).singleElement().satisfies(peer -> {
             assertThat(peer.connected()).isFalse();
             assertThat(peer.name()).isEmpty();
@@ -71,30 +79,30 @@ class PeerChannelTest {
     /** Agent "a" trusts "b", but signs its own certificate with a secret that "b" does not know. */
     @Test
     void reportsWrongTokenWhenOnlyServerRejects() {
-        ChannelFixture.Agent a = fixture.startAgent("a", ChannelFixture.OTHER_SECRET, ChannelFixture.SECRET);
-        ChannelFixture.Agent b = fixture.startAgent("b", ChannelFixture.SECRET);
+        Agent a = fixture.startAgent("a", OTHER_SECRET, SECRET);
+        Agent b = fixture.startAgent("b", SECRET);
         a.connect(b);
-        ChannelFixture.awaitRefusal(b, PeerRefusal.WRONG_TOKEN);
-        ChannelFixture.awaitRefusal(a, PeerRefusal.WRONG_TOKEN);
+        awaitRefusal(b, PeerRefusal.WRONG_TOKEN);
+        awaitRefusal(a, PeerRefusal.WRONG_TOKEN);
     }
 
     /** A rotation has three steps. During each step, hosts that have taken it must connect to hosts that have not. */
     @ParameterizedTest
     @MethodSource("rotationSteps")
     void connectsDuringEachStepOfSecretRotation(List<ClusterSecret> before, List<ClusterSecret> after) {
-        ChannelFixture.Agent a = fixture.startAgent("a", before.toArray(ClusterSecret[]::new));
-        ChannelFixture.Agent b = fixture.startAgent("b", after.toArray(ClusterSecret[]::new));
+        Agent a = fixture.startAgent("a", before.toArray(ClusterSecret[]::new));
+        Agent b = fixture.startAgent("b", after.toArray(ClusterSecret[]::new));
         a.connect(b);
         b.connect(a);
-        ChannelFixture.awaitConnected(a, "b");
-        ChannelFixture.awaitConnected(b, "a");
+        awaitConnected(a, "b");
+        awaitConnected(b, "a");
         assertThat(a.refusalCount(PeerRefusal.WRONG_TOKEN)).isZero();
         assertThat(b.refusalCount(PeerRefusal.WRONG_TOKEN)).isZero();
     }
 
     static Stream<Arguments> rotationSteps() {
-        ClusterSecret oldSecret = ChannelFixture.SECRET;
-        ClusterSecret newSecret = ChannelFixture.OTHER_SECRET;
+        ClusterSecret oldSecret = SECRET;
+        ClusterSecret newSecret = OTHER_SECRET;
         return Stream.of(
                 Arguments.argumentSet("accept the new secret", List.of(oldSecret), List.of(oldSecret, newSecret)),
                 Arguments.argumentSet(
@@ -104,8 +112,8 @@ class PeerChannelTest {
 
     @Test
     void neverResumesTlsSessions() {
-        ChannelFixture.Agent b = fixture.startAgent("b", ChannelFixture.SECRET);
-        RawTlsClient client = new RawTlsClient(ChannelFixture.SECRET);
+        Agent b = fixture.startAgent("b", SECRET);
+        RawTlsClient client = new RawTlsClient(SECRET);
         for (int i = 0; i < 3; i++) {
             assertThat(client.resumesSession(b.address())).isFalse();
         }
@@ -113,75 +121,74 @@ class PeerChannelTest {
 
     @Test
     void refusesConnectionToItself() {
-        ChannelFixture.Agent a = fixture.startAgent("a", ChannelFixture.SECRET);
+        Agent a = fixture.startAgent("a", SECRET);
         a.connect(a);
-        ChannelFixture.awaitRefusal(a, PeerRefusal.SELF);
+        awaitRefusal(a, PeerRefusal.SELF);
         assertThat(a.channel().peers()).noneMatch(PeerState::connected);
     }
 
     @Test
     void refusesPeerWithOwnName() {
-        ChannelFixture.Agent a = fixture.startAgent("same", ChannelFixture.SECRET);
-        ChannelFixture.Agent b = fixture.startAgent("same", ChannelFixture.SECRET);
+        Agent a = fixture.startAgent("same", SECRET);
+        Agent b = fixture.startAgent("same", SECRET);
         a.connect(b);
-        ChannelFixture.awaitRefusal(a, PeerRefusal.NAME_TAKEN);
+        awaitRefusal(a, PeerRefusal.NAME_TAKEN);
         assertThat(a.channel().peers()).noneMatch(PeerState::connected);
     }
 
     @Test
     void connectsToOnlyOneOfTwoPeersWithSameName() {
-        ChannelFixture.Agent a = fixture.startAgent("a", ChannelFixture.SECRET);
-        ChannelFixture.Agent b1 = fixture.startAgent("b", ChannelFixture.SECRET);
-        ChannelFixture.Agent b2 = fixture.startAgent("b", ChannelFixture.SECRET);
+        Agent a = fixture.startAgent("a", SECRET);
+        Agent b1 = fixture.startAgent("b", SECRET);
+        Agent b2 = fixture.startAgent("b", SECRET);
         a.connect(b1, b2);
-        ChannelFixture.awaitRefusal(a, PeerRefusal.NAME_TAKEN);
-        ChannelFixture.awaitConnected(a, "b");
+        awaitRefusal(a, PeerRefusal.NAME_TAKEN);
+        awaitConnected(a, "b");
         assertThat(a.channel().peers()).filteredOn(PeerState::connected).hasSize(1);
     }
 
     @Test
     void keepsOneConnectionToPeerWithTwoAddresses() throws Exception {
-        ChannelFixture.Agent a = fixture.startAgent("a", ChannelFixture.SECRET);
-        ChannelFixture.Agent b = fixture.startAgent("b", ChannelFixture.SECRET);
+        Agent a = fixture.startAgent("a", SECRET);
+        Agent b = fixture.startAgent("b", SECRET);
         TcpProxy proxy = new TcpProxy(b.address());
         fixture.closeLater(proxy);
         a.channel().connect(List.of(b.address(), proxy.address()));
-        ChannelFixture.await(
+        await(
                 "both addresses to count as connected",
                 () -> a.channel().peers().stream().filter(PeerState::connected).count() == 2);
-        ChannelFixture.await(
-                "the second connection to be closed", () -> b.channel().connectionCount() == 1);
+        await("the second connection to be closed", () -> b.channel().connectionCount() == 1);
         assertThat(a.request("b", "x")).isInstanceOf(ChannelResponse.Success.class);
         assertThat(a.refusalCount(PeerRefusal.NAME_TAKEN)).isZero();
     }
 
     @Test
     void reconnectsAfterPeerRestarts() {
-        ChannelFixture.Agent a = fixture.startAgent("a", ChannelFixture.SECRET);
-        ChannelFixture.Agent b = fixture.startAgent("b", ChannelFixture.SECRET);
+        Agent a = fixture.startAgent("a", SECRET);
+        Agent b = fixture.startAgent("b", SECRET);
         a.connect(b);
-        ChannelFixture.awaitConnected(a, "b");
+        awaitConnected(a, "b");
         int port = b.address().getPort();
         b.channel().close();
-        ChannelFixture.await("b's end", () -> a.channel().peers().stream().noneMatch(PeerState::connected));
+        await("b's end", () -> a.channel().peers().stream().noneMatch(PeerState::connected));
         assertThat(a.request("b", "x")).isInstanceOf(ChannelResponse.Failure.class);
 
-        fixture.startAgent("b", port, ChannelFixture.LIMITS, (from, request) -> "again", ChannelFixture.SECRET);
-        ChannelFixture.awaitConnected(a, "b");
+        fixture.startAgent("b", port, LIMITS, (from, request) -> "again", SECRET);
+        awaitConnected(a, "b");
         assertThat(a.request("b", "x")).isEqualTo(new ChannelResponse.Success("again"));
     }
 
     /** Simulates a pulled cable: the peer sends neither data nor a TCP reset. */
     @Test
     void disconnectsFromUnresponsivePeer() throws Exception {
-        ChannelFixture.Agent a = fixture.startAgent("a", ChannelFixture.SECRET);
-        ChannelFixture.Agent b = fixture.startAgent("b", ChannelFixture.SECRET);
+        Agent a = fixture.startAgent("a", SECRET);
+        Agent b = fixture.startAgent("b", SECRET);
         TcpProxy proxy = new TcpProxy(b.address());
         fixture.closeLater(proxy);
         a.channel().connect(List.of(proxy.address()));
-        ChannelFixture.awaitConnected(a, "b");
+        awaitConnected(a, "b");
         proxy.freeze();
-        ChannelFixture.await("a to give b up", () -> {
+        await("a to give b up", () -> {
             var _ = a.channel().request("b", "x", Duration.ofMillis(100));
             return a.channel().peers().stream().noneMatch(PeerState::connected);
         });
@@ -189,13 +196,12 @@ class PeerChannelTest {
 
     @Test
     void failsRequestWhenConnectionBreaksMidResponse() throws Exception {
-        ChannelFixture.Agent a = fixture.startAgent("a", ChannelFixture.SECRET);
-        ChannelFixture.Agent b = fixture.startAgent(
-                "b", ChannelFixture.LIMITS, (from, request) -> "x".repeat(50_000), ChannelFixture.SECRET);
+        Agent a = fixture.startAgent("a", SECRET);
+        Agent b = fixture.startAgent("b", LIMITS, (from, request) -> "x".repeat(50_000), SECRET);
         TcpProxy proxy = new TcpProxy(b.address());
         fixture.closeLater(proxy);
         a.channel().connect(List.of(proxy.address()));
-        ChannelFixture.awaitConnected(a, "b");
+        awaitConnected(a, "b");
         proxy.cutAfter(20_000);
         assertThat(a.request("b", "x"))
                 .isInstanceOfSatisfying(
@@ -206,10 +212,10 @@ class PeerChannelTest {
     @Test
     void doesNotBlockRequestsBehindSlowOne() throws Exception {
         CountDownLatch release = new CountDownLatch(1);
-        ChannelFixture.Agent a = fixture.startAgent("a", ChannelFixture.SECRET);
-        ChannelFixture.Agent b = fixture.startAgent(
+        Agent a = fixture.startAgent("a", SECRET);
+        Agent b = fixture.startAgent(
                 "b",
-                ChannelFixture.LIMITS,
+                LIMITS,
                 (from, request) -> {
                     if (request.equals("slow")) {
                         try {
@@ -220,16 +226,15 @@ class PeerChannelTest {
                     }
                     return request;
                 },
-                ChannelFixture.SECRET);
+                SECRET);
         a.connect(b);
-        ChannelFixture.awaitConnected(a, "b");
+        awaitConnected(a, "b");
         assertThat(a.channel().request("b", "slow", Duration.ofMillis(800)))
                 .isInstanceOfSatisfying(
                         ChannelResponse.Failure.class,
                         failure -> assertThat(failure.reason()).isEqualTo(PeerRefusal.TOO_SLOW));
         // Retry, because on a busy machine the timeout above may have caused a reconnect.
-        ChannelFixture.await(
-                "the quick answer", () -> a.request("b", "quick").equals(new ChannelResponse.Success("quick")));
+        await("the quick answer", () -> a.request("b", "quick").equals(new ChannelResponse.Success("quick")));
         release.countDown();
     }
 
@@ -238,39 +243,39 @@ class PeerChannelTest {
         AtomicInteger running = new AtomicInteger();
         AtomicInteger peak = new AtomicInteger();
         CountDownLatch release = new CountDownLatch(1);
-        ChannelFixture.Agent a = fixture.startAgent("a", ChannelFixture.SECRET);
-        ChannelFixture.Agent b = fixture.startAgent(
+        Agent a = fixture.startAgent("a", SECRET);
+        Agent b = fixture.startAgent(
                 "b",
-                ChannelFixture.LIMITS,
+                LIMITS,
                 (from, request) -> {
                     peak.accumulateAndGet(running.incrementAndGet(), Math::max);
                     try {
-                        var _ = release.await(ChannelFixture.TIMEOUT.toSeconds(), TimeUnit.SECONDS);
+                        var _ = release.await(TIMEOUT.toSeconds(), TimeUnit.SECONDS);
                     } catch (InterruptedException e) {
                         Thread.currentThread().interrupt();
                     }
                     running.decrementAndGet();
                     return "";
                 },
-                ChannelFixture.SECRET);
+                SECRET);
         a.connect(b);
-        ChannelFixture.awaitConnected(a, "b");
+        awaitConnected(a, "b");
         List<Thread> callers = Stream.generate(() -> Thread.startVirtualThread(() -> a.request("b", "x")))
                 .limit(10)
                 .toList();
-        ChannelFixture.await("two at once", () -> peak.get() == 2);
+        await("two at once", () -> peak.get() == 2);
         release.countDown();
-        ChannelFixture.await("all answers", () -> callers.stream().noneMatch(Thread::isAlive));
-        assertThat(peak).hasValue(ChannelFixture.LIMITS.maxRequestsPerConnection());
+        await("all answers", () -> callers.stream().noneMatch(Thread::isAlive));
+        assertThat(peak).hasValue(LIMITS.maxRequestsPerConnection());
     }
 
     @Test
     void rejectsOversizedRequestAndKeepsConnection() {
-        ChannelFixture.Agent a = fixture.startAgent("a", ChannelFixture.SECRET);
-        ChannelFixture.Agent b = fixture.startAgent("b", ChannelFixture.SECRET);
+        Agent a = fixture.startAgent("a", SECRET);
+        Agent b = fixture.startAgent("b", SECRET);
         a.connect(b);
-        ChannelFixture.awaitConnected(a, "b");
-        assertThat(a.request("b", "x".repeat(ChannelFixture.LIMITS.maxFrameBytes() + 1)))
+        awaitConnected(a, "b");
+        assertThat(a.request("b", "x".repeat(LIMITS.maxFrameBytes() + 1)))
                 .isInstanceOfSatisfying(
                         ChannelResponse.Failure.class,
                         failure -> assertThat(failure.reason()).isEqualTo(PeerRefusal.TOO_LARGE));
@@ -279,10 +284,10 @@ class PeerChannelTest {
 
     @Test
     void transfersConcurrentMessagesOfMaximumSize() throws Exception {
-        ChannelFixture.Agent a = fixture.startAgent("a", ChannelFixture.SECRET);
-        a.connect(fixture.startAgent("b", ChannelFixture.LIMITS, (from, request) -> request, ChannelFixture.SECRET));
-        ChannelFixture.awaitConnected(a, "b");
-        String longest = "é".repeat(ChannelFixture.LIMITS.maxFrameBytes() / 2);
+        Agent a = fixture.startAgent("a", SECRET);
+        a.connect(fixture.startAgent("b", LIMITS, (from, request) -> request, SECRET));
+        awaitConnected(a, "b");
+        String longest = "é".repeat(LIMITS.maxFrameBytes() / 2);
         var answers = Stream.generate(
                         () -> CompletableFuture.supplyAsync(() -> a.request("b", longest), Thread::startVirtualThread))
                 .limit(16)
@@ -303,13 +308,12 @@ class PeerChannelTest {
 
     @Test
     void retriesBindWhilePortIsInUse() throws Exception {
-        ChannelFixture.Agent a = fixture.startAgent("a", ChannelFixture.SECRET);
+        Agent a = fixture.startAgent("a", SECRET);
         int port = a.address().getPort();
-        ChannelFixture.Agent b =
-                fixture.startAgent("b", port, ChannelFixture.LIMITS, (from, request) -> "b", ChannelFixture.SECRET);
+        Agent b = fixture.startAgent("b", port, LIMITS, (from, request) -> "b", SECRET);
         assertThat(b.channel().listenError().orElseThrow()).contains("cannot listen at 127.0.0.1:" + port);
         a.channel().close();
-        ChannelFixture.await("b to listen", () -> b.channel().listenError().isEmpty());
+        await("b to listen", () -> b.channel().listenError().isEmpty());
     }
 
     @ParameterizedTest
@@ -328,8 +332,6 @@ class PeerChannelTest {
         assertThat(ClusterSecret.parse("x".repeat(1024))).isEqualTo(ClusterSecret.parse("hex:" + "78".repeat(1024)));
         assertThatThrownBy(() -> ClusterSecret.parse("x".repeat(1025))).isInstanceOf(IllegalArgumentException.class);
         assertThatThrownBy(() -> ClusterSecret.parse("x".repeat(31))).isInstanceOf(IllegalArgumentException.class);
-        assertThat(ChannelFixture.SECRET)
-                .hasToString("ClusterSecret[********]")
-                .isNotEqualTo(ChannelFixture.OTHER_SECRET);
+        assertThat(SECRET).hasToString("ClusterSecret[********]").isNotEqualTo(OTHER_SECRET);
     }
 }

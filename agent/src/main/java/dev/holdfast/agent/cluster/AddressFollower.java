@@ -49,14 +49,17 @@ public final class AddressFollower {
     private final Trackers trackers;
     private final Function<InstanceSpec, VrrpState> states;
     private final VrrpEngineApi engine;
-    /** The addresses that this host handed over because it could not serve. It may preempt again once it can. */
+    /**
+     * The addresses that this host has handed over because it could not serve them. Their instances are allowed to
+     * preempt again once the host is fit.
+     */
     private final Set<String> handedOver = new HashSet<>();
 
     private List<InterfaceInfo> interfaces = List.of();
     private String localName = "";
     private boolean maintenance;
     private List<ManagedAddress> managedAddresses = List.of();
-    private Map<String, Assessment> ratings = Map.of();
+    private Map<String, Assessment> assessments = Map.of();
 
     /** A virtual address and its VRRP instance. The instance is empty if this host cannot run one for the address. */
     private record ManagedAddress(String address, AddressReport.Kind kind, Optional<InstanceSpec> instance) {}
@@ -74,7 +77,7 @@ public final class AddressFollower {
 
     /**
      * Rebuilds the list of managed addresses. Must be called right after the VRRP engine was reconfigured, because a
-     * new service router has to be in FAULT before its first election ends.
+     * new {@linkplain ServiceRouters service router} has to be in FAULT before its first election ends.
      */
     public synchronized void onConfigApplied(
             HoldfastConfig config, List<InstanceSpec> serviceRouters, List<AllowedAddress> allowed) {
@@ -130,16 +133,16 @@ public final class AddressFollower {
      * @return the current VRRP states as an observation for the reconciler, or empty if it already has them
      */
     public synchronized Optional<Observation> update(AddressTracking latest) {
-        Map<String, Assessment> previousRatings = ratings;
-        ratings = latest.assessments();
+        Map<String, Assessment> previousAssessments = assessments;
+        assessments = latest.assessments();
         boolean fitnessChanged = false;
         for (ManagedAddress managed : managedAddresses) {
-            Assessment current = ratings.get(managed.address());
+            Assessment current = assessments.get(managed.address());
             if (current == null || managed.instance().isEmpty()) {
                 continue;
             }
             String instance = managed.instance().get().name();
-            Optional<Assessment> previous = Optional.ofNullable(previousRatings.get(managed.address()));
+            Optional<Assessment> previous = Optional.ofNullable(previousAssessments.get(managed.address()));
             if (previous.isEmpty() || previous.get().fitness() != current.fitness()) {
                 fitnessChanged = true;
                 logFitnessChange(instance, previous, current);
@@ -221,8 +224,9 @@ public final class AddressFollower {
     }
 
     /**
-     * Returns this host's address on the interface where the clients of a virtual address arrive. IPv4 is preferred,
-     * because Docker's proxy accepts IPv6 connections even for a dead program.
+     * Returns the address at which other hosts probe this host's published ports. It is on the interface where the
+     * clients of the virtual address arrive. IPv4 is preferred, because docker-proxy accepts IPv6 connections even
+     * if the container's process is dead.
      */
     static Optional<IpAddress> hostAddress(IpAddress virtual, String vrrpInterface, List<InterfaceInfo> interfaces) {
         Predicate<InterfaceInfo> isVrrpInterface = nic -> nic.name().equals(vrrpInterface);
@@ -242,8 +246,8 @@ public final class AddressFollower {
     }
 
     private Fitness fitness(ManagedAddress managed) {
-        Assessment rating = ratings.get(managed.address());
-        return rating == null ? Fitness.UNPROVEN : rating.fitness();
+        Assessment assessment = assessments.get(managed.address());
+        return assessment == null ? Fitness.UNPROVEN : assessment.fitness();
     }
 
     private AddressReport.ElectionRole electionRole(ManagedAddress managed) {

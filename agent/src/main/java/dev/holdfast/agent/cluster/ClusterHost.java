@@ -42,8 +42,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Keeps this host's VRRP engine in line with both its configuration file and the cluster's {@link MemberList},
- * which contributes unicast peers, advert signing and service addresses. It also provides {@link PeerMessenger}
- * with this host's own entry for that list.
+ * which contributes unicast peers, advert signing and {@linkplain ServiceRouters routers for service addresses}.
+ * It also provides {@link PeerMessenger} with this host's own entry for that list.
  */
 public final class ClusterHost implements PeerMessenger.LocalMember {
     private static final Logger LOG = LoggerFactory.getLogger(ClusterHost.class);
@@ -210,7 +210,7 @@ public final class ClusterHost implements PeerMessenger.LocalMember {
     }
 
     @Override
-    public void onPeerServingChanged() {
+    public void onPeerAddressReportChanged() {
         healer.get().ifPresent(Reconciler::wake);
     }
 
@@ -229,6 +229,7 @@ public final class ClusterHost implements PeerMessenger.LocalMember {
                 .filter(_ -> !withOwnKeys.contains(instance.spec().name())));
     }
 
+    /** Collects one remote address from the status of each configured instance, ignoring service routers. */
     private Set<InetAddress> advertSenders(Function<InstanceStatus, Optional<IpAddress>> sender) {
         try {
             return VrrpEngineApi.await(engine.status(), ENGINE_TIMEOUT).stream()

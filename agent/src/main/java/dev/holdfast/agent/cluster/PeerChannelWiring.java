@@ -94,8 +94,8 @@ public final class PeerChannelWiring implements AutoCloseable {
     }
 
     /**
-     * Sends this agent's report immediately if its serving state has changed. A virtual address may have to move,
-     * and its clients get no service until then.
+     * Sends this agent's report immediately if its {@link AddressReport} has changed. A virtual address may have to
+     * move, and its clients get no service until then.
      */
     public void publish(AddressReport current) {
         if (!current.equals(published)) {

@@ -24,13 +24,18 @@ class AddressFollowerTest {
     }
 
     @ParameterizedTest
-    @CsvSource({
-        "10.0.0.70, eth0, 10.0.0.60",
-        "192.168.1.70, wg0, 192.168.1.2",
-        "203.0.113.1, eth0, 192.168.1.2",
-        "fd00::70, eth0, 192.168.1.2",
-        "fd01::70, eth1, fd01::60"
-    })
+    @CsvSource(textBlock = """
+            # The VRRP interface is in the subnet of the virtual address.
+            10.0.0.70,    eth0, 10.0.0.60
+            # Only another interface is in that subnet.
+            192.168.1.70, wg0,  192.168.1.2
+            # No interface is in that subnet, so the VRRP interface is used.
+            203.0.113.1,  eth0, 192.168.1.2
+            # IPv4 is preferred even for an IPv6 virtual address.
+            fd00::70,     eth0, 192.168.1.2
+            # Link-local addresses are skipped.
+            fd01::70,     eth1, fd01::60
+            """)
     void choosesHostAddressOnInterfaceWhereClientsArrive(String virtual, String vrrpInterface, String expected) {
         assertThat(AddressFollower.hostAddress(IpAddress.parse(virtual), vrrpInterface, INTERFACES))
                 .contains(IpAddress.parse(expected));

@@ -131,6 +131,7 @@ public final class HttpApi implements AutoCloseable {
         }
     }
 
+    /** Starts listening. Returns false if the server was closed in the meantime. */
     private synchronized boolean tryOpen() throws IOException {
         if (closed) {
             return false;

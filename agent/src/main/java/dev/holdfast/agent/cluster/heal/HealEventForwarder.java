@@ -32,11 +32,10 @@ public final class HealEventForwarder implements HealListener {
     @Override
     public void onRoundCompleted(Round round) {
         Optional<SwarmSnapshot> snapshot = round.world().docker().snapshot();
-        // While this host recovers from a force, Docker is disrupted on purpose. Hide that from the trackers, so that
-        // the host keeps its virtual address.
+        // After --force-new-cluster, the healer disrupts Docker on purpose, for example by restarting it. Hide that
+        // from the trackers, so that the host keeps its virtual address.
         if (snapshot.isPresent() && !Recovery.shouldKeepVip(round.world())) {
-            latestSnapshot.update(
-                    snapshot.get(), round.world().persistentState().everInSwarm());
+            latestSnapshot.update(snapshot.get(), round.world().persistentState().everInSwarm());
         }
     }
 }

@@ -24,8 +24,8 @@ import dev.holdfast.swarm.host.Threads;
 import dev.holdfast.swarm.loop.HealListener;
 import dev.holdfast.swarm.loop.Reconciler;
 import dev.holdfast.swarm.probe.ManagerProbe.TcpManagerProbe;
-import dev.holdfast.swarm.probe.WitnessProbe;
 import dev.holdfast.swarm.probe.WitnessProbe.NetworkWitnessProbe;
+import dev.holdfast.swarm.probe.WitnessProbe;
 import dev.holdfast.swarm.sense.HealEnvironment;
 import dev.holdfast.vrrp.engine.ffi.SystemCallException;
 import dev.holdfast.vrrp.engine.netlink.TcpConnections;
@@ -99,14 +99,14 @@ public final class SwarmSupervisor implements AutoCloseable {
         StaleLeaderDetector staleLeaderDetector =
                 new StaleLeaderDetector(SwarmSupervisor::connectionIdleTimes, System::nanoTime);
         SwarmHealer healer =
-                new SwarmHealer(config, threads -> createPorts(docker, staleLeaderDetector, threads), listener);
+                new SwarmHealer(config, threads -> createEnvironment(docker, staleLeaderDetector, threads), listener);
         Reconciler reconciler = healer.reconciler();
         running = new Running(config.dockerHost(), healer);
         mastership.setListener(master -> reconciler.submit(new Observation.MastershipChanged(master)));
         healer.subscribeTo(new DockerEvents(docker));
     }
 
-    private HealEnvironment createPorts(DockerClient docker, StaleLeaderDetector staleLeaderDetector, Threads threads) {
+    private HealEnvironment createEnvironment(DockerClient docker, StaleLeaderDetector staleLeaderDetector, Threads threads) {
         StateFolder folder = StateFolder.in(stateDir);
         LocalAddresses addresses = LocalAddresses.ofThisHost();
         DockerSwarmGateway swarmGateway = new DockerSwarmGateway(docker, staleLeaderDetector);

@@ -71,7 +71,8 @@ public final class ClusterAdverts {
         int id = keys.getFirst().id();
         int window = HmacSettings.defaultWindowSeconds(spec.advertInterval().toNanos());
         return switch (stage) {
-            // A host that does not sign can't challenge a MASTER whose clock differs, so it must ignore the time.
+            // Tolerating clock skew requires sending a signed challenge, so this stage ignores the adverts' wall-clock
+            // time.
             case OFF -> new HmacSettings(keys, id, HmacMode.RECEIVE_ONLY, HmacSettings.MONOTONIC);
             case STARTED -> new HmacSettings(keys, id, HmacMode.PERMISSIVE, window);
             case REQUIRED -> new HmacSettings(keys, id, HmacMode.ENFORCE, window);
@@ -95,10 +96,11 @@ public final class ClusterAdverts {
                 .or(() -> spec.addresses().stream().findFirst().map(vip -> new Transport.Peer(vip.address())));
         for (Member member : list.members()) {
             Member.Details host = member.details();
-            if (!member.name().equals(localName)
-                    && host.unicastIds().contains(spec.virtualRouterId())
-                    && peers.stream()
-                            .noneMatch(peer -> host.hasAddress(peer.address().toInetAddress()))) {
+            boolean needsUnicast =
+                    !member.name().equals(localName) && host.unicastIds().contains(spec.virtualRouterId());
+            boolean alreadyListed = peers.stream()
+                    .anyMatch(peer -> host.hasAddress(peer.address().toInetAddress()));
+            if (needsUnicast && !alreadyListed) {
                 template.flatMap(peer -> closestPeer(peer, host)).ifPresent(peers::add);
             }
         }

@@ -186,13 +186,14 @@ public final class Membership {
 
     /** Merges another agent's replica into this one, and returns the result. */
     synchronized MemberList merge(String from, MemberList remoteList, Set<String> remoteTokenIds) {
+        // The first list after a start holds changes that the other hosts have already announced.
         boolean isCatchingUp = peerLists.isEmpty()
                 && (list().hasMember(from) || !network.seeds().isEmpty());
         peerLists.put(from, remoteList);
         if (Collections.disjoint(remoteTokenIds, retiredTokenIds)) {
             store(list().merge(remoteList), !isCatchingUp);
         } else if (!list().hasMember(from)) {
-            // That agent has not renewed its list yet, so only its own entry can be trusted.
+            // The sender's list was written under a retired token, so only the sender's own entry can be trusted.
             remoteList.entry(from).ifPresent(entry -> store(list().join(from, entry.details())));
         }
         return list();
@@ -213,7 +214,7 @@ public final class Membership {
     }
 
     /**
-     * Removes a host permanently, for {@code holdfast forget}.
+     * Removes a host that is gone, for {@code holdfast forget}.
      *
      * @param host the host's name or address
      * @param configuredNames the host names in the configured priorities, which can be removed even if they never joined
@@ -256,7 +257,7 @@ public final class Membership {
     /**
      * Starts signing the adverts on all members.
      *
-     * @throws ControlException if a host is known that might not understand them
+     * @throws ControlException if a member is unreachable, or a VRRP router has not joined and may lack the key
      */
     public synchronized void startSigning() throws ControlException {
         List<String> nonMembers = network.routers().stream()
@@ -307,7 +308,7 @@ public final class Membership {
     /** Sets a default value. Its timestamp is 0, so every {@link #set} on any host overrides it. */
     synchronized void setIfAbsent(SettingKey key, String value) {
         if (list().setting(key).isEmpty()) {
-            store(list().set(key, value, network.localName(), 0), false);
+            store(list().set(key, value, network.localName(), 0), /* shouldAnnounce= */ false);
         }
     }
 

@@ -11,6 +11,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Predicate;
+import java.util.stream.Collectors;
 
 /**
  * The addresses at which {@link PeerMessenger} connects to other agents. Only members of the cluster count
@@ -61,11 +62,12 @@ record PeerAddresses(
             discovered.addAll(config.seeds());
         }
         discovered.addAll(withPort(candidates, port));
-        discovered.removeIf(address -> isSelf.test(address)
-                || list.isForgottenAddress(address.getAddress())
-                || memberAddresses.stream()
-                        .anyMatch(member -> member.getAddress().equals(address.getAddress())));
-        // This agent counts itself even if it is not listed. Too high a count is safe; too low a count is not.
+        Set<InetAddress> memberHosts =
+                memberAddresses.stream().map(InetSocketAddress::getAddress).collect(Collectors.toSet());
+        discovered.removeIf(isSelf);
+        discovered.removeIf(address -> list.isForgottenAddress(address.getAddress()));
+        discovered.removeIf(address -> memberHosts.contains(address.getAddress()));
+        // This agent counts itself even if it is not in the list yet.
         return new PeerAddresses(memberAddresses, discovered, members.size() + 1, members);
     }
 

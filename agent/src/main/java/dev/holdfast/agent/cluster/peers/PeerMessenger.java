@@ -107,7 +107,7 @@ public final class PeerMessenger implements Peers, AutoCloseable {
         Member.Details applyMemberList(MemberList list);
 
         /** Called when another agent reports a change in its containers, its routers or its probes. */
-        default void onPeerServingChanged() {}
+        default void onPeerAddressReportChanged() {}
 
         /** Returns the addresses of the current MASTERs of the instances in which this host is BACKUP. */
         Set<InetAddress> masters();
@@ -434,7 +434,7 @@ public final class PeerMessenger implements Peers, AutoCloseable {
 
     private void recordReport(AgentReport report) {
         if (reports.recordReport(report)) {
-            host.onPeerServingChanged();
+            host.onPeerAddressReportChanged();
         }
     }
 

@@ -2,6 +2,7 @@ package dev.holdfast.agent.failover.track;
 
 import dev.holdfast.config.TrackerKind;
 import dev.holdfast.vrrp.policy.RiseFall;
+import java.util.Optional;
 
 /**
  * The current status of a tracker, which is a health check that affects the priority of VRRP instances.
@@ -12,9 +13,9 @@ import dev.holdfast.vrrp.policy.RiseFall;
  * @param value the {@link ProbeResult#value} of the latest result
  * @param detail a short description of the latest result; empty before the first check
  */
-public record TrackerStatus(String name, TrackerKind kind, RiseFall.State state, int value, String detail) {
+public record TrackerStatus(String name, TrackerKind kind, RiseFall.State state, int value, Optional<String> detail) {
     /** Returns the status of a tracker that has not run yet. */
     static TrackerStatus unknown(String name, TrackerKind kind) {
-        return new TrackerStatus(name, kind, RiseFall.State.UNKNOWN, 0, "");
+        return new TrackerStatus(name, kind, RiseFall.State.UNKNOWN, 0, Optional.empty());
     }
 }

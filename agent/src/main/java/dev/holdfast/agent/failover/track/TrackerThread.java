@@ -105,9 +105,9 @@ final class TrackerThread implements AutoCloseable {
             TrackerStatus last = status;
             String reason = e instanceof AccessDeniedException ? "permission denied" : e.getMessage();
             String detail = "can't be read, keeps value " + last.value() + ": " + reason;
-            if (!detail.equals(last.detail())) {
+            if (!last.detail().equals(Optional.of(detail))) {
                 LOG.warn("{} {} {}", title(probe.kind()), probe.name(), detail);
-                status = new TrackerStatus(probe.name(), probe.kind(), last.state(), last.value(), detail);
+                status = new TrackerStatus(probe.name(), probe.kind(), last.state(), last.value(), Optional.of(detail));
             }
         } catch (RuntimeException | Error e) {
             LOG.debug("{} {} can't be checked", title(probe.kind()), probe.name(), e);
@@ -120,7 +120,7 @@ final class TrackerThread implements AutoCloseable {
         boolean stateChanged = riseFall.record(result.success());
         boolean falling = !result.success() && riseFall.state() == RiseFall.State.UP;
         String detail = result.detail() + (falling ? "; DOWN after " + probe.fall() + " failures in a row" : "");
-        status = new TrackerStatus(probe.name(), probe.kind(), riseFall.state(), result.value(), detail);
+        status = new TrackerStatus(probe.name(), probe.kind(), riseFall.state(), result.value(), Optional.of(detail));
         if (stateChanged || previous.value() != result.value()) {
             LOG.info("{} {} is {}: {}", title(probe.kind()), probe.name(), riseFall.state(), result.logDetail());
             onChange.run();

@@ -71,7 +71,6 @@ public final class Trackers implements AutoCloseable {
      * @param swarm the latest Swarm snapshot
      */
     public Trackers(BiConsumer<String, EffectivePriority> listener, LatestSwarmSnapshot swarm) {
-
         this.listener = listener;
         this.swarm = swarm;
     }
@@ -123,8 +122,8 @@ public final class Trackers implements AutoCloseable {
         published
                 .keySet()
                 .retainAll(instances.stream().map(InstanceConfig::name).toList());
-        // Report to all instances: one that the reload recreated does not know its effective priority.
-        publish(true);
+        // Publish every priority, because an instance that the reload has recreated has lost its own.
+        publish(/* includeUnchanged= */ true);
         created.forEach(TrackerThread::start);
     }
 
@@ -155,8 +154,8 @@ public final class Trackers implements AutoCloseable {
         if (fitness.get(instance.name()) != AddressTracking.Fitness.OUTDONE) {
             return Optional.empty();
         }
-        TrackerStatus status =
-                new TrackerStatus("services", TrackerKind.SWARM, RiseFall.State.DOWN, 0, "another host serves better");
+        TrackerStatus status = new TrackerStatus(
+                "services", TrackerKind.SWARM, RiseFall.State.DOWN, 0, Optional.of("another host serves better"));
         int penalty = -TrackerState.MAX_WEIGHT;
         return Optional.of(new TrackerEffect(status, penalty, penalty, /* fault= */ false));
     }
@@ -166,7 +165,10 @@ public final class Trackers implements AutoCloseable {
         return List.copyOf(statusById(running.values()).values());
     }
 
-    /** If instances track the Swarm with different settings, a DOWN status wins. */
+    /**
+     * Indexes the statuses. Swarm trackers with different settings share an id, and a DOWN status then takes
+     * precedence.
+     */
     private static Map<TrackerId, TrackerStatus> statusById(Collection<TrackerThread> trackers) {
         return trackers.stream()
                 .collect(Collectors.toMap(
@@ -219,8 +221,8 @@ public final class Trackers implements AutoCloseable {
                 TrackerStatus status = tracker(probe(instance, kind, tracked)).status();
                 mustNotPreempt |= kind == TrackerKind.SWARM && status.value() == SwarmProbe.IN_DOUBT;
                 if (status.state() == RiseFall.State.UNKNOWN) {
-                    // Do not wait for a tracker that has run and cannot be read.
-                    allHaveRun &= !status.detail().isEmpty();
+                    // A tracker that has run without a usable result, such as an unreadable file, is not waited for.
+                    allHaveRun &= status.detail().isPresent();
                 } else {
                     states.add(TrackerEffect.state(tracked, status));
                 }

@@ -112,7 +112,8 @@ public final class TransitionLog implements EngineListener {
         return trackers.effectsOn(instance).stream()
                 .filter(TransitionLog::isFailing)
                 .map(TrackerEffect::tracker)
-                .map(tracker -> "the check " + tracker.name() + " fails" + TextFormat.parenthesized(tracker.detail()))
+                .map(tracker -> "the check " + tracker.name() + " fails"
+                        + TextFormat.parenthesized(tracker.detail().orElse("")))
                 .collect(Collectors.joining("; "));
     }
 

@@ -176,7 +176,7 @@ public final class HostFindings {
         String cause = vrrp.faults().isEmpty() ? vrrp.reason().text() : String.join("; ", vrrp.faults());
         String details = trackers.stream()
                 .filter(TrackerEffect::fault)
-                .map(effect -> effect.tracker().detail())
+                .map(effect -> effect.tracker().detail().orElse(""))
                 .filter(detail -> !detail.isEmpty())
                 .collect(Collectors.joining("; "));
         String text = name + " can't hold " + summarize(vrrp.spec().addresses()) + " on " + status.node() + ": " + cause

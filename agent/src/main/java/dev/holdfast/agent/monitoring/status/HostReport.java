@@ -224,7 +224,13 @@ public record HostReport(
     private static Tracker tracker(TrackerEffect effect) {
         TrackerStatus it = effect.tracker();
         return new Tracker(
-                it.name(), it.kind(), it.state(), it.detail(), effect.weight(), effect.points(), effect.fault());
+                it.name(),
+                it.kind(),
+                it.state(),
+                it.detail().orElse(""),
+                effect.weight(),
+                effect.points(),
+                effect.fault());
     }
 
     private static SyncGroup group(GroupStatus group, HookCounters.Totals totals) {

@@ -1,10 +1,7 @@
 package dev.holdfast.agent.cluster.peers;
 
-import static org.assertj.core.api.Assertions.assertThat;
-import static org.awaitility.Awaitility.await;
-
-import dev.holdfast.config.HoldfastConfig;
 import dev.holdfast.config.HoldfastConfig.PeersConfig;
+import dev.holdfast.config.HoldfastConfig;
 import dev.holdfast.config.SharedSettings;
 import dev.holdfast.config.report.ConfigException;
 import dev.holdfast.peer.ClusterSecret;
@@ -29,7 +26,7 @@ import java.net.ServerSocket;
 import java.net.URI;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -39,6 +36,8 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 /** Tests three messengers, named "a", "b" and "c", that are connected over the loopback interface. */
 @Timeout(120)
@@ -50,8 +49,8 @@ class PeerMessengerTest {
     private static final Duration TIMEOUT = Duration.ofSeconds(30);
     private static final List<String> NAMES = List.of("a", "b", "c");
 
-    private final List<PeerMessenger> messengers = new ArrayList<>();
-    private final List<InetSocketAddress> addresses = new ArrayList<>();
+    private final Map<String, PeerMessenger> messengers = new HashMap<>();
+    private final Map<String, InetSocketAddress> addresses = new HashMap<>();
 
     @TempDir
     Path stateDir;
@@ -62,19 +61,16 @@ class PeerMessengerTest {
         try (ServerSocket a = new ServerSocket(0, 1, LOOPBACK);
                 ServerSocket b = new ServerSocket(0, 1, LOOPBACK);
                 ServerSocket c = new ServerSocket(0, 1, LOOPBACK)) {
-            for (ServerSocket free : List.of(a, b, c)) {
-                addresses.add(new InetSocketAddress(LOOPBACK, free.getLocalPort()));
+            addresses.put("a", new InetSocketAddress(LOOPBACK, a.getLocalPort()));
+            addresses.put("b", new InetSocketAddress(LOOPBACK, b.getLocalPort()));
+            addresses.put("c", new InetSocketAddress(LOOPBACK, c.getLocalPort()));
             }
-        }
-        NAMES.forEach(name -> messengers.add(newMessenger(name)));
-        for (int i = 0; i < NAMES.size(); i++) {
-            applySecrets(i, SECRET);
-        }
+        NAMES.forEach(this::startAgent);
     }
 
     @AfterEach
     void close() {
-        messengers.forEach(PeerMessenger::close);
+        messengers.values().forEach(PeerMessenger::close);
     }
 
     private static AgentReport report(String name) {
@@ -138,16 +134,25 @@ class PeerMessengerTest {
                 () -> Set.of(LOOPBACK),
                 Set::of,
                 membership,
-                new FakeHost(addresses.get(Math.max(0, NAMES.indexOf(name))).getPort()));
+                new FakeHost(addresses.get(name).getPort()));
     }
 
-    private void applySecrets(int index, ClusterSecret... secrets) {
-        messengers
-                .get(index)
-                .apply(
-                        NAMES.get(index),
-                        new PeersConfig(
-                                addresses.get(index), List.of(secrets), addresses, HoldfastConfig.SignAdverts.AUTO),
+    private void startAgent(String name) {
+        messengers.put(name, newMessenger(name));
+        applySecrets(name, SECRET);
+    }
+
+    private PeerMessenger agent(String name) {
+        return messengers.get(name);
+    }
+
+    /** Configures an agent as a reload would. Without any secret, its channel is disabled. */
+    private void applySecrets(String name, ClusterSecret... secrets) {
+        List<InetSocketAddress> seeds = List.copyOf(addresses.values());
+        PeersConfig config =
+                new PeersConfig(
+                                addresses.get(name), List.of(secrets), seeds, HoldfastConfig.SignAdverts.AUTO);
+        agent(name).apply(name, config,
                         List.of(),
                         Set.of());
     }
@@ -165,42 +170,37 @@ class PeerMessengerTest {
 
     @Test
     void exchangesReportsAndCountsAllMembers() {
-        awaitReportsFrom(messengers.get(0), "b", "c");
-        awaitReportsFrom(messengers.get(1), "a", "c");
-        awaitReportsFrom(messengers.get(2), "a", "b");
-        for (PeerMessenger messenger : messengers) {
+        awaitReportsFrom(agent("a"), "b", "c");
+        awaitReportsFrom(agent("b"), "a", "c");
+        awaitReportsFrom(agent("c"), "a", "b");
+        for (PeerMessenger messenger : messengers.values()) {
             assertThat(messenger.clusterSize()).isEqualTo(3);
             assertThat(NAMES.stream().filter(messenger.hosts()::isMember)).hasSize(3);
             assertThat(messenger.hosts().isMember("stranger")).isFalse();
-            assertThat(NAMES)
-                    .contains(messenger
-                            .hosts()
-                            .agentAt(new Endpoint(LOOPBACK.getHostAddress(), 2377))
+            assertThat(NAMES).contains(messenger.hosts().agentAt(new Endpoint(LOOPBACK.getHostAddress(), 2377))
                             .orElseThrow());
             assertThat(messenger.hosts().agentAt(MANAGER)).isEmpty();
         }
-        assertThat(messengers.get(1).hosts().all().getFirst().report()).isEqualTo(report("a"));
-        long first = messengers.get(1).hosts().all().getFirst().reportedAt().nanos();
+        assertThat(agent("b").hosts().all().getFirst().report()).isEqualTo(report("a"));
+        long first = agent("b").hosts().all().getFirst().reportedAt().nanos();
         await().atMost(TIMEOUT)
-                .until(() ->
-                        messengers.get(1).hosts().all().getFirst().reportedAt().nanos() - first > 0);
+                .until(() -> agent("b").hosts().all().getFirst().reportedAt().nanos() - first > 0);
     }
 
     @Test
     void recordsCleanShutdownUntilNextReport() {
-        awaitReportsFrom(messengers.get(0), "b", "c");
+        awaitReportsFrom(agent("a"), "b", "c");
         assertThat(agentsThatShutDown()).isEmpty();
-        messengers.get(1).close();
+        agent("b").close();
         await().atMost(TIMEOUT).until(() -> agentsThatShutDown().equals(List.of("b")));
-        messengers.set(1, newMessenger("b"));
-        applySecrets(1, SECRET);
+        startAgent("b");
         await().atMost(TIMEOUT).until(() -> agentsThatShutDown().isEmpty());
     }
 
     @Test
     void probesOnlyKnownManagersForPeers() {
-        awaitReportsFrom(messengers.get(0), "b", "c");
-        PeerMessenger a = messengers.get(0);
+        awaitReportsFrom(agent("a"), "b", "c");
+        PeerMessenger a = agent("a");
         assertThat(a.ask("b", new PeerRequest.Reach(MANAGER), TIMEOUT)).isEqualTo(new PeerReply.Reached(true));
         assertThat(a.ask("c", new PeerRequest.Reach(MANAGER), TIMEOUT)).isEqualTo(new PeerReply.Reached(false));
         assertThat(a.ask("b", new PeerRequest.Reach(new Endpoint("10.0.0.1", 22)), TIMEOUT))
@@ -214,48 +214,48 @@ class PeerMessengerTest {
 
     @Test
     void refusesReportInAnotherAgentsName() {
-        awaitReportsFrom(messengers.get(0), "b", "c");
-        assertThat(messengers.get(0).ask("b", new PeerRequest.Report(report("c")), TIMEOUT))
+        awaitReportsFrom(agent("a"), "b", "c");
+        assertThat(agent("a").ask("b", new PeerRequest.Report(report("c")), TIMEOUT))
                 .isInstanceOfSatisfying(
                         PeerReply.Refused.class,
                         refused -> assertThat(refused.reason()).isEqualTo(PeerRefusal.BAD_NAME.label()));
-        assertThat(messengers.get(1).status().refused().get(PeerRefusal.BAD_NAME.label()))
+        assertThat(agent("b").status().refused().get(PeerRefusal.BAD_NAME.label()))
                 .isOne();
     }
 
     @Test
     void appliesChangedAndRemovedSecretsOnReload() {
-        awaitReportsFrom(messengers.get(0), "b", "c");
-        applySecrets(2, OTHER_SECRET);
+        awaitReportsFrom(agent("a"), "b", "c");
+        applySecrets("c", OTHER_SECRET);
         await().atMost(TIMEOUT)
-                .until(() -> messengers.get(0).status().refused().get(PeerRefusal.WRONG_TOKEN.label()) > 0
-                        && messengers.get(0).status().connected() == 1);
-        assertThat(messengers.get(0).status().toString()).doesNotContain("secret that", "another secret,");
-        assertThat(messengers.get(0).clusterSize()).isEqualTo(3);
+                .until(() -> agent("a").status().refused().get(PeerRefusal.WRONG_TOKEN.label()) > 0
+                        && agent("a").status().connected() == 1);
+        assertThat(agent("a").status().toString()).doesNotContain("secret that", "another secret,");
+        assertThat(agent("a").clusterSize()).isEqualTo(3);
 
-        applySecrets(2, OTHER_SECRET, SECRET);
-        applySecrets(0, SECRET, OTHER_SECRET);
-        applySecrets(1, SECRET, OTHER_SECRET);
-        await().atMost(TIMEOUT).until(() -> messengers.get(0).status().connected() == 2);
+        applySecrets("c", OTHER_SECRET, SECRET);
+        applySecrets("a", SECRET, OTHER_SECRET);
+        applySecrets("b", SECRET, OTHER_SECRET);
+        await().atMost(TIMEOUT).until(() -> agent("a").status().connected() == 2);
 
-        applySecrets(2);
-        await().atMost(TIMEOUT).until(() -> messengers.get(0).status().connected() == 1);
-        assertThat(messengers.get(2).status()).isEqualTo(PeersStatus.OFF);
-        assertThat(messengers.get(2).clusterSize()).isZero();
-        assertThat(messengers.get(2).ask("a", new PeerRequest.Reach(MANAGER), TIMEOUT))
+        applySecrets("c");
+        await().atMost(TIMEOUT).until(() -> agent("a").status().connected() == 1);
+        assertThat(agent("c").status()).isEqualTo(PeersStatus.OFF);
+        assertThat(agent("c").clusterSize()).isZero();
+        assertThat(agent("c").ask("a", new PeerRequest.Reach(MANAGER), TIMEOUT))
                 .isEqualTo(new PeerReply.NoAnswer("the channel between the agents is not open"));
     }
 
     @Test
     void showsStoppedAgentAsDisconnectedMember() {
-        awaitReportsFrom(messengers.get(0), "b", "c");
-        messengers.get(2).close();
+        awaitReportsFrom(agent("a"), "b", "c");
+        agent("c").close();
         await().atMost(TIMEOUT)
-                .until(() -> messengers.get(0).status().peers().stream()
+                .until(() -> agent("a").status().peers().stream()
                         .anyMatch(peer -> peer.name().equals("c")
                                 && !peer.connected()
                                 && !peer.reason().isEmpty()));
-        assertThat(messengers.get(0).status().peers())
+        assertThat(agent("a").status().peers())
                 .filteredOn(peer -> peer.name().equals("b"))
                 .singleElement()
                 .satisfies(peer -> {
@@ -263,11 +263,11 @@ class PeerMessengerTest {
                     assertThat(peer.counts()).isTrue();
                     assertThat(peer.swarmState()).isEqualTo("NO_LEADER");
                 });
-        assertThat(messengers.get(0).clusterSize()).isEqualTo(3);
+        assertThat(agent("a").clusterSize()).isEqualTo(3);
     }
 
     private List<String> agentsThatShutDown() {
-        return messengers.get(0).hosts().all().stream()
+        return agent("a").hosts().all().stream()
                 .filter(host -> host.shutDownAt().isPresent())
                 .map(KnownPeers.Peer::name)
                 .toList();

@@ -1,16 +1,11 @@
 package dev.holdfast.agent.failover.track;
 
-import static dev.holdfast.agent.Fixtures.spec;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import com.sun.net.httpserver.HttpServer;
 import com.sun.net.httpserver.HttpsConfigurator;
 import com.sun.net.httpserver.HttpsServer;
-import dev.holdfast.config.ConfigFixtures;
-import dev.holdfast.config.InstanceConfig;
-import dev.holdfast.config.NotifyConfig;
-import dev.holdfast.config.TrackConfig.TrackerReference;
 import dev.holdfast.config.TrackerConfig.CheckConfig;
 import dev.holdfast.vrrp.policy.EffectivePriority;
 import dev.holdfast.vrrp.policy.RiseFall;
@@ -84,7 +79,7 @@ class CheckProbeTest {
                     http("http://127.0.0.1:" + server.getAddress().getPort() + "/healthz", lowest, highest, true),
                     LONG_TIMEOUT);
             awaitState(expected);
-            assertThat(status().detail()).startsWith("status " + status);
+            assertThat(detail()).startsWith("status " + status);
         } finally {
             server.stop(0);
         }
@@ -94,11 +89,11 @@ class CheckProbeTest {
     void faultsWhileServiceIsDownAndRecovers() throws IOException {
         HttpServer server = startHealthyServer(0);
         int port = server.getAddress().getPort();
-        track(http("http://localhost:" + port + "/", 200, 399, true), LONG_TIMEOUT);
+        track(http("http://localhost:" + port + "/"), LONG_TIMEOUT);
         awaitState(RiseFall.State.UP);
         server.stop(0);
         await().until(() -> new EffectivePriority(100, List.of("check service")).equals(priorities.get("VI_1")));
-        assertThat(status().detail()).isEqualToIgnoringCase("connection refused");
+        assertThat(detail()).isEqualToIgnoringCase("connection refused");
         HttpServer restarted = startHealthyServer(port);
         try {
             await().until(() -> new EffectivePriority(100, List.of()).equals(priorities.get("VI_1")));
@@ -128,7 +123,7 @@ class CheckProbeTest {
                     .putShort(6, records);
             server.send(packet);
             awaitState(expected);
-            assertThat(status().detail()).isEqualTo(detail);
+            assertThat(detail()).isEqualTo(detail);
         }
     }
 
@@ -138,7 +133,7 @@ class CheckProbeTest {
             track(new CheckConfig.Dns((InetSocketAddress) server.getLocalSocketAddress(), "pi.hole"), SHORT_TIMEOUT);
             awaitState(RiseFall.State.DOWN);
         }
-        await().until(() -> status().detail().equals("the port is closed"));
+        await().until(() -> detail().equals("the port is closed"));
     }
 
     /** The server hangs before its response, in the headers, in the body, or between chunks. */
@@ -153,9 +148,9 @@ class CheckProbeTest {
     void timesOutOnHangingServerWithoutOverlappingChecks(String responsePrefix) throws IOException {
         try (HangingServer server = new HangingServer(responsePrefix)) {
             long start = System.nanoTime();
-            track(http("http://127.0.0.1:" + server.port() + "/", 200, 399, true), SHORT_TIMEOUT);
+            track(http("http://127.0.0.1:" + server.port() + "/"), SHORT_TIMEOUT);
             awaitState(RiseFall.State.DOWN);
-            assertThat(status().detail()).isEqualTo("no answer within 300 ms");
+            assertThat(detail()).isEqualTo("no answer within 300 ms");
             await().until(() -> server.connections.get() >= 4);
             // If checks do not overlap, three timeouts must pass before the fourth request.
             assertThat(Duration.ofNanos(System.nanoTime() - start))
@@ -166,7 +161,7 @@ class CheckProbeTest {
     @Test
     void opensNewConnectionForEachCheck() throws IOException {
         try (HangingServer server = new HangingServer("HTTP/1.1 200 OK\r\nContent-Length: 2\r\n\r\nok")) {
-            track(http("http://127.0.0.1:" + server.port() + "/", 200, 399, true), Duration.ofMinutes(5));
+            track(http("http://127.0.0.1:" + server.port() + "/"), Duration.ofMinutes(5));
             await().until(() -> server.connections.get() >= 4);
             assertThat(status().state()).isEqualTo(RiseFall.State.UP);
         }
@@ -181,7 +176,7 @@ class CheckProbeTest {
         });
         server.start();
         try {
-            track(http("http://127.0.0.1:" + server.getAddress().getPort() + "/ä", 200, 399, true), LONG_TIMEOUT);
+            track(http("http://127.0.0.1:" + server.getAddress().getPort() + "/ä"), LONG_TIMEOUT);
             awaitState(RiseFall.State.UP);
         } finally {
             server.stop(0);
@@ -202,7 +197,7 @@ class CheckProbeTest {
         });
         server.start();
         try {
-            track(http("http://127.0.0.1:" + server.getAddress().getPort() + "/", 200, 399, true), LONG_TIMEOUT);
+            track(http("http://127.0.0.1:" + server.getAddress().getPort() + "/"), LONG_TIMEOUT);
             awaitState(RiseFall.State.DOWN);
         } finally {
             server.stop(0);
@@ -225,7 +220,7 @@ class CheckProbeTest {
             track(http("https://127.0.0.1:" + server.getAddress().getPort() + "/", 200, 399, verify), LONG_TIMEOUT);
             awaitState(expected);
             if (verify) {
-                assertThat(status().detail()).contains("certification path");
+                assertThat(detail()).contains("certification path");
             }
         } finally {
             server.stop(0);
@@ -255,7 +250,7 @@ class CheckProbeTest {
             awaitState(RiseFall.State.UP);
         }
         awaitState(RiseFall.State.DOWN);
-        assertThat(status().detail()).containsIgnoringCase("refused");
+        assertThat(detail()).containsIgnoringCase("refused");
     }
 
     @Test
@@ -270,7 +265,7 @@ class CheckProbeTest {
                     new CheckConfig.Tcp(InetSocketAddress.createUnresolved("127.0.0.1", server.getLocalPort())),
                     SHORT_TIMEOUT);
             awaitState(RiseFall.State.DOWN);
-            assertThat(status().detail()).isEqualTo("no answer within 300 ms");
+            assertThat(detail()).isEqualTo("no answer within 300 ms");
         }
     }
 
@@ -278,21 +273,33 @@ class CheckProbeTest {
     void failsOnUnknownHostName() {
         track(new CheckConfig.Tcp(InetSocketAddress.createUnresolved("nowhere.invalid", 80)), LONG_TIMEOUT);
         awaitState(RiseFall.State.DOWN);
-        assertThat(status().detail()).isEqualTo("unknown host");
+        assertThat(detail()).isEqualTo("unknown host");
     }
 
     private void track(CheckConfig.Target target, Duration timeout) {
-        CheckConfig check = new CheckConfig("service", target, INTERVAL, timeout, 1, 1, 0, false);
-        InstanceConfig instance = new InstanceConfig(
-                spec("VI_1", 51, 100),
-                ConfigFixtures.track(
-                        List.of(), List.of(), List.of(new TrackerReference("service", 0, false)), List.of(), List.of()),
-                NotifyConfig.EMPTY);
-        trackers.apply(ConfigFixtures.vrrp(List.of(instance), List.of(check)));
+        CheckConfig check = new CheckConfig(
+                "service",
+                target,
+                INTERVAL,
+                timeout,
+                /* rise= */ 1,
+                /* fall= */ 1,
+                /* weight= */ 0,
+                /* reverse= */ false);
+        trackers.apply(TrackerFixtures.instanceTracking(check));
+    }
+
+    /** Returns a check that accepts status codes from 200 to 399. */
+    private static CheckConfig.Http http(String url) {
+        return http(url, 200, 399, /* verify= */ true);
     }
 
     private static CheckConfig.Http http(String url, int lowest, int highest, boolean verify) {
         return new CheckConfig.Http(URI.create(url), lowest, highest, verify);
+    }
+
+    private String detail() {
+        return status().detail().orElse("");
     }
 
     private TrackerStatus status() {

@@ -1,14 +1,9 @@
 package dev.holdfast.agent.failover.track;
 
 import static dev.holdfast.agent.Fixtures.readOrEmpty;
-import static dev.holdfast.agent.Fixtures.spec;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import dev.holdfast.config.ConfigFixtures;
-import dev.holdfast.config.InstanceConfig;
-import dev.holdfast.config.NotifyConfig;
-import dev.holdfast.config.TrackConfig.TrackerReference;
 import dev.holdfast.config.TrackerConfig.FileConfig;
 import dev.holdfast.config.TrackerKind;
 import dev.holdfast.vrrp.policy.EffectivePriority;
@@ -78,28 +73,29 @@ class FileTrackerTest {
     @CsvSource({"/dev/null, not a regular file", "/proc/version, no number", "number, symbolic links"})
     void keepsValueAndReportsReasonWhenFileIsUnreadable(Path target, String reason) throws IOException {
         Path file = Files.writeString(folder.resolve("number"), "5");
-        track(config(file, Optional.empty(), false), 1, false);
+        trackWithWeightOne(file);
         awaitPriority(new EffectivePriority(105, List.of()));
         Files.move(Files.createSymbolicLink(folder.resolve("new"), target), file, StandardCopyOption.ATOMIC_MOVE);
-        await().until(() -> status().detail().contains(reason));
+        await().until(() -> detail().contains(reason));
         assertThat(status().value()).isEqualTo(5);
         assertThat(status().state()).isEqualTo(RiseFall.State.UP);
         Files.move(Files.writeString(folder.resolve("new"), "5"), file, StandardCopyOption.ATOMIC_MOVE);
-        await().until(() -> status().detail().equals("value 5"));
+        await().until(() -> detail().equals("value 5"));
     }
 
     @Test
     void followsChangesAndTreatsMissingFileAsZero() throws IOException {
         Path file = folder.resolve("later").resolve("number");
-        track(config(file, Optional.empty(), false), 1, false);
+        trackWithWeightOne(file);
         await().until(() -> status().state() == RiseFall.State.UP);
-        assertThat(status().detail()).isEqualTo("no such file, value 0");
+        assertThat(detail()).isEqualTo("no such file, value 0");
         Files.createDirectory(file.getParent());
         Files.writeString(file, "5\n");
         awaitPriority(new EffectivePriority(105, List.of()));
         Files.move(Files.writeString(folder.resolve("new"), "-5\n"), file, StandardCopyOption.ATOMIC_MOVE);
         awaitPriority(new EffectivePriority(95, List.of()));
-        assertThat(status()).isEqualTo(new TrackerStatus("f", TrackerKind.FILE, RiseFall.State.UP, -5, "value -5"));
+        assertThat(status())
+                .isEqualTo(new TrackerStatus("f", TrackerKind.FILE, RiseFall.State.UP, -5, Optional.of("value -5")));
         Files.delete(file);
         awaitPriority(new EffectivePriority(100, List.of()));
     }
@@ -108,7 +104,7 @@ class FileTrackerTest {
     @CsvSource({"''", "seven", "7seven", "0x7", "-"})
     void keepsValueWhenContentIsNotNumeric(String text) throws IOException {
         Path file = Files.writeString(folder.resolve("number"), "5");
-        track(config(file, Optional.empty(), false), 1, false);
+        trackWithWeightOne(file);
         awaitPriority(new EffectivePriority(105, List.of()));
         Files.writeString(file, text);
         await().during(Duration.ofMillis(200))
@@ -157,17 +153,16 @@ class FileTrackerTest {
         return new FileConfig("f", file, Duration.ofMillis(10), initValue, overwrite, 1, false);
     }
 
+    private void trackWithWeightOne(Path file) {
+        track(config(file, Optional.empty(), /* overwrite= */ false), /* weight= */ 1, /* reverse= */ false);
+    }
+
     private void track(FileConfig file, int weight, boolean reverse) {
-        InstanceConfig instance = new InstanceConfig(
-                spec("VI_1", 51, 100),
-                ConfigFixtures.track(
-                        List.of(),
-                        List.of(),
-                        List.of(),
-                        List.of(new TrackerReference("f", weight, reverse)),
-                        List.of()),
-                NotifyConfig.EMPTY);
-        trackers.apply(ConfigFixtures.vrrp(List.of(instance), List.of(file)));
+        trackers.apply(TrackerFixtures.instanceTracking(file, weight, reverse));
+    }
+
+    private String detail() {
+        return status().detail().orElse("");
     }
 
     private TrackerStatus status() {

@@ -1,13 +1,8 @@
 package dev.holdfast.agent.failover.track;
 
-import static dev.holdfast.agent.Fixtures.spec;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import dev.holdfast.config.ConfigFixtures;
-import dev.holdfast.config.InstanceConfig;
-import dev.holdfast.config.NotifyConfig;
-import dev.holdfast.config.TrackConfig.TrackerReference;
 import dev.holdfast.config.TrackerConfig.ProcessConfig;
 import dev.holdfast.config.TrackerConfig.ProcessConfig.ParamMatch;
 import dev.holdfast.vrrp.policy.EffectivePriority;
@@ -59,12 +54,12 @@ class ProcessTrackerTest {
     @Test
     void faultsWhileProcessIsMissing() throws Exception {
         Process process = startProcess("600");
-        track(config(List.of(name), false, ParamMatch.ANY, 1, Optional.empty()));
+        track(byName(name));
         awaitState(RiseFall.State.UP);
-        assertThat(status().detail()).isEqualTo("1 running");
+        assertThat(detail()).isEqualTo("1 running");
         process.destroyForcibly();
         await().until(() -> new EffectivePriority(100, List.of("process p")).equals(priorities.get("VI_1")));
-        assertThat(status().detail()).isEqualTo("0 running, wanted: 1 or more");
+        assertThat(detail()).isEqualTo("0 running, wanted: 1 or more");
         startProcess("600");
         awaitState(RiseFall.State.UP);
     }
@@ -74,7 +69,7 @@ class ProcessTrackerTest {
         // The shell replaces itself with sleep, which never reaps the child.
         Process parent = new ProcessBuilder("/bin/sh", "-c", program + " 0.2 & exec sleep 600").start();
         started.add(parent);
-        track(config(List.of(name), false, ParamMatch.ANY, 1, Optional.empty()));
+        track(byName(name));
         await().until(() -> parent.children()
                 .anyMatch(child -> read(Path.of("/proc", Long.toString(child.pid()), "stat"))
                         .contains(") Z ")));
@@ -98,7 +93,7 @@ class ProcessTrackerTest {
         }
         track(config(List.of(name), false, ParamMatch.ANY, quorum, Optional.ofNullable(max)));
         awaitState(expected);
-        assertThat(status().detail()).startsWith(running + " running");
+        assertThat(detail()).startsWith(running + " running");
     }
 
     @ParameterizedTest
@@ -128,9 +123,9 @@ class ProcessTrackerTest {
     @Test
     void matchesFullCommandAgainstProgramPath() throws IOException {
         startProcess("600");
-        track(config(List.of(program.toString()), true, ParamMatch.ANY, 1, Optional.empty()));
+        track(byFullCommand(program.toString()));
         awaitState(RiseFall.State.UP);
-        track(config(List.of(name), true, ParamMatch.ANY, 1, Optional.empty()));
+        track(byFullCommand(name));
         awaitState(RiseFall.State.DOWN);
     }
 
@@ -141,10 +136,10 @@ class ProcessTrackerTest {
         track(config(List.of(name), false, ParamMatch.ANY, 1, Optional.empty(), terminateDelay));
         awaitState(RiseFall.State.UP);
         process.destroyForcibly().waitFor();
-        await().until(() -> status().detail().startsWith("0 running"));
+        await().until(() -> detail().startsWith("0 running"));
         assertThat(status().state()).isEqualTo(RiseFall.State.UP);
         startProcess("600");
-        await().until(() -> status().detail().startsWith("1 running"));
+        await().until(() -> detail().startsWith("1 running"));
         assertThat(status().state()).isEqualTo(RiseFall.State.UP);
     }
 
@@ -162,6 +157,14 @@ class ProcessTrackerTest {
         Process process = new ProcessBuilder(line).start();
         started.add(process);
         return process;
+    }
+
+    private static ProcessConfig byName(String name) {
+        return config(List.of(name), /* fullCommand= */ false, ParamMatch.ANY, /* quorum= */ 1, Optional.empty());
+    }
+
+    private static ProcessConfig byFullCommand(String path) {
+        return config(List.of(path), /* fullCommand= */ true, ParamMatch.ANY, /* quorum= */ 1, Optional.empty());
     }
 
     private static ProcessConfig config(
@@ -191,12 +194,11 @@ class ProcessTrackerTest {
     }
 
     private void track(ProcessConfig process) {
-        InstanceConfig instance = new InstanceConfig(
-                spec("VI_1", 51, 100),
-                ConfigFixtures.track(
-                        List.of(), List.of(), List.of(), List.of(), List.of(new TrackerReference("p", 0, false))),
-                NotifyConfig.EMPTY);
-        trackers.apply(ConfigFixtures.vrrp(List.of(instance), List.of(process)));
+        trackers.apply(TrackerFixtures.instanceTracking(process));
+    }
+
+    private String detail() {
+        return status().detail().orElse("");
     }
 
     private TrackerStatus status() {

@@ -84,7 +84,8 @@ class TrackersTest {
         trackers.apply(config(endless, unweighted("endless")));
         awaitPriority(new EffectivePriority(100, List.of(), true));
         assertThat(statuses("VI_1"))
-                .containsExactly(new TrackerStatus("endless", TrackerKind.SCRIPT, RiseFall.State.UNKNOWN, 0, ""));
+                .containsExactly(
+                        new TrackerStatus("endless", TrackerKind.SCRIPT, RiseFall.State.UNKNOWN, 0, Optional.empty()));
     }
 
     @Test
@@ -104,7 +105,7 @@ class TrackersTest {
         trackers.apply(
                 config(script("hung", "/bin/sh", "-c", "echo $$ >>" + starts + "; sleep 600"), unweighted("hung")));
         awaitPriority(new EffectivePriority(100, List.of("script hung")));
-        assertThat(trackers.effectsOn("VI_1").getFirst().tracker().detail()).isEqualTo("killed after 300 ms");
+        assertThat(firstTrackerDetail("VI_1")).isEqualTo("killed after 300 ms");
         await().until(() -> readOrEmpty(starts).lines().count() >= 3);
         List<String> pids = readOrEmpty(starts).lines().toList();
         pids.subList(0, 2).forEach(pid -> assertThat(Path.of("/proc", pid)).doesNotExist());
@@ -135,11 +136,7 @@ class TrackersTest {
         trackers.apply(config(tolerant, unweighted("s")));
         awaitState("s", RiseFall.State.UP);
         Files.delete(healthyMarker);
-        await().until(() -> trackers.effectsOn("VI_1")
-                .getFirst()
-                .tracker()
-                .detail()
-                .endsWith("; DOWN after 10000 failures in a row"));
+        await().until(() -> firstTrackerDetail("VI_1").endsWith("; DOWN after 10000 failures in a row"));
     }
 
     @Test
@@ -149,8 +146,7 @@ class TrackersTest {
                 .build();
         trackers.apply(config(ofUnknownUser, unweighted("s")));
         awaitState("s", RiseFall.State.DOWN);
-        assertThat(trackers.effectsOn("VI_1").getFirst().tracker().detail())
-                .contains("no user \"nobody-of-that-name\"");
+        assertThat(firstTrackerDetail("VI_1")).contains("no user \"nobody-of-that-name\"");
     }
 
     @Test
@@ -162,7 +158,7 @@ class TrackersTest {
         awaitState("s", RiseFall.State.UP);
         Files.setPosixFilePermissions(program, PosixFilePermissions.fromString("rwxrwxrwx"));
         awaitPriority(new EffectivePriority(100, List.of("script s")));
-        assertThat(trackers.effectsOn("VI_1").getFirst().tracker().detail()).contains("any user can change " + program);
+        assertThat(firstTrackerDetail("VI_1")).contains("any user can change " + program);
     }
 
     @Test
@@ -183,7 +179,7 @@ class TrackersTest {
 
         trackers.linkChanged("eth1", LinkState.NO_CARRIER);
         await().until(() -> new EffectivePriority(100, List.of("interface eth1")).equals(priorities.get("VI_2")));
-        assertThat(trackers.effectsOn("VI_2").getFirst().tracker().detail()).isEqualTo("no carrier");
+        assertThat(firstTrackerDetail("VI_2")).isEqualTo("no carrier");
         trackers.linkChanged("nowhere0", LinkState.UP);
         awaitPriority(new EffectivePriority(100, List.of()));
     }
@@ -280,6 +276,10 @@ class TrackersTest {
                 statuses("VI_1").stream().anyMatch(status -> status.name().equals(name) && status.state() == state));
     }
 
+    private String firstTrackerDetail(String instance) {
+        return statuses(instance).getFirst().detail().orElse("");
+    }
+
     private List<TrackerStatus> statuses(String instance) {
         return trackers.effectsOn(instance).stream().map(TrackerEffect::tracker).toList();
     }
@@ -289,7 +289,7 @@ class TrackersTest {
         String check = "exit 1; docker swarm init --force-new-cluster";
         trackers.apply(config(script("s", "/bin/sh", "-c", check), unweighted("s")));
         awaitPriority(new EffectivePriority(100, List.of("script s")));
-        assertThat(trackers.effectsOn("VI_1").getFirst().tracker().detail()).isEqualTo("exit status 1");
+        assertThat(firstTrackerDetail("VI_1")).isEqualTo("exit status 1");
     }
 
     /** Refers to a tracker without a weight, whose failure puts the instance into FAULT. */

@@ -175,7 +175,7 @@ class AgentMetricsTest {
     /** Returns a status that yields at least one sample of every metric. */
     static AgentStatus fullStatus() {
         AgentStatus base = status();
-        TrackerStatus file = new TrackerStatus("load", TrackerKind.FILE, RiseFall.State.UP, 7, "7");
+        TrackerStatus file = new TrackerStatus("load", TrackerKind.FILE, RiseFall.State.UP, 7, Optional.of("7"));
         return new AgentStatus(
                 base.node(),
                 base.version(),
@@ -227,8 +227,10 @@ class AgentMetricsTest {
                 Optional.empty(),
                 Optional.empty(),
                 Map.of(VrrpState.MASTER, 4L));
-        TrackerStatus down = new TrackerStatus("api", TrackerKind.SCRIPT, RiseFall.State.DOWN, 0, "exit status 1");
-        TrackerStatus unknown = new TrackerStatus("eth5", TrackerKind.INTERFACE, RiseFall.State.UNKNOWN, 0, "");
+        TrackerStatus down =
+                new TrackerStatus("api", TrackerKind.SCRIPT, RiseFall.State.DOWN, 0, Optional.of("exit status 1"));
+        TrackerStatus unknown =
+                new TrackerStatus("eth5", TrackerKind.INTERFACE, RiseFall.State.UNKNOWN, 0, Optional.empty());
         HealerStatus heal = healing(Reports.world(SwarmState.NO_LEADER, null, 0));
         return new AgentStatus(
                 "cube01",

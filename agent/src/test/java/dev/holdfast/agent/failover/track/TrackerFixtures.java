@@ -1,0 +1,44 @@
+package dev.holdfast.agent.failover.track;
+
+import static dev.holdfast.agent.Fixtures.spec;
+
+import dev.holdfast.config.ConfigFixtures;
+import dev.holdfast.config.InstanceConfig;
+import dev.holdfast.config.NotifyConfig;
+import dev.holdfast.config.TrackConfig;
+import dev.holdfast.config.TrackConfig.TrackerReference;
+import dev.holdfast.config.TrackerConfig;
+import dev.holdfast.config.TrackerKind;
+import dev.holdfast.config.VrrpConfig;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.Function;
+
+/** Builds VRRP configurations in which one instance, "VI_1" with base priority 100, depends on a single tracker. */
+final class TrackerFixtures {
+    private static final int ROUTER_ID = 51;
+    private static final int BASE_PRIORITY = 100;
+
+    private TrackerFixtures() {}
+
+    /** Returns a configuration in which a failure of the tracker puts the instance into FAULT. */
+    static VrrpConfig instanceTracking(TrackerConfig tracker) {
+        return instanceTracking(tracker, /* weight= */ 0, /* reverse= */ false);
+    }
+
+    /** Returns a configuration with the given weight; see {@link TrackerReference}. */
+    static VrrpConfig instanceTracking(TrackerConfig tracker, int weight, boolean reverse) {
+        TrackerReference reference = new TrackerReference(tracker.name(), weight, reverse);
+        Function<TrackerKind, List<TrackerReference>> references =
+                kind -> kind == tracker.kind() ? List.of(reference) : List.of();
+        TrackConfig track = new TrackConfig(
+                references.apply(TrackerKind.SCRIPT),
+                references.apply(TrackerKind.INTERFACE),
+                references.apply(TrackerKind.CHECK),
+                references.apply(TrackerKind.FILE),
+                references.apply(TrackerKind.PROCESS),
+                /* swarm= */ Optional.empty());
+        InstanceConfig instance = new InstanceConfig(spec("VI_1", ROUTER_ID, BASE_PRIORITY), track, NotifyConfig.EMPTY);
+        return ConfigFixtures.vrrp(List.of(instance), List.of(tracker));
+    }
+}
