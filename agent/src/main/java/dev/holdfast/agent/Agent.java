@@ -33,6 +33,7 @@ import dev.holdfast.agent.monitoring.alerts.ChangeNotices;
 import dev.holdfast.agent.monitoring.firewall.FirewallProbes;
 import dev.holdfast.agent.monitoring.history.HistoryRecorder;
 import dev.holdfast.agent.monitoring.history.TransitionLog;
+import dev.holdfast.agent.monitoring.metrics.AgentTimers;
 import dev.holdfast.agent.monitoring.status.AgentStatus;
 import dev.holdfast.agent.monitoring.status.HoldfastVersion;
 import dev.holdfast.agent.monitoring.status.MaintenanceStatus;
@@ -63,6 +64,7 @@ import dev.holdfast.swarm.core.peer.PeerReply;
 import dev.holdfast.swarm.core.peer.PeerRequest;
 import dev.holdfast.swarm.core.plan.Action;
 import dev.holdfast.swarm.core.reason.Reason;
+import dev.holdfast.swarm.core.world.ActionHistory;
 import dev.holdfast.swarm.core.world.AddressTracking;
 import dev.holdfast.swarm.loop.Reconciler;
 import dev.holdfast.vrrp.engine.VrrpEngine;
@@ -127,6 +129,7 @@ public final class Agent {
     private final Path stateDir;
     private final NotifyHooks notifier = new NotifyHooks(this::scriptsMayForce);
     private final Scheduler scheduler = new Scheduler();
+    private final AgentTimers timers = new AgentTimers();
     private final Alerts alerts;
     private final EventPublisher events = new EventPublisher();
     private final HistoryRecorder history;
@@ -178,8 +181,8 @@ public final class Agent {
         this.views = new StatusService(this::status, () -> this.config, this::otherAgents, this::members, history);
         this.statusFeed = new StatusPageFeed(views, scheduler);
         this.streams = new ServerSentEvents(statusFeed);
-        this.pages = new HttpPages(views, statusFeed, () -> this.config, this::isAlive, () -> running);
-        this.trackers = new Trackers(this::onPriorityChanged, swarmPolls);
+        this.pages = new HttpPages(views, statusFeed, timers, () -> this.config, this::isAlive, () -> running);
+        this.trackers = new Trackers(this::onPriorityChanged, swarmPolls, timers::recordCheck);
         this.transitions =
                 new TransitionLog(history::recordMove, mastership, trackers, this::publish, notifier::onRivalGone);
         this.priorityChanges = new PriorityLog(transitions::state, events::publish);
@@ -188,7 +191,8 @@ public final class Agent {
         this.swarm = new SwarmSupervisor(
                 stateDir,
                 mastership,
-                new HealEventForwarder(swarmPolls, this::followServices),
+                new HealEventForwarder(swarmPolls, this::followServices, this::onActionEnded),
+                timers::recordDockerRequest,
                 this::otherAgents,
                 this::rivals);
         this.cluster =
@@ -667,6 +671,10 @@ public final class Agent {
                 .update(latest)
                 .ifPresent(observation -> swarm.healer().ifPresent(reconciler -> reconciler.submit(observation)));
         peers.publish(latest.report());
+    }
+
+    private void onActionEnded(ActionHistory.Entry entry) {
+        timers.recordAction(entry.action(), entry.result(), entry.endedAt().since(entry.startedAt()));
     }
 
     private void onPriorityChanged(String instance, EffectivePriority priority) {

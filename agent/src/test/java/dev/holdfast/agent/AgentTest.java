@@ -330,6 +330,23 @@ class AgentTest {
     }
 
     @Test
+    void exportsTimersAndProcessMetrics() throws Exception {
+        Files.writeString(
+                configFile,
+                "holdfast.swarm { enabled = true, docker-host = \"unix:///no/docker\" }",
+                StandardOpenOption.APPEND);
+        agent.reload();
+        await().ignoreExceptions()
+                .untilAsserted(() -> assertThat(httpGet("/metrics").body())
+                        .contains(
+                                "holdfast_tracker_check_duration_seconds_count{kind=\"script\",name=\"health\"",
+                                "holdfast_docker_request_duration_seconds_count{endpoint=\"/info\"",
+                                "jvm_gc_memory_allocated_bytes_total",
+                                "process_cpu_usage",
+                                "process_files_open_files"));
+    }
+
+    @Test
     void reportsHungEventLoopOnEveryEndpoint() throws Exception {
         await().ignoreExceptions().until(() -> httpGet("/readyz").statusCode() == 200);
         engine.get().hung = true;

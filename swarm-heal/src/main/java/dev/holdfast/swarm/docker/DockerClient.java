@@ -26,6 +26,7 @@ import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.regex.Pattern;
 import javax.net.ssl.SSLContext;
 import org.jspecify.annotations.Nullable;
 
@@ -42,8 +43,12 @@ public final class DockerClient {
     private static final Duration CONNECT_TIMEOUT = Duration.ofSeconds(5);
     private static final Duration TIMEOUT_MARGIN = Duration.ofMillis(500);
     private static final int MAX_ERROR_BYTES = 16 << 10;
+    private static final Pattern PATH_WITHOUT_ID = Pattern.compile("/\\w+|/swarm/\\w+|/containers/(json|create)");
+    private static final Pattern PATH_WITH_ID =
+            Pattern.compile("^(?<type>/\\w+)/.*?(?<verb>/(json|start|stop|wait|update|connect))?$");
 
     private final URI dockerHost;
+    private final DockerRequestListener listener;
     private @Nullable DockerHttpClient transport;
 
     /** Parses the body of a successful response. */
@@ -53,7 +58,13 @@ public final class DockerClient {
 
     /** Creates a client without connecting yet. */
     public DockerClient(URI dockerHost) {
+        this(dockerHost, (_, _, _, _) -> {});
+    }
+
+    /** Creates a client that reports each request to the listener. */
+    public DockerClient(URI dockerHost, DockerRequestListener listener) {
         this.dockerHost = dockerHost;
+        this.listener = listener;
     }
 
     public URI dockerHost() {
@@ -87,6 +98,27 @@ public final class DockerClient {
         if (Thread.currentThread().isInterrupted()) {
             return new ApiReply.NotSent<>();
         }
+        long startNanos = System.nanoTime();
+        ApiReply<T> reply = exchangeWithTimeout(method, path, body, timeout, reader);
+        // The event stream stays open on purpose, so its duration is not a latency.
+        if (!path.startsWith("/events")) {
+            listener.onRequestCompleted(
+                    method, toEndpoint(path), reply, Duration.ofNanos(System.nanoTime() - startNanos));
+        }
+        return reply;
+    }
+
+    /** Removes the query from a path, and replaces an object's id or name with {@code {id}}. */
+    private static String toEndpoint(String pathAndQuery) {
+        String path = pathAndQuery.split("\\?", 2)[0];
+        if (PATH_WITHOUT_ID.matcher(path).matches()) {
+            return path;
+        }
+        return PATH_WITH_ID.matcher(path).replaceFirst("${type}/{id}${verb}");
+    }
+
+    private <T> ApiReply<T> exchangeWithTimeout(
+            String method, String path, @Nullable JsonNode body, Duration timeout, BodyReader<T> reader) {
         AtomicBoolean responseStarted = new AtomicBoolean();
         FutureTask<ApiReply<T>> task = new FutureTask<>(() -> exchange(method, path, body, stream -> {
             responseStarted.set(true);

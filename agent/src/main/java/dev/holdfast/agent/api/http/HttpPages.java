@@ -2,6 +2,7 @@ package dev.holdfast.agent.api.http;
 
 import dev.holdfast.agent.api.http.HttpApi.Pages;
 import dev.holdfast.agent.monitoring.metrics.AgentMetrics;
+import dev.holdfast.agent.monitoring.metrics.AgentTimers;
 import dev.holdfast.agent.monitoring.views.ClusterStatusCollector;
 import dev.holdfast.agent.monitoring.views.StatusService;
 import dev.holdfast.agent.runtime.text.JsonCodec;
@@ -20,6 +21,7 @@ public final class HttpPages implements Pages {
 
     private final StatusService statusService;
     private final StatusPageFeed statusFeed;
+    private final AgentTimers timers;
     private final BooleanSupplier alive;
     private final BooleanSupplier ready;
     private final Supplier<HoldfastConfig> config;
@@ -34,12 +36,14 @@ public final class HttpPages implements Pages {
     public HttpPages(
             StatusService statusService,
             StatusPageFeed statusFeed,
+            AgentTimers timers,
             Supplier<HoldfastConfig> config,
             BooleanSupplier alive,
             BooleanSupplier ready) {
         this.alive = alive;
         this.statusService = statusService;
         this.statusFeed = statusFeed;
+        this.timers = timers;
         this.ready = ready;
         this.config = config;
     }
@@ -48,6 +52,7 @@ public final class HttpPages implements Pages {
     private synchronized AgentMetrics meters() {
         if (meters == null) {
             meters = new AgentMetrics(
+                    timers,
                     statusService::snapshot,
                     statusService::crossHostFindings,
                     () -> config.get().http().keepalivedMetrics());

@@ -12,6 +12,7 @@ import dev.holdfast.swarm.core.reason.Reason;
 import dev.holdfast.swarm.core.world.Observation;
 import dev.holdfast.swarm.docker.DockerClient;
 import dev.holdfast.swarm.docker.DockerEvents;
+import dev.holdfast.swarm.docker.DockerRequestListener;
 import dev.holdfast.swarm.docker.DockerServiceGateway;
 import dev.holdfast.swarm.docker.DockerSwarmAdministration;
 import dev.holdfast.swarm.docker.DockerSwarmGateway;
@@ -55,6 +56,7 @@ public final class SwarmSupervisor implements AutoCloseable {
     private final Path stateDir;
     private final MasterStateTracker mastership;
     private final HealListener listener;
+    private final DockerRequestListener requestListener;
     private final Supplier<Peers> peers;
     private final Supplier<List<InetAddress>> competingMasters;
     private volatile @Nullable Running running;
@@ -65,6 +67,7 @@ public final class SwarmSupervisor implements AutoCloseable {
      * Creates a supervisor that is idle until the first {@link #apply}.
      *
      * @param listener receives the results of each reconciliation round
+     * @param requestListener receives the duration of each request to Docker
      * @param peers supplies access to the other agents each time the healer starts
      * @param competingMasters supplies the addresses of other routers that send VRRP adverts while this host is MASTER
      */
@@ -72,12 +75,14 @@ public final class SwarmSupervisor implements AutoCloseable {
             Path stateDir,
             MasterStateTracker mastership,
             HealListener listener,
+            DockerRequestListener requestListener,
             Supplier<Peers> peers,
             Supplier<List<InetAddress>> competingMasters) {
         this.competingMasters = competingMasters;
         this.stateDir = stateDir;
         this.mastership = mastership;
         this.listener = listener;
+        this.requestListener = requestListener;
         this.peers = peers;
     }
 
@@ -95,7 +100,7 @@ public final class SwarmSupervisor implements AutoCloseable {
     }
 
     private void start(SwarmConfig config) {
-        DockerClient docker = new DockerClient(config.dockerHost());
+        DockerClient docker = new DockerClient(config.dockerHost(), requestListener);
         StaleLeaderDetector staleLeaderDetector =
                 new StaleLeaderDetector(SwarmSupervisor::connectionIdleTimes, System::nanoTime);
         SwarmHealer healer =

@@ -19,6 +19,7 @@ final class TrackerThread implements AutoCloseable {
 
     private final Probe probe;
     private final Runnable onChange;
+    private final CheckListener checkListener;
     private final RiseFall riseFall;
     private final boolean replacesAnother;
     private final Thread thread;
@@ -30,9 +31,10 @@ final class TrackerThread implements AutoCloseable {
      * @param previous the status of the tracker that this one replaces in a reload, which is kept until a new result
      * @param onChange called on the tracker's thread after its state or value changed
      */
-    TrackerThread(Probe probe, Optional<TrackerStatus> previous, Runnable onChange) {
+    TrackerThread(Probe probe, Optional<TrackerStatus> previous, Runnable onChange, CheckListener checkListener) {
         this.probe = probe;
         this.onChange = onChange;
+        this.checkListener = checkListener;
         this.riseFall = new RiseFall(probe.rise(), probe.fall());
         this.replacesAnother = previous.isPresent();
         TrackerStatus initial = previous.orElseGet(() -> TrackerStatus.unknown(probe.name(), probe.kind()));
@@ -99,8 +101,9 @@ final class TrackerThread implements AutoCloseable {
      * the thread would otherwise die and leave a stale result.
      */
     private void check() throws InterruptedException {
+        long startNanos = System.nanoTime();
         try {
-            probe.check(this::record);
+            probe.check(result -> complete(result, startNanos));
         } catch (IOException e) {
             TrackerStatus last = status;
             String reason = e instanceof AccessDeniedException ? "permission denied" : e.getMessage();
@@ -111,7 +114,16 @@ final class TrackerThread implements AutoCloseable {
             }
         } catch (RuntimeException | Error e) {
             LOG.debug("{} {} can't be checked", title(probe.kind()), probe.name(), e);
-            record(ProbeResult.of(false, "can't be checked: " + e));
+            complete(ProbeResult.of(false, "can't be checked: " + e), startNanos);
+        }
+    }
+
+    private void complete(ProbeResult result, long startNanos) {
+        Duration duration = Duration.ofNanos(System.nanoTime() - startNanos);
+        record(result);
+        // The other probes block until an event arrives, so their duration is meaningless.
+        if (probe instanceof Probe.Configured) {
+            checkListener.onCheckCompleted(probe.kind(), probe.name(), result.success(), duration);
         }
     }
 

@@ -6,8 +6,8 @@ import dev.holdfast.config.TrackerKind;
 import dev.holdfast.config.VrrpConfig;
 import dev.holdfast.swarm.core.world.AddressTracking;
 import dev.holdfast.vrrp.engine.status.LinkState;
-import dev.holdfast.vrrp.policy.EffectivePriority;
 import dev.holdfast.vrrp.policy.EffectivePriority.TrackerState;
+import dev.holdfast.vrrp.policy.EffectivePriority;
 import dev.holdfast.vrrp.policy.RiseFall;
 import java.net.InetAddress;
 import java.time.Duration;
@@ -45,6 +45,8 @@ public final class Trackers implements AutoCloseable {
     private final InterfaceProbe.LinkStates interfaces = new InterfaceProbe.LinkStates();
     private final LatestSwarmSnapshot swarm;
 
+    private final CheckListener checkListener;
+
     private final Map<String, EffectivePriority> published = new ConcurrentHashMap<>();
     private Map<Probe, TrackerThread> running = Map.of();
     private List<InstanceConfig> instances = List.of();
@@ -70,9 +72,11 @@ public final class Trackers implements AutoCloseable {
      *     order, so it must return at once
      * @param swarm the latest Swarm snapshot
      */
-    public Trackers(BiConsumer<String, EffectivePriority> listener, LatestSwarmSnapshot swarm) {
+    public Trackers(BiConsumer<String, EffectivePriority> listener, LatestSwarmSnapshot swarm, CheckListener checkListener) {
+
         this.listener = listener;
         this.swarm = swarm;
+        this.checkListener = checkListener;
     }
 
     /** Records the new state of a network interface. Never blocks for long; may be called on the event loop. */
@@ -112,7 +116,8 @@ public final class Trackers implements AutoCloseable {
             TrackerThread tracker = obsolete.remove(probe);
             if (tracker == null) {
                 tracker = new TrackerThread(
-                        probe, Optional.ofNullable(previousStatuses.get(TrackerId.of(probe))), this::publish);
+                        probe, Optional.ofNullable(previousStatuses.get(TrackerId.of(probe))), this::publish,
+                        checkListener);
                 created.add(tracker);
             }
             updated.put(probe, tracker);
@@ -154,8 +159,8 @@ public final class Trackers implements AutoCloseable {
         if (fitness.get(instance.name()) != AddressTracking.Fitness.OUTDONE) {
             return Optional.empty();
         }
-        TrackerStatus status = new TrackerStatus(
-                "services", TrackerKind.SWARM, RiseFall.State.DOWN, 0, Optional.of("another host serves better"));
+        TrackerStatus status =
+                new TrackerStatus("services", TrackerKind.SWARM, RiseFall.State.DOWN, 0, Optional.of("another host serves better"));
         int penalty = -TrackerState.MAX_WEIGHT;
         return Optional.of(new TrackerEffect(status, penalty, penalty, /* fault= */ false));
     }

@@ -2,8 +2,11 @@ package dev.holdfast.agent.monitoring.metrics;
 
 import dev.holdfast.agent.monitoring.status.AgentStatus;
 import dev.holdfast.swarm.core.finding.Finding;
+import io.micrometer.core.instrument.binder.jvm.JvmGcMetrics;
 import io.micrometer.core.instrument.binder.jvm.JvmMemoryMetrics;
 import io.micrometer.core.instrument.binder.jvm.JvmThreadMetrics;
+import io.micrometer.core.instrument.binder.system.FileDescriptorMetrics;
+import io.micrometer.core.instrument.binder.system.ProcessorMetrics;
 import io.micrometer.core.instrument.binder.system.UptimeMetrics;
 import io.micrometer.prometheusmetrics.PrometheusConfig;
 import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
@@ -36,6 +39,7 @@ public final class AgentMetrics {
      * @param keepalivedNames whether to export the metric names of keepalived-exporter as well
      */
     public AgentMetrics(
+            AgentTimers timers,
             Supplier<Optional<AgentStatus>> source,
             Supplier<Optional<List<Finding>>> betweenHosts,
             BooleanSupplier keepalivedNames) {
@@ -43,7 +47,11 @@ public final class AgentMetrics {
         this.source = source;
         new JvmMemoryMetrics().bindTo(registry);
         new JvmThreadMetrics().bindTo(registry);
+        new JvmGcMetrics().bindTo(registry);
         new UptimeMetrics().bindTo(registry);
+        new ProcessorMetrics().bindTo(registry);
+        new FileDescriptorMetrics().bindTo(registry);
+        timers.bindTo(registry);
         bind(new HealthMeters(), Optional::of);
         bind(new ProcessMeters(), Scrape::status);
         bind(new VrrpMeters(), Scrape::status);

@@ -48,7 +48,8 @@ class CheckProbeTest {
     private static final Duration SHORT_TIMEOUT = Duration.ofMillis(300);
 
     private final Map<String, EffectivePriority> priorities = new ConcurrentHashMap<>();
-    private final Trackers trackers = new Trackers(priorities::put, new LatestSwarmSnapshot(() -> false, () -> false));
+    private final Trackers trackers =
+            new Trackers(priorities::put, new LatestSwarmSnapshot(() -> false, () -> false), (_, _, _, _) -> {});
 
     @AfterEach
     void stopTrackers() {

@@ -32,7 +32,8 @@ class FileTrackerTest {
     private Path folder;
 
     private final Map<String, EffectivePriority> priorities = new ConcurrentHashMap<>();
-    private final Trackers trackers = new Trackers(priorities::put, new LatestSwarmSnapshot(() -> false, () -> false));
+    private final Trackers trackers =
+            new Trackers(priorities::put, new LatestSwarmSnapshot(() -> false, () -> false), (_, _, _, _) -> {});
 
     @AfterEach
     void stopTrackers() {

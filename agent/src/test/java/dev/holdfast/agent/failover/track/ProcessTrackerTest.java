@@ -30,7 +30,8 @@ class ProcessTrackerTest {
     private Path folder;
 
     private final Map<String, EffectivePriority> priorities = new ConcurrentHashMap<>();
-    private final Trackers trackers = new Trackers(priorities::put, new LatestSwarmSnapshot(() -> false, () -> false));
+    private final Trackers trackers =
+            new Trackers(priorities::put, new LatestSwarmSnapshot(() -> false, () -> false), (_, _, _, _) -> {});
     private final List<Process> started = new ArrayList<>();
     private String name = "";
     private Path program = Path.of("/");

@@ -188,7 +188,7 @@ class SwarmProbeTest {
     private static final class TrackingHost implements AutoCloseable {
         private volatile boolean isInDoubt;
         private final LatestSwarmSnapshot polls = new LatestSwarmSnapshot(() -> false, () -> isInDoubt);
-        private final Trackers trackers = new Trackers((_, _) -> {}, polls);
+        private final Trackers trackers = new Trackers((_, _) -> {}, polls, (_, _, _, _) -> {});
         private long nanos;
 
         TrackingHost(SwarmTracking tracking) {

@@ -43,7 +43,8 @@ class TrackersTest {
     private Path folder;
 
     private final Map<String, EffectivePriority> priorities = new ConcurrentHashMap<>();
-    private final Trackers trackers = new Trackers(priorities::put, new LatestSwarmSnapshot(() -> false, () -> false));
+    private final Trackers trackers =
+            new Trackers(priorities::put, new LatestSwarmSnapshot(() -> false, () -> false), (_, _, _, _) -> {});
 
     @AfterEach
     void stopTrackers() {

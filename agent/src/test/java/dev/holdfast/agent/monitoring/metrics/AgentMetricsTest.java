@@ -56,7 +56,8 @@ import org.junit.jupiter.api.Test;
 class AgentMetricsTest {
     @Test
     void exportsTheDocumentedNamesAndLabels() {
-        String text = new AgentMetrics(() -> Optional.of(status()), Optional::empty, () -> false).scrape();
+        String text =
+                new AgentMetrics(new AgentTimers(), () -> Optional.of(status()), Optional::empty, () -> false).scrape();
         assertThat(text.lines())
                 .contains(
                         "holdfast_up 1.0",
@@ -104,7 +105,8 @@ class AgentMetricsTest {
 
     @Test
     void writesHelpAndTypeOncePerMetric() {
-        String text = new AgentMetrics(() -> Optional.of(status()), Optional::empty, () -> false).scrape();
+        String text =
+                new AgentMetrics(new AgentTimers(), () -> Optional.of(status()), Optional::empty, () -> false).scrape();
         List<String> types =
                 text.lines().filter(line -> line.startsWith("# TYPE holdfast_")).toList();
         assertThat(types).doesNotHaveDuplicates().hasSizeGreaterThan(15);
@@ -115,8 +117,8 @@ class AgentMetricsTest {
     @Test
     void removesAndRestoresMetersWithTheirSource() {
         AtomicReference<AgentStatus> currentStatus = new AtomicReference<>(status());
-        AgentMetrics metrics =
-                new AgentMetrics(() -> Optional.ofNullable(currentStatus.get()), Optional::empty, () -> false);
+        AgentMetrics metrics = new AgentMetrics(
+                new AgentTimers(), () -> Optional.ofNullable(currentStatus.get()), Optional::empty, () -> false);
         List<String> first = holdfastSamples(metrics);
         currentStatus.set(null);
         assertThat(holdfastSamples(metrics)).containsExactly("holdfast_up 0.0");
@@ -133,14 +135,15 @@ class AgentMetricsTest {
 
     @Test
     void exportsOnlyUpGaugeWhenAgentDoesNotRespond() {
-        String text = new AgentMetrics(Optional::empty, Optional::empty, () -> false).scrape();
+        String text = new AgentMetrics(new AgentTimers(), Optional::empty, Optional::empty, () -> false).scrape();
         assertThat(text.lines().filter(line -> line.startsWith("holdfast_"))).containsExactly("holdfast_up 0.0");
     }
 
     @Test
     void exportsKeepalivedExporterNamesOnlyWhenEnabled() {
         String labels = "{iname=\"VI_1\",intf=\"eth0\",vrid=\"51\"} ";
-        String text = new AgentMetrics(() -> Optional.of(status()), Optional::empty, () -> true).scrape();
+        String text =
+                new AgentMetrics(new AgentTimers(), () -> Optional.of(status()), Optional::empty, () -> true).scrape();
         assertThat(text.lines())
                 .contains(
                         "keepalived_up 1.0",
@@ -164,11 +167,12 @@ class AgentMetricsTest {
                         "# TYPE keepalived_vrrp_state gauge",
                         "# TYPE keepalived_advertisements_sent_total counter",
                         "holdfast_up 1.0");
-        assertThat(new AgentMetrics(Optional::empty, Optional::empty, () -> true)
+        assertThat(new AgentMetrics(new AgentTimers(), Optional::empty, Optional::empty, () -> true)
                         .scrape()
                         .lines())
                 .contains("keepalived_up 0.0");
-        assertThat(new AgentMetrics(() -> Optional.of(status()), Optional::empty, () -> false).scrape())
+        assertThat(new AgentMetrics(new AgentTimers(), () -> Optional.of(status()), Optional::empty, () -> false)
+                        .scrape())
                 .doesNotContain("keepalived_");
     }
 
@@ -267,6 +271,7 @@ class AgentMetricsTest {
     void scrapesOnPlatformThreadWhenCalledFromVirtualThread() throws InterruptedException {
         AtomicReference<Thread> writer = new AtomicReference<>();
         AgentMetrics metrics = new AgentMetrics(
+                new AgentTimers(),
                 () -> {
                     writer.set(Thread.currentThread());
                     return Optional.of(status());
@@ -287,7 +292,8 @@ class AgentMetricsTest {
 
     @Test
     void countsEveryRefusalAndEveryAction() {
-        String text = new AgentMetrics(() -> Optional.of(status()), Optional::empty, () -> false).scrape();
+        String text =
+                new AgentMetrics(new AgentTimers(), () -> Optional.of(status()), Optional::empty, () -> false).scrape();
         assertThat(text).contains("holdfast_swarm_heal_refusals_total{reason=\"better-candidate\"} 2.0");
         assertThat(EnumSet.complementOf(EnumSet.of(Action.FORCE)))
                 .allMatch(action -> text.contains("_total{action=\"" + action.label() + "\""));

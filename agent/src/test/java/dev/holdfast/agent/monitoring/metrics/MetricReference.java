@@ -1,6 +1,11 @@
 package dev.holdfast.agent.monitoring.metrics;
 
 import dev.holdfast.agent.reference.Markdown;
+import dev.holdfast.config.TrackerKind;
+import dev.holdfast.swarm.core.cluster.ApiReply;
+import dev.holdfast.swarm.core.plan.Action;
+import dev.holdfast.swarm.core.plan.Result;
+import java.time.Duration;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
@@ -17,7 +22,8 @@ public final class MetricReference {
 
     /** Returns a Markdown table of the metrics whose names start with the prefix. */
     public static String table(String prefix) {
-        String scrape = new AgentMetrics(() -> Optional.of(AgentMetricsTest.fullStatus()), Optional::empty, () -> true)
+        String scrape = new AgentMetrics(
+                        sampleTimers(), () -> Optional.of(AgentMetricsTest.fullStatus()), Optional::empty, () -> true)
                 .scrape();
         return Markdown.table(
                 List.of("metric", "labels", "type", "what it is"),
@@ -30,6 +36,15 @@ public final class MetricReference {
                                 family.group("type"),
                                 family.group("help")))
                         .sorted(Comparator.comparing(List::getFirst)));
+    }
+
+    /** Records one sample of each kind, because a timer is exported only after its first sample. */
+    private static AgentTimers sampleTimers() {
+        AgentTimers timers = new AgentTimers();
+        timers.recordAction(Action.FORCE, Result.SUCCESS, Duration.ZERO);
+        timers.recordCheck(TrackerKind.SCRIPT, "web", /* success= */ true, Duration.ZERO);
+        timers.recordDockerRequest("GET", "/info", new ApiReply.Ok<>("{}"), Duration.ZERO);
+        return timers;
     }
 
     private static String labels(String sample) {

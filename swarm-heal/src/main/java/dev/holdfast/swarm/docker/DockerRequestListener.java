@@ -1,0 +1,16 @@
+package dev.holdfast.swarm.docker;
+
+import dev.holdfast.swarm.core.cluster.ApiReply;
+import java.time.Duration;
+
+/** Receives the duration and outcome of each request that a {@link DockerClient} sends, for metrics. */
+@FunctionalInterface
+public interface DockerRequestListener {
+    /**
+     * Called on the requesting thread after a request has completed, failed or timed out. Must return quickly.
+     *
+     * @param method the HTTP method
+     * @param endpoint the path without its query and with ids and names replaced, such as {@code /nodes/{id}/update}
+     */
+    void onRequestCompleted(String method, String endpoint, ApiReply<?> reply, Duration duration);
+}
