@@ -124,7 +124,7 @@ public final class Agent {
     /** The number of simulated take-overs that gives the JIT compiler time to finish compiling the take-over code. */
     private static final int FULL_WARM_UP_ITERATIONS = 4 * VrrpEngine.REHEARSALS_TO_COMPILE;
 
-    private final ConfigWatcher source;
+    private final ConfigWatcher configSource;
     private final RunDir runDir;
     private final Path stateDir;
     private final NotifyHooks notifier = new NotifyHooks(this::scriptsMayForce);
@@ -145,8 +145,8 @@ public final class Agent {
     private final ClusterSettings settings;
     private final Maintenance maintenance;
     private final LatestSwarmSnapshot swarmPolls =
-            new LatestSwarmSnapshot(this::canLeaveHealingToOthers, this::isInDoubt);
-    private final StatusService views;
+            new LatestSwarmSnapshot(this::canLeaveHealingToOthers, this::shouldNotPreempt);
+    private final StatusService statusService;
     private final FirewallProbes probes;
     private final StatusPageFeed statusFeed;
     private final ServerSentEvents streams;
@@ -166,35 +166,36 @@ public final class Agent {
     private volatile @Nullable HttpApi http;
 
     private Agent(
-            ConfigSupplier source,
+            ConfigSupplier configSource,
             HoldfastConfig config,
             RunDir runDir,
             Path stateDir,
             Function<EngineListener, VrrpEngineApi> engineFactory) {
-        this.source = new ConfigWatcher(source);
+        this.configSource = new ConfigWatcher(configSource);
         this.config = config;
         this.runDir = runDir;
         this.stateDir = stateDir;
         this.probes = new FirewallProbes(() -> this.config, swarmPolls::latest);
         this.history = new HistoryRecorder(stateDir, () -> this.config.node(), this::otherAgents, scheduler);
         this.alerts = new Alerts(history, scheduler);
-        this.views = new StatusService(this::status, () -> this.config, this::otherAgents, this::members, history);
-        this.statusFeed = new StatusPageFeed(views, scheduler);
+        this.statusService =
+                new StatusService(this::status, () -> this.config, this::otherAgents, this::members, history);
+        this.statusFeed = new StatusPageFeed(statusService, scheduler);
         this.streams = new ServerSentEvents(statusFeed);
-        this.pages = new HttpPages(views, statusFeed, timers, () -> this.config, this::isAlive, () -> running);
+        this.pages = new HttpPages(statusService, statusFeed, timers, () -> this.config, this::isAlive, () -> running);
         this.trackers = new Trackers(this::onPriorityChanged, swarmPolls, timers::recordCheck);
         this.transitions =
-                new TransitionLog(history::recordMove, mastership, trackers, this::publish, notifier::onRivalGone);
+                new TransitionLog(history::recordMove, mastership, trackers, this::onTransition, notifier::onRivalGone);
         this.priorityChanges = new PriorityLog(transitions::state, events::publish);
         this.engine = engineFactory.apply(transitions);
         this.addresses = new AddressFollower(trackers, transitions::state, engine);
         this.swarm = new SwarmSupervisor(
                 stateDir,
                 mastership,
-                new HealEventForwarder(swarmPolls, this::followServices, this::onActionEnded),
+                new HealEventForwarder(swarmPolls, this::onAddressesAssessed, this::onActionEnded),
                 timers::recordDockerRequest,
                 this::otherAgents,
-                this::rivals);
+                this::competingMasters);
         this.cluster =
                 new ClusterHost(engine, config, () -> Path.of(configStatus.file()), swarm::healer, addresses, stateDir);
         this.peers = new PeerChannelWiring(mastership::isMaster, swarm::healer, this::handlePeerRequest, cluster);
@@ -219,15 +220,18 @@ public final class Agent {
      * @throws StartupException if the run directory is unusable, another agent has locked either directory, or the VRRP
      *     engine cannot run on this host
      */
-    public static Agent start(ConfigSupplier source, Path runDir, Path stateDir)
+    public static Agent start(ConfigSupplier configSource, Path runDir, Path stateDir)
             throws ConfigException, StartupException {
-        return start(source, runDir, stateDir, VrrpEngineApi::open);
+        return start(configSource, runDir, stateDir, VrrpEngineApi::open);
     }
 
     static Agent start(
-            ConfigSupplier source, Path runDir, Path stateDir, Function<EngineListener, VrrpEngineApi> engineFactory)
+            ConfigSupplier configSource,
+            Path runDir,
+            Path stateDir,
+            Function<EngineListener, VrrpEngineApi> engineFactory)
             throws ConfigException, StartupException {
-        LoadedConfig loaded = source.load();
+        LoadedConfig loaded = configSource.load();
         LogSetup.apply(loaded.config().log(), Path.of(loaded.positions().file()));
         logWarnings(loaded.warnings());
         RunDir lockedRunDir;
@@ -238,7 +242,7 @@ public final class Agent {
         }
         @Nullable Agent agent = null;
         try {
-            agent = new Agent(source, loaded.config(), lockedRunDir, stateDir, engineFactory);
+            agent = new Agent(configSource, loaded.config(), lockedRunDir, stateDir, engineFactory);
             agent.open(loaded);
             return agent;
         } catch (EngineException | IllegalArgumentException | IOException e) {
@@ -269,7 +273,7 @@ public final class Agent {
         control = ControlServer.open(
                 runDir,
                 ControlCommands.handlers(
-                        views,
+                        statusService,
                         () -> config,
                         engine,
                         swarm,
@@ -283,10 +287,10 @@ public final class Agent {
         // Healing starts last because the Docker client takes longest to load.
         applySwarmAndPeers(config);
         history.start();
-        new ClusterMonitor(views, history, alerts)
+        new ClusterMonitor(statusService, history, alerts)
                 .start(scheduler, () -> config.vrrp().isBusy());
         checkHost(loaded);
-        source.start(
+        configSource.start(
                 scheduler,
                 Path.of(loaded.positions().file()),
                 () -> config.vrrp().isBusy());
@@ -313,7 +317,6 @@ public final class Agent {
     }
 
     private void applySwarmAndPeers(HoldfastConfig newConfig) {
-
         settings.apply(newConfig);
         peers.apply(newConfig);
         if (!newConfig.peers().isEnabled()) {
@@ -392,18 +395,9 @@ public final class Agent {
         }
         LoadedConfig loaded;
         try {
-            loaded = source.load();
+            loaded = configSource.load();
         } catch (ConfigException e) {
-            reloadsRefused.incrementAndGet();
-            logWarnings(e.warnings());
-            for (ConfigFault fault : e.faults()) {
-                LOG.error(LogRateLimiter.ALWAYS, "{}", fault.message());
-            }
-            LOG.error(
-                    "The new configuration is wrong, faults: {}; everything stays as it was",
-                    e.faults().size());
-            return new ReloadResult(
-                    e.faults().stream().map(ConfigFault::message).toList(), e.warnings());
+            return rejectInvalidConfig(e);
         }
         HoldfastConfig next = loaded.config();
         logWarnings(loaded.warnings());
@@ -420,6 +414,18 @@ public final class Agent {
             notifier.replaceHooks(NotifyHooks.bySubject(config));
             return refuseReload(e);
         }
+        applyAcceptedConfig(next);
+        LogSetup.apply(next.log(), Path.of(loaded.positions().file()));
+        reloads.incrementAndGet();
+        checkHost(loaded);
+        stateMayHaveChanged();
+        LOG.info(
+                "Configuration reloaded, instances: {}", next.vrrp().instances().size());
+        return new ReloadResult(List.of(), loaded.warnings());
+    }
+
+    /** Reconfigures the remaining components after the VRRP engine has accepted the new configuration. */
+    private void applyAcceptedConfig(HoldfastConfig next) {
         HoldfastConfig previous = config;
         config = next;
         if (previous.vrrp().realTime() != next.vrrp().realTime()) {
@@ -433,13 +439,15 @@ public final class Agent {
             http.close();
             http = new HttpApi(next.http().listen(), next.http().allowedHosts(), pages, streams);
         }
-        LogSetup.apply(next.log(), Path.of(loaded.positions().file()));
-        reloads.incrementAndGet();
-        checkHost(loaded);
-        stateMayHaveChanged();
-        LOG.info(
-                "Configuration reloaded, instances: {}", next.vrrp().instances().size());
-        return new ReloadResult(List.of(), loaded.warnings());
+    }
+
+    private ReloadResult rejectInvalidConfig(ConfigException e) {
+        reloadsRefused.incrementAndGet();
+        logWarnings(e.warnings());
+        List<String> faults = e.faults().stream().map(ConfigFault::message).toList();
+        faults.forEach(fault -> LOG.error(LogRateLimiter.ALWAYS, "{}", fault));
+        LOG.error("The new configuration is wrong, faults: {}; everything stays as it was", faults.size());
+        return new ReloadResult(faults, e.warnings());
     }
 
     private static void logWarnings(List<ConfigWarning> warnings) {
@@ -458,8 +466,8 @@ public final class Agent {
     }
 
     /**
-     * Hands over, releases the addresses, runs the stop hooks and closes everything. That takes a few seconds: if no
-     * host takes over, twice the longest Skew_Time.
+     * Hands the virtual addresses over to another host, runs the stop hooks and closes all components. Blocks for a
+     * few seconds if no host takes over.
      */
     public synchronized void stop() {
         LOG.info("Leaving");
@@ -517,11 +525,12 @@ public final class Agent {
                 .isPresent();
     }
 
+    /** Returns whether hooks that call {@code docker swarm init --force-new-cluster} are allowed to run. */
     private boolean scriptsMayForce() {
         return config.scriptsMayForce();
     }
 
-    private boolean isInDoubt() {
+    private boolean shouldNotPreempt() {
         return swarm.healer()
                 .map(Reconciler::world)
                 .filter(HealerSelection::shouldNotPreempt)
@@ -529,17 +538,18 @@ public final class Agent {
     }
 
     /** Returns the addresses of other hosts that also claim to be MASTER of one of this host's instances. */
-    private List<InetAddress> rivals() {
+    private List<InetAddress> competingMasters() {
         return queryInstances().orElse(List.of()).stream()
-                .flatMap(vrrp -> vrrp.rival().stream()
-                        .map(rival -> ClusterHost.withScope(rival, vrrp.spec().interfaceName())))
+                .flatMap(instance -> instance.rival().stream()
+                        .map(rival ->
+                                ClusterHost.withScope(rival, instance.spec().interfaceName())))
                 .distinct()
                 .toList();
     }
 
     private PeerReply handlePeerRequest(String from, PeerRequest request) {
         return switch (request) {
-            case PeerRequest.Status status -> views.handleStatusRequest(status);
+            case PeerRequest.Status status -> statusService.handleStatusRequest(status);
             case PeerRequest.Notes notes -> history.handleSync(notes);
             case PeerRequest.Probe probe -> probes.answer(probe);
             default ->
@@ -615,7 +625,9 @@ public final class Agent {
 
     private AgentStatus.Configuration currentConfigStatus() {
         return new AgentStatus.Configuration(
-                configStatus.file(), configStatus.warnings(), source.fault().or(configStatus::reloadError));
+                configStatus.file(),
+                configStatus.warnings(),
+                configSource.fault().or(configStatus::reloadError));
     }
 
     private MaintenanceStatus maintenanceStatus() {
@@ -656,7 +668,7 @@ public final class Agent {
     }
 
     /** Passes a VRRP transition on to hooks, the notify FIFO and healing. Runs on the VRRP event loop. */
-    private void publish(NotifyEvent transition) {
+    private void onTransition(NotifyEvent transition) {
         if (!ServiceRouters.isServiceRouter(transition.name())) {
             notifier.onTransition(transition);
             events.publish(transition);
@@ -666,7 +678,7 @@ public final class Agent {
     }
 
     /** Updates the addresses that follow Swarm services, and publishes the healer's report to the other agents. */
-    private void followServices(AddressTracking latest) {
+    private void onAddressesAssessed(AddressTracking latest) {
         addresses
                 .update(latest)
                 .ifPresent(observation -> swarm.healer().ifPresent(reconciler -> reconciler.submit(observation)));
@@ -692,9 +704,9 @@ public final class Agent {
         statusFeed.refresh();
     }
 
-    private static void releaseLock(Closeable folder) {
+    private static void releaseLock(Closeable lock) {
         try {
-            folder.close();
+            lock.close();
         } catch (IOException e) {
             LOG.warn("The lock of a folder can't be closed: {}", e.getMessage());
         }

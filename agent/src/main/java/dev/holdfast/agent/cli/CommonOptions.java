@@ -3,6 +3,7 @@ package dev.holdfast.agent.cli;
 import dev.holdfast.agent.api.control.RunDir;
 import java.nio.file.InvalidPathException;
 import java.nio.file.Path;
+import java.util.Optional;
 import picocli.CommandLine;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Model.OptionSpec;
@@ -46,6 +47,11 @@ final class CommonOptions {
                 .arity(arity)
                 .description(description)
                 .build();
+    }
+
+    /** Returns the first positional argument, unless it was omitted or is an empty string. */
+    static Optional<String> optionalArgument(ParseResult parsed) {
+        return Optional.of(parsed.matchedPositionalValue(0, "")).filter(value -> !value.isEmpty());
     }
 
     static OptionSpec option(String name, String label, String description) {

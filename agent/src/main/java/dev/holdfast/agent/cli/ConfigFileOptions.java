@@ -6,6 +6,7 @@ import dev.holdfast.config.report.ConfigException;
 import dev.holdfast.keepalived.ConfigLoader;
 import dev.holdfast.keepalived.KeepalivedImporter;
 import java.nio.file.Path;
+import java.util.Optional;
 import picocli.CommandLine.Model.ArgGroupSpec;
 import picocli.CommandLine.Model.OptionSpec;
 import picocli.CommandLine.ParameterException;
@@ -39,11 +40,11 @@ final class ConfigFileOptions {
 
     /** Returns the value of {@code --config-id}, which defaults to the host name. */
     static String configId(ParseResult parsed) {
-        return orHostName(parsed.matchedOptionValue(CONFIG_ID, ""));
+        return findConfigId(parsed).orElseGet(KeepalivedImporter::defaultConfigId);
     }
 
-    private static String orHostName(String configId) {
-        return configId.isEmpty() ? KeepalivedImporter.defaultConfigId() : configId;
+    private static Optional<String> findConfigId(ParseResult parsed) {
+        return Optional.of(parsed.matchedOptionValue(CONFIG_ID, "")).filter(id -> !id.isEmpty());
     }
 
     /** Returns the file given on the command line, or the default file. */
@@ -69,9 +70,9 @@ final class ConfigFileOptions {
     static ConfigSupplier configSupplier(ParseResult parsed) {
         Path file = file(parsed);
         // The supplier lives as long as the agent, so it must not hold the parsed command line.
-        String configId = parsed.matchedOptionValue(CONFIG_ID, "");
+        Optional<String> configId = findConfigId(parsed);
         return parsed.hasMatchedOption(KEEPALIVED)
-                ? () -> ConfigLoader.loadKeepalived(file, orHostName(configId))
+                ? () -> ConfigLoader.loadKeepalived(file, configId.orElseGet(KeepalivedImporter::defaultConfigId))
                 : () -> ConfigLoader.load(file);
     }
 

@@ -7,7 +7,7 @@ import dev.holdfast.agent.runtime.text.Printable;
 import dev.holdfast.swarm.core.cluster.DroppedChange;
 import java.time.Duration;
 import java.util.List;
-import java.util.Objects;
+import java.util.Optional;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.ParseResult;
@@ -34,15 +34,15 @@ record DroppedCommand(Output output) implements Subcommand {
     @Override
     public ExitCode run(ParseResult parsed) throws ControlException {
         ControlClient agent = new ControlClient(CommonOptions.runDir(parsed), TIMEOUT);
-        String name = parsed.matchedPositionalValue(0, "");
+        Optional<String> name = CommonOptions.optionalArgument(parsed);
         if (parsed.hasMatchedOption("--dismiss")) {
-            if (!name.isEmpty()) {
+            if (name.isPresent()) {
                 throw new ParameterException(parsed.commandSpec().commandLine(), "--dismiss takes no name");
             }
             return dismiss(agent);
         }
         List<DroppedChange> changes = agent.send("dropped", DroppedHandler.ListResponse.class).changes().stream()
-                .filter(change -> name.isEmpty() || change.name().equals(name))
+                .filter(change -> name.isEmpty() || change.name().equals(name.get()))
                 .toList();
         if (changes.isEmpty()) {
             output.out().println("This host has kept no such change. If another one has, holdfast status names it.");
@@ -50,12 +50,10 @@ record DroppedCommand(Output output) implements Subcommand {
         }
         for (DroppedChange change : changes) {
             output.out().println(Printable.shortLine(change.describe()));
-            if (!name.isEmpty() && change.type() != DroppedChange.ChangeType.REMOVED) {
-                String json = agent.send("dropped-spec", change, DroppedHandler.SpecResponse.class)
+            if (name.isPresent() && change.type() != DroppedChange.ChangeType.REMOVED) {
+                Optional<String> json = agent.send("dropped-spec", change, DroppedHandler.SpecResponse.class)
                         .json();
-                output.out()
-                        .println(
-                                Objects.requireNonNullElse(json, "Its spec was not kept: it is secret, or too large."));
+                output.out().println(json.orElse("Its spec was not kept: it is secret, or too large."));
             }
         }
         return ExitCode.DONE;

@@ -4,6 +4,7 @@ import dev.holdfast.agent.api.commands.HandoverHandler;
 import dev.holdfast.agent.api.control.ControlClient;
 import dev.holdfast.agent.runtime.ControlException;
 import java.time.Duration;
+import java.util.Optional;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.ParseResult;
 
@@ -27,7 +28,7 @@ record HandoverCommand(Output output) implements Subcommand {
 
     @Override
     public ExitCode run(ParseResult parsed) throws ControlException {
-        String instance = parsed.matchedPositionalValue(0, "");
+        Optional<String> instance = CommonOptions.optionalArgument(parsed);
         HandoverHandler.Outcome[] results = new ControlClient(CommonOptions.runDir(parsed), TIMEOUT)
                 .send("handover", new HandoverHandler.Request(instance), HandoverHandler.Outcome[].class);
         ExitCode code = ExitCode.DONE;

@@ -5,7 +5,6 @@ import dev.holdfast.agent.api.control.ControlClient;
 import dev.holdfast.agent.runtime.ControlException;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.Objects;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.ParseResult;
 
@@ -65,24 +64,24 @@ record HealNowCommand(Output output) implements Subcommand {
     private static String describePreview(HealNow.Preview preview) {
         StringBuilder text = new StringBuilder();
         text.append("Swarm: ")
-                .append(Objects.toString(preview.state(), "not checked yet"))
+                .append(preview.state().map(Object::toString).orElse("not checked yet"))
                 .append(": ")
                 .append(preview.detail())
                 .append('\n');
         for (HealNow.OtherManager manager : preview.managers()) {
-            String reachability = switch (manager.answer()) {
+            String reachability = switch (manager.liveness()) {
                 case ANSWERS -> "answers";
                 case SILENT -> "does not answer";
                 case NOT_ASKED -> "could not be asked";
             };
             text.append("Manager %s: %s\n".formatted(manager.name(), reachability));
         }
-        for (HealNow.OverriddenCondition condition : preview.overruled()) {
+        for (HealNow.OverriddenCondition condition : preview.overridden()) {
             text.append("Condition [%s]: %s; heal now overrides it\n".formatted(condition.reason(), condition.text()));
         }
         if (preview.wouldForce()) {
             text.append("\nThis command makes this host the only manager of the Swarm, advertising ")
-                    .append(preview.advertise())
+                    .append(preview.advertise().orElseThrow())
                     .append(". Services, secrets, configs and networks stay as this host knows them.\n")
                     .append("It stops the service containers here for half a minute, and restarts Docker,")
                     .append(" which stops the other containers too.\n")

@@ -124,6 +124,9 @@ record JoinCommand(Output output, Path keepalivedConf) implements Subcommand {
         return ServiceStarter.onThisHost(output).offerToStart(file, !parsed.hasMatchedOption("--token-file"));
     }
 
+    /**
+     * Fetches the cluster's settings, validates this host's new configuration, registers, and then writes the files.
+     */
     private void join(ParseResult parsed, JoinClient client, ClusterSecret secret, Path file, boolean keepSettings)
             throws InitRefusedException, InterruptedException, ConfigException, IOException {
         PeerReply.Settings cluster = client.ask(new PeerRequest.Settings(), PeerReply.Settings.class);
@@ -220,9 +223,10 @@ record JoinCommand(Output output, Path keepalivedConf) implements Subcommand {
         output.err().println("These settings of " + member + " would run programs or write files here, as root:");
         shared.describePrivilegedSettings().forEach(line -> output.err().println("    " + line));
         output.err().flush();
+        // --token-file indicates a script, which must not be prompted.
+        boolean promptAllowed = !parsed.hasMatchedOption("--token-file");
         if (parsed.hasMatchedOption("--accept-commands")
-                || (!parsed.hasMatchedOption("--token-file")
-                        && output.terminal().confirm("Copy them?", false))) {
+                || (promptAllowed && output.terminal().confirm("Copy them?", false))) {
             return shared;
         }
         output.err()
@@ -235,6 +239,7 @@ record JoinCommand(Output output, Path keepalivedConf) implements Subcommand {
         return Optional.ofNullable(parsed.matchedOptionValue(name, null));
     }
 
+    /** Parses {@code HOST}, {@code HOST:PORT} or {@code [IPV6]:PORT}. */
     private static InetSocketAddress parseAddress(String text) throws InitRefusedException {
         Matcher withPort = Pattern.compile("(\\[.+]|[^:]+):(\\d{1,5})").matcher(text);
         InetSocketAddress address = withPort.matches()

@@ -39,11 +39,11 @@ class StatusAndHealCommandsTest {
     private static final String PREVIEW_WOULD_FORCE = """
             {"state": "NO_LEADER", "detail": "no leader, it says", "wouldForce": true, "advertise": "10.0.0.1",
              "reason": "quorum-lost", "explanation": "new cluster",
-             "managers": [{"name": "b (10.0.0.2:2377)", "answer": "silent"}],
-             "overruled": [{"reason": "hold", "text": "no leader, but not yet for long enough"}]}""";
+             "managers": [{"name": "b (10.0.0.2:2377)", "liveness": "silent"}],
+             "overridden": [{"reason": "hold", "text": "no leader, but not yet for long enough"}]}""";
     private static final String PREVIEW_REFUSED = """
             {"state": "HAS_LEADER", "detail": "2 managers", "wouldForce": false, "advertise": null,
-             "reason": "has-leader", "explanation": "the swarm has a leader", "managers": [], "overruled": []}""";
+             "reason": "has-leader", "explanation": "the swarm has a leader", "managers": [], "overridden": []}""";
     private static final String OUTCOME_HEALED = """
             {"result": "success", "networkWorks": true, "detail": "the engine answered m1", "reason": "quorum-lost", "explanation": ""}""";
     private static final String OUTCOME_FAILED = """

@@ -68,7 +68,7 @@ public final class ControlCommands {
 
     /** Returns the handlers of all commands, by command name. */
     public static Map<String, ControlServer.Handler> handlers(
-            StatusService views,
+            StatusService statusService,
             Supplier<HoldfastConfig> config,
             VrrpEngineApi engine,
             SwarmSupervisor swarm,
@@ -81,19 +81,22 @@ public final class ControlCommands {
         Map<String, ControlServer.Handler> commands =
                 new HashMap<>(new HealCommandHandler(swarm::healer, swarm::status).handlers());
         commands.putAll(new DroppedHandler(swarm::healer).handlers());
-        commands.put("status", _ -> requireStatus(views.localReport()));
+        commands.put("status", _ -> requireStatus(statusService.localReport()));
         commands.put(
                 "history",
                 _ -> new HistoryResponse(
-                        views.history(),
-                        views.clusterReport().map(ClusterReport::problems).orElse(List.of())));
-        commands.put("status-all", _ -> requireStatus(views.clusterReport()));
-        commands.put("probe", _ -> probes.measure(requireStatus(views.clusterReport()), peers.peers()));
+                        statusService.history(),
+                        statusService
+                                .clusterReport()
+                                .map(ClusterReport::problems)
+                                .orElse(List.of())));
+        commands.put("status-all", _ -> requireStatus(statusService.clusterReport()));
+        commands.put("probe", _ -> probes.measure(requireStatus(statusService.clusterReport()), peers.peers()));
         commands.put(
                 "whatif",
                 Handler.of(
                         WhatIfRequest.class,
-                        request -> whatIf(request.lose(), views, config.get(), swarm, peers.peers())));
+                        request -> whatIf(request.lose(), statusService, config.get(), swarm, peers.peers())));
         commands.put(
                 "handover",
                 Handler.of(
@@ -148,7 +151,7 @@ public final class ControlCommands {
     }
 
     private static WhatIf whatIf(
-            String lost, StatusService views, HoldfastConfig config, SwarmSupervisor swarm, Peers peers)
+            String lost, StatusService statusService, HoldfastConfig config, SwarmSupervisor swarm, Peers peers)
             throws ControlException, InterruptedException {
         if (!config.peers().isEnabled()) {
             throw new ControlException(
@@ -156,7 +159,7 @@ public final class ControlCommands {
         }
         Placements placements =
                 swarm.healer().flatMap(ControlCommands::fetchPlacements).orElse(null);
-        ClusterReport cluster = requireStatus(views.clusterReport());
+        ClusterReport cluster = requireStatus(statusService.clusterReport());
         String localAgent = cluster.agents().getFirst().name();
         try {
             return WhatIf.forecast(

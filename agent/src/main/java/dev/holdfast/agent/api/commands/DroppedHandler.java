@@ -11,7 +11,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.function.Supplier;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Handles the control commands behind {@code holdfast dropped}. They give access to the {@link DroppedChange}s
@@ -24,8 +23,8 @@ public record DroppedHandler(Supplier<Optional<Reconciler>> healer) {
     /** The saved changes, in an order in which an operator can apply them again. */
     public record ListResponse(List<DroppedChange> changes) {}
 
-    /** The spec of one change, which may hold passwords; null if it was not kept. */
-    public record SpecResponse(@Nullable String json) {}
+    /** The spec of one change, which may hold passwords; empty if it was not kept. */
+    public record SpecResponse(Optional<String> json) {}
 
     /** The result of dismissing all changes: the hosts that did not respond, and so still report theirs. */
     public record DismissResponse(List<String> unreachableHosts) {}
@@ -33,15 +32,13 @@ public record DroppedHandler(Supplier<Optional<Reconciler>> healer) {
     Map<String, ControlServer.Handler> handlers() {
         return Map.of(
                 "dropped", _ -> list(),
-                "dropped-spec",
-                        ControlServer.Handler.of(
-                                DroppedChange.class,
-                                change -> new SpecResponse(requireDroppedChanges()
-                                        .findSpec(change)
-                                        .map(Secret::reveal)
-                                        .orElse(null))),
+                "dropped-spec", ControlServer.Handler.of(DroppedChange.class, this::findSpec),
                 "dropped-dismiss",
                         _ -> new DismissResponse(requireDroppedChanges().dismissEverywhere()));
+    }
+
+    private SpecResponse findSpec(DroppedChange change) throws ControlException {
+        return new SpecResponse(requireDroppedChanges().findSpec(change).map(Secret::reveal));
     }
 
     private ListResponse list() throws ControlException {

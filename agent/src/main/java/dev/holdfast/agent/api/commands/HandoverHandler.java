@@ -21,7 +21,7 @@ public final class HandoverHandler {
     private static final Logger LOG = LoggerFactory.getLogger(HandoverHandler.class);
 
     /** The name of the instance to hand over; empty for all instances that are MASTER. */
-    public record Request(String instance) {}
+    public record Request(Optional<String> instance) {}
 
     /** The result for one instance, with a description for the user. */
     public record Outcome(String instance, boolean handedOver, String text) {}
@@ -47,7 +47,7 @@ public final class HandoverHandler {
      * @throws ControlException if there is nothing to hand over
      */
     public List<Outcome> handle(Request request) throws ControlException, InterruptedException {
-        Optional<String> instance = Optional.of(request.instance()).filter(name -> !name.isEmpty());
+        Optional<String> instance = request.instance();
         LOG.info(
                 "{}Handing over, as asked on the control socket",
                 instance.map(name -> "(" + name + ") ").orElse(""));

@@ -11,7 +11,6 @@ import dev.holdfast.swarm.core.world.World;
 import dev.holdfast.swarm.loop.HealRequests;
 import java.util.List;
 import java.util.Optional;
-import org.jspecify.annotations.Nullable;
 
 /**
  * The agent's responses to {@code holdfast heal now}, with which an operator requests a force
@@ -21,7 +20,7 @@ public final class HealNow {
     private HealNow() {}
 
     /** Another Swarm manager, and whether it is reachable. */
-    public record OtherManager(String name, ForceEvidence.Liveness answer) {}
+    public record OtherManager(String name, ForceEvidence.Liveness liveness) {}
 
     /** A condition that blocks automatic healing, but that the operator's request overrides. */
     public record OverriddenCondition(String reason, String text) {}
@@ -36,25 +35,27 @@ public final class HealNow {
      * @param explanation the same reason as a sentence
      */
     public record Preview(
-            @Nullable SwarmState state,
+            Optional<SwarmState> state,
             String detail,
             boolean wouldForce,
-            @Nullable String advertise,
+            Optional<String> advertise,
             String reason,
             String explanation,
             List<OtherManager> managers,
-            List<OverriddenCondition> overruled) {
+            List<OverriddenCondition> overridden) {
         static Preview of(HealRequests.Preview preview) {
             World world = preview.world();
             Optional<SwarmSnapshot> snapshot = world.docker().snapshot();
             Plan plan = preview.plan();
+            Optional<String> advertise = Optional.empty();
+            if (plan instanceof Plan.Act act && act.operation() instanceof Operation.Force force) {
+                advertise = Optional.of(force.request().advertiseAddress().getHostAddress());
+            }
             return new Preview(
-                    world.docker().state().orElse(null),
+                    world.docker().state(),
                     snapshot.map(SwarmSnapshot::detail).orElse(""),
                     plan instanceof Plan.Act,
-                    plan instanceof Plan.Act act && act.operation() instanceof Operation.Force force
-                            ? force.request().advertiseAddress().getHostAddress()
-                            : null,
+                    advertise,
                     plan.reasonLabel(),
                     plan.explanation(),
                     world.membership().others().stream()
@@ -77,12 +78,15 @@ public final class HealNow {
     public record Outcome(Result result, boolean networkWorks, String detail) {
         static Outcome healAndWait(HealRequests requests) {
             HealRequests.Outcome outcome = requests.heal();
-            Optional<ActionHistory.Entry> entry = outcome.entry();
-            if (entry.isEmpty()) {
-                return new Outcome(Result.CANCELLED, false, outcome.plan().labelledExplanation());
+            if (outcome.entry().isEmpty()) {
+                return new Outcome(
+                        Result.CANCELLED,
+                        /* networkWorks= */ false,
+                        outcome.plan().labelledExplanation());
             }
-            boolean networkWorks = entry.get().result() == Result.SUCCESS && requests.awaitNetwork();
-            return new Outcome(entry.get().result(), networkWorks, entry.get().message());
+            ActionHistory.Entry entry = outcome.entry().get();
+            boolean networkWorks = entry.result() == Result.SUCCESS && requests.awaitNetwork();
+            return new Outcome(entry.result(), networkWorks, entry.message());
         }
     }
 }

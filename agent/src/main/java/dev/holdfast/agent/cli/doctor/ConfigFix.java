@@ -18,7 +18,7 @@ record ConfigFix(Path file, boolean hocon) {
             String line = "holdfast.vrrp.instances." + quoted(instance) + "." + key + " = " + value;
             return "printf '\\n%s\\n' '" + line + "' >> " + file + " && holdfast reload";
         }
-        String keyword = key.replace('-', '_').replaceFirst("priorities\\..*", "priority");
+        String keyword = key.replace('-', '_');
         return editCommand("write " + keyword + " " + value + " in vrrp_instance " + instance);
     }
 
@@ -28,7 +28,7 @@ record ConfigFix(Path file, boolean hocon) {
     }
 
     /** Quotes a name for use in a HOCON path. */
-    static String quoted(String name) {
+    private static String quoted(String name) {
         return name.matches("[A-Za-z0-9_-]+")
                 ? name
                 : '"' + name.replace("\\", "\\\\").replace("\"", "\\\"") + '"';

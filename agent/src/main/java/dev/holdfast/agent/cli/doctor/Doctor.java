@@ -342,8 +342,7 @@ public final class Doctor {
     }
 
     private void checkNetworkd(InstanceSpec spec, InterfaceInfo nic) {
-        // systemd-networkd treats an address with a lifetime as a DHCP lease, so there is no safe fix to suggest for
-        // it.
+        // networkd treats an address with a lifetime as a DHCP lease, and no safe setting preserves one.
         if (spec.vipLifetime().isZero()) {
             host.readNetworkdFiles(nic.index())
                     .ifPresent(

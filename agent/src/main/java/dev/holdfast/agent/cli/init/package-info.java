@@ -1,6 +1,5 @@
 /**
- * Creates a host's first configuration for {@code holdfast init} and {@code holdfast join}: inspects the host
- * and its network, derives defaults, and writes the files.
+ * Derives, renders and writes a host's first configuration for {@code holdfast init} and {@code holdfast join}.
  */
 @NullMarked
 package dev.holdfast.agent.cli.init;

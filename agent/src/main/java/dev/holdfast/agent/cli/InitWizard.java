@@ -1,0 +1,288 @@
+package dev.holdfast.agent.cli;
+
+import dev.holdfast.agent.cli.init.InitConfigFile;
+import dev.holdfast.agent.cli.init.InitDefaults;
+import dev.holdfast.agent.cluster.survey.HostSurvey;
+import dev.holdfast.agent.cluster.survey.InitRefusedException;
+import dev.holdfast.agent.cluster.survey.InitRefusedException.InitRefusal;
+import dev.holdfast.agent.cluster.survey.VipScan;
+import dev.holdfast.config.ConfigHostChecks.Host;
+import dev.holdfast.config.EffectiveSettings;
+import dev.holdfast.swarm.host.DefaultGateway;
+import dev.holdfast.vrrp.engine.advert.ObservedAdvert;
+import dev.holdfast.vrrp.engine.host.InterfaceInfo;
+import dev.holdfast.vrrp.engine.spec.VipAddress;
+import dev.holdfast.vrrp.net.IpAddress;
+import dev.holdfast.vrrp.net.IpFamily;
+import java.net.URI;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.Function;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+import picocli.CommandLine.ParseResult;
+
+/**
+ * Collects the settings of a new configuration for {@link InitCommand}. Each value comes from its command-line
+ * option, from a prompt at the terminal, or from {@link InitDefaults}, in that order. An invalid option causes an
+ * {@link IllegalArgumentException} with a message for the user.
+ *
+ * @param parsed the command line of {@code holdfast init}
+ * @param host the host that is being configured
+ */
+record InitWizard(Output output, ParseResult parsed, HostSurvey host) {
+    private static final int MAX_ROUTER_ID = 255;
+    private static final Pattern LIST_SEPARATOR = Pattern.compile("\\s*[, ]\\s*");
+    /** The value of {@code --peers} that selects the addresses of the Swarm's nodes. */
+    private static final String PEERS_FROM_SWARM = "swarm";
+
+    /**
+     * The virtual address and what was found in its network.
+     *
+     * @param adverts the adverts received on the interface
+     * @param master the advert of the MASTER to join; empty if no host has the address
+     */
+    record VipLocation(
+            VipAddress vip, InterfaceInfo nic, Set<ObservedAdvert> adverts, Optional<ObservedAdvert> master) {}
+
+    /**
+     * Determines the virtual address and its interface, and scans the network for a current holder. An interactive
+     * user is asked for another address if this one cannot be used safely.
+     */
+    VipLocation chooseVip(boolean force) throws InterruptedException, InitRefusedException {
+        Optional<Integer> id = Optional.ofNullable(parsed.<String>matchedOptionValue("--virtual-router-id", null))
+                .map(InitWizard::parseRouterId);
+        while (true) {
+            VipAddress vip = chooseAddress();
+            InterfaceInfo nic = chooseInterface(vip);
+            if (isInteractive()) {
+                output.err().println("Listening on " + nic.name() + " for other virtual routers, 3 s ...");
+                output.err().flush();
+            }
+            Set<ObservedAdvert> adverts = Set.of();
+            try {
+                VipScan scan = host.scanForVip(vip.address(), nic);
+                adverts = scan.adverts();
+                Optional<ObservedAdvert> master =
+                        scan.findMasterToJoin(vip.address(), id, parsed.hasMatchedOption("--peers"));
+                if (master.isPresent()) {
+                    VipScan.requireSafeAddresses(master.get(), vip.address(), host);
+                }
+                return new VipLocation(vip, nic, adverts, master);
+            } catch (InitRefusedException e) {
+                if (force) {
+                    output.err().println("warning: " + e.getMessage());
+                    return new VipLocation(vip, nic, adverts, Optional.empty());
+                }
+                boolean canAskAgain =
+                        isInteractive() && !parsed.hasMatchedOption("--vip") && e.refusal() != InitRefusal.CLUSTER_RUNS;
+                if (!canAskAgain) {
+                    throw e;
+                }
+                output.err().println(e.getMessage());
+            }
+        }
+    }
+
+    /** Determines the remaining VRRP settings, copying them from the current MASTER if there is one. */
+    InitConfigFile collectSettings(VipLocation location) throws InitRefusedException {
+        Optional<ObservedAdvert> master = location.master();
+        String address = location.vip().address().toString();
+        master.ifPresent(router -> output.err()
+                .println(router.source() + " has " + address + " now, with the virtual router id "
+                        + router.virtualRouterId() + ". This host joins it."));
+        InitDefaults.allVirtualAddresses(location.vip(), master, host).stream()
+                .skip(1)
+                .forEach(extraVip -> output.err()
+                        .println("It also advertises " + extraVip.address() + ", which this host will take over too."));
+
+        List<IpAddress> peers = choosePeers(location);
+        int id = master.isPresent() ? master.get().virtualRouterId() : chooseRouterId(location);
+        Map<String, Integer> priorities = choosePriorities(location);
+        return new InitConfigFile(
+                InitDefaults.allVirtualAddresses(location.vip(), master, host),
+                location.nic().name(),
+                Host.isWireless(location.nic().name()),
+                id,
+                master.map(ObservedAdvert::settings).orElse(ObservedAdvert.Settings.USUAL),
+                priorities,
+                peers,
+                parsed.hasMatchedOption("--peers") || isUnicast(master),
+                host.defaultRoute().map(DefaultGateway.DefaultRoute::gateway));
+    }
+
+    /** Returns the URL to which alerts are sent, or empty if alerts stay off. */
+    Optional<URI> chooseAlertUrl() {
+        return optionOrPrompt(
+                "--alerts",
+                "A URL for messages, such as https://ntfy.sh/A-TOPIC-THAT-NOBODY-GUESSES",
+                Optional.of(EffectiveSettings.OFF),
+                EffectiveSettings::parseAlertUrl);
+    }
+
+    private VipAddress chooseAddress() {
+        return optionOrPrompt(
+                "--vip",
+                "The virtual address, in this host's network: a free one, or the one that other hosts have already",
+                Optional.empty(),
+                text -> InitDefaults.parseVip(text, host));
+    }
+
+    private InterfaceInfo chooseInterface(VipAddress vip) {
+        Optional<String> defaultName =
+                InitDefaults.findInterface(vip.address(), host).map(InterfaceInfo::name);
+        return optionOrPrompt("--interface", "The network interface", defaultName, this::requireInterface);
+    }
+
+    private static boolean isUnicast(Optional<ObservedAdvert> master) {
+        return master.filter(router -> router.settings().unicast()).isPresent();
+    }
+
+    private Map<String, Integer> choosePriorities(VipLocation location) {
+        if (location.master().isPresent() && !parsed.hasMatchedOption("--nodes")) {
+            return Map.of(
+                    host.hostName(),
+                    InitDefaults.priorityBelow(location.master().get(), location.nic()));
+        }
+        List<String> nodes = host.nodeNames().isEmpty() ? List.of(host.hostName()) : host.nodeNames();
+        return optionOrPrompt(
+                "--nodes",
+                "The names of all nodes, highest priority first, as in cube01,cube02,cube03",
+                Optional.of(String.join(",", nodes)),
+                text -> InitDefaults.assignPriorities(splitList(text)));
+    }
+
+    /** Returns the unicast peers. They are mandatory if the MASTER that this host joins uses unicast. */
+    private List<IpAddress> choosePeers(VipLocation location) throws InitRefusedException {
+        IpFamily family = location.vip().address().family();
+        if (!isUnicast(location.master())) {
+            return resolvePeers(
+                    parsed.matchedOptionValue("--peers", PEERS_FROM_SWARM).strip(),
+                    parsed.hasMatchedOption("--peers"),
+                    family,
+                    location.nic());
+        }
+        ObservedAdvert master = location.master().orElseThrow();
+        if (!parsed.hasMatchedOption("--peers") && !isInteractive()) {
+            throw new InitRefusedException(
+                    InitRefusal.PEERS_UNKNOWN,
+                    master.source() + " advertises " + location.vip().address()
+                            + " by unicast, and its peers are not known here; name all hosts: --peers ADDRESS,...");
+        }
+        return optionOrPrompt(
+                "--peers",
+                "The addresses of all hosts of this virtual router, which advertises by unicast",
+                Optional.empty(),
+                text -> {
+                    List<IpAddress> peers = resolvePeers(text, /* required= */ true, family, location.nic());
+                    if (!peers.contains(master.source())) {
+                        throw new IllegalArgumentException(
+                                master.source() + " is missing from the list; it has the address now");
+                    }
+                    return peers;
+                });
+    }
+
+    /**
+     * Resolves a value of {@code --peers} to addresses.
+     *
+     * @param required whether to throw, rather than return an empty list, if the Swarm's addresses are unusable
+     */
+    private List<IpAddress> resolvePeers(String value, boolean required, IpFamily family, InterfaceInfo nic) {
+        if (!value.equals(PEERS_FROM_SWARM)) {
+            return splitList(value).stream().map(IpAddress::parse).toList();
+        }
+        List<IpAddress> nodeAddresses = host.nodeAddresses().stream()
+                .filter(address -> address.family() == family)
+                .toList();
+        if (required && nodeAddresses.isEmpty()) {
+            throw new IllegalArgumentException("--peers swarm: no Swarm here lists the addresses of its nodes");
+        }
+        // The Swarm's addresses are usable only if the Swarm runs on the VRRP interface. Otherwise the peers would
+        // reject adverts for their unexpected source address.
+        boolean usable = nodeAddresses.size() >= host.nodeNames().size()
+                && nic.addresses().stream().anyMatch(own -> nodeAddresses.contains(own.address()));
+        if (required && !usable) {
+            throw new IllegalArgumentException(
+                    "--peers swarm: the Swarm does not list every node's address on the network of " + nic.name()
+                            + "; name them: --peers ADDRESS,...");
+        }
+        return usable ? nodeAddresses : List.of();
+    }
+
+    private InterfaceInfo requireInterface(String name) {
+        for (InterfaceInfo nic : host.interfaces()) {
+            if (nic.name().equals(name)) {
+                return nic;
+            }
+        }
+        String problem = name.isEmpty() ? "--interface NAME is missing" : "this host has no interface " + name;
+        String available = host.interfaces().stream().map(InterfaceInfo::name).collect(Collectors.joining(", "));
+        throw new IllegalArgumentException(problem + "; it has " + available);
+    }
+
+    private int chooseRouterId(VipLocation location) {
+        int id = optionOrPrompt(
+                "--virtual-router-id",
+                "The virtual router id",
+                Optional.of(String.valueOf(InitDefaults.findUnusedRouterId(location.adverts()))),
+                InitWizard::parseRouterId);
+        location.adverts().stream()
+                .filter(router -> router.virtualRouterId() == id)
+                .findFirst()
+                .ifPresent(router -> output.err()
+                        .println("warning: " + router.source() + " uses the virtual router id " + id + " on "
+                                + location.nic().name() + " for other addresses"));
+        return id;
+    }
+
+    private static int parseRouterId(String text) {
+        if (!text.matches("\\d{1,3}") || Integer.parseInt(text) < 1 || Integer.parseInt(text) > MAX_ROUTER_ID) {
+            throw new IllegalArgumentException("\"" + text + "\" is not a virtual router id of 1..255");
+        }
+        return Integer.parseInt(text);
+    }
+
+    /**
+     * Returns the option's value if it is given. Otherwise prompts until the input is valid, or uses the default if
+     * the session is not interactive.
+     *
+     * @param parser parses the text; throws {@link IllegalArgumentException} with a message for the user
+     */
+    private <T> T optionOrPrompt(
+            String option, String question, Optional<String> defaultValue, Function<String, T> parser) {
+        if (parsed.hasMatchedOption(option)) {
+            return parser.apply(parsed.<String>matchedOptionValue(option, "").strip());
+        }
+        if (!isInteractive()) {
+            return parser.apply(defaultValue.orElse(""));
+        }
+        while (true) {
+            String answer = output.terminal()
+                    .ask(question
+                            + defaultValue.map(value -> " [" + value + "]: ").orElse(": "))
+                    .orElseThrow(() -> new IllegalArgumentException("no answer, so nothing was written"))
+                    .strip();
+            try {
+                return parser.apply(answer.isEmpty() ? defaultValue.orElse("") : answer);
+            } catch (IllegalArgumentException e) {
+                output.err().println(e.getMessage());
+                output.err().flush();
+            }
+        }
+    }
+
+    /** Returns whether the user may be prompted. */
+    boolean isInteractive() {
+        return output.terminal().isInteractive() && !parsed.hasMatchedOption("--yes");
+    }
+
+    private static List<String> splitList(String text) {
+        return LIST_SEPARATOR
+                .splitAsStream(text)
+                .filter(part -> !part.isEmpty())
+                .toList();
+    }
+}
