@@ -24,5 +24,10 @@
       <groupId>dev.holdfast</groupId>
       <artifactId>vrrp-engine</artifactId>
     </dependency>
+    <dependency>
+      <groupId>com.code-intelligence</groupId>
+      <artifactId>jazzer-junit</artifactId>
+      <scope>test</scope>
+    </dependency>
   </dependencies>
 </project>

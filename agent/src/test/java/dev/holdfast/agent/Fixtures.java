@@ -1,11 +1,10 @@
 package dev.holdfast.agent;
 
-import dev.holdfast.config.Command;
-import dev.holdfast.config.ConfigFixtures;
 import dev.holdfast.config.InstanceConfig;
 import dev.holdfast.config.NotifyConfig;
 import dev.holdfast.config.TrackConfig.TrackerReference;
 import dev.holdfast.config.TrackerConfig.ScriptConfig;
+import dev.holdfast.config.script.Command;
 import dev.holdfast.vrrp.engine.spec.InstanceSpec;
 import dev.holdfast.vrrp.engine.spec.VipAddress;
 import dev.holdfast.vrrp.wire.Authentication;

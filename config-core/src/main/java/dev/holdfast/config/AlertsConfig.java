@@ -1,6 +1,7 @@
 package dev.holdfast.config;
 
-import dev.holdfast.config.UnsafeScriptPath.ScriptWritePolicy;
+import dev.holdfast.config.script.Command;
+import dev.holdfast.config.script.UnsafeScriptPath.ScriptWritePolicy;
 import java.net.URI;
 import java.util.Optional;
 

@@ -1,6 +1,7 @@
 package dev.holdfast.config;
 
-import dev.holdfast.config.UnsafeScriptPath.ScriptWritePolicy;
+import dev.holdfast.config.script.Command;
+import dev.holdfast.config.script.UnsafeScriptPath.ScriptWritePolicy;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

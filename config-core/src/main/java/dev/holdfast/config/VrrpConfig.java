@@ -165,7 +165,7 @@ public record VrrpConfig(
     }
 
     /** Returns whether any instance uses this tracker. An unused tracker never runs. */
-    boolean isTracked(TrackerConfig tracker) {
+    public boolean isTracked(TrackerConfig tracker) {
         return effectiveInstances().stream()
                 .flatMap(instance -> instance.track().of(tracker.kind()).stream())
                 .anyMatch(reference -> reference.name().equals(tracker.name()));

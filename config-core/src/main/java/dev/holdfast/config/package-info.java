@@ -1,4 +1,7 @@
-/** Reads HOCON or a keepalived.conf, and returns immutable records or a list of all errors. */
+/**
+ * The agent's configuration as immutable records, with {@link dev.holdfast.config.HoldfastConfig} at the root. The
+ * package {@code loader} creates them from a file.
+ */
 @NullMarked
 package dev.holdfast.config;
 

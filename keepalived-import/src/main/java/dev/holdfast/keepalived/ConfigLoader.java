@@ -1,9 +1,9 @@
 package dev.holdfast.keepalived;
 
-import dev.holdfast.config.ConfigFileReader;
-import dev.holdfast.config.HoconLoader;
-import dev.holdfast.config.LoadedConfig;
 import dev.holdfast.config.keywords.Keywords;
+import dev.holdfast.config.loader.ConfigFileReader;
+import dev.holdfast.config.loader.HoconLoader;
+import dev.holdfast.config.loader.LoadedConfig;
 import dev.holdfast.config.report.ConfigException;
 import java.nio.file.Path;
 import java.util.Optional;

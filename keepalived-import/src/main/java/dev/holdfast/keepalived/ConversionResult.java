@@ -15,7 +15,7 @@ import java.util.Map;
  * @param warnings what was not carried over, and what was corrected
  * @param sources where the keys of the HOCON come from
  */
-public record ConversionResult(
+record ConversionResult(
         String file,
         String hocon,
         List<ConfigFault> faults,
@@ -31,7 +31,7 @@ public record ConversionResult(
             "command", "script",
             "instances", "vrrp_instance");
 
-    public ConversionResult {
+    ConversionResult {
         faults = List.copyOf(faults);
         warnings = List.copyOf(warnings);
         sources = Map.copyOf(sources);
@@ -44,18 +44,18 @@ public record ConversionResult(
      * @param text its text
      * @param context what else the outcome depends on
      */
-    public static ConversionResult of(String file, String text, ImportContext context) {
+    static ConversionResult of(String file, String text, ImportContext context) {
         return new Converter(file, context).convert(text);
     }
 
     /** The position of a HOCON key in keepalived.conf, or of its enclosing block if it is missing. */
-    public Position position(String key) {
+    Position position(String key) {
         Source source = sources.get(nearest(key));
         return source == null ? Position.of(file) : source.position();
     }
 
     /** What a key of the HOCON is called in the keepalived.conf. */
-    public String label(String key) {
+    String label(String key) {
         String nearest = nearest(key);
         Source source = sources.get(nearest);
         String last = key.substring(key.lastIndexOf('.') + 1);

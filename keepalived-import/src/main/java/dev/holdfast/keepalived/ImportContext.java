@@ -15,27 +15,27 @@ import java.util.function.BiFunction;
  * @param cannotRun why the host can't run a program as a user; empty if it can, or if the host is not checked
  * @param environment what {@code ${_ENV NAME}} stands for
  */
-public record ImportContext(
+record ImportContext(
         Optional<FileText> files,
         String configId,
         Optional<String> scriptUser,
         BiFunction<String, Optional<String>, Optional<String>> cannotRun,
         Map<String, String> environment) {
     /** keepalived's default script user, if it exists on the host. */
-    public static final String DEFAULT_SCRIPT_USER = "keepalived_script";
+    static final String DEFAULT_SCRIPT_USER = "keepalived_script";
 
-    public ImportContext {
+    ImportContext {
         environment = Map.copyOf(environment);
     }
 
     /** For a host that can run everything, and has no environment. */
-    public ImportContext(Optional<FileText> files, String configId, Optional<String> scriptUser) {
+    ImportContext(Optional<FileText> files, String configId, Optional<String> scriptUser) {
         this(files, configId, scriptUser, (_, _) -> Optional.empty(), Map.of());
     }
 
     /** Reads the text of a file. */
     @FunctionalInterface
-    public interface FileText {
+    interface FileText {
         /**
          * The whole text.
          *

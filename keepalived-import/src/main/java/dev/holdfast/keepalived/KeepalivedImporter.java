@@ -1,18 +1,18 @@
 package dev.holdfast.keepalived;
 
-import dev.holdfast.config.ConfigFileReader;
-import dev.holdfast.config.ConfigHostChecks;
-import dev.holdfast.config.ConfigHostChecks.Host;
-import dev.holdfast.config.HoconLoader;
-import dev.holdfast.config.KeyPositions;
-import dev.holdfast.config.LoadedConfig;
-import dev.holdfast.config.ScriptPermissionCheck;
+import dev.holdfast.config.loader.ConfigFileReader;
+import dev.holdfast.config.loader.ConfigHostChecks;
+import dev.holdfast.config.loader.ConfigHostChecks.Host;
+import dev.holdfast.config.loader.HoconLoader;
+import dev.holdfast.config.loader.KeyPositions;
+import dev.holdfast.config.loader.LoadedConfig;
 import dev.holdfast.config.report.ConfigException;
 import dev.holdfast.config.report.ConfigFault;
 import dev.holdfast.config.report.ConfigFault.FaultReason;
 import dev.holdfast.config.report.ConfigWarning;
 import dev.holdfast.config.report.ConfigWarning.WarningReason;
 import dev.holdfast.config.report.Position;
+import dev.holdfast.config.script.ScriptPermissionCheck;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Comparator;

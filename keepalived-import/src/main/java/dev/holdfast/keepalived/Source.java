@@ -8,4 +8,4 @@ import dev.holdfast.config.report.Position;
  * @param position its file and line
  * @param label the keyword and the blocks around it, for example {@code vrrp_instance VI_1: priority}
  */
-public record Source(Position position, String label) {}
+record Source(Position position, String label) {}

@@ -1,7 +1,7 @@
 package dev.holdfast.agent.cli;
 
 import dev.holdfast.agent.runtime.ConfigSupplier;
-import dev.holdfast.config.LoadedConfig;
+import dev.holdfast.config.loader.LoadedConfig;
 import dev.holdfast.config.report.ConfigException;
 import dev.holdfast.keepalived.ConfigLoader;
 import dev.holdfast.keepalived.KeepalivedImporter;

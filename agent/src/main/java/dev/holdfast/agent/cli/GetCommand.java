@@ -4,7 +4,7 @@ import dev.holdfast.agent.api.control.ControlClient;
 import dev.holdfast.agent.cluster.SettingStatus;
 import dev.holdfast.agent.runtime.ControlException;
 import dev.holdfast.agent.runtime.text.TextFormat;
-import dev.holdfast.config.EffectiveSettings;
+import dev.holdfast.config.loader.EffectiveSettings;
 import dev.holdfast.swarm.core.peer.SettingKey;
 import java.util.List;
 import java.util.Optional;

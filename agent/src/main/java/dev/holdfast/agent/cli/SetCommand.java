@@ -6,7 +6,7 @@ import dev.holdfast.agent.cluster.ClusterSettings;
 import dev.holdfast.agent.monitoring.status.ClusterReport;
 import dev.holdfast.agent.monitoring.status.HostReport;
 import dev.holdfast.agent.runtime.ControlException;
-import dev.holdfast.config.EffectiveSettings;
+import dev.holdfast.config.loader.EffectiveSettings;
 import dev.holdfast.swarm.core.peer.SettingKey;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;

@@ -6,7 +6,7 @@ import dev.holdfast.agent.cluster.peers.PeerMessenger;
 import dev.holdfast.agent.failover.vrrp.ServiceRouters;
 import dev.holdfast.agent.failover.vrrp.VrrpEngineApi;
 import dev.holdfast.config.HoldfastConfig;
-import dev.holdfast.config.SharedSettings;
+import dev.holdfast.config.loader.SharedSettings;
 import dev.holdfast.config.report.ConfigException;
 import dev.holdfast.keepalived.ConfigLoader;
 import dev.holdfast.swarm.core.cluster.Endpoint;

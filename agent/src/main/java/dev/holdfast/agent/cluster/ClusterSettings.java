@@ -2,8 +2,8 @@ package dev.holdfast.agent.cluster;
 
 import dev.holdfast.agent.cluster.peers.Membership;
 import dev.holdfast.agent.runtime.ControlException;
-import dev.holdfast.config.EffectiveSettings;
 import dev.holdfast.config.HoldfastConfig;
+import dev.holdfast.config.loader.EffectiveSettings;
 import dev.holdfast.peer.ClusterSecret;
 import dev.holdfast.swarm.core.peer.MemberList;
 import dev.holdfast.swarm.core.peer.SettingKey;

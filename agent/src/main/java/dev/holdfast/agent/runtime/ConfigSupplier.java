@@ -1,6 +1,6 @@
 package dev.holdfast.agent.runtime;
 
-import dev.holdfast.config.LoadedConfig;
+import dev.holdfast.config.loader.LoadedConfig;
 import dev.holdfast.config.report.ConfigException;
 
 /** Supplies the daemon's configuration, at startup and again on each reload. */

@@ -1,7 +1,7 @@
 package dev.holdfast.agent.runtime;
 
 import dev.holdfast.agent.runtime.schedule.Scheduler;
-import dev.holdfast.config.LoadedConfig;
+import dev.holdfast.config.loader.LoadedConfig;
 import dev.holdfast.config.report.ConfigException;
 import java.nio.file.Files;
 import java.nio.file.Path;

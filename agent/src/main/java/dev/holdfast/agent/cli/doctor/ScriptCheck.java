@@ -1,11 +1,11 @@
 package dev.holdfast.agent.cli.doctor;
 
-import dev.holdfast.config.Command;
-import dev.holdfast.config.ConfigHostChecks.Host;
 import dev.holdfast.config.HoldfastConfig;
 import dev.holdfast.config.NotifyConfig;
-import dev.holdfast.config.UnsafeScriptPath;
-import dev.holdfast.config.UnsafeScriptPath.ScriptWritePolicy;
+import dev.holdfast.config.loader.ConfigHostChecks.Host;
+import dev.holdfast.config.script.Command;
+import dev.holdfast.config.script.UnsafeScriptPath;
+import dev.holdfast.config.script.UnsafeScriptPath.ScriptWritePolicy;
 import dev.holdfast.swarm.core.finding.Finding;
 import dev.holdfast.swarm.core.finding.FindingCode;
 import java.nio.file.Path;

@@ -1,8 +1,8 @@
 package dev.holdfast.agent.cli.init;
 
 import dev.holdfast.agent.runtime.text.JsonCodec;
-import dev.holdfast.config.HoconLoader;
-import dev.holdfast.config.LoadedConfig;
+import dev.holdfast.config.loader.HoconLoader;
+import dev.holdfast.config.loader.LoadedConfig;
 import dev.holdfast.config.report.ConfigException;
 import dev.holdfast.config.report.ConfigWarning;
 import dev.holdfast.peer.ClusterSecret;

@@ -2,8 +2,8 @@ package dev.holdfast.agent.cluster.heal;
 
 import dev.holdfast.agent.runtime.script.ScriptResult;
 import dev.holdfast.agent.runtime.script.ScriptRunner;
-import dev.holdfast.config.Command;
-import dev.holdfast.config.UnsafeScriptPath.ScriptWritePolicy;
+import dev.holdfast.config.script.Command;
+import dev.holdfast.config.script.UnsafeScriptPath.ScriptWritePolicy;
 import dev.holdfast.swarm.api.HostGateway;
 import dev.holdfast.swarm.core.cluster.ApiReply;
 import dev.holdfast.swarm.core.cluster.ConnectionFault;

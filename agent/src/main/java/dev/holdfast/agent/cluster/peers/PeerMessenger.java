@@ -2,7 +2,7 @@ package dev.holdfast.agent.cluster.peers;
 
 import dev.holdfast.config.HoldfastConfig;
 import dev.holdfast.config.HoldfastConfig.PeersConfig;
-import dev.holdfast.config.SharedSettings;
+import dev.holdfast.config.loader.SharedSettings;
 import dev.holdfast.config.report.ConfigException;
 import dev.holdfast.peer.PeerChannel;
 import dev.holdfast.peer.PeerChannel.ChannelResponse;

@@ -1,8 +1,8 @@
 package dev.holdfast.agent.cluster.survey;
 
 import dev.holdfast.agent.cluster.survey.InitRefusedException.InitRefusal;
-import dev.holdfast.config.HoconLoader;
 import dev.holdfast.config.HoldfastConfig.PeersConfig;
+import dev.holdfast.config.loader.HoconLoader;
 import dev.holdfast.swarm.api.ServiceGateway;
 import dev.holdfast.swarm.core.cluster.ApiReply;
 import dev.holdfast.swarm.core.cluster.DockerReplies;

@@ -1,7 +1,7 @@
 package dev.holdfast.agent.failover.notify;
 
-import dev.holdfast.config.Command;
 import dev.holdfast.config.NotifyConfig;
+import dev.holdfast.config.script.Command;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;

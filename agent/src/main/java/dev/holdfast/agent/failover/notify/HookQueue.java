@@ -2,8 +2,8 @@ package dev.holdfast.agent.failover.notify;
 
 import dev.holdfast.agent.runtime.script.ScriptResult;
 import dev.holdfast.agent.runtime.script.ScriptRunner;
-import dev.holdfast.config.Command;
 import dev.holdfast.config.NotifyConfig.Hook;
+import dev.holdfast.config.script.Command;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;

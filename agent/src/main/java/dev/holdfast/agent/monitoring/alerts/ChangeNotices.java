@@ -2,8 +2,8 @@ package dev.holdfast.agent.monitoring.alerts;
 
 import dev.holdfast.agent.cluster.peers.Membership;
 import dev.holdfast.agent.monitoring.history.HistoryRecorder;
-import dev.holdfast.config.EffectiveSettings;
 import dev.holdfast.config.HoldfastConfig;
+import dev.holdfast.config.loader.EffectiveSettings;
 import dev.holdfast.swarm.core.peer.ClusterSetting;
 import dev.holdfast.swarm.core.peer.Member;
 import dev.holdfast.swarm.core.peer.MemberList;

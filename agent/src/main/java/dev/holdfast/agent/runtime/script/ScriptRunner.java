@@ -1,9 +1,9 @@
 package dev.holdfast.agent.runtime.script;
 
-import dev.holdfast.config.Command;
-import dev.holdfast.config.ScriptAnalysis;
-import dev.holdfast.config.UnsafeScriptPath;
-import dev.holdfast.config.UnsafeScriptPath.ScriptWritePolicy;
+import dev.holdfast.config.script.Command;
+import dev.holdfast.config.script.ScriptAnalysis;
+import dev.holdfast.config.script.UnsafeScriptPath;
+import dev.holdfast.config.script.UnsafeScriptPath.ScriptWritePolicy;
 import dev.holdfast.config.user.NameService;
 import dev.holdfast.config.user.User;
 import dev.holdfast.vrrp.engine.ffi.Libc;

@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.holdfast.agent.cluster.survey.HostSurvey;
 import dev.holdfast.config.HoldfastConfig;
 import dev.holdfast.config.HoldfastConfig.PeersConfig;
-import dev.holdfast.config.SharedSettings;
+import dev.holdfast.config.loader.SharedSettings;
 import dev.holdfast.keepalived.ConfigLoader;
 import dev.holdfast.swarm.core.config.HealMode;
 import dev.holdfast.swarm.core.peer.Member;

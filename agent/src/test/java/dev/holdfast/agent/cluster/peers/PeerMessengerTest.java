@@ -1,8 +1,11 @@
 package dev.holdfast.agent.cluster.peers;
 
-import dev.holdfast.config.HoldfastConfig.PeersConfig;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
 import dev.holdfast.config.HoldfastConfig;
-import dev.holdfast.config.SharedSettings;
+import dev.holdfast.config.HoldfastConfig.PeersConfig;
+import dev.holdfast.config.loader.SharedSettings;
 import dev.holdfast.config.report.ConfigException;
 import dev.holdfast.peer.ClusterSecret;
 import dev.holdfast.peer.PeerRefusal;
@@ -36,8 +39,6 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
-import static org.assertj.core.api.Assertions.assertThat;
-import static org.awaitility.Awaitility.await;
 
 /** Tests three messengers, named "a", "b" and "c", that are connected over the loopback interface. */
 @Timeout(120)
@@ -64,7 +65,7 @@ class PeerMessengerTest {
             addresses.put("a", new InetSocketAddress(LOOPBACK, a.getLocalPort()));
             addresses.put("b", new InetSocketAddress(LOOPBACK, b.getLocalPort()));
             addresses.put("c", new InetSocketAddress(LOOPBACK, c.getLocalPort()));
-            }
+        }
         NAMES.forEach(this::startAgent);
     }
 
@@ -150,11 +151,8 @@ class PeerMessengerTest {
     private void applySecrets(String name, ClusterSecret... secrets) {
         List<InetSocketAddress> seeds = List.copyOf(addresses.values());
         PeersConfig config =
-                new PeersConfig(
-                                addresses.get(name), List.of(secrets), seeds, HoldfastConfig.SignAdverts.AUTO);
-        agent(name).apply(name, config,
-                        List.of(),
-                        Set.of());
+                new PeersConfig(addresses.get(name), List.of(secrets), seeds, HoldfastConfig.SignAdverts.AUTO);
+        agent(name).apply(name, config, List.of(), Set.of());
     }
 
     private static void awaitReportsFrom(PeerMessenger messenger, String... names) {
@@ -177,7 +175,10 @@ class PeerMessengerTest {
             assertThat(messenger.clusterSize()).isEqualTo(3);
             assertThat(NAMES.stream().filter(messenger.hosts()::isMember)).hasSize(3);
             assertThat(messenger.hosts().isMember("stranger")).isFalse();
-            assertThat(NAMES).contains(messenger.hosts().agentAt(new Endpoint(LOOPBACK.getHostAddress(), 2377))
+            assertThat(NAMES)
+                    .contains(messenger
+                            .hosts()
+                            .agentAt(new Endpoint(LOOPBACK.getHostAddress(), 2377))
                             .orElseThrow());
             assertThat(messenger.hosts().agentAt(MANAGER)).isEmpty();
         }

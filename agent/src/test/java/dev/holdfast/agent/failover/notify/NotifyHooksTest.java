@@ -6,11 +6,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import dev.holdfast.agent.ConfigFixtures;
 import dev.holdfast.agent.failover.notify.NotifyEvent.State;
-import dev.holdfast.config.ConfigFixtures;
 import dev.holdfast.config.NotifyConfig;
 import dev.holdfast.config.NotifyConfig.Hook;
-import dev.holdfast.config.UnsafeScriptPath.ScriptWritePolicy;
+import dev.holdfast.config.script.UnsafeScriptPath.ScriptWritePolicy;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;

@@ -3,8 +3,8 @@ package dev.holdfast.agent.failover.track;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import dev.holdfast.agent.ConfigFixtures;
 import dev.holdfast.agent.Fixtures;
-import dev.holdfast.config.ConfigFixtures;
 import dev.holdfast.config.InstanceConfig;
 import dev.holdfast.config.NotifyConfig;
 import dev.holdfast.config.TrackConfig;

@@ -2,7 +2,7 @@ package dev.holdfast.agent.failover.track;
 
 import static dev.holdfast.agent.Fixtures.spec;
 
-import dev.holdfast.config.ConfigFixtures;
+import dev.holdfast.agent.ConfigFixtures;
 import dev.holdfast.config.InstanceConfig;
 import dev.holdfast.config.NotifyConfig;
 import dev.holdfast.config.TrackConfig;

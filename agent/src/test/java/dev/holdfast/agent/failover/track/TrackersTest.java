@@ -9,14 +9,14 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
-import dev.holdfast.config.Command;
-import dev.holdfast.config.ConfigFixtures;
+import dev.holdfast.agent.ConfigFixtures;
 import dev.holdfast.config.InstanceConfig;
 import dev.holdfast.config.NotifyConfig;
 import dev.holdfast.config.TrackConfig.TrackerReference;
 import dev.holdfast.config.TrackerConfig.ScriptConfig;
 import dev.holdfast.config.TrackerKind;
 import dev.holdfast.config.VrrpConfig;
+import dev.holdfast.config.script.Command;
 import dev.holdfast.vrrp.engine.status.LinkState;
 import dev.holdfast.vrrp.policy.EffectivePriority;
 import dev.holdfast.vrrp.policy.RiseFall;

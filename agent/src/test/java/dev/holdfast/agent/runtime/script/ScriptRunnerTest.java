@@ -6,8 +6,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
-import dev.holdfast.config.Command;
-import dev.holdfast.config.UnsafeScriptPath.ScriptWritePolicy;
+import dev.holdfast.config.script.Command;
+import dev.holdfast.config.script.UnsafeScriptPath.ScriptWritePolicy;
 import dev.holdfast.config.user.NameService;
 import dev.holdfast.config.user.User;
 import dev.holdfast.vrrp.engine.ffi.Libc;
@@ -99,6 +99,26 @@ class ScriptRunnerTest {
         runner.interrupt();
         assertThat(runner.join(Duration.ofSeconds(5))).isTrue();
         await().until(() -> isGone(readOrEmpty(pid).strip()));
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void runsScriptThatForcesNewSwarmOnlyIfAllowed(boolean mayForce) throws Exception {
+        Path marker = folder.resolve("ran");
+        Path script = Files.writeString(
+                folder.resolve("hook"), "touch " + marker + "\nexit\ndocker swarm init --force-new-cluster");
+        AtomicReference<ScriptResult> result = new AtomicReference<>();
+
+        ScriptRunner.run(
+                Command.of("/bin/sh", script.toString()),
+                Optional.empty(),
+                ScriptWritePolicy.EVERYBODY,
+                mayForce,
+                LONG_TIMEOUT,
+                result::set);
+
+        assertThat(Files.exists(marker)).isEqualTo(mayForce);
+        assertThat(result.get().isSuccess()).isEqualTo(mayForce);
     }
 
     @Test

@@ -1,0 +1,144 @@
+package dev.holdfast.config.loader;
+
+import dev.holdfast.config.loader.HoconSection.ListItem;
+import dev.holdfast.config.report.ConfigFault.FaultReason;
+import dev.holdfast.vrrp.engine.spec.AddressOptions;
+import dev.holdfast.vrrp.engine.spec.VipAddress;
+import dev.holdfast.vrrp.net.IpAddress;
+import dev.holdfast.vrrp.net.IpFamily;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Optional;
+import java.util.stream.Stream;
+
+/**
+ * Reads the virtual IP addresses of one VRRP instance for {@link InstanceReader}. An address is either a string
+ * such as {@code "10.0.0.70/24"}, or an object that adds the options of {@code ip address add}.
+ */
+final class AddressReader {
+    static final String ADDRESSES_FORM =
+            "a list of ADDRESS/PREFIX, ADDRESS or { address = ADDRESS/PREFIX, ... }, each a host address";
+
+    private static final String ADDRESS_FORM = "a host address, as ADDRESS/PREFIX or ADDRESS";
+    private static final String SCOPE_FORM = "global, site, link, host, nowhere, or a whole number 0..255";
+    private static final String BROADCAST_FORM = "an IPv4 address, or + or - for the last or first of its subnet";
+    private static final String LABEL_FORM = "1..15 characters without spaces";
+    private static final String IPV4_ONLY = "only with an IPv4 address";
+    /** The kernel's numbers for the named address scopes, from rtnetlink(7). */
+    private static final Map<String, Integer> SCOPES =
+            Map.of("global", 0, "site", 200, "link", 253, "host", 254, "nowhere", 255);
+
+    private static final int MAX_SCOPE = 255;
+    /** The longest prefix of a subnet that has a broadcast address. */
+    private static final int MAX_SUBNET_PREFIX = 30;
+
+    private final ConfigReport report;
+    private final String interfaceName;
+
+    /** Creates a reader for an instance that runs on the given network interface. */
+    AddressReader(ConfigReport report, String interfaceName) {
+        this.report = report;
+        this.interfaceName = interfaceName;
+    }
+
+    /** Reads the address list under {@code key}. Invalid items are reported and skipped. */
+    List<ListItem<VipAddress>> read(HoconSection instance, String key) {
+        return instance.readList(key, ADDRESSES_FORM, AddressReader::parseVip, this::readAddressObject);
+    }
+
+    private static VipAddress parseVip(String text) {
+        VipAddress vip = VipAddress.parse(text);
+        // Accept 127.0.0.2 and the like: operators use them as placeholders when a hook moves the real address.
+        boolean isPlaceholder = vip.address().toString().matches("127\\.(?!0\\.0\\.1$).*");
+        if (!isPlaceholder && !NameRules.isHostAddress(vip.address())) {
+            throw new HoconSection.OutOfRangeException(
+                    "the address of a host: not multicast, broadcast, localhost or 0.0.0.0");
+        }
+        return vip;
+    }
+
+    private Optional<VipAddress> readAddressObject(HoconSection section) {
+        Optional<VipAddress> address = section.readRequired("address", ADDRESS_FORM, AddressReader::parseVip);
+        Optional<String> device =
+                section.readOptional("device", NameRules.INTERFACE_FORM, NameRules::validateInterface);
+        boolean track = section.readBoolean("track", true);
+        Optional<String> label = section.readOptional("label", LABEL_FORM, AddressReader::validateLabel);
+        Optional<Integer> scope = section.readOptional("scope", SCOPE_FORM, AddressReader::parseScope);
+        Optional<String> broadcastText =
+                section.readOptional("broadcast", BROADCAST_FORM, AddressReader::validateBroadcast);
+        boolean prefixRoute = section.readBoolean("prefix-route", true);
+        Optional<Boolean> deprecated = section.readOptionalBoolean("deprecated");
+        section.rejectUnknownKeys();
+        if (address.isEmpty()) {
+            return Optional.empty();
+        }
+        VipAddress vip = address.get();
+        if (vip.address().family() == IpFamily.IPV6) {
+            Stream.of("label", "scope", "broadcast")
+                    .filter(section::has)
+                    .forEach(key -> report.addFault(FaultReason.CONFLICT, section.path(key), "", IPV4_ONLY));
+            return Optional.of(vip.with(new AddressOptions(
+                    device.filter(this::isOtherInterface),
+                    track,
+                    Optional.empty(),
+                    AddressOptions.GLOBAL,
+                    Optional.empty(),
+                    prefixRoute,
+                    deprecated)));
+        }
+        return Optional.of(vip.with(new AddressOptions(
+                device.filter(this::isOtherInterface),
+                track,
+                label,
+                scope.orElse(AddressOptions.GLOBAL),
+                broadcastText.flatMap(text -> resolveBroadcast(section.path("broadcast"), vip, text)),
+                prefixRoute,
+                deprecated)));
+    }
+
+    private boolean isOtherInterface(String device) {
+        return !device.equals(interfaceName);
+    }
+
+    private static String validateLabel(String text) {
+        if (!text.matches("[^\\s\\p{Cc}\"'\\\\{}]{1,15}")) {
+            throw new IllegalArgumentException(LABEL_FORM);
+        }
+        return text;
+    }
+
+    private static int parseScope(String text) {
+        Integer named = SCOPES.get(text.toLowerCase(Locale.ROOT));
+        if (named != null) {
+            return named;
+        }
+        if (!text.matches("\\d{1,3}") || Integer.parseInt(text) > MAX_SCOPE) {
+            throw new IllegalArgumentException(SCOPE_FORM);
+        }
+        return Integer.parseInt(text);
+    }
+
+    private static String validateBroadcast(String text) {
+        if (!text.equals("+") && !text.equals("-") && IpAddress.parse(text).family() != IpFamily.IPV4) {
+            throw new IllegalArgumentException(BROADCAST_FORM);
+        }
+        return text;
+    }
+
+    /** Resolves {@code +} to the last address of the subnet and {@code -} to the first; parses anything else. */
+    private Optional<IpAddress> resolveBroadcast(String key, VipAddress vip, String text) {
+        if (!text.equals("+") && !text.equals("-")) {
+            return Optional.of(IpAddress.parse(text));
+        }
+        if (vip.prefixLength() > MAX_SUBNET_PREFIX) {
+            report.addFault(
+                    FaultReason.CONFLICT, key, text, "a subnet, that is a prefix of at most /" + MAX_SUBNET_PREFIX);
+            return Optional.empty();
+        }
+        long hostMask = (1L << (Integer.SIZE - vip.prefixLength())) - 1;
+        long addressBits = vip.address().low();
+        long broadcastBits = text.equals("+") ? addressBits | hostMask : addressBits & ~hostMask;
+        return Optional.of(new IpAddress(IpFamily.IPV4, 0, broadcastBits));
+    }
+}

@@ -1,0 +1,95 @@
+package dev.holdfast.config.loader;
+
+import dev.holdfast.config.AlertsConfig;
+import dev.holdfast.config.AlertsConfig.Format;
+import dev.holdfast.config.LocalSettings;
+import dev.holdfast.config.report.ConfigWarning;
+import dev.holdfast.config.report.Position;
+import dev.holdfast.config.script.Command;
+import dev.holdfast.config.script.UnsafeScriptPath.ScriptWritePolicy;
+import dev.holdfast.swarm.core.peer.SettingKey;
+import java.io.IOException;
+import java.net.URI;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermission;
+import java.util.List;
+import java.util.Locale;
+import java.util.Optional;
+import java.util.Set;
+
+/**
+ * Reads the {@code holdfast.alerts} section for {@link HoconLoader}. A webhook URL usually contains an access
+ * token, so error messages never include it.
+ */
+final class AlertsReader {
+    private static final String URL_FORM = "a URL in double quotes, which begins with https:// or http://";
+
+    private AlertsReader() {}
+
+    /**
+     * Reads the keys that are needed later to combine this file with the cluster-wide settings.
+     *
+     * @param overridden the cluster-wide settings for which the file has a value of its own
+     */
+    static LocalSettings readLocalSettings(HoconSection alerts, Set<SettingKey> overridden) {
+        Format format = alerts.readEnum("format", List.of(Format.values()), Format.JSON);
+        return new LocalSettings(
+                overridden,
+                Optional.of(format).filter(_ -> alerts.has("format")),
+                alerts.readOptional("initial-url", URL_FORM, AlertsReader::parseUrl));
+    }
+
+    /** Creates a webhook in the configured format, or else in the format that the URL suggests. */
+    static AlertsConfig.Webhook createWebhook(URI url, LocalSettings local) {
+        return new AlertsConfig.Webhook(url, local.alertFormat().orElseGet(() -> guessFormat(url)));
+    }
+
+    /** Reads the receivers, and warns if the file that contains the URL is world-readable. */
+    static AlertsConfig read(HoconSection alerts, LocalSettings local, ScriptWritePolicy writers, ConfigReport report) {
+        Optional<URI> url =
+                alerts.readOptional("url", URL_FORM, AlertsReader::parseUrl).or(local::initialAlertUrl);
+        Optional<Command> command = alerts.readCommand("command");
+        alerts.rejectUnknownKeys();
+        // The URL may come from an included file, or from an environment variable, which has no line number.
+        String key = alerts.path(alerts.has("url") ? "url" : "initial-url");
+        Position position = report.positions().find(key);
+        if (url.isPresent() && position.line() > 0 && isWorldReadable(position.file())) {
+            report.addWarning(
+                    ConfigWarning.WarningReason.SECRET_READABLE,
+                    key,
+                    "every user of this host can read this secret; sudo chmod 600 " + position.file()
+                            + " && sudo holdfast reload");
+        }
+        return new AlertsConfig(
+                url.map(address -> createWebhook(address, local)),
+                command.map(program -> new AlertsConfig.Program(program, writers)));
+    }
+
+    private static boolean isWorldReadable(String file) {
+        try {
+            return Files.getPosixFilePermissions(Path.of(file)).contains(PosixFilePermission.OTHERS_READ);
+        } catch (IOException e) {
+            return false;
+        }
+    }
+
+    /** Parses an HTTP or HTTPS URL, and throws {@link IllegalArgumentException} for anything else. */
+    static URI parseUrl(String text) {
+        URI url = URI.create(URI.create(text).toASCIIString());
+        if (!text.matches("https?://.*") || url.getHost() == null || url.getPort() > SocketAddresses.MAX_PORT) {
+            throw new IllegalArgumentException(URL_FORM);
+        }
+        return url;
+    }
+
+    private static Format guessFormat(URI url) {
+        String host = url.getHost().toLowerCase(Locale.ROOT);
+        if (host.contains("ntfy")) {
+            return Format.NTFY;
+        }
+        // Discord accepts Slack's format at URLs that end with /slack.
+        boolean isSlack = host.equals("hooks.slack.com") || url.getPath().endsWith("/slack");
+        return isSlack ? Format.SLACK : Format.JSON;
+    }
+}

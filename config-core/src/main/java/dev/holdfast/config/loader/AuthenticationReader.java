@@ -1,0 +1,199 @@
+package dev.holdfast.config.loader;
+
+import dev.holdfast.config.report.ConfigFault;
+import dev.holdfast.config.report.ConfigFault.FaultReason;
+import dev.holdfast.config.report.ConfigWarning.WarningReason;
+import dev.holdfast.vrrp.wire.Authentication;
+import dev.holdfast.vrrp.wire.HmacKey;
+import dev.holdfast.vrrp.wire.HmacSettings;
+import dev.holdfast.vrrp.wire.HmacSettings.HmacMode;
+import dev.holdfast.vrrp.wire.VrrpVersion;
+import java.nio.charset.StandardCharsets;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Optional;
+import java.util.stream.Stream;
+
+/**
+ * Reads the {@code authentication} section of a VRRP instance for {@link InstanceReader}. Adverts (VRRP's
+ * heartbeat packets) can carry a plain-text password or an HMAC signature. Error messages never include a
+ * password or a key.
+ */
+final class AuthenticationReader {
+    private static final String PASSWORD_FORM = "a password of at least one character";
+    private static final String ID_FORM = "keys { ID { ... } } with an ID of 1..255";
+    private static final String KEYS_FORM = "keys { 1 { file = PATH } }, at least one";
+    private static final String SOURCE_FORM = "one of file, credential and secret";
+
+    private static final int MAX_KEY_ID = 255;
+
+    /** Replaces an unreadable key when a configuration is only validated. A running agent never uses it. */
+    private static final String PLACEHOLDER_KEY = "hex:" + "00".repeat(32);
+
+    private final ConfigReport report;
+    private final SecretFileReader secretFiles;
+
+    AuthenticationReader(ConfigReport report, SecretFileReader secretFiles) {
+        this.report = report;
+        this.secretFiles = secretFiles;
+    }
+
+    /**
+     * The authentication settings of one instance.
+     *
+     * @param password the plain-text authentication of VRRP version 2
+     * @param hmac the signing settings; empty unless the type is {@code hmac}
+     */
+    record AuthSettings(Authentication password, Optional<HmacSettings> hmac) {}
+
+    /** The values of {@code type}. */
+    private enum Type {
+        NONE,
+        PASS,
+        HMAC
+    }
+
+    /** The values of {@code anti-replay}. */
+    private enum AntiReplay {
+        TIME,
+        MONOTONIC
+    }
+
+    /** Reads the section. The advert interval determines the default of the anti-replay time window. */
+    AuthSettings read(HoconSection section, VrrpVersion version, Duration advertInterval) {
+        Type type = section.readEnum("type", List.of(Type.values()), inferType(section));
+        Optional<String> password =
+                section.readOptional("password", PASSWORD_FORM, AuthenticationReader::validatePassword);
+        List<HmacKey> keys = readKeys(section);
+        int activeKeyId = section.readInt(
+                "active-key",
+                1,
+                MAX_KEY_ID,
+                keys.isEmpty() ? 1 : keys.getFirst().id());
+        HmacMode mode = section.readEnum("mode", List.of(HmacMode.values()), HmacMode.ENFORCE);
+        AntiReplay antiReplay = section.readEnum("anti-replay", List.of(AntiReplay.values()), AntiReplay.TIME);
+        Duration window = section.readDuration(
+                "time-window",
+                Duration.ofSeconds(1),
+                Duration.ofSeconds(HmacSettings.MAX_WINDOW_SECONDS),
+                Duration.ofSeconds(1),
+                Duration.ofSeconds(HmacSettings.defaultWindowSeconds(advertInterval.toNanos())),
+                "");
+        section.rejectUnknownKeys();
+        return switch (type) {
+            case NONE -> new AuthSettings(new Authentication.None(), Optional.empty());
+            case PASS -> new AuthSettings(createPasswordAuthentication(section, version, password), Optional.empty());
+            case HMAC -> {
+                int seconds = antiReplay == AntiReplay.MONOTONIC ? HmacSettings.MONOTONIC : (int) window.toSeconds();
+                yield new AuthSettings(
+                        new Authentication.None(), createHmacSettings(section, keys, activeKeyId, mode, seconds));
+            }
+        };
+    }
+
+    private static Type inferType(HoconSection section) {
+        if (section.has("password")) {
+            return Type.PASS;
+        }
+        return section.has("keys") ? Type.HMAC : Type.NONE;
+    }
+
+    private static String validatePassword(String text) {
+        if (text.isEmpty() || text.indexOf('\0') >= 0) {
+            throw new IllegalArgumentException(PASSWORD_FORM);
+        }
+        return text;
+    }
+
+    private Authentication createPasswordAuthentication(
+            HoconSection section, VrrpVersion version, Optional<String> password) {
+        if (version == VrrpVersion.V3) {
+            report.addFault(
+                    FaultReason.CONFLICT,
+                    section.path("type"),
+                    "pass",
+                    "none or hmac, because VRRPv3 has no passwords; or version = 2");
+        }
+        section.requirePresent("password", PASSWORD_FORM);
+        password.filter(text -> text.getBytes(StandardCharsets.UTF_8).length > Authentication.Pass.LENGTH)
+                .ifPresent(_ -> report.addWarning(
+                        WarningReason.PASSWORD_CUT,
+                        section.path("password"),
+                        "only the first " + Authentication.Pass.LENGTH
+                                + " bytes of the password go on the wire, as with keepalived"));
+        return new Authentication.Pass(password.orElse(""));
+    }
+
+    private Optional<HmacSettings> createHmacSettings(
+            HoconSection section, List<HmacKey> keys, int activeKeyId, HmacMode mode, int windowSeconds) {
+        if (section.has("password")) {
+            report.addFault(
+                    FaultReason.CONFLICT,
+                    section.path("password"),
+                    "",
+                    "no password with type = hmac: it adds no protection, and anyone on the network could read it");
+        }
+        if (section.namedSections("keys").isEmpty()) {
+            report.addFault(FaultReason.MISSING, section.path("keys"), "", KEYS_FORM);
+        }
+        if (keys.isEmpty()) {
+            return Optional.empty();
+        }
+        List<Integer> ids = keys.stream().map(HmacKey::id).toList();
+        if (!ids.contains(activeKeyId)) {
+            report.addFault(
+                    FaultReason.DANGLING_REFERENCE,
+                    section.path("active-key"),
+                    Integer.toString(activeKeyId),
+                    "the ID of one of the keys, " + ids);
+            return Optional.empty();
+        }
+        return Optional.of(new HmacSettings(keys, activeKeyId, mode, windowSeconds));
+    }
+
+    private List<HmacKey> readKeys(HoconSection section) {
+        List<HmacKey> keys = new ArrayList<>();
+        for (HoconSection.NamedSection named : section.namedSections("keys")) {
+            String id = named.name();
+            if (!id.matches("[1-9]\\d{0,2}") || Integer.parseInt(id) > MAX_KEY_ID) {
+                // Hide the ID: the user may have written the key there by mistake.
+                report.addFault(FaultReason.OUT_OF_RANGE, section.path("keys"), ConfigFault.HIDDEN, ID_FORM);
+                continue;
+            }
+            readKey(Integer.parseInt(id), named.section()).ifPresent(keys::add);
+        }
+        keys.sort(Comparator.comparingInt(HmacKey::id));
+        return keys;
+    }
+
+    /** Reads one key from a file, a systemd credential or the configuration itself; empty if it is invalid. */
+    private Optional<HmacKey> readKey(int id, HoconSection section) {
+        Optional<String> file = section.readOptional("file", SecretFileReader.FILE_FORM, text -> text);
+        Optional<String> credential =
+                section.readOptional("credential", SecretFileReader.CREDENTIAL_FORM, text -> text);
+        Optional<String> secret = section.readOptional("secret", HmacKey.ACCEPTED, text -> text);
+        section.rejectUnknownKeys();
+        long sourceCount =
+                Stream.of(file, credential, secret).filter(Optional::isPresent).count();
+        if (sourceCount != 1) {
+            report.addFault(FaultReason.CONFLICT, section.path(), "", SOURCE_FORM);
+            return Optional.empty();
+        }
+        if (secret.isPresent()) {
+            return parseKey(id, secret.get(), section.path("secret"));
+        }
+        SecretFileReader.Location location = SecretFileReader.location(section, file, credential);
+        return secretFiles.read(location, PLACEHOLDER_KEY).flatMap(text -> parseKey(id, text, location.key()));
+    }
+
+    private Optional<HmacKey> parseKey(int id, String text, String path) {
+        try {
+            return Optional.of(HmacKey.parse(id, text));
+        } catch (IllegalArgumentException e) {
+            report.addFault(FaultReason.OUT_OF_RANGE, path, "", HmacKey.ACCEPTED);
+            return Optional.empty();
+        }
+    }
+}

@@ -1,0 +1,116 @@
+package dev.holdfast.config.loader;
+
+import dev.holdfast.config.AlertsConfig;
+import dev.holdfast.config.HoldfastConfig;
+import dev.holdfast.config.LocalSettings;
+import dev.holdfast.swarm.core.config.HealMode;
+import dev.holdfast.swarm.core.config.SwarmConfig;
+import dev.holdfast.swarm.core.config.Witness;
+import dev.holdfast.swarm.core.peer.ClusterSetting;
+import dev.holdfast.swarm.core.peer.MemberList;
+import dev.holdfast.swarm.core.peer.SettingKey;
+import dev.holdfast.swarm.core.reason.LabelledEnum;
+import java.net.URI;
+import java.util.List;
+import java.util.Optional;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/**
+ * The healing and alert settings that are in effect on this host. Operators can change a few settings
+ * ({@link SettingKey}) for the whole cluster with {@code holdfast set}. A value in the host's own file takes
+ * precedence over the cluster-wide value, which takes precedence over the default.
+ *
+ * @param local records which of these settings the host's file overrides
+ */
+public record EffectiveSettings(SwarmConfig swarm, AlertsConfig alerts, LocalSettings local) {
+    /** The value of {@link SettingKey#ALERTS} that disables the webhook. */
+    public static final String OFF = "off";
+
+    /** The maximum length of a value. The channel between the agents truncates longer strings. */
+    public static final int MAX_LENGTH = 1000;
+
+    /** Combines a host's file with the cluster-wide settings, which are replicated in the member list. */
+    public static EffectiveSettings of(HoldfastConfig file, MemberList cluster) {
+        EffectiveSettings settings = new EffectiveSettings(file.swarm(), file.alerts(), file.local());
+        for (ClusterSetting setting : cluster.settings()) {
+            if (!file.local().overridden().contains(setting.key())) {
+                settings = settings.withIfValid(setting).orElse(settings);
+            }
+        }
+        return settings;
+    }
+
+    /** Returns a copy with the cluster-wide setting applied; empty if its value is invalid on this host. */
+    public Optional<EffectiveSettings> withIfValid(ClusterSetting setting) {
+        try {
+            return Optional.of(with(setting.key(), setting.value()));
+        } catch (IllegalArgumentException e) {
+            return Optional.empty();
+        }
+    }
+
+    /**
+     * Returns a copy with one value replaced.
+     *
+     * @throws IllegalArgumentException if the value is invalid; the message describes the valid values and does not
+     *     quote the invalid one
+     */
+    public EffectiveSettings with(SettingKey key, String value) {
+        return switch (key) {
+            case POLICY -> new EffectiveSettings(swarm.withMode(parsePolicy(value)), alerts, local);
+            case WITNESSES -> new EffectiveSettings(swarm.withWitnesses(parseWitnesses(value)), alerts, local);
+            case ALERTS -> {
+                Optional<AlertsConfig.Webhook> webhook =
+                        parseAlertUrl(value).map(url -> AlertsReader.createWebhook(url, local));
+                yield new EffectiveSettings(swarm, new AlertsConfig(webhook, alerts.program()), local);
+            }
+        };
+    }
+
+    /** Returns a setting's value in canonical form. The value of {@link SettingKey#ALERTS} is a secret. */
+    public String value(SettingKey key) {
+        return switch (key) {
+            case POLICY -> swarm.heal().mode().label();
+            case WITNESSES ->
+                swarm.heal().effectiveWitnesses().stream()
+                        .map(Witness::toString)
+                        .sorted()
+                        .distinct()
+                        .collect(Collectors.joining(","));
+            case ALERTS ->
+                alerts.webhook().map(webhook -> webhook.url().toString()).orElse(OFF);
+        };
+    }
+
+    private static HealMode parsePolicy(String value) {
+        return LabelledEnum.parse(HealMode.class, value)
+                .orElseThrow(() -> new IllegalArgumentException("the policy must be guarded or observe"));
+    }
+
+    /** Parses the witnesses: the addresses that must be reachable before this host may heal the Swarm. */
+    private List<Witness> parseWitnesses(String value) {
+        try {
+            return Stream.of(value.split("[,\\s]+", -1))
+                    .map(text -> SwarmReader.parseWitness(text, swarm.vips()))
+                    .toList();
+        } catch (IllegalArgumentException e) {
+            throw new IllegalArgumentException(
+                    "the witnesses must be " + SwarmReader.WITNESSES_FORM + "; put commas between them", e);
+        }
+    }
+
+    /**
+     * Parses an alert URL, and returns empty for {@link #OFF}.
+     *
+     * @throws IllegalArgumentException if the value is neither
+     */
+    public static Optional<URI> parseAlertUrl(String value) {
+        try {
+            return value.equals(OFF) ? Optional.empty() : Optional.of(AlertsReader.parseUrl(value));
+        } catch (IllegalArgumentException e) {
+            // The cause is left out, because it quotes the URL.
+            throw new IllegalArgumentException("the alert URL must begin with https:// or http://, or be off");
+        }
+    }
+}

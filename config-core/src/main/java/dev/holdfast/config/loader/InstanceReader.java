@@ -1,0 +1,366 @@
+package dev.holdfast.config.loader;
+
+import dev.holdfast.config.InstanceConfig;
+import dev.holdfast.config.NotifyConfig;
+import dev.holdfast.config.TrackConfig;
+import dev.holdfast.config.VrrpConfig;
+import dev.holdfast.config.VrrpConfig.GroupConfig;
+import dev.holdfast.config.loader.HoconSection.ListItem;
+import dev.holdfast.config.report.ConfigFault.FaultReason;
+import dev.holdfast.config.report.ConfigWarning.WarningReason;
+import dev.holdfast.config.text.Durations;
+import dev.holdfast.vrrp.engine.spec.InstanceSpec;
+import dev.holdfast.vrrp.engine.spec.LinkAddress;
+import dev.holdfast.vrrp.engine.spec.LinkDelay;
+import dev.holdfast.vrrp.engine.spec.Transport;
+import dev.holdfast.vrrp.engine.spec.VipAddress;
+import dev.holdfast.vrrp.fsm.VrrpState;
+import dev.holdfast.vrrp.net.IpAddress;
+import dev.holdfast.vrrp.net.IpFamily;
+import dev.holdfast.vrrp.wire.VrrpVersion;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/**
+ * Reads the {@code holdfast.vrrp} section for {@link HoconLoader}, above all its instances (virtual routers). It
+ * delegates the subsections to other readers, and checks that no two instances share an address or a router ID.
+ * It keeps state across instances, so each load needs a new reader.
+ */
+final class InstanceReader {
+    // An advert (VRRP's heartbeat packet) counts its addresses in one byte. For IPv6, the MTU of 1500 bytes is the
+    // tighter limit.
+    private static final int MAX_IPV4_ADDRESSES = 255;
+    private static final int MAX_IPV6_ADDRESSES = 90;
+    private static final int MAX_ROUTER_ID = 255;
+
+    // Version 2 encodes the advert interval as 8 bits of seconds, version 3 as 12 bits of centiseconds.
+    private static final Duration V2_INTERVAL_UNIT = Duration.ofSeconds(1);
+    private static final Duration V2_MAX_INTERVAL = Duration.ofSeconds(255);
+    private static final Duration V3_INTERVAL_UNIT = Duration.ofMillis(10);
+    private static final Duration V3_MAX_INTERVAL = Duration.ofMillis(40_950);
+
+    private static final Duration MAX_PREEMPT_DELAY = Duration.ofSeconds(1000);
+    private static final Duration MAX_LINK_DELAY = Duration.ofSeconds(255);
+    private static final Duration MAX_STARTUP_DELAY = Duration.ofHours(1);
+    private static final Duration MAX_LIFETIME = Duration.ofHours(1);
+    private static final String LIFETIME_FORM = "auto, off, or whole seconds 1s..1h";
+
+    private final ConfigReport report;
+    private final PriorityReader priorityReader;
+    private final AuthenticationReader authenticationReader;
+    private final HookReader hookReader;
+    private final TrackerReader trackerReader;
+    private final Set<IpAddress> virtualAddresses = new LinkedHashSet<>();
+    private final Map<LinkAddress, String> ownerByAddress = new HashMap<>();
+    private final Map<Router, List<RouterUser>> routers = new HashMap<>();
+    private final TransportReader transportReader;
+    private final ProtocolOptionsReader protocolReader;
+    private final VirtualMacReader virtualMacReader;
+
+    /** The identity of a virtual router (RFC 9568 section 5.2.3). */
+    private record Router(String interfaceName, int virtualRouterId, IpFamily family) {}
+
+    /** An instance that uses a router identity. Several may share one if their unicast peers differ. */
+    private record RouterUser(String name, Transport transport) {}
+
+    /** Creates a reader for the host named {@code node}, which selects the entry of each {@code priorityReader} map. */
+    InstanceReader(
+            ConfigReport report,
+            String node,
+            TrackerReader trackerReader,
+            AuthenticationReader authenticationReader,
+            HookReader hookReader) {
+        this.report = report;
+        this.priorityReader = new PriorityReader(report, node);
+        this.authenticationReader = authenticationReader;
+        this.hookReader = hookReader;
+        this.trackerReader = trackerReader;
+        this.transportReader = new TransportReader(report);
+        this.protocolReader = new ProtocolOptionsReader(report);
+        this.virtualMacReader = new VirtualMacReader(report);
+    }
+
+    /** Reads everything in {@code vrrp} except the trackers. */
+    VrrpConfig read(HoconSection vrrp) {
+        int defaultVersion = vrrp.readInt("version", 2, 3, 2);
+        boolean realTime = vrrp.readBoolean("real-time", true);
+        List<InstanceConfig> instances = new ArrayList<>();
+        for (HoconSection.NamedSection named : vrrp.namedSections("instances")) {
+            NameRules.checkName(report, named.section().path(), named.name());
+            instances.add(readInstance(named.name(), named.section(), defaultVersion));
+        }
+        List<GroupConfig> groups =
+                new GroupReader(report, instances).read(vrrp, trackerReader::readTrack, hookReader::readForGroup);
+        Duration startupDelay = vrrp.readDuration("startup-delay", Duration.ZERO, MAX_STARTUP_DELAY, Duration.ZERO);
+        trackerReader.warnAboutUnused(vrrp);
+        HoconSection notify = vrrp.section("notify");
+        Optional<Path> fifo =
+                notify.readOptional("fifo", "the absolute path of a FIFO", TrackerReader::parseAbsolutePath);
+        notify.rejectUnknownKeys();
+        return new VrrpConfig(
+                instances,
+                trackerReader.definitions(),
+                groups,
+                startupDelay,
+                fifo,
+                realTime,
+                priorityReader.nodes(),
+                vrrp.readBoolean("scripts-may-force", false),
+                readLinkDelays(vrrp));
+    }
+
+    private static Map<String, LinkDelay> readLinkDelays(HoconSection vrrp) {
+        Map<String, LinkDelay> delays = new HashMap<>();
+        for (HoconSection.NamedSection named : vrrp.namedSections("interfaces")) {
+            HoconSection section = named.section();
+            delays.put(
+                    named.name(),
+                    new LinkDelay(
+                            section.readDuration("down-delay", Duration.ZERO, MAX_LINK_DELAY, Duration.ZERO),
+                            section.readDuration("up-delay", Duration.ZERO, MAX_LINK_DELAY, Duration.ZERO)));
+            section.rejectUnknownKeys();
+        }
+        return Map.copyOf(delays);
+    }
+
+    /** Returns the virtual addresses of all instances read so far. */
+    Set<IpAddress> virtualAddresses() {
+        return virtualAddresses;
+    }
+
+    private InstanceConfig readInstance(String name, HoconSection section, int defaultVersion) {
+        // If a required key is missing or invalid, a placeholder lets the remaining keys be validated.
+        Optional<String> validInterface =
+                section.readRequired("interface", NameRules.INTERFACE_FORM, NameRules::validateInterface);
+        String interfaceName = validInterface.orElse("");
+        section.requirePresent("virtual-router-id", "a whole number 1..255");
+        int virtualRouterId = section.readInt("virtual-router-id", 1, MAX_ROUTER_ID, 0);
+
+        // Each step adds to the builder, and may depend on the settings of the steps before it.
+        InstanceSpec.Builder builder =
+                InstanceSpec.builder(name, interfaceName, virtualRouterId).priority(priorityReader.read(section));
+        readAddressesAndVersion(section, builder, interfaceName, defaultVersion);
+        readElectionSettings(section, builder);
+        readKernelSettings(section, builder);
+        readPacketSettings(section, builder);
+        InstanceSpec spec = builder.build();
+
+        TrackConfig track = trackerReader.readTrack(section.section("track"));
+        priorityReader.checkFailover(section, track, spec.preempt());
+        NotifyConfig hooks = hookReader
+                .read(section.section("notify"))
+                .withPriorityChanges(section.readBoolean("notify-priority-changes", false));
+        section.rejectUnknownKeys();
+
+        List<RouterUser> routerUsers = routers.computeIfAbsent(
+                new Router(interfaceName, virtualRouterId, spec.family()), _ -> new ArrayList<>());
+        if (validInterface.isPresent() && virtualRouterId > 0) {
+            checkRouterIdIsFree(section, spec, routerUsers);
+        }
+        builder.number(routerUsers.size());
+        routerUsers.add(new RouterUser(name, spec.transport()));
+        return new InstanceConfig(builder.build(), track, hooks);
+    }
+
+    private void readAddressesAndVersion(
+            HoconSection section, InstanceSpec.Builder builder, String interfaceName, int defaultVersion) {
+        section.requirePresent("addresses", AddressReader.ADDRESSES_FORM);
+        AddressReader reader = new AddressReader(report, interfaceName);
+        List<ListItem<VipAddress>> addresses = reader.read(section, "addresses");
+        List<ListItem<VipAddress>> excluded = reader.read(section, "excluded-addresses");
+        IpFamily family = addresses.isEmpty()
+                ? IpFamily.IPV4
+                : addresses.getFirst().value().address().family();
+        VrrpVersion version = readVersion(section, defaultVersion, family);
+        checkAddresses(section, addresses, family, version);
+        Set<VipAddress> distinctAddresses = new HashSet<>();
+        for (ListItem<VipAddress> vip : addresses) {
+            if (distinctAddresses.add(vip.value())) {
+                claimAddress(vip, interfaceName, section);
+            } else {
+                // Keep the duplicate: older keepalived versions compare the address count of an advert.
+                report.addWarning(
+                        WarningReason.REPEATED,
+                        vip.path(),
+                        "is listed twice, so it is advertised twice, as in keepalived");
+            }
+        }
+        excluded.forEach(vip -> claimAddress(vip, interfaceName, section));
+        builder.version(version)
+                .family(family)
+                .addresses(ListItem.values(addresses))
+                .excludedAddresses(ListItem.values(excluded));
+    }
+
+    private void readElectionSettings(HoconSection section, InstanceSpec.Builder builder) {
+        builder.advertInterval(readAdvertInterval(section, builder.build().version()));
+        VrrpState initialState =
+                section.readEnum("initial-state", List.of(VrrpState.BACKUP, VrrpState.MASTER), VrrpState.BACKUP);
+        boolean preempt = section.readBoolean("preempt", true);
+        if (!preempt && initialState == VrrpState.MASTER) {
+            report.addWarning(
+                    WarningReason.MASTER_WITHOUT_PREEMPT,
+                    section.path("initial-state"),
+                    "with preempt = false an instance can't start as master, because that would preempt; it starts as backup");
+            initialState = VrrpState.BACKUP;
+        }
+        builder.initialState(initialState)
+                .preempt(preempt)
+                .preemptDelay(section.readDuration("preempt-delay", Duration.ZERO, MAX_PREEMPT_DELAY, Duration.ZERO));
+    }
+
+    private static void readKernelSettings(HoconSection section, InstanceSpec.Builder builder) {
+        InstanceSpec spec = builder.build();
+        Duration automaticLifetime =
+                InstanceSpec.automaticVipLifetime(spec.version(), spec.priority(), spec.advertInterval());
+        builder.vipLifetime(readVipLifetime(section, automaticLifetime))
+                .routing(RoutingReader.read(section))
+                .promoteSecondaries(section.readBoolean("promote-secondaries", true))
+                .followsInterface(section.readBoolean("track-interface", true));
+    }
+
+    private void readPacketSettings(HoconSection section, InstanceSpec.Builder builder) {
+        InstanceSpec spec = builder.build();
+        Transport transport = transportReader.read(section, spec.family(), collectAddresses(spec));
+        ProtocolOptionsReader.ProtocolOptions protocol = protocolReader.read(section);
+        AuthenticationReader.AuthSettings auth = authenticationReader.read(
+                section.secretSection("authentication"), spec.version(), spec.advertInterval());
+        if (protocol.checks().strict()) {
+            protocolReader.checkStrict(
+                    section,
+                    spec.addresses(),
+                    spec.priority(),
+                    spec.initialState(),
+                    spec.preemptDelay(),
+                    auth.password());
+        }
+        virtualMacReader
+                .read(section, spec.name(), spec.family(), spec.virtualRouterId(), transport)
+                .ifPresent(builder::virtualMac);
+        builder.transport(transport)
+                .rivals(protocol.rivals())
+                .receiveChecks(protocol.checks())
+                .downTimerAdverts(protocol.downTimerAdverts())
+                .v3ChecksumAsV2(protocol.v3ChecksumAsV2())
+                .authentication(auth.password())
+                .hmac(auth.hmac())
+                .announcements(AnnounceReader.read(section.section("announce")));
+    }
+
+    /** Reports a fault if an earlier instance with the same router identity would receive the same adverts. */
+    private void checkRouterIdIsFree(HoconSection section, InstanceSpec spec, List<RouterUser> earlierUsers) {
+        Optional<RouterUser> conflict = earlierUsers.stream()
+                .filter(other -> other.transport().meets(spec.transport()))
+                .findFirst();
+        conflict.ifPresent(other -> report.addFault(
+                FaultReason.DUPLICATE,
+                section.path("virtual-router-id"),
+                Integer.toString(spec.virtualRouterId()),
+                "one that no other instance of this family has on " + spec.interfaceName()
+                        + ", unless both have unicast peers and none in common; " + other.name() + " has it"));
+    }
+
+    private VrrpVersion readVersion(HoconSection section, int defaultVersion, IpFamily family) {
+        int fallback = family == IpFamily.IPV6 ? 3 : defaultVersion;
+        int version = section.readInt("version", 2, 3, fallback);
+        if (version == 2 && family == IpFamily.IPV6) {
+            report.addFault(
+                    FaultReason.CONFLICT, section.path("version"), "2", "3, because IPv6 addresses need VRRPv3");
+            return VrrpVersion.V3;
+        }
+        return version == 2 ? VrrpVersion.V2 : VrrpVersion.V3;
+    }
+
+    private static Set<IpAddress> collectAddresses(InstanceSpec spec) {
+        return Stream.concat(spec.addresses().stream(), spec.excludedAddresses().stream())
+                .map(VipAddress::address)
+                .collect(Collectors.toSet());
+    }
+
+    private void checkAddresses(
+            HoconSection section, List<ListItem<VipAddress>> addresses, IpFamily family, VrrpVersion version) {
+        String key = section.path("addresses");
+        for (ListItem<VipAddress> vip : addresses) {
+            if (vip.value().address().family() != family) {
+                report.addFault(
+                        FaultReason.CONFLICT,
+                        vip.path(),
+                        vip.value().toString(),
+                        "addresses of one family; others belong in excluded-addresses or in an instance of their own");
+            }
+        }
+        int max = family == IpFamily.IPV4 ? MAX_IPV4_ADDRESSES : MAX_IPV6_ADDRESSES;
+        if (addresses.size() > max) {
+            report.addFault(
+                    FaultReason.OUT_OF_RANGE,
+                    key,
+                    addresses.size() + " addresses",
+                    "1.." + max + "; others belong in excluded-addresses");
+        }
+        // Like keepalived, allow VRRPv2 without addresses: all may be excluded, or a hook moves a cloud address.
+        boolean empty = section.isEmptyList("addresses");
+        if (empty && version == VrrpVersion.V3) {
+            report.addFault(FaultReason.OUT_OF_RANGE, key, "[]", "at least one address (none only in version 2)");
+        }
+    }
+
+    /** Registers the instance as the owner of an address, and reports a fault if the address already has an owner. */
+    private void claimAddress(ListItem<VipAddress> vip, String interfaceName, HoconSection section) {
+        IpAddress address = vip.value().address();
+        virtualAddresses.add(address);
+        String device = vip.value().options().device().orElse(interfaceName);
+        String owner = ownerByAddress.putIfAbsent(new LinkAddress(device, address), section.path());
+        if (owner != null) {
+            report.addFault(
+                    FaultReason.DUPLICATE,
+                    vip.path(),
+                    vip.value().toString(),
+                    "each address once; " + (owner.equals(section.path()) ? "this instance" : owner)
+                            + " has it already, so two hosts could hold it at once");
+        }
+    }
+
+    private static Duration readAdvertInterval(HoconSection section, VrrpVersion version) {
+        Duration second = Duration.ofSeconds(1);
+        return switch (version) {
+            case V2 ->
+                section.readDuration(
+                        "advert-interval",
+                        V2_INTERVAL_UNIT,
+                        V2_MAX_INTERVAL,
+                        V2_INTERVAL_UNIT,
+                        second,
+                        " (version 2: whole seconds)");
+            case V3 ->
+                section.readDuration(
+                        "advert-interval", V3_INTERVAL_UNIT, V3_MAX_INTERVAL, V3_INTERVAL_UNIT, second, " (version 3)");
+        };
+    }
+
+    /** Reads the time after which the kernel removes an address that the agent no longer renews; zero for never. */
+    private static Duration readVipLifetime(HoconSection section, Duration automatic) {
+        return section.readOptional("vip-lifetime", LIFETIME_FORM, text -> switch (text.toLowerCase(Locale.ROOT)) {
+                    case "auto" -> automatic;
+                    case "off", "false", "no" -> Duration.ZERO;
+                    default -> {
+                        Duration lifetime = Durations.parse(text);
+                        if (lifetime.isZero() || lifetime.toNanosPart() != 0 || lifetime.compareTo(MAX_LIFETIME) > 0) {
+                            throw new HoconSection.OutOfRangeException(LIFETIME_FORM);
+                        }
+                        yield lifetime;
+                    }
+                })
+                .orElse(automatic);
+    }
+}

@@ -1,0 +1,84 @@
+package dev.holdfast.config.loader;
+
+import dev.holdfast.config.report.ConfigFault.FaultReason;
+import dev.holdfast.vrrp.engine.spec.InstanceSpec.ReceiveChecks;
+import dev.holdfast.vrrp.engine.spec.InstanceSpec.RivalPolicy;
+import dev.holdfast.vrrp.engine.spec.VipAddress;
+import dev.holdfast.vrrp.fsm.RouterSettings;
+import dev.holdfast.vrrp.fsm.VrrpState;
+import dev.holdfast.vrrp.wire.Authentication;
+import java.time.Duration;
+import java.util.List;
+
+/**
+ * Reads the rarely used VRRP protocol options of an instance for {@link InstanceReader}. Most of them mirror
+ * keepalived options about adverts (VRRP's heartbeat packets). Strict mode rejects settings that deviate from
+ * the RFCs.
+ */
+final class ProtocolOptionsReader {
+    private static final String STRICT_MODE_SUFFIX = ", because strict is on";
+
+    private final ConfigReport report;
+
+    /**
+     * The protocol options of an instance.
+     *
+     * @param rivals how a MASTER responds to the adverts of another MASTER
+     * @param checks how received adverts are validated
+     * @param downTimerAdverts the number of missed adverts after which a BACKUP takes over
+     * @param v3ChecksumAsV2 whether the checksum of sent adverts omits the IP pseudo-header
+     */
+    record ProtocolOptions(RivalPolicy rivals, ReceiveChecks checks, int downTimerAdverts, boolean v3ChecksumAsV2) {}
+
+    ProtocolOptionsReader(ConfigReport report) {
+        this.report = report;
+    }
+
+    ProtocolOptions read(HoconSection section) {
+        boolean strict = section.readBoolean("strict", false);
+        boolean skipAddressCheck = section.readBoolean("skip-check-adv-addr", false);
+        boolean lowerPriorityNoAdvert =
+                section.readBoolean("lower-prio-no-advert", RivalPolicy.USUAL.lowerPriorityNoAdvert());
+        // In the RFCs, a MASTER that receives a higher priority sends no final advert, so strict mode forbids one.
+        boolean higherPrioritySendAdvert =
+                section.readBoolean("higher-prio-send-advert", RivalPolicy.USUAL.higherPrioritySendAdvert() && !strict);
+        if (strict && higherPrioritySendAdvert) {
+            reportStrictViolation(section, "higher-prio-send-advert", "true", "false");
+        }
+        return new ProtocolOptions(
+                new RivalPolicy(lowerPriorityNoAdvert, higherPrioritySendAdvert),
+                new ReceiveChecks(strict, skipAddressCheck),
+                section.readInt(
+                        "down-timer-adverts",
+                        1,
+                        RouterSettings.MAX_DOWN_TIMER_ADVERTS,
+                        RouterSettings.DEFAULT_DOWN_TIMER_ADVERTS),
+                section.readBoolean("v3-checksum-as-v2", false));
+    }
+
+    /** Reports the settings of an instance that strict mode forbids, like keepalived's {@code vrrp_strict}. */
+    void checkStrict(
+            HoconSection section,
+            List<VipAddress> addresses,
+            int priority,
+            VrrpState initialState,
+            Duration preemptDelay,
+            Authentication authentication) {
+        if (addresses.isEmpty()) {
+            reportStrictViolation(section, "addresses", "[]", "at least one address");
+        }
+        if (initialState == VrrpState.MASTER && priority != RouterSettings.OWNER_PRIORITY) {
+            reportStrictViolation(section, "initial-state", "master", "backup, or priority = 255");
+        }
+        if (!preemptDelay.isZero()) {
+            reportStrictViolation(section, "preempt-delay", "", "0s");
+        }
+        if (authentication instanceof Authentication.Pass) {
+            reportStrictViolation(section, "authentication", "{...}", "no password");
+        }
+    }
+
+    private void reportStrictViolation(HoconSection section, String key, String value, String accepted) {
+        report.addFault(FaultReason.CONFLICT, section.path(key), value, accepted + STRICT_MODE_SUFFIX);
+    }
+}

@@ -1,0 +1,172 @@
+package dev.holdfast.config.loader;
+
+import dev.holdfast.config.report.ConfigFault.FaultReason;
+import dev.holdfast.config.report.ConfigWarning.WarningReason;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.AccessDeniedException;
+import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
+import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermission;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+
+/**
+ * Reads the secrets that a configuration refers to, from private files or from systemd credentials.
+ * {@link PeersReader} uses it for cluster secrets and {@link AuthenticationReader} for HMAC keys.
+ */
+final class SecretFileReader {
+    static final String FILE_FORM = "the absolute path of a file that only its owner can read (chmod 600)";
+    static final String CREDENTIAL_FORM = "the name of a credential that the unit loads (LoadCredential=NAME:PATH)";
+
+    /** The environment variable with the directory of a service's credentials; see systemd.exec(5). */
+    private static final String CREDENTIALS_DIRECTORY = "CREDENTIALS_DIRECTORY";
+
+    private static final int MAX_BYTES = 4096;
+    private static final Set<PosixFilePermission> GROUP_OR_OTHER_ACCESS = Set.of(
+            PosixFilePermission.GROUP_READ,
+            PosixFilePermission.GROUP_WRITE,
+            PosixFilePermission.OTHERS_READ,
+            PosixFilePermission.OTHERS_WRITE);
+
+    private final ConfigReport report;
+    private final Map<String, String> environment;
+    private final boolean secretsOptional;
+
+    /**
+     * Creates a reader.
+     *
+     * @param secretsOptional whether the configuration is only validated, so that a secret which the running agent
+     *     might be able to read causes a warning instead of an error
+     */
+    SecretFileReader(ConfigReport report, Map<String, String> environment, boolean secretsOptional) {
+        this.report = report;
+        this.environment = environment;
+        this.secretsOptional = secretsOptional;
+    }
+
+    /**
+     * The location of a secret.
+     *
+     * @param key the full configuration key that refers to the secret
+     * @param isFile true for a file, false for a systemd credential
+     * @param name the path of the file, or the name of the credential
+     */
+    record Location(String key, boolean isFile, String name) {}
+
+    /** Reads a section that must have exactly one of {@code file} and {@code credential}; empty if it is invalid. */
+    Optional<Location> readLocation(HoconSection section) {
+        Optional<String> file = section.readOptional("file", FILE_FORM, text -> text);
+        Optional<String> credential = section.readOptional("credential", CREDENTIAL_FORM, text -> text);
+        section.rejectUnknownKeys();
+        if (file.isPresent() == credential.isPresent()) {
+            report.addFault(FaultReason.CONFLICT, section.path(), "", "one of file and credential");
+            return Optional.empty();
+        }
+        return Optional.of(location(section, file, credential));
+    }
+
+    /** Returns the location of the file if one is given, or else that of the credential. */
+    static Location location(HoconSection section, Optional<String> file, Optional<String> credential) {
+        return file.isPresent()
+                ? new Location(section.path("file"), true, file.get())
+                : new Location(section.path("credential"), false, credential.orElseThrow());
+    }
+
+    /**
+     * Returns the text of a secret. If the secret is unreadable, reports a fault and returns empty.
+     *
+     * @param placeholder the result for an inaccessible secret when the configuration is only validated
+     */
+    Optional<String> read(Location location, String placeholder) {
+        try {
+            return Optional.of(location.isFile() ? readPrivateFile(location.name()) : readCredential(location.name()));
+        } catch (UnreadableException e) {
+            if (e.agentMayRead && secretsOptional) {
+                report.addWarning(
+                        WarningReason.KEY_MISSING,
+                        location.key(),
+                        location.name() + " can't be read here, and without it the agent does not start; accepted: "
+                                + e.accepted);
+                return Optional.of(placeholder);
+            }
+            report.addFault(FaultReason.UNREADABLE, location.key(), location.name(), e.accepted);
+            return Optional.empty();
+        }
+    }
+
+    /** Thrown if a secret cannot be read. {@code accepted} describes a valid source for the error message. */
+    private static final class UnreadableException extends Exception {
+        private static final long serialVersionUID = 1L;
+        private final String accepted;
+
+        /** Whether the agent might still read the secret: on another host, as another user, or under systemd. */
+        private final boolean agentMayRead;
+
+        UnreadableException(String accepted) {
+            this(accepted, false);
+        }
+
+        /** Creates the exception for a secret that is out of reach for this process, but perhaps not for the agent. */
+        static UnreadableException inaccessible(String accepted) {
+            return new UnreadableException(accepted, true);
+        }
+
+        private UnreadableException(String accepted, boolean agentMayRead) {
+            super(accepted);
+            this.accepted = accepted;
+            this.agentMayRead = agentMayRead;
+        }
+    }
+
+    /** Reads a file that must be accessible only to its owner. */
+    private static String readPrivateFile(String path) throws UnreadableException {
+        if (!path.startsWith("/") || path.indexOf('\0') >= 0) {
+            throw new UnreadableException(FILE_FORM);
+        }
+        Path file = Path.of(path);
+        try {
+            if (Files.getPosixFilePermissions(file).stream().anyMatch(GROUP_OR_OTHER_ACCESS::contains)) {
+                throw new UnreadableException("a file that only its owner can read: chmod 600 " + path);
+            }
+        } catch (NoSuchFileException e) {
+            throw UnreadableException.inaccessible("a file that exists");
+        } catch (AccessDeniedException e) {
+            throw UnreadableException.inaccessible(FILE_FORM);
+        } catch (IOException e) {
+            throw new UnreadableException(FILE_FORM);
+        }
+        return readStripped(file, FILE_FORM);
+    }
+
+    private String readCredential(String name) throws UnreadableException {
+        String folder = environment.get(CREDENTIALS_DIRECTORY);
+        if (!name.matches("[A-Za-z0-9._-]+") || name.startsWith(".")) {
+            throw new UnreadableException(CREDENTIAL_FORM);
+        }
+        if (folder == null) {
+            throw UnreadableException.inaccessible(CREDENTIAL_FORM);
+        }
+        // Do not check permissions: systemd sets them, and may let the service's group read the file.
+        return readStripped(Path.of(folder).resolve(name), CREDENTIAL_FORM);
+    }
+
+    private static String readStripped(Path file, String accepted) throws UnreadableException {
+        if (Files.exists(file) && !Files.isRegularFile(file)) {
+            throw new UnreadableException("a regular file");
+        }
+        try (var in = Files.newInputStream(file)) {
+            byte[] bytes = in.readNBytes(MAX_BYTES + 1);
+            if (bytes.length > MAX_BYTES) {
+                throw new UnreadableException("a file of at most " + MAX_BYTES + " bytes");
+            }
+            return new String(bytes, StandardCharsets.UTF_8).stripTrailing();
+        } catch (AccessDeniedException e) {
+            throw UnreadableException.inaccessible(accepted);
+        } catch (IOException e) {
+            throw new UnreadableException(accepted);
+        }
+    }
+}

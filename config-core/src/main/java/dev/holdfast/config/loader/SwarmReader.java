@@ -1,0 +1,160 @@
+package dev.holdfast.config.loader;
+
+import dev.holdfast.config.report.ConfigFault;
+import dev.holdfast.config.report.ConfigFault.FaultReason;
+import dev.holdfast.config.script.Command;
+import dev.holdfast.swarm.core.cluster.Endpoint;
+import dev.holdfast.swarm.core.config.HealConfig;
+import dev.holdfast.swarm.core.config.HealConfig.RejoinMode;
+import dev.holdfast.swarm.core.config.HealMode;
+import dev.holdfast.swarm.core.config.SwarmConfig;
+import dev.holdfast.swarm.core.config.Witness;
+import dev.holdfast.vrrp.net.IpAddress;
+import java.net.InetAddress;
+import java.net.URI;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.stream.Collectors;
+
+/**
+ * Reads the {@code holdfast.swarm} section for {@link HoconLoader}: how to reach the Docker daemon, and when to
+ * heal a Swarm that has lost its quorum. {@link HealConfig} explains the individual settings.
+ */
+final class SwarmReader {
+    static final String WITNESSES_FORM = "a list, each item " + Witness.ACCEPTED + ", and none a virtual address";
+
+    private static final Duration MIN_HOLD = Duration.ofMillis(100);
+    private static final Duration DAY = Duration.ofDays(1);
+    private static final Duration HOUR = Duration.ofHours(1);
+
+    private final ConfigReport report;
+    private final Map<String, String> environment;
+
+    SwarmReader(ConfigReport report, Map<String, String> environment) {
+        this.report = report;
+        this.environment = environment;
+    }
+
+    /**
+     * Reads the section. Virtual addresses move between hosts, so they are rejected wherever a fixed one is needed.
+     */
+    SwarmConfig read(HoconSection swarm, boolean enabled, Set<IpAddress> virtualAddresses) {
+        Set<InetAddress> vips =
+                virtualAddresses.stream().map(IpAddress::toInetAddress).collect(Collectors.toSet());
+        String acceptedHost = "unix:///PATH, the socket of this host's Docker";
+        Optional<URI> configured = swarm.readOptional("docker-host", acceptedHost, SwarmReader::parseDockerHost);
+        URI dockerHost = configured.orElseGet(() -> readDockerHostFromEnvironment(swarm, acceptedHost));
+
+        String acceptedAddress = "an address of this host itself, never a virtual address";
+        Optional<InetAddress> advertise = swarm.readOptional(
+                "advertise-address",
+                acceptedAddress,
+                text -> NameRules.parseHostAddress(text, acceptedAddress).toInetAddress());
+        advertise
+                .filter(vips::contains)
+                .ifPresent(address -> report.addFault(
+                        FaultReason.CONFLICT,
+                        swarm.path("advertise-address"),
+                        address.getHostAddress(),
+                        acceptedAddress));
+        HealConfig heal = readHeal(swarm.section("heal"), vips, dockerHost.equals(SwarmConfig.DEFAULT_DOCKER_HOST));
+        swarm.rejectUnknownKeys();
+        return new SwarmConfig(enabled, dockerHost, advertise.orElse(null), heal, vips);
+    }
+
+    private HealConfig readHeal(HoconSection heal, Set<InetAddress> vips, boolean isDefaultSocket) {
+        HealConfig defaults = HealConfig.defaults();
+        HealMode policy = heal.readEnum("policy", List.of(HealMode.values()), defaults.mode());
+        Duration hold = heal.readDuration("hold", MIN_HOLD, HOUR, defaults.hold());
+        List<HoconSection.ListItem<Witness>> witnesses =
+                heal.readList("witnesses", WITNESSES_FORM, text -> parseWitness(text, vips));
+        HoconSection backoff = heal.section("backoff");
+        Duration maxBackoff = backoff.readDuration("max", defaults.backoffMin(), HOUR, defaults.backoffMax());
+        backoff.rejectUnknownKeys();
+        Duration bootGrace = heal.readDuration("boot-grace", Duration.ZERO, HOUR, defaults.bootGrace());
+        Duration patience = heal.readDuration("patience", Duration.ZERO, DAY, defaults.patience());
+        List<String> restartCommand = readRestartCommand(heal, isDefaultSocket);
+        RejoinMode rejoin = heal.readEnum("rejoin", List.of(RejoinMode.values()), defaults.rejoin());
+        heal.rejectUnknownKeys();
+        return new HealConfig(
+                policy,
+                hold,
+                HoconSection.ListItem.values(witnesses),
+                defaults.backoffMin(),
+                maxBackoff,
+                bootGrace,
+                patience,
+                restartCommand,
+                rejoin);
+    }
+
+    /** Returns the command line that restarts Docker; an empty list forbids restarts. */
+    private List<String> readRestartCommand(HoconSection heal, boolean isDefaultSocket) {
+        if (heal.isEmptyList("restart-engine")) {
+            return List.of();
+        }
+        // Inside a container, the host's systemctl is not visible, so assume that it exists.
+        boolean hasSystemd = environment.containsKey("HOLDFAST_CONTAINER")
+                || Files.isExecutable(Path.of(HealConfig.RESTART_BY_SYSTEMD.getFirst()));
+        // A Docker daemon on a non-default socket has a different systemd unit, or none.
+        List<String> defaultRestart = isDefaultSocket && hasSystemd ? HealConfig.RESTART_BY_SYSTEMD : List.of();
+        return heal.readCommand("restart-engine").map(Command::argv).orElse(defaultRestart);
+    }
+
+    private URI readDockerHostFromEnvironment(HoconSection swarm, String accepted) {
+        String host = SwarmConfig.dockerHostOf(environment);
+        try {
+            return parseDockerHost(host);
+        } catch (IllegalArgumentException e) {
+            if (!swarm.has("docker-host")) {
+                report.addFault(
+                        FaultReason.MALFORMED,
+                        swarm.path("docker-host") + " (from the environment's DOCKER_HOST)",
+                        host.contains("@") ? ConfigFault.HIDDEN : host,
+                        accepted);
+            }
+            return SwarmConfig.DEFAULT_DOCKER_HOST;
+        }
+    }
+
+    private static URI parseDockerHost(String text) {
+        URI uri = URI.create(text);
+        boolean isUnixSocket = "unix".equals(uri.getScheme())
+                && uri.getHost() == null
+                && uri.getPath() != null
+                && uri.getPath().length() > 1;
+        if (!isUnixSocket) {
+            throw new IllegalArgumentException(text);
+        }
+        return uri;
+    }
+
+    /**
+     * Parses a witness: an address that must be reachable before healing, as proof that this host is not the one
+     * that is cut off from the network.
+     *
+     * @throws IllegalArgumentException if the text is invalid or names one of the virtual addresses
+     */
+    static Witness parseWitness(String text, Set<InetAddress> vips) {
+        Witness witness = Witness.parse(text);
+        if (witness == null) {
+            throw new IllegalArgumentException(WITNESSES_FORM);
+        }
+        // A MASTER holds the virtual addresses itself, so it can reach them even when it is isolated.
+        boolean isVirtual = switch (witness) {
+            case Witness.Gateway() -> false;
+            case Witness.Host(InetAddress address) -> vips.contains(address);
+            case Witness.Tcp(Endpoint endpoint) ->
+                vips.stream().anyMatch(vip -> vip.getHostAddress().equals(endpoint.host()));
+        };
+        if (isVirtual) {
+            throw new HoconSection.OutOfRangeException(WITNESSES_FORM);
+        }
+        return witness;
+    }
+}

@@ -1,0 +1,397 @@
+package dev.holdfast.config.loader;
+
+import dev.holdfast.config.TrackConfig;
+import dev.holdfast.config.TrackConfig.SwarmTracking;
+import dev.holdfast.config.TrackConfig.TrackerReference;
+import dev.holdfast.config.TrackerConfig;
+import dev.holdfast.config.TrackerConfig.CheckConfig;
+import dev.holdfast.config.TrackerConfig.FileConfig;
+import dev.holdfast.config.TrackerConfig.ProcessConfig;
+import dev.holdfast.config.TrackerConfig.ProcessConfig.ParamMatch;
+import dev.holdfast.config.TrackerConfig.ScriptConfig;
+import dev.holdfast.config.TrackerKind;
+import dev.holdfast.config.loader.HoconSection.ListItem;
+import dev.holdfast.config.report.ConfigFault.FaultReason;
+import dev.holdfast.config.report.ConfigWarning.WarningReason;
+import dev.holdfast.config.report.Suggestions;
+import dev.holdfast.config.script.Command;
+import dev.holdfast.config.script.UnsafeScriptPath.ScriptWritePolicy;
+import java.net.InetSocketAddress;
+import java.net.URI;
+import java.nio.file.InvalidPathException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Locale;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.BiFunction;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+
+/**
+ * Reads the trackers: the health checks that are defined under {@code holdfast.vrrp} (see
+ * {@link TrackerConfig}). The constructor reads the definitions. {@link #readTrack} then resolves the references to
+ * them in each VRRP instance or sync group.
+ */
+final class TrackerReader {
+    private static final Duration MIN_DURATION = Duration.ofMillis(10);
+    private static final Duration MAX_DURATION = Duration.ofDays(1);
+    private static final Duration SECOND = Duration.ofSeconds(1);
+    private static final Duration FILE_POLL_INTERVAL = Duration.ofMillis(250);
+    private static final Duration MAX_DELAY = Duration.ofHours(1);
+    private static final int MAX_PROCESS_COUNT = 65_535;
+    private static final int MAX_RISE_OR_FALL = 1000;
+    private static final int MIN_HTTP_STATUS = 100;
+    private static final int MAX_HTTP_STATUS = 599;
+
+    /** Matches {@code [IPV6]:PORT} or {@code HOST:PORT}; the groups are the IPv6 address, the host and the port. */
+    private static final Pattern ENDPOINT =
+            Pattern.compile("(?:\\[([0-9A-Fa-f:.%a-z]+)]|([A-Za-z0-9._-]+)):(\\d{1,5})");
+
+    private static final Pattern STATUSES = Pattern.compile("(\\d{3})(?:\\.\\.(\\d{3}))?");
+    private static final String URL_FORM = "a URL, http://HOST/PATH or https://HOST/PATH, without a user or password";
+    private static final String ENDPOINT_FORM = "HOST:PORT with a port 1..65535; IPv6 as [ADDRESS]:PORT";
+    private static final String DNS_FORM = "a name to look up: NAME, NAME@SERVER or NAME@SERVER:PORT";
+    private static final int MAX_DNS_NAME = 253;
+    private static final String STATUS_FORM = "a status 100..599, or two of them as 200..399";
+    private static final String PATH_FORM = "the absolute path of a file";
+    private static final String PROCESS_FORM =
+            "a process's name, and parameters if they matter: one string or a list of words";
+
+    private final ConfigReport report;
+    private final boolean swarmEnabled;
+    private final ScriptWritePolicy writers;
+    private final List<TrackerConfig> trackers = new ArrayList<>();
+    private final Set<TrackerConfig> usedTrackers = new HashSet<>();
+
+    /** Reads everything under {@code scripts}, {@code checks}, {@code files} and {@code processes}, in this order. */
+    TrackerReader(HoconSection vrrp, ScriptWritePolicy writers, boolean swarmEnabled, ConfigReport report) {
+        this.swarmEnabled = swarmEnabled;
+        this.report = report;
+        this.writers = writers;
+        readAll(vrrp, TrackerKind.SCRIPT, this::readScript);
+        readAll(vrrp, TrackerKind.CHECK, this::readCheck);
+        readAll(vrrp, TrackerKind.FILE, this::readFile);
+        readAll(vrrp, TrackerKind.PROCESS, this::readProcess);
+    }
+
+    List<TrackerConfig> definitions() {
+        return trackers;
+    }
+
+    /** Returns the largest weight for a kind of tracker. The limits are those of keepalived. */
+    static int maxWeight(TrackerKind kind) {
+        return switch (kind) {
+            case SCRIPT, INTERFACE, CHECK, SWARM -> 253;
+            case FILE, PROCESS -> 254;
+        };
+    }
+
+    private void readAll(HoconSection vrrp, TrackerKind kind, BiFunction<String, HoconSection, TrackerConfig> read) {
+        for (HoconSection.NamedSection named : vrrp.namedSections(kind.key())) {
+            NameRules.checkName(report, named.section().path(), named.name());
+            trackers.add(read.apply(named.name(), named.section()));
+            named.section().rejectUnknownKeys();
+        }
+    }
+
+    private static int readWeight(HoconSection section, TrackerKind kind, int fallback) {
+        int max = maxWeight(kind);
+        return section.readInt("weight", -max, max, fallback);
+    }
+
+    private ScriptConfig readScript(String name, HoconSection section) {
+        section.requirePresent("command", CommandReader.ACCEPTED);
+        // An invalid command is already reported. The placeholder lets us check the other keys.
+        Command command = section.readCommand("command").orElseGet(() -> Command.of("/bin/false"));
+        Duration interval = section.readDuration("interval", MIN_DURATION, MAX_DURATION, SECOND);
+        return new ScriptConfig(
+                name,
+                command,
+                interval,
+                section.readDuration("timeout", MIN_DURATION, MAX_DURATION, interval),
+                section.readInt("rise", 1, MAX_RISE_OR_FALL, 1),
+                section.readInt("fall", 1, MAX_RISE_OR_FALL, 1),
+                readWeight(section, TrackerKind.SCRIPT, 0),
+                section.readBoolean("reverse", false),
+                section.readEnum("init", List.of(ScriptConfig.Init.values()), ScriptConfig.Init.UNKNOWN),
+                section.readOptional("user", NameRules.USER_FORM, NameRules::validateUser),
+                writers);
+    }
+
+    private CheckConfig readCheck(String name, HoconSection section) {
+        CheckConfig.Target target = readTarget(section);
+        Duration interval = section.readDuration("interval", MIN_DURATION, MAX_DURATION, SECOND);
+        return new CheckConfig(
+                name,
+                target,
+                interval,
+                section.readDuration("timeout", MIN_DURATION, MAX_DURATION, interval),
+                section.readInt("rise", 1, MAX_RISE_OR_FALL, 1),
+                section.readInt("fall", 1, MAX_RISE_OR_FALL, 1),
+                readWeight(section, TrackerKind.CHECK, 0),
+                section.readBoolean("reverse", false));
+    }
+
+    private CheckConfig.Target readTarget(HoconSection section) {
+        Optional<URI> url = section.readOptional("http", URL_FORM, TrackerReader::parseUrl);
+        Optional<InetSocketAddress> endpoint = section.readOptional("tcp", ENDPOINT_FORM, TrackerReader::parseEndpoint);
+        Optional<CheckConfig.Dns> dns = section.readOptional("dns", DNS_FORM, TrackerReader::parseDns);
+        List<String> targetKeys =
+                Stream.of("http", "tcp", "dns").filter(section::has).toList();
+        if (targetKeys.size() > 1) {
+            report.addFault(
+                    FaultReason.CONFLICT, section.path(targetKeys.getLast()), "", "only one of http, tcp and dns");
+        } else if (targetKeys.isEmpty()) {
+            report.addFault(
+                    FaultReason.MISSING, section.path("http"), "", URL_FORM + "; or tcp = HOST:PORT; or dns = NAME");
+        }
+        if (section.has("http")) {
+            StatusRange statuses = section.readOptional("expect-status", STATUS_FORM, TrackerReader::parseStatusRange)
+                    .orElse(new StatusRange(200, 399));
+            boolean tlsVerify = section.readBoolean("tls-verify", true);
+            if (url.isPresent()) {
+                return new CheckConfig.Http(url.get(), statuses.lowest(), statuses.highest(), tlsVerify);
+            }
+        }
+        if (dns.isPresent()) {
+            return dns.get();
+        }
+        // A missing or invalid target is already reported. The placeholder lets us check the other keys.
+        return new CheckConfig.Tcp(endpoint.orElseGet(() -> InetSocketAddress.createUnresolved("localhost", 0)));
+    }
+
+    private static CheckConfig.Dns parseDns(String text) {
+        String[] parts = text.split("@", 2);
+        String name = parts[0].replaceFirst("\\.$", "");
+        if (name.length() > MAX_DNS_NAME || !name.matches("[\\w-]{1,63}(\\.[\\w-]{1,63})*")) {
+            throw new IllegalArgumentException(DNS_FORM);
+        }
+        String server = parts.length == 1 ? "127.0.0.1" : parts[1];
+        boolean hasPort = ENDPOINT.matcher(server).matches();
+        return new CheckConfig.Dns(parseEndpoint(hasPort ? server : server + ":53"), name);
+    }
+
+    private static URI parseUrl(String text) {
+        URI url = URI.create(text);
+        String scheme = String.valueOf(url.getScheme());
+        boolean isHttp = scheme.equalsIgnoreCase("http") || scheme.equalsIgnoreCase("https");
+        boolean isPortValid = url.getPort() != 0 && url.getPort() <= SocketAddresses.MAX_PORT;
+        boolean hasUserOrFragment = url.getRawUserInfo() != null || url.getRawFragment() != null;
+        if (!isHttp || url.getHost() == null || hasUserOrFragment || !isPortValid) {
+            throw new IllegalArgumentException(URL_FORM);
+        }
+        return url;
+    }
+
+    private static InetSocketAddress parseEndpoint(String text) {
+        Matcher matcher = ENDPOINT.matcher(text);
+        if (!matcher.matches()) {
+            throw new IllegalArgumentException(ENDPOINT_FORM);
+        }
+        int port = SocketAddresses.parsePort(matcher.group(3));
+        return InetSocketAddress.createUnresolved(matcher.group(1) == null ? matcher.group(2) : matcher.group(1), port);
+    }
+
+    private record StatusRange(int lowest, int highest) {}
+
+    private static StatusRange parseStatusRange(String text) {
+        Matcher matcher = STATUSES.matcher(text);
+        if (!matcher.matches()) {
+            throw new IllegalArgumentException(STATUS_FORM);
+        }
+        int lowest = Integer.parseInt(matcher.group(1));
+        int highest = matcher.group(2) == null ? lowest : Integer.parseInt(matcher.group(2));
+        if (lowest < MIN_HTTP_STATUS || highest > MAX_HTTP_STATUS || highest < lowest) {
+            throw new HoconSection.OutOfRangeException(STATUS_FORM);
+        }
+        return new StatusRange(lowest, highest);
+    }
+
+    private FileConfig readFile(String name, HoconSection section) {
+        Path path = section.readRequired("file", PATH_FORM, TrackerReader::parseAbsolutePath)
+                .orElse(Path.of("/"));
+        Optional<Integer> initValue = section.readOptionalInt("init-value", Integer.MIN_VALUE, Integer.MAX_VALUE);
+        boolean overwrite = section.readBoolean("overwrite", false);
+        if (overwrite && !section.has("init-value")) {
+            report.addFault(FaultReason.CONFLICT, section.path("overwrite"), "true", "true only with an init-value");
+        }
+        return new FileConfig(
+                name,
+                path,
+                FILE_POLL_INTERVAL,
+                initValue,
+                overwrite,
+                readWeight(section, TrackerKind.FILE, 1),
+                section.readBoolean("reverse", false));
+    }
+
+    static Path parseAbsolutePath(String text) {
+        try {
+            Path path = Path.of(text);
+            if (!path.isAbsolute() || path.getFileName() == null || text.endsWith("/")) {
+                throw new IllegalArgumentException(PATH_FORM);
+            }
+            return path.normalize();
+        } catch (InvalidPathException e) {
+            throw new IllegalArgumentException(PATH_FORM, e);
+        }
+    }
+
+    private ProcessConfig readProcess(String name, HoconSection section) {
+        section.requirePresent("process", PROCESS_FORM);
+        List<String> words = section.readWords("process", PROCESS_FORM);
+        if (words.isEmpty()) {
+            if (section.isEmptyList("process")) {
+                report.addFault(FaultReason.MALFORMED, section.path("process"), "", PROCESS_FORM);
+            }
+            // The fault is already reported. The placeholder lets us check the other keys.
+            words = List.of("none");
+        }
+        boolean fullCommand =
+                section.readBoolean("full-command", words.getFirst().startsWith("/"));
+        ParamMatch match = section.readEnum(
+                "param-match", List.of(ParamMatch.values()), words.size() > 1 ? ParamMatch.EXACT : ParamMatch.ANY);
+        Optional<Integer> quorumMax = section.readOptionalInt("quorum-max", 0, MAX_PROCESS_COUNT);
+        int quorum = section.readInt("quorum", 0, MAX_PROCESS_COUNT, Math.min(1, quorumMax.orElse(1)));
+        if (quorumMax.isPresent() && quorumMax.get() < quorum) {
+            report.addFault(
+                    FaultReason.CONFLICT,
+                    section.path("quorum-max"),
+                    quorumMax.get().toString(),
+                    "not less than quorum, which is " + quorum);
+        }
+        Duration delay = section.readDuration("delay", Duration.ZERO, MAX_DELAY, Duration.ZERO);
+        return new ProcessConfig(
+                name,
+                words,
+                fullCommand,
+                match,
+                quorum,
+                quorumMax,
+                section.readDuration("interval", MIN_DURATION, MAX_DURATION, SECOND),
+                section.readDuration("fork-delay", Duration.ZERO, MAX_DELAY, delay),
+                section.readDuration("terminate-delay", Duration.ZERO, MAX_DELAY, delay),
+                readWeight(section, TrackerKind.PROCESS, 0),
+                section.readBoolean("reverse", false));
+    }
+
+    /** Reads the {@code track} section of an instance or a group. */
+    TrackConfig readTrack(HoconSection section) {
+        List<TrackerReference> scripts = readReferences(section, TrackerKind.SCRIPT);
+        List<TrackerReference> checks = readReferences(section, TrackerKind.CHECK);
+        List<TrackerReference> files = readReferences(section, TrackerKind.FILE);
+        List<TrackerReference> processes = readReferences(section, TrackerKind.PROCESS);
+        List<TrackerReference> interfaces = readInterfaces(section);
+        Optional<SwarmTracking> swarm = section.readOptional("swarm", "auto, on or off", this::parseSwarmTracking)
+                .flatMap(tracking -> tracking);
+        section.rejectUnknownKeys();
+        return new TrackConfig(scripts, interfaces, checks, files, processes, swarm);
+    }
+
+    private Optional<SwarmTracking> parseSwarmTracking(String text) {
+        return switch (text.toLowerCase(Locale.ROOT)) {
+            case "on", "true", "yes" -> Optional.of(SwarmTracking.ON);
+            case "auto" -> swarmEnabled ? Optional.of(SwarmTracking.AUTO) : Optional.empty();
+            case "off", "false", "no" -> Optional.empty();
+            default -> throw new IllegalArgumentException(text);
+        };
+    }
+
+    private List<TrackerReference> readReferences(HoconSection section, TrackerKind kind) {
+        List<TrackerConfig> candidates =
+                trackers.stream().filter(tracker -> tracker.kind() == kind).toList();
+        List<String> names = candidates.stream().map(TrackerConfig::name).toList();
+        List<TrackerReference> tracked = new ArrayList<>();
+        Set<String> listedNames = new HashSet<>();
+        for (ListItem<Entry> entry : readEntries(section, kind)) {
+            Entry reference = entry.value();
+            Optional<TrackerConfig> definition = candidates.stream()
+                    .filter(candidate -> candidate.name().equals(reference.name()))
+                    .findFirst();
+            if (definition.isEmpty()) {
+                String knownNames = names.isEmpty() ? "there is none" : String.join(", ", names);
+                String accepted =
+                        "the name of a " + kind.label() + " under holdfast.vrrp." + kind.key() + " (" + knownNames
+                                + ")"
+                                + Suggestions.didYouMean(reference.name(), names);
+                report.addFault(FaultReason.DANGLING_REFERENCE, entry.path(), reference.name(), accepted);
+            } else if (!listedNames.add(reference.name())) {
+                report.addFault(
+                        FaultReason.DUPLICATE, entry.path(), reference.name(), "each " + kind.label() + " once");
+            } else {
+                usedTrackers.add(definition.get());
+                tracked.add(new TrackerReference(
+                        reference.name(),
+                        reference.weight().orElse(definition.get().weight()),
+                        reference.reverse().orElse(definition.get().reverse())));
+            }
+        }
+        return tracked;
+    }
+
+    private List<TrackerReference> readInterfaces(HoconSection section) {
+        List<TrackerReference> interfaces = new ArrayList<>();
+        Set<String> listedNames = new HashSet<>();
+        for (ListItem<Entry> entry : readEntries(section, TrackerKind.INTERFACE)) {
+            Entry reference = entry.value();
+            try {
+                NameRules.validateInterface(reference.name());
+            } catch (IllegalArgumentException e) {
+                report.addFault(FaultReason.MALFORMED, entry.path(), reference.name(), NameRules.INTERFACE_FORM);
+                continue;
+            }
+            if (!listedNames.add(reference.name())) {
+                report.addFault(FaultReason.DUPLICATE, entry.path(), reference.name(), "each interface once");
+                continue;
+            }
+            interfaces.add(new TrackerReference(
+                    reference.name(),
+                    reference.weight().orElse(0),
+                    reference.reverse().orElse(false)));
+        }
+        return interfaces;
+    }
+
+    /**
+     * One entry of a track list.
+     *
+     * @param weight the entry's own weight, if it has one
+     * @param reverse whether up and down are swapped, if the entry sets it
+     */
+    private record Entry(String name, Optional<Integer> weight, Optional<Boolean> reverse) {}
+
+    /** Reads a track list, in which each item is a name or an object with name, weight and reverse. */
+    private static List<ListItem<Entry>> readEntries(HoconSection track, TrackerKind kind) {
+        int max = maxWeight(kind);
+        return track.readList(
+                kind.key(),
+                "a list of names or of { name = NAME, weight = -" + max + ".." + max + ", reverse = true or false }",
+                text -> new Entry(HoconSection.requireNonBlank(text), Optional.empty(), Optional.empty()),
+                item -> {
+                    Optional<String> name = item.readRequired("name", "a name", HoconSection::requireNonBlank);
+                    Optional<Integer> weight = item.readOptionalInt("weight", -max, max);
+                    Optional<Boolean> reverse = item.readOptionalBoolean("reverse");
+                    item.rejectUnknownKeys();
+                    return name.map(validName -> new Entry(validName, weight, reverse));
+                });
+    }
+
+    /** Warns about trackers that nothing refers to. Call this method after all {@code track} sections were read. */
+    void warnAboutUnused(HoconSection vrrp) {
+        for (TrackerConfig tracker : trackers) {
+            if (!usedTrackers.contains(tracker)) {
+                String kind = tracker.kind().label();
+                boolean isScript = tracker.kind() == TrackerKind.SCRIPT;
+                report.addWarning(
+                        isScript ? WarningReason.UNUSED_SCRIPT : WarningReason.UNUSED_TRACKER,
+                        vrrp.path(tracker.kind().key()) + "." + HoconSection.quoteKey(tracker.name()),
+                        "no instance tracks this " + kind + ", so it is never " + (isScript ? "run" : "checked"));
+            }
+        }
+    }
+}

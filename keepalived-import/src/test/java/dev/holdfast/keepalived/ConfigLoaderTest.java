@@ -1,0 +1,85 @@
+package dev.holdfast.keepalived;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import dev.holdfast.config.loader.ConfigHostChecks;
+import dev.holdfast.config.loader.ConfigHostChecks.Host;
+import dev.holdfast.config.report.ConfigWarning;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermissions;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Tests how a file's format is detected, and that messages about a keepalived.conf use its lines and keywords. */
+class ConfigLoaderTest {
+
+    @ParameterizedTest
+    @ValueSource(
+            strings = {
+                "holdfast { }",
+                "vrrp { }",
+                "include  \"a.conf\"",
+                "# x\n// y\nholdfast.vrrp { }",
+                "include \"a.conf\"",
+                "include file(\"a\")",
+                "{",
+                ""
+            })
+    void detectsHocon(String text) {
+        assertThat(ConfigLoader.isKeepalived(text)).isFalse();
+    }
+
+    @ParameterizedTest
+    @ValueSource(
+            strings = {
+                "interface_up_down_delays {",
+                "linkbeat_use_polling",
+                "net_namespace a",
+                "SSL{",
+                "global_defs {",
+                "Configuration File for keepalived\nvrrp_instance A {"
+            })
+    void detectsKeepalivedSyntax(String text) {
+        assertThat(ConfigLoader.isKeepalived(text)).isTrue();
+    }
+
+    @Test
+    void namesKeepalivedKeywordsInHostWarnings(@TempDir Path folder) throws Exception {
+        Path file = Files.writeString(folder.resolve("k.conf"), """
+                vrrp_instance VI_1 {
+                  interface nosuch0
+                  virtual_router_id 51
+                  virtual_ipaddress { 10.0.0.70/24 }
+                }
+                """);
+
+        assertThat(ConfigHostChecks.run(ConfigLoader.loadForCheck(file), Host.ofThisHost()))
+                .extracting(ConfigWarning::key)
+                .containsExactly("vrrp_instance VI_1: interface");
+        assertThat(ConfigLoader.isKeepalived(file)).isTrue();
+    }
+
+    @Test
+    void rejectsForcingCheckInKeepalivedConf(@TempDir Path folder) throws IOException {
+        Path script = Files.writeString(folder.resolve("heal.sh"), "#!/bin/sh\ndocker swarm init --force-new-cluster");
+        Files.setPosixFilePermissions(script, PosixFilePermissions.fromString("rwx------"));
+        Path file = Files.writeString(folder.resolve("keepalived.conf"), """
+                vrrp_script s {
+                  script %s
+                }
+                vrrp_instance A {
+                  interface lo
+                  virtual_router_id 1
+                  virtual_ipaddress { 10.0.0.1 }
+                  track_script { s }
+                }
+                """.formatted(script));
+
+        assertThatThrownBy(() -> ConfigLoader.load(file)).hasMessageContainingAll("keepalived.conf:2", "heal.sh:2");
+    }
+}

@@ -1,0 +1,245 @@
+package dev.holdfast.keepalived;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.holdfast.config.TrackConfig;
+import dev.holdfast.config.TrackConfig.TrackerReference;
+import dev.holdfast.config.TrackerConfig.ScriptConfig;
+import dev.holdfast.config.TrackerKind;
+import dev.holdfast.config.VrrpConfig;
+import dev.holdfast.config.loader.HoconLoader;
+import dev.holdfast.config.loader.LoadedConfig;
+import dev.holdfast.config.report.ConfigException;
+import dev.holdfast.config.report.ConfigWarning;
+import dev.holdfast.config.report.ConfigWarning.WarningReason;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermissions;
+import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/**
+ * Tests the import of keepalived's health checks (tracked scripts, files and processes) and of its notify FIFO.
+ */
+class ImporterTrackersTest {
+    private static final HoconLoader LOADER = new HoconLoader(Map.of(), () -> "host");
+
+    private static KeepalivedImporter.ImportResult importText(String text) throws ConfigException {
+        return KeepalivedImporter.importText("k.conf", text);
+    }
+
+    private static VrrpConfig load(KeepalivedImporter.ImportResult imported) throws ConfigException {
+        return LOADER.load("f.conf", imported.hocon()).config().vrrp();
+    }
+
+    @Test
+    void convertsFileAndProcessTrackers() throws ConfigException {
+        KeepalivedImporter.ImportResult imported = importText("""
+                global_defs {
+                    vrrp_notify_fifo /run/vrrp.fifo
+                }
+                track_file drain {
+                    file "/run/drain file"
+                    weight -2 reverse
+                    init_file 7 overwrite
+                }
+                vrrp_track_file old {
+                    file /run/old
+                    init_file
+                }
+                vrrp_track_process lb {
+                    process "/usr/sbin/a b" -f "c d"
+                    param_match partial
+                    quorum 2
+                    quorum_max 4
+                    fork_delay 0.5
+                    terminate_delay 2
+                    full_command
+                    weight 5 reverse
+                }
+                vrrp_track_process plain {
+                    process haproxy
+                    delay 1
+                }
+                vrrp_instance VI_1 {
+                    interface eth0
+                    virtual_router_id 51
+                    virtual_ipaddress {
+                        10.0.0.70/24
+                    }
+                    track_file {
+                        drain
+                        old weight 3 reverse
+                    }
+                    track_process {
+                        lb weight -10
+                        plain
+                    }
+                }
+                """);
+
+        VrrpConfig vrrp = load(imported);
+
+        assertThat(imported.warnings()).isEmpty();
+        assertThat(vrrp.fifo()).contains(Path.of("/run/vrrp.fifo"));
+        TrackConfig track = vrrp.instances().getFirst().track();
+        assertThat(track.of(TrackerKind.FILE))
+                .containsExactly(new TrackerReference("drain", -2, true), new TrackerReference("old", 3, true));
+        assertThat(track.of(TrackerKind.PROCESS))
+                .as("a process without a weight gets weight 0, which means FAULT while it is down")
+                .containsExactly(new TrackerReference("lb", -10, true), new TrackerReference("plain", 0, false));
+        assertThat(imported.hocon())
+                .contains("file = \"/run/drain file\"", "init-value = 7", "overwrite = true", "init-value = 0")
+                .contains("process = [\"/usr/sbin/a b\", \"-f\", \"c d\"]", "param-match = partial")
+                .contains("quorum = 2", "quorum-max = 4", "fork-delay = 500ms", "terminate-delay = 2s");
+    }
+
+    /** If only Holdfast tracked these entries, it could release an address that keepalived would keep. */
+    @Test
+    void ignoresTrackEntriesThatKeepalivedIgnores() throws ConfigException {
+        KeepalivedImporter.ImportResult imported = importText("""
+                vrrp_script a {
+                    script /bin/a
+                }
+                vrrp_script b {
+                    script /bin/b
+                }
+                vrrp_instance VI_1 {
+                    interface eth0
+                    virtual_router_id 51
+                    track_script {
+                        a b
+                        a,
+                        below
+                        nowhere
+                        b weight 5
+                        b weight 6
+                    }
+                    track_interface {
+                        eth1 eth2
+                    }
+                    virtual_ipaddress {
+                        10.0.0.70/24
+                    }
+                }
+                vrrp_script below {
+                    script /bin/below
+                }
+                """);
+
+        TrackConfig track = load(imported).instances().getFirst().track();
+
+        assertThat(track.scripts()).containsExactly(new TrackerReference("b", 5, false));
+        assertThat(track.interfaces()).isEmpty();
+        assertThat(imported.warnings())
+                .filteredOn(warning -> warning.reason() == WarningReason.KEEPALIVED_MEANING)
+                .extracting(warning -> warning.position().line() + " "
+                        + warning.text().replaceFirst(" can't take 10.0.0.70 from this host, .*", ""))
+                .containsExactly(
+                        "11 a",
+                        "12 a,",
+                        "13 below",
+                        "14 nowhere",
+                        "16 b is listed twice, and the first line is used, as in keepalived",
+                        "19 eth1");
+    }
+
+    /** keepalived ignores such scripts. Tracking them would put all hosts with the same file into FAULT. */
+    @Test
+    void ignoresScriptsThatThisHostCannotRun(@TempDir Path folder) throws Exception {
+        Path good = Files.writeString(folder.resolve("good"), "#!/bin/sh\n");
+        Files.setPosixFilePermissions(good, PosixFilePermissions.fromString("rwxr-xr-x"));
+        Files.writeString(folder.resolve("plain"), "#!/bin/sh\n");
+        Path file = Files.writeString(folder.resolve("keepalived.conf"), """
+                vrrp_script good {
+                  script "%1$s/good 1"
+                  user root
+                }
+                vrrp_script plain {
+                  script "%1$s/plain 1"
+                  user root
+                }
+                vrrp_script gone {
+                  script "%1$s/gone 1"
+                  user root
+                }
+                vrrp_script noline {
+                  user root
+                }
+                vrrp_script nobody {
+                  script "%1$s/good"
+                  user no-such-user
+                }
+                vrrp_script bare {
+                  script "true"
+                  user nobody
+                }
+                vrrp_instance VI_1 {
+                  interface eth0
+                  virtual_router_id 51
+                  virtual_ipaddress { 10.0.0.70 }
+                  track_script {
+                    good
+                    plain
+                    gone
+                    noline
+                    nobody
+                    bare
+                  }
+                }
+                """.formatted(folder));
+
+        LoadedConfig loaded = ConfigLoader.loadKeepalived(file, KeepalivedImporter.defaultConfigId());
+
+        assertThat(loaded.config().vrrp().instances().getFirst().track().scripts())
+                .extracting(TrackerReference::name)
+                .containsExactly("good");
+        assertThat(loaded.warnings())
+                .extracting(ConfigWarning::text)
+                .satisfiesExactly(
+                        plain -> assertThat(plain)
+                                .startsWith("plain can't take 10.0.0.70 from this host")
+                                .contains("root may not execute"),
+                        gone -> assertThat(gone).endsWith("gone does not exist"),
+                        noLine -> assertThat(noLine).endsWith("it has no line \"script\""),
+                        nobody -> assertThat(nobody).endsWith("this host has no user no-such-user"),
+                        bare -> assertThat(bare)
+                                .endsWith("true has no path; only scripts that run as root may omit it"));
+        assertThat(load(KeepalivedImporter.importFile(file, KeepalivedImporter.defaultConfigId()))
+                        .scripts())
+                .as("importFile keeps the scripts, because its result may be used on another host")
+                .extracting(ScriptConfig::name)
+                .containsExactlyInAnyOrder("good", "plain", "gone", "nobody", "bare");
+    }
+
+    @ParameterizedTest
+    @CsvSource({"/bin/a 80 eth0, 1", "\"/bin/a 80 eth0\", 3"})
+    void passesScriptArgumentsOnlyIfQuoted(String command, int wordCount) throws ConfigException {
+        KeepalivedImporter.ImportResult imported = importText("vrrp_script a {\nscript " + command + "\n}\n");
+
+        assertThat(load(imported).scripts().getFirst().command().argv())
+                .isEqualTo(List.of("/bin/a", "80", "eth0").subList(0, wordCount));
+        assertThat(imported.warnings().stream().map(ConfigWarning::text))
+                .filteredOn(text -> text.startsWith("/bin/a runs without \"80 eth0\""))
+                .hasSize(wordCount == 1 ? 1 : 0);
+    }
+
+    @Test
+    void usesOnlyOneOfTwoFifos() throws ConfigException {
+        KeepalivedImporter.ImportResult imported = importText("""
+                global_defs {
+                    vrrp_notify_fifo /run/a
+                    notify_fifo /run/b
+                }
+                """);
+
+        assertThat(load(imported).fifo()).contains(Path.of("/run/a"));
+        assertThat(imported.warnings())
+                .extracting(ConfigWarning::reason)
+                .isEqualTo(List.of(WarningReason.NO_INSTANCES, WarningReason.NOT_CARRIED_OVER));
+    }
+}
