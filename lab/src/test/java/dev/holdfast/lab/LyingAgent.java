@@ -10,7 +10,6 @@ import dev.holdfast.swarm.core.cluster.SwarmInventory;
 import dev.holdfast.swarm.core.cluster.SwarmState;
 import dev.holdfast.swarm.core.peer.AddressReport;
 import dev.holdfast.swarm.core.peer.AgentReport;
-import dev.holdfast.swarm.core.peer.ForceReport;
 import dev.holdfast.swarm.core.peer.Member;
 import dev.holdfast.swarm.core.peer.MemberList;
 import dev.holdfast.swarm.core.peer.PeerReply;
@@ -106,23 +105,19 @@ final class LyingAgent {
     private AgentReport report() {
         return new AgentReport(
                 "liar",
-                true,
-                SwarmState.HAS_LEADER,
-                Long.MAX_VALUE,
-                managers.getFirst(),
-                "10.77.0.99\n",
-                cluster,
-                "nobody",
-                new StateVersion(HUGE, Long.MAX_VALUE),
-                false,
-                null,
-                null,
-                AddressReport.EMPTY,
-                null,
-                null,
-                null,
-                ForceReport.EMPTY,
-                0);
+                /* master= */ true,
+                new AgentReport.SwarmStatus(
+                        Optional.of(SwarmState.HAS_LEADER),
+                        /* stateMillis= */ Long.MAX_VALUE,
+                        managers.getFirst(),
+                        "10.77.0.99\n",
+                        cluster,
+                        Optional.of("nobody"),
+                        new StateVersion(HUGE, Long.MAX_VALUE),
+                        /* lastLogIndex= */ 0),
+                AgentReport.Containers.EMPTY,
+                AgentReport.Healing.INITIAL,
+                AddressReport.EMPTY);
     }
 
     private List<PeerRequest> requests() {

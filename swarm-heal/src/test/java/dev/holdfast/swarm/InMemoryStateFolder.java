@@ -6,7 +6,7 @@ import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.util.HashMap;
 import java.util.Map;
-import org.jspecify.annotations.Nullable;
+import java.util.Optional;
 
 /** A {@link StateFolder} that keeps its files in memory, for tests and the simulation. */
 public final class InMemoryStateFolder implements StateFolder {
@@ -31,9 +31,8 @@ public final class InMemoryStateFolder implements StateFolder {
     }
 
     @Override
-    public byte @Nullable [] read(String name) {
-        ByteArrayOutputStream file = files.get(name);
-        return file == null ? null : file.toByteArray();
+    public Optional<byte[]> read(String name) {
+        return Optional.ofNullable(files.get(name)).map(ByteArrayOutputStream::toByteArray);
     }
 
     @Override

@@ -1,16 +1,21 @@
 package dev.holdfast.swarm;
 
 import dev.holdfast.swarm.core.cluster.ApiReply;
+import dev.holdfast.swarm.core.cluster.Availability;
 import dev.holdfast.swarm.core.cluster.ClusterFacts;
 import dev.holdfast.swarm.core.cluster.ConnectionFault;
 import dev.holdfast.swarm.core.cluster.DockerReplies;
 import dev.holdfast.swarm.core.cluster.DockerReplies.SwarmInfo;
 import dev.holdfast.swarm.core.cluster.Endpoint;
 import dev.holdfast.swarm.core.cluster.Manager;
+import dev.holdfast.swarm.core.cluster.NodeRole;
+import dev.holdfast.swarm.core.cluster.NodeState;
+import dev.holdfast.swarm.core.cluster.Reachability;
 import dev.holdfast.swarm.core.cluster.SwarmNode;
 import java.net.InetAddress;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 
 /**
@@ -22,7 +27,7 @@ public final class SwarmFixtures {
     public static final String NO_LEADER_MESSAGE =
             "rpc error: code = Unknown desc = The swarm does not have a leader. It's possible"
                     + " that too few managers are online. Make sure more than half of the managers are online.";
-    public static final ClusterFacts CLUSTER = new ClusterFacts("cluster1", false, 4789, null, 0);
+    public static final ClusterFacts CLUSTER = new ClusterFacts("cluster1", false, 4789, Optional.empty(), 0);
 
     private SwarmFixtures() {}
 
@@ -35,7 +40,12 @@ public final class SwarmFixtures {
     }
 
     public static Manager manager(int number, boolean leader) {
-        return new Manager("m" + number, "host" + number, endpoint(number), "reachable", leader);
+        return new Manager(
+                "m" + number,
+                "host" + number,
+                Optional.of(endpoint(number)),
+                Optional.of(Reachability.REACHABLE),
+                leader);
     }
 
     /** Returns the managers m1 to m{@code count}, of which number {@code leader} is the leader. */
@@ -53,24 +63,24 @@ public final class SwarmFixtures {
                 .map(manager -> new SwarmNode(
                         manager.id(),
                         manager.hostname(),
-                        "manager",
-                        "active",
-                        "ready",
+                        NodeRole.MANAGER,
+                        Availability.ACTIVE,
+                        NodeState.READY,
                         "",
                         10,
                         Set.of(),
-                        manager,
+                        Optional.of(manager),
                         SwarmNode.Traits.EMPTY))
                 .toList();
     }
 
     public static SwarmInfo dockerInfo(String state, boolean controlAvailable, List<Manager> remoteManagers) {
-        return new SwarmInfo(state, controlAvailable, "m1", "10.0.0.1", "", remoteManagers, null);
+        return new SwarmInfo(state, controlAvailable, "m1", "10.0.0.1", "", remoteManagers, Optional.empty());
     }
 
     /** Returns the replies in a healthy Swarm of {@code count} managers, led by manager number {@code leader}. */
     public static DockerReplies hasLeader(int count, int leader) {
-        SwarmInfo info = new SwarmInfo("active", true, "m1", "10.0.0.1", "", managers(count, 0), CLUSTER);
+        SwarmInfo info = new SwarmInfo("active", true, "m1", "10.0.0.1", "", managers(count, 0), Optional.of(CLUSTER));
         return new DockerReplies(new ApiReply.Ok<>(info), new ApiReply.Ok<>(nodes(managers(count, leader))));
     }
 
@@ -95,7 +105,7 @@ public final class SwarmFixtures {
     /** Returns the replies of a daemon that is not part of a Swarm. */
     public static DockerReplies inactive() {
         return new DockerReplies(
-                new ApiReply.Ok<>(new SwarmInfo("inactive", false, "", "", "", List.of(), null)),
+                new ApiReply.Ok<>(new SwarmInfo("inactive", false, "", "", "", List.of(), Optional.empty())),
                 new ApiReply.NotSent<>());
     }
 }

@@ -159,10 +159,7 @@ public final class AddressFollower {
         }
         List<AddressReport.Router> routers = managedAddresses.stream()
                 .map(managed -> new AddressReport.Router(
-                        managed.address(),
-                        managed.kind(),
-                        electionRole(managed),
-                        hostAddress(managed).orElse(null)))
+                        managed.address(), managed.kind(), electionRole(managed), hostAddress(managed)))
                 .toList();
         boolean upToDate = routers.equals(latest.routers()) && localName.equals(latest.agentName());
         return upToDate ? Optional.empty() : Optional.of(new Observation.RoutersChanged(localName, routers));

@@ -179,8 +179,8 @@ public final class ClusterHost implements PeerMessenger.LocalMember {
     private Optional<InetAddress> swarmNodeAddress() {
         return healer.get()
                 .flatMap(reconciler -> reconciler.world().docker().snapshot())
-                .map(snapshot -> Endpoint.parse(snapshot.nodeAddress(), Endpoint.SWARM_PORT))
-                .map(Endpoint::address);
+                .flatMap(snapshot -> Endpoint.parse(snapshot.nodeAddress(), Endpoint.SWARM_PORT))
+                .flatMap(Endpoint::address);
     }
 
     /**

@@ -93,9 +93,9 @@ public final class ConfigHostChecks {
         vrrp.scripts().forEach(this::checkScript);
         vrrp.trackers().forEach(tracker -> checkTracker(tracker, vrrp));
         checkAlerts(config.alerts());
-        InetAddress advertise = config.swarm().advertiseAddress();
-        if (advertise != null && config.swarm().enabled()) {
-            checkAddressExists("holdfast.swarm.advertise-address", advertise);
+        Optional<InetAddress> advertise = config.swarm().advertiseAddress();
+        if (advertise.isPresent() && config.swarm().enabled()) {
+            checkAddressExists("holdfast.swarm.advertise-address", advertise.get());
         }
     }
 

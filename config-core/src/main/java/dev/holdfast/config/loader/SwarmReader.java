@@ -64,7 +64,7 @@ final class SwarmReader {
                         acceptedAddress));
         HealConfig heal = readHeal(swarm.section("heal"), vips, dockerHost.equals(SwarmConfig.DEFAULT_DOCKER_HOST));
         swarm.rejectUnknownKeys();
-        return new SwarmConfig(enabled, dockerHost, advertise.orElse(null), heal, vips);
+        return new SwarmConfig(enabled, dockerHost, advertise, heal, vips);
     }
 
     private HealConfig readHeal(HoconSection heal, Set<InetAddress> vips, boolean isDefaultSocket) {
@@ -141,10 +141,7 @@ final class SwarmReader {
      * @throws IllegalArgumentException if the text is invalid or names one of the virtual addresses
      */
     static Witness parseWitness(String text, Set<InetAddress> vips) {
-        Witness witness = Witness.parse(text);
-        if (witness == null) {
-            throw new IllegalArgumentException(WITNESSES_FORM);
-        }
+        Witness witness = Witness.parse(text).orElseThrow(() -> new IllegalArgumentException(WITNESSES_FORM));
         // A MASTER holds the virtual addresses itself, so it can reach them even when it is isolated.
         boolean isVirtual = switch (witness) {
             case Witness.Gateway() -> false;

@@ -196,7 +196,7 @@ class HoconLoaderTest {
 
         assertThat(swarm.enabled()).isTrue();
         assertThat(swarm.dockerHost()).isEqualTo(URI.create("unix:///run/other.sock"));
-        assertThat(swarm.advertiseAddress()).isEqualTo(InetAddress.ofLiteral("10.0.0.60"));
+        assertThat(swarm.advertiseAddress()).contains(InetAddress.ofLiteral("10.0.0.60"));
         assertThat(swarm.vips())
                 .containsExactlyInAnyOrder(
                         InetAddress.ofLiteral("10.0.0.70"),

@@ -1,10 +1,16 @@
 package dev.holdfast.swarm.core;
 
+import dev.holdfast.swarm.core.cluster.Availability;
 import dev.holdfast.swarm.core.cluster.Endpoint;
 import dev.holdfast.swarm.core.cluster.Manager;
+import dev.holdfast.swarm.core.cluster.NodeRole;
+import dev.holdfast.swarm.core.cluster.NodeState;
 import dev.holdfast.swarm.core.cluster.Placements;
+import dev.holdfast.swarm.core.cluster.Reachability;
 import dev.holdfast.swarm.core.cluster.SwarmNode;
+import dev.holdfast.swarm.core.reason.LabelledEnum;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 
 /**
@@ -66,7 +72,13 @@ public final class NodeBuilder {
     /** Makes the node a manager and a Raft member. */
     public NodeBuilder inRaft(String reachability, boolean isLeader) {
         Endpoint endpoint = new Endpoint(address, Endpoint.SWARM_PORT);
-        return role("manager").raftMember(new Manager(id, hostname, endpoint, reachability, isLeader));
+        return role("manager")
+                .raftMember(new Manager(
+                        id,
+                        hostname,
+                        Optional.of(endpoint),
+                        LabelledEnum.parse(Reachability.class, reachability),
+                        isLeader));
     }
 
     public NodeBuilder drainedByHoldfast() {
@@ -120,6 +132,16 @@ public final class NodeBuilder {
     }
 
     public SwarmNode build() {
-        return new SwarmNode(id, hostname, role, availability, state, address, version, labels, raftMember, traits);
+        return new SwarmNode(
+                id,
+                hostname,
+                LabelledEnum.parse(NodeRole.class, role).orElseThrow(),
+                LabelledEnum.parse(Availability.class, availability).orElseThrow(),
+                LabelledEnum.parse(NodeState.class, state).orElseThrow(),
+                address,
+                version,
+                labels,
+                Optional.ofNullable(raftMember),
+                traits);
     }
 }

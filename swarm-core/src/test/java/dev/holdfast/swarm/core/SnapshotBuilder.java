@@ -8,7 +8,7 @@ import dev.holdfast.swarm.core.cluster.SwarmNode;
 import dev.holdfast.swarm.core.cluster.SwarmSnapshot;
 import dev.holdfast.swarm.core.cluster.SwarmState;
 import java.util.List;
-import java.util.Objects;
+import java.util.Optional;
 import java.util.stream.Stream;
 
 /** Builds a {@link SwarmSnapshot}, the result of one poll of Docker, for tests. Whatever is not set is absent. */
@@ -21,7 +21,7 @@ public final class SnapshotBuilder {
     private List<Manager> managers = List.of();
     private List<SwarmNode> nodes = List.of();
     private ClusterFacts cluster;
-    private DockerFault dockerFault = DockerFault.NONE;
+    private DockerFault dockerFault;
     private SwarmSnapshot.LocalState localState = SwarmSnapshot.LocalState.OTHER;
 
     public SnapshotBuilder(SwarmState state) {
@@ -32,7 +32,7 @@ public final class SnapshotBuilder {
     public static SnapshotBuilder withLeader(SwarmNode... nodes) {
         List<Manager> managers = Stream.of(nodes)
                 .map(SwarmNode::manager)
-                .filter(Objects::nonNull)
+                .flatMap(Optional::stream)
                 .toList();
         return new SnapshotBuilder(SwarmState.HAS_LEADER)
                 .nodeId("m1")
@@ -91,14 +91,14 @@ public final class SnapshotBuilder {
         return new SwarmSnapshot(
                 state,
                 detail,
-                connectionFault,
+                Optional.ofNullable(connectionFault),
                 nodeId,
                 nodeAddress,
                 managers,
                 nodes,
-                cluster,
-                0,
-                dockerFault,
+                Optional.ofNullable(cluster),
+                /* observedNanos= */ 0,
+                Optional.ofNullable(dockerFault),
                 localState);
     }
 }

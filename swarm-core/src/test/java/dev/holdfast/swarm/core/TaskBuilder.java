@@ -1,8 +1,10 @@
 package dev.holdfast.swarm.core;
 
 import dev.holdfast.swarm.core.cluster.SwarmTask;
+import dev.holdfast.swarm.core.cluster.TaskState;
+import dev.holdfast.swarm.core.reason.LabelledEnum;
 import java.time.Instant;
-import java.util.Map;
+import java.util.Optional;
 
 /** Builds a {@link SwarmTask} for tests. The default is a task in slot 1 that has long been running on node m1. */
 public final class TaskBuilder {
@@ -51,6 +53,15 @@ public final class TaskBuilder {
     }
 
     public SwarmTask build() {
-        return new SwarmTask(id, serviceId, nodeId, slot, desired, state, error, updatedAt, Map.of());
+        return new SwarmTask(
+                id,
+                serviceId,
+                nodeId,
+                slot,
+                LabelledEnum.parse(TaskState.class, desired).orElseThrow(),
+                LabelledEnum.parse(TaskState.class, state).orElseThrow(),
+                Optional.of(error).filter(text -> !text.isEmpty()),
+                updatedAt,
+                /* onOverlay= */ false);
     }
 }

@@ -54,7 +54,7 @@ import java.util.stream.Stream;
  */
 public final class WorldBuilder {
 
-    public static final ClusterFacts CLUSTER = new ClusterFacts("cluster", false, 4789, "ca", 0);
+    public static final ClusterFacts CLUSTER = new ClusterFacts("cluster", false, 4789, Optional.of("ca"), 0);
 
     private final Map<Query<?>, Object> stubs = new HashMap<>();
     private final Map<String, AgentReport> activeReports = new TreeMap<>();
@@ -72,9 +72,9 @@ public final class WorldBuilder {
         Timestamp start = new Timestamp(Long.MAX_VALUE - 60_000_000_000L, Instant.parse("2026-01-01T00:00:00Z"));
         world = World.initial(
                 start,
-                new SwarmConfig(true, SwarmConfig.DEFAULT_DOCKER_HOST, null, heal, Set.of()),
+                new SwarmConfig(true, SwarmConfig.DEFAULT_DOCKER_HOST, Optional.empty(), heal, Set.of()),
                 PersistentState.INITIAL);
-        stub(new Query.InspectDaemon(), new ApiReply.Ok<>(new DaemonInfo("first", null)));
+        stub(new Query.InspectDaemon(), new ApiReply.Ok<>(new DaemonInfo(Optional.of("first"), Optional.empty())));
         stub(new Query.CheckStorage(), StorageStatus.HEALTHY);
         stub(new Query.ListLocalAddresses(), Set.of(InetAddress.ofLiteral("10.0.0.1")));
         stub(new Query.ListTaskContainers(), new ApiReply.Ok<>(List.of()));
@@ -104,23 +104,24 @@ public final class WorldBuilder {
     public static AgentReport report(int n, SwarmState state, Action intent) {
         return new AgentReport(
                 "a" + n,
-                false,
-                state,
-                0,
-                "m" + n,
-                "10.0.0." + n,
-                CLUSTER.id(),
-                state == SwarmState.HAS_LEADER ? "m1" : "",
-                new StateVersion(0, 10),
-                false,
-                null,
-                intent,
-                AddressReport.EMPTY,
-                null,
-                null,
-                null,
-                ForceReport.EMPTY,
-                0);
+                /* master= */ false,
+                new AgentReport.SwarmStatus(
+                        Optional.ofNullable(state),
+                        /* stateMillis= */ 0,
+                        "m" + n,
+                        "10.0.0." + n,
+                        CLUSTER.id(),
+                        state == SwarmState.HAS_LEADER ? Optional.of("m1") : Optional.empty(),
+                        new StateVersion(0, 10),
+                        /* lastLogIndex= */ 0),
+                AgentReport.Containers.EMPTY,
+                new AgentReport.Healing(
+                        /* observeOnly= */ false,
+                        Optional.ofNullable(intent),
+                        Optional.empty(),
+                        Optional.empty(),
+                        ForceReport.EMPTY),
+                AddressReport.EMPTY);
     }
 
     /** Makes Docker report a Swarm with a leader and the given nodes. */

@@ -1,6 +1,7 @@
 package dev.holdfast.swarm.api;
 
 import dev.holdfast.swarm.core.cluster.ApiReply;
+import dev.holdfast.swarm.core.cluster.Availability;
 import dev.holdfast.swarm.core.cluster.DroppedChange;
 import dev.holdfast.swarm.core.cluster.Endpoint;
 import dev.holdfast.swarm.core.cluster.NetworkAttachment;
@@ -10,9 +11,9 @@ import dev.holdfast.swarm.core.cluster.Secret;
 import dev.holdfast.swarm.core.cluster.SwarmInventory;
 import java.net.InetAddress;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import java.util.function.Consumer;
-import org.jspecify.annotations.Nullable;
 
 /**
  * The Docker operations on the Swarm's membership and stored objects that healing uses. Methods may block for
@@ -68,7 +69,7 @@ public interface SwarmAdministration {
             List<Endpoint> managers,
             InetAddress advertise,
             int port,
-            @Nullable String availability,
+            Optional<Availability> availability,
             NodeAddresses addresses) {
 
         public JoinRequest {
@@ -102,17 +103,13 @@ public interface SwarmAdministration {
      * @param fingerprint a hash that changes when the spec does
      * @param json the spec itself; empty if it is not to be saved
      */
-    record Spec(
-            DroppedChange.Kind kind,
-            String name,
-            String fingerprint,
-            @Nullable Secret json) {
+    record Spec(DroppedChange.Kind kind, String name, String fingerprint, Optional<Secret> json) {
         public String subject() {
             return kind.subject(name);
         }
 
         public Spec withoutJson() {
-            return new Spec(kind, name, fingerprint, null);
+            return new Spec(kind, name, fingerprint, Optional.empty());
         }
     }
 }

@@ -7,9 +7,10 @@ import com.fasterxml.jackson.databind.ObjectReader;
 import dev.holdfast.swarm.core.cluster.ApiReply;
 import dev.holdfast.swarm.core.cluster.DaemonInfo;
 import java.io.IOException;
+import java.net.HttpURLConnection;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import org.jspecify.annotations.Nullable;
+import java.util.Optional;
 
 /**
  * Reads the {@link DaemonInfo}. Before Holdfast restarts Docker, it checks {@code daemon.json}, because a restart
@@ -23,33 +24,36 @@ final class DaemonInspector {
      *
      * @param settingsFile the daemon's {@code daemon.json}, if its location is known
      */
-    static ApiReply<DaemonInfo> read(DockerApi api, @Nullable Path settingsFile) {
+    static ApiReply<DaemonInfo> read(DockerApi api, Optional<Path> settingsFile) {
         return readRunId(api)
-                .flatMap(id -> api.get("/version", JsonNode.class)
-                        .map(version -> new DaemonInfo(
-                                id,
-                                settingsFile == null
-                                        ? null
-                                        : findStartError(settingsFile, DockerJson.text(version, "Version")))));
+                .flatMap(runId -> readVersion(api).map(version -> {
+                    Optional<String> startError = settingsFile.flatMap(file -> findStartError(file, version));
+                    return new DaemonInfo(runId, startError);
+                }));
+    }
+
+    private static ApiReply<String> readVersion(DockerApi api) {
+        return api.get("/version", JsonNode.class).map(response -> DockerJson.text(response, "Version"));
     }
 
     /**
      * Returns the id of the default bridge network, which the daemon recreates at each start. The API reports no
      * start time.
      */
-    private static ApiReply<String> readRunId(DockerApi api) {
-        ApiReply<String> id =
-                api.get("/networks/bridge", JsonNode.class).map(network -> DockerJson.text(network, "Id"));
-        return id instanceof ApiReply.Refused<String>(int status, String _) && status == 404
-                ? new ApiReply.Ok<>("")
-                : id;
+    private static ApiReply<Optional<String>> readRunId(DockerApi api) {
+        ApiReply<JsonNode> reply = api.get("/networks/bridge", JsonNode.class);
+        if (reply instanceof ApiReply.Refused<JsonNode> refused
+                && refused.status() == HttpURLConnection.HTTP_NOT_FOUND) {
+            return new ApiReply.Ok<>(Optional.empty());
+        }
+        return reply.map(network -> DockerJson.nonEmpty(DockerJson.text(network, "Id")));
     }
 
     /**
      * Returns advice for the operator if the settings file would prevent this Docker version from starting with a
      * Swarm.
      */
-    static @Nullable String findStartError(Path file, String version) {
+    static Optional<String> findStartError(Path file, String version) {
         // Before version 23, Docker rejects an empty file and ignores text after the JSON object.
         boolean before23 = version.matches("(1\\d|20)\\..*");
         String invalid = "first repair " + file + ", which is not valid JSON";
@@ -59,21 +63,23 @@ final class DaemonInspector {
                     : DockerJson.JSON.reader(DeserializationFeature.FAIL_ON_TRAILING_TOKENS);
             JsonNode settings = reader.readTree(Files.readAllBytes(file));
             if (before23 && settings.isMissingNode()) {
-                return invalid;
+                return Optional.of(invalid);
             }
             if (DockerJson.text(settings, "firewall-backend").equals("nftables")
                     && settings.path("iptables").asBoolean(true)
                     && !settings.at("/features/swarm-nftables").asBoolean()) {
-                return "first remove the nftables backend from " + file + ": it does not work with a Swarm";
+                return Optional.of(
+                        "first remove the nftables backend from " + file + ": it does not work with a Swarm");
             }
-            return settings.path("live-restore").asBoolean()
-                    ? "first remove live-restore from " + file + ": it does not work with a Swarm"
-                    : null;
+            if (settings.path("live-restore").asBoolean()) {
+                return Optional.of("first remove live-restore from " + file + ": it does not work with a Swarm");
+            }
+            return Optional.empty();
         } catch (JacksonException e) {
-            return invalid;
+            return Optional.of(invalid);
         } catch (IOException e) {
             // Most hosts have no such file.
-            return null;
+            return Optional.empty();
         }
     }
 }

@@ -19,6 +19,7 @@ import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 
 /**
@@ -91,7 +92,7 @@ final class DockerClaimants {
         return new Claimant(
                 text(labels.getOrDefault(
                         "com.docker.swarm.service.name", labels.getOrDefault("com.docker.compose.service", image))),
-                text(labels.get("com.docker.swarm.task.id")),
+                DockerJson.nonEmpty(text(labels.get("com.docker.swarm.task.id"))),
                 label,
                 isInherited(api, container, label),
                 readState(api, container, signals),
@@ -148,9 +149,9 @@ final class DockerClaimants {
     private static List<Claimant.Binding> bindings(Container container) {
         List<Claimant.Binding> bindings = new ArrayList<>();
         for (ContainerPort port : orEmpty(container.getPorts())) {
-            InetAddress host = AdvertiseAddress.parseLiteral(text(port.getIp()));
-            if (host != null && port.getPublicPort() != null) {
-                bindings.add(new Claimant.Binding(host, port.getPublicPort(), "tcp".equals(port.getType())));
+            Optional<InetAddress> host = AdvertiseAddress.parseLiteral(text(port.getIp()));
+            if (host.isPresent() && port.getPublicPort() != null) {
+                bindings.add(new Claimant.Binding(host.get(), port.getPublicPort(), "tcp".equals(port.getType())));
             }
         }
         return bindings.stream()

@@ -5,6 +5,7 @@ import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.regex.MatchResult;
@@ -38,7 +39,7 @@ final class DockerCrashLog {
 
     private final List<String> command;
     private final AtomicBoolean reading = new AtomicBoolean();
-    private volatile String cause = "";
+    private volatile Optional<String> cause = Optional.empty();
     private volatile long lastReadNanos;
 
     DockerCrashLog() {
@@ -54,7 +55,7 @@ final class DockerCrashLog {
      * Returns the cached cause of the crash, if there is one. This method never blocks; it refreshes a stale cache
      * in the background.
      */
-    String crashCause() {
+    Optional<String> crashCause() {
         if (System.nanoTime() - lastReadNanos >= READ_INTERVAL.toNanos() && reading.compareAndSet(false, true)) {
             Thread.ofVirtual().name("engine-log").start(() -> {
                 try {
@@ -70,7 +71,7 @@ final class DockerCrashLog {
 
     /** Clears the cache. Call this when the daemon is running again. */
     void reset() {
-        cause = "";
+        cause = Optional.empty();
         lastReadNanos = System.nanoTime() - READ_INTERVAL.toNanos();
     }
 
@@ -91,14 +92,13 @@ final class DockerCrashLog {
     }
 
     /** Returns the log line that shows why the daemon crashed, or empty if its last run did not end in a crash. */
-    static String findCrashLine(String log) {
+    static Optional<String> findCrashLine(String log) {
         return LIFECYCLE_LINE
                 .matcher(log)
                 .results()
                 .reduce((_, last) -> last)
                 .filter(last -> last.group(1) == null)
-                .map(crash -> describeCrash(crash, log))
-                .orElse("");
+                .map(crash -> describeCrash(crash, log));
     }
 
     private static String describeCrash(MatchResult crash, String log) {

@@ -33,12 +33,13 @@ import com.github.dockerjava.api.model.SwarmNodeEngineDescription;
 import com.github.dockerjava.api.model.SwarmSpec;
 import com.github.dockerjava.api.model.Task;
 import com.github.dockerjava.api.model.TaskSpec;
-import com.github.dockerjava.api.model.TaskState;
 import com.github.dockerjava.api.model.TaskStatus;
 import dev.holdfast.swarm.core.cluster.SwarmService;
+import dev.holdfast.swarm.core.cluster.TaskState;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.format.DateTimeParseException;
+import java.util.EnumSet;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -114,7 +115,8 @@ final class DockerJson {
                 // The factory method of TaskState fails in a Turkish locale.
                 @Override
                 public JsonCreator.@Nullable Mode findCreatorAnnotation(MapperConfig<?> config, Annotated method) {
-                    return method.getRawType() == TaskState.class ? null : super.findCreatorAnnotation(config, method);
+                    boolean isTaskState = method.getRawType() == com.github.dockerjava.api.model.TaskState.class;
+                    return isTaskState ? null : super.findCreatorAnnotation(config, method);
                 }
             })
             .build();
@@ -147,12 +149,12 @@ final class DockerJson {
             return Optional.ofNullable(getStatus());
         }
 
-        String state() {
-            return name(status().map(TaskStatus::getState));
+        TaskState state() {
+            return toEnum(status().map(TaskStatus::getState), TaskState.UNKNOWN);
         }
 
-        String desired() {
-            return name(Optional.ofNullable(getDesiredState()));
+        TaskState desired() {
+            return toEnum(Optional.ofNullable(getDesiredState()), TaskState.UNKNOWN);
         }
 
         /** Returns the replica number, or 0 for a task of a global service. */
@@ -245,6 +247,20 @@ final class DockerJson {
 
     static String text(JsonNode node, String field) {
         return node.path(field).asText("");
+    }
+
+    /** Converts a string that Docker leaves empty when there is no value. */
+    static Optional<String> nonEmpty(String text) {
+        return text.isEmpty() ? Optional.empty() : Optional.of(text);
+    }
+
+    /** Converts a docker-java constant to Holdfast's constant of the same name, or else to the fallback. */
+    static <E extends Enum<E>> E toEnum(Optional<? extends Enum<?>> constant, E fallback) {
+        String name = name(constant);
+        return EnumSet.allOf(fallback.getDeclaringClass()).stream()
+                .filter(candidate -> candidate.name().equalsIgnoreCase(name))
+                .findFirst()
+                .orElse(fallback);
     }
 
     /** Returns Docker's name for an enum constant, or "unknown" if docker-java did not recognise the value. */

@@ -70,7 +70,7 @@ record DockerNodeAddresses(NodeAddresses previous) {
     }
 
     private static Optional<InetAddress> parseAddress(String text) {
-        return Optional.ofNullable(Endpoint.parse(text, Endpoint.SWARM_PORT)).map(Endpoint::address);
+        return Endpoint.parse(text, Endpoint.SWARM_PORT).flatMap(Endpoint::address);
     }
 
     private static boolean isLocal(InetAddress address) {

@@ -15,7 +15,6 @@ import com.github.dockerjava.api.model.ServiceModeConfig;
 import com.github.dockerjava.api.model.ServiceRestartCondition;
 import com.github.dockerjava.api.model.ServiceUpdateState;
 import com.github.dockerjava.api.model.ServiceUpdateStatus;
-import com.github.dockerjava.api.model.TaskState;
 import com.github.dockerjava.api.model.TaskStatus;
 import dev.holdfast.swarm.api.ServiceGateway;
 import dev.holdfast.swarm.core.cluster.ApiReply;
@@ -29,6 +28,7 @@ import dev.holdfast.swarm.core.cluster.StandaloneContainer;
 import dev.holdfast.swarm.core.cluster.SwarmService;
 import dev.holdfast.swarm.core.cluster.SwarmTask;
 import dev.holdfast.swarm.core.cluster.TaskContainer;
+import dev.holdfast.swarm.core.cluster.TaskState;
 import dev.holdfast.swarm.docker.DockerJson.ServiceModel;
 import dev.holdfast.swarm.docker.DockerJson.TaskModel;
 import java.net.HttpURLConnection;
@@ -44,7 +44,6 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Supplier;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Implements {@link ServiceGateway} with the Docker HTTP API. It converts services and tasks to Holdfast's
@@ -86,12 +85,11 @@ public final class DockerServiceGateway implements ServiceGateway {
      * The {@code daemon.json} that Docker reads at its next start. Its location is known only for the default
      * socket.
      */
-    private final @Nullable Path settingsFile;
+    private final Optional<Path> settingsFile;
 
     public DockerServiceGateway(DockerClient client) {
-        this.settingsFile = client.dockerHost().toString().matches("unix://(/var)?/run/docker\\.sock")
-                ? Path.of("/etc/docker/daemon.json")
-                : null;
+        boolean isDefaultSocket = client.dockerHost().toString().matches("unix://(/var)?/run/docker\\.sock");
+        this.settingsFile = isDefaultSocket ? Optional.of(Path.of("/etc/docker/daemon.json")) : Optional.empty();
         this.api = new DockerApi(client, DockerApi.READ_TIMEOUT);
     }
 
@@ -181,7 +179,7 @@ public final class DockerServiceGateway implements ServiceGateway {
     /** Converts a task. Ids and errors are interned, because thousands of tasks share a few values. */
     static ListedTask toListedTask(TaskModel task) {
         // Users run a task periodically by giving it a long restart delay, so such a task is not stuck.
-        boolean awaitsRestart = task.restartDelay().toMinutes() > 0 && task.getDesiredState() == TaskState.READY;
+        boolean awaitsRestart = task.restartDelay().toMinutes() > 0 && task.desired() == TaskState.READY;
         return new ListedTask(
                 instant(task.getCreatedAt()),
                 new SwarmTask(
@@ -190,11 +188,11 @@ public final class DockerServiceGateway implements ServiceGateway {
                         text(task.getNodeId()).intern(),
                         task.slot(),
                         task.desired(),
-                        awaitsRestart ? "waiting" : task.state(),
+                        awaitsRestart ? TaskState.WAITING : task.state(),
                         TaskErrors.summarize(text(task.status().map(TaskStatus::getErr)))
-                                .intern(),
+                                .map(String::intern),
                         instant(text(task.status().map(TaskStatus::getTimestamp))),
-                        addresses(task.attachments)));
+                        task.attachments.valueStream().anyMatch(DockerServiceGateway::hasOverlayAddress)));
     }
 
     /**
@@ -220,19 +218,11 @@ public final class DockerServiceGateway implements ServiceGateway {
         return first.isBefore(second) ? first : second;
     }
 
-    private static Map<String, String> addresses(JsonNode attachments) {
-        Map<String, String> addresses = new HashMap<>();
-        for (JsonNode attachment : attachments) {
-            JsonNode network = attachment.path("Network");
-            String address = attachment.path("Addresses").path(0).asText("").replaceFirst("/.*", "");
-            boolean overlay = text(network.path("DriverState"), "Name").equals("overlay");
-            if (overlay
-                    && !address.isEmpty()
-                    && !network.path("Spec").path("Ingress").asBoolean()) {
-                addresses.put(text(network, "ID").intern(), address);
-            }
-        }
-        return addresses;
+    /** Returns whether a task's network attachment has an address on an overlay network other than ingress. */
+    private static boolean hasOverlayAddress(JsonNode attachment) {
+        boolean overlay = attachment.at("/Network/DriverState/Name").asText().equals("overlay");
+        boolean ingress = attachment.at("/Network/Spec/Ingress").asBoolean();
+        return overlay && !ingress && !attachment.at("/Addresses/0").asText("").isEmpty();
     }
 
     @Override

@@ -15,6 +15,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.Consumer;
@@ -90,7 +91,7 @@ record DockerSpecs(DockerApi api) {
 
     /** Uses the id as the fingerprint, because a secret's content is unreadable and immutable. */
     private static Spec secretSpec(RawObject secret) {
-        return new Spec(Kind.SECRET, text(rawSpec(secret), "Name"), text(secret.id()), null);
+        return new Spec(Kind.SECRET, text(rawSpec(secret), "Name"), text(secret.id()), Optional.empty());
     }
 
     private static Spec swarmSpec(ObjectNode swarm) {
@@ -131,7 +132,7 @@ record DockerSpecs(DockerApi api) {
                 Kind.NETWORK,
                 text(network, "Name"),
                 fingerprint(network.deepCopy().without("IPAM")),
-                new Secret(network.toString()));
+                Optional.of(new Secret(network.toString())));
     }
 
     private static Spec serviceSpec(ObjectNode spec, Map<String, String> networkNames) {
@@ -155,7 +156,7 @@ record DockerSpecs(DockerApi api) {
     }
 
     private static Spec specWithJson(Kind kind, String name, ObjectNode spec) {
-        return new Spec(kind, name, fingerprint(spec), new Secret(spec.toString()));
+        return new Spec(kind, name, fingerprint(spec), Optional.of(new Secret(spec.toString())));
     }
 
     /** Returns a short hash of the spec. Empty parts are ignored, because Docker treats them like missing ones. */

@@ -85,9 +85,7 @@ public final class DockerSwarmAdministration implements SwarmAdministration {
         ObjectNode body =
                 new DockerNodeAddresses(request.addresses()).createRequestBody(request.advertise(), request.port());
         body.put("JoinToken", request.token().reveal());
-        if (request.availability() != null) {
-            body.put("Availability", request.availability());
-        }
+        request.availability().ifPresent(availability -> body.put("Availability", availability.label()));
         request.managers().forEach(manager -> body.withArray("/RemoteAddrs").add(manager.toString()));
         return redact(request.token(), api.command("POST", "/swarm/join", body));
     }

@@ -1,8 +1,9 @@
 package dev.holdfast.swarm.docker;
 
-import static dev.holdfast.swarm.docker.DockerJson.name;
+import static dev.holdfast.swarm.docker.DockerJson.nonEmpty;
 import static dev.holdfast.swarm.docker.DockerJson.orZero;
 import static dev.holdfast.swarm.docker.DockerJson.text;
+import static dev.holdfast.swarm.docker.DockerJson.toEnum;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
@@ -12,6 +13,7 @@ import com.github.dockerjava.api.model.SwarmNodeSpec;
 import com.github.dockerjava.api.model.SwarmNodeStatus;
 import dev.holdfast.swarm.api.SwarmGateway;
 import dev.holdfast.swarm.core.cluster.ApiReply;
+import dev.holdfast.swarm.core.cluster.Availability;
 import dev.holdfast.swarm.core.cluster.ClusterFacts;
 import dev.holdfast.swarm.core.cluster.ConnectionFault;
 import dev.holdfast.swarm.core.cluster.DockerReplies;
@@ -20,6 +22,9 @@ import dev.holdfast.swarm.core.cluster.Endpoint;
 import dev.holdfast.swarm.core.cluster.ForceRequest;
 import dev.holdfast.swarm.core.cluster.Manager;
 import dev.holdfast.swarm.core.cluster.NodeAddresses;
+import dev.holdfast.swarm.core.cluster.NodeRole;
+import dev.holdfast.swarm.core.cluster.NodeState;
+import dev.holdfast.swarm.core.cluster.Reachability;
 import dev.holdfast.swarm.core.cluster.SwarmNode;
 import java.io.File;
 import java.io.IOException;
@@ -34,7 +39,6 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Stream;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Implements {@link SwarmGateway} with the Docker HTTP API and a few files in Docker's data root.
@@ -83,12 +87,12 @@ public final class DockerSwarmGateway implements SwarmGateway {
             return parseInfo(response);
         });
         if (info instanceof ApiReply.Failed<SwarmInfo>(ConnectionFault fault, String detail)) {
-            String crashCause = fault == ConnectionFault.NOT_RUNNING ? crashLog.crashCause() : "";
-            return new DockerReplies(
-                    crashCause.isEmpty()
-                            ? info
-                            : new ApiReply.Failed<>(fault, detail + "; its log ends with: " + crashCause),
-                    new ApiReply.NotSent<>());
+            Optional<String> crashCause =
+                    fault == ConnectionFault.NOT_RUNNING ? crashLog.crashCause() : Optional.empty();
+            String fullDetail = crashCause
+                    .map(cause -> detail + "; its log ends with: " + cause)
+                    .orElse(detail);
+            return new DockerReplies(new ApiReply.Failed<>(fault, fullDetail), new ApiReply.NotSent<>());
         }
         crashLog.reset();
         if (info instanceof ApiReply.Ok<SwarmInfo>(SwarmInfo swarm) && canListNodes(swarm)) {
@@ -161,14 +165,12 @@ public final class DockerSwarmGateway implements SwarmGateway {
         ObjectNode body = new DockerNodeAddresses(lastForceAddresses)
                 .createRequestBody(request.advertiseAddress(), request.port())
                 .put("ForceNewCluster", true);
-        ClusterFacts cluster = request.cluster();
-        if (cluster != null && cluster.dataPathPort() > 0) {
-            body.put("DataPathPort", cluster.dataPathPort());
-        }
+        request.cluster()
+                .map(ClusterFacts::dataPathPort)
+                .filter(port -> port > 0)
+                .ifPresent(port -> body.put("DataPathPort", port));
         ObjectNode spec = body.putObject("Spec");
-        if (cluster != null) {
-            spec.putObject("CAConfig").put("ForceRotate", cluster.forceRotate());
-        }
+        request.cluster().ifPresent(cluster -> spec.putObject("CAConfig").put("ForceRotate", cluster.forceRotate()));
         return body;
     }
 
@@ -181,7 +183,11 @@ public final class DockerSwarmGateway implements SwarmGateway {
         List<Manager> remote = swarm.path("RemoteManagers")
                 .valueStream()
                 .map(peer -> new Manager(
-                        text(peer, "NodeID"), "", Endpoint.parse(text(peer, "Addr"), Endpoint.SWARM_PORT), "", false))
+                        text(peer, "NodeID"),
+                        "",
+                        Endpoint.parse(text(peer, "Addr"), Endpoint.SWARM_PORT),
+                        Optional.empty(),
+                        false))
                 .toList();
         return new ApiReply.Ok<>(new SwarmInfo(
                 text(swarm, "LocalNodeState"),
@@ -193,15 +199,13 @@ public final class DockerSwarmGateway implements SwarmGateway {
                 parseCluster(swarm.path("Cluster"))));
     }
 
-    private static @Nullable ClusterFacts parseCluster(JsonNode cluster) {
-        String id = text(cluster, "ID");
+    private static Optional<ClusterFacts> parseCluster(JsonNode cluster) {
+
         boolean autolock = cluster.at("/Spec/EncryptionConfig/AutoLockManagers").asBoolean(false);
         int port = cluster.path("DataPathPort").asInt(0);
-        String trustRoot = text(cluster.path("TLSInfo"), "TrustRoot");
+        Optional<String> trustRoot = nonEmpty(text(cluster.path("TLSInfo"), "TrustRoot"));
         long forceRotate = cluster.at("/Spec/CAConfig/ForceRotate").asLong();
-        return id.isEmpty()
-                ? null
-                : new ClusterFacts(id, autolock, port, trustRoot.isEmpty() ? null : trustRoot, forceRotate);
+        return nonEmpty(text(cluster, "ID")).map(id -> new ClusterFacts(id, autolock, port, trustRoot, forceRotate));
     }
 
     static ApiReply<List<SwarmNode>> listNodes(DockerApi api, String filter) {
@@ -216,17 +220,17 @@ public final class DockerSwarmGateway implements SwarmGateway {
      * such a manager as reachable.
      */
     private static SwarmNode correctReachability(SwarmNode node, List<SwarmNode> nodes) {
-        Manager raft = node.manager();
-        if (raft == null || raft.endpoint() == null || !node.state().equals("down")) {
+        Optional<Endpoint> endpoint = node.raftEndpoint();
+        if (endpoint.isEmpty() || node.state() != NodeState.DOWN) {
             return node;
         }
         boolean replaced = nodes.stream()
-                .filter(SwarmNode::isReady)
-                .map(SwarmNode::manager)
-                .anyMatch(other -> other != null && raft.endpoint().equals(other.endpoint()));
-        return replaced
-                ? node.withManager(new Manager(raft.id(), raft.hostname(), raft.endpoint(), "unreachable", false))
-                : node;
+                .anyMatch(other -> other.isReady() && other.raftEndpoint().equals(endpoint));
+        if (!replaced) {
+            return node;
+        }
+        return node.withManager(new Manager(
+                node.id(), node.hostname(), endpoint, Optional.of(Reachability.UNREACHABLE), /* leader= */ false));
     }
 
     static SwarmNode toNode(com.github.dockerjava.api.model.SwarmNode node) {
@@ -235,30 +239,31 @@ public final class DockerSwarmGateway implements SwarmGateway {
         String id = text(node.getId());
         String hostname = text(Optional.ofNullable(node.getDescription()).map(SwarmNodeDescription::getHostname));
         String address = text(status.map(SwarmNodeStatus::getAddress));
-        Manager manager = null;
-        SwarmNodeManagerStatus raft = node.getManagerStatus();
-        if (raft != null) {
-            Endpoint advertised = Endpoint.parse(text(raft.getAddr()), Endpoint.SWARM_PORT);
-            Endpoint endpoint = advertised != null ? advertised : Endpoint.parse(address, Endpoint.SWARM_PORT);
-            manager = new Manager(
-                    id, hostname, endpoint, name(Optional.ofNullable(raft.getReachability())), raft.isLeader());
-        }
+        Optional<Manager> manager =
+                Optional.ofNullable(node.getManagerStatus()).map(raft -> toManager(raft, id, hostname, address));
         Set<String> labels = new HashSet<>(
                 spec.map(SwarmNodeSpec::getLabels).orElse(Map.of()).keySet());
         // Hide Holdfast's own drain, so that it neither moves the virtual address nor looks like the operator's
         // choice.
         boolean drainedByHoldfast = labels.remove(SwarmNode.DRAINED);
-        String availability = name(spec.map(SwarmNodeSpec::getAvailability));
+        Availability availability = toEnum(spec.map(SwarmNodeSpec::getAvailability), Availability.UNKNOWN);
         return new SwarmNode(
                 id,
                 hostname,
-                name(spec.map(SwarmNodeSpec::getRole)),
-                drainedByHoldfast && availability.equals("drain") ? "active" : availability,
-                name(status.map(SwarmNodeStatus::getState)),
+                toEnum(spec.map(SwarmNodeSpec::getRole), NodeRole.UNKNOWN),
+                drainedByHoldfast && availability == Availability.DRAIN ? Availability.ACTIVE : availability,
+                toEnum(status.map(SwarmNodeStatus::getState), NodeState.UNKNOWN),
                 address,
                 node.getVersion() == null ? 0 : orZero(node.getVersion().getIndex()),
                 Set.copyOf(labels),
                 manager,
                 DockerPlacements.toTraits(node));
+    }
+
+    private static Manager toManager(SwarmNodeManagerStatus raft, String id, String hostname, String nodeAddress) {
+        Optional<Endpoint> endpoint = Endpoint.parse(text(raft.getAddr()), Endpoint.SWARM_PORT)
+                .or(() -> Endpoint.parse(nodeAddress, Endpoint.SWARM_PORT));
+        Reachability reachability = toEnum(Optional.ofNullable(raft.getReachability()), Reachability.UNKNOWN);
+        return new Manager(id, hostname, endpoint, Optional.of(reachability), raft.isLeader());
     }
 }

@@ -8,6 +8,7 @@ import java.time.Duration;
 import java.util.Collection;
 import java.util.List;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.function.IntFunction;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
@@ -69,7 +70,7 @@ public final class StaleLeaderDetector {
      */
     synchronized boolean isStaleLeader(String nodeId, List<SwarmNode> nodes) {
         List<Manager> managers =
-                nodes.stream().map(SwarmNode::manager).filter(Objects::nonNull).toList();
+                nodes.stream().map(SwarmNode::manager).flatMap(Optional::stream).toList();
         long now = clock.getAsLong();
         int followersNeeded = new Quorum(managers.size(), 1).missingVotes();
         boolean isLeader = managers.stream()
@@ -106,8 +107,6 @@ public final class StaleLeaderDetector {
     }
 
     private static int raftPort(Manager manager) {
-        return manager.endpoint() == null
-                ? Endpoint.SWARM_PORT
-                : manager.endpoint().port();
+        return manager.endpoint().map(Endpoint::port).orElse(Endpoint.SWARM_PORT);
     }
 }

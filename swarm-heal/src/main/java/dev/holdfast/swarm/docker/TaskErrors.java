@@ -1,6 +1,7 @@
 package dev.holdfast.swarm.docker;
 
 import dev.holdfast.swarm.core.cluster.SwarmTask;
+import java.util.Optional;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
@@ -39,17 +40,17 @@ final class TaskErrors {
      * Returns the known phrases in the error, followed by the command that shows the full message. The result is
      * empty if there is no error.
      */
-    static String summarize(String error) {
+    static Optional<String> summarize(String error) {
         if (error.isEmpty()) {
-            return "";
+            return Optional.empty();
         }
-        return KNOWN_PHRASES
-                        .matcher(error)
-                        .results()
-                        .limit(MAX_PHRASES)
-                        .map(phrase -> phrase.group() + ", ")
-                        .distinct()
-                        .collect(Collectors.joining())
-                + "see docker service ps --no-trunc";
+        String phrases = KNOWN_PHRASES
+                .matcher(error)
+                .results()
+                .limit(MAX_PHRASES)
+                .map(phrase -> phrase.group() + ", ")
+                .distinct()
+                .collect(Collectors.joining());
+        return Optional.of(phrases + "see docker service ps --no-trunc");
     }
 }

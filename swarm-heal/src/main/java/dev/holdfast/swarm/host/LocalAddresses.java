@@ -6,9 +6,9 @@ import java.net.InetAddress;
 import java.net.InterfaceAddress;
 import java.net.NetworkInterface;
 import java.net.SocketException;
+import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Collectors;
-import org.jspecify.annotations.Nullable;
 
 /**
  * The IP addresses and routes of this host. Healing uses them to validate the address that a node advertises,
@@ -25,8 +25,8 @@ public interface LocalAddresses {
     record Source(String interfaceName, InetAddress address) {}
 
     /** Returns the source for packets to the target, or empty if there is no route. No packet is sent. */
-    default @Nullable Source sourceFor(InetAddress target) {
-        return null;
+    default Optional<Source> sourceFor(InetAddress target) {
+        return Optional.empty();
     }
 
     /**
@@ -42,25 +42,27 @@ public interface LocalAddresses {
      * result is empty if the host still has the address or has no route yet. It is also empty if only one of the two
      * addresses is private, which suggests NAT, as in most clouds.
      */
-    default @Nullable Source replacementFor(InetAddress lost) {
-        Source source = current().contains(lost) ? null : sourceFor(lost);
-        return source == null || source.address().isSiteLocalAddress() != lost.isSiteLocalAddress() ? null : source;
+    default Optional<Source> replacementFor(InetAddress lost) {
+        if (current().contains(lost)) {
+            return Optional.empty();
+        }
+        return sourceFor(lost).filter(source -> source.address().isSiteLocalAddress() == lost.isSiteLocalAddress());
     }
 
     /**
      * Like {@link #replacementFor(InetAddress)}, but never returns a virtual address. The kernel prefers a virtual
      * address that is older than the host's new address.
      */
-    default @Nullable Source replacementFor(InetAddress lost, Set<InetAddress> vips) {
-        Source source = replacementFor(lost);
-        return source == null || !vips.contains(source.address())
-                ? source
-                : current().stream()
-                        .filter(own -> own.getClass() == lost.getClass() && !own.isLinkLocalAddress())
-                        .filter(own -> !vips.contains(own) && !lacksRouteVia(lost, own))
-                        .findFirst()
-                        .map(own -> new Source(source.interfaceName(), own))
-                        .orElse(null);
+    default Optional<Source> replacementFor(InetAddress lost, Set<InetAddress> vips) {
+        Optional<Source> source = replacementFor(lost);
+        if (source.isEmpty() || !vips.contains(source.get().address())) {
+            return source;
+        }
+        return current().stream()
+                .filter(own -> own.getClass() == lost.getClass() && !own.isLinkLocalAddress())
+                .filter(own -> !vips.contains(own) && !lacksRouteVia(lost, own))
+                .findFirst()
+                .map(own -> new Source(source.get().interfaceName(), own));
     }
 
     /** Returns an implementation that queries the kernel. */
@@ -82,23 +84,27 @@ public interface LocalAddresses {
             public boolean lacksRouteVia(InetAddress target, InetAddress own) {
                 try {
                     NetworkInterface ownInterface = NetworkInterface.getByInetAddress(own);
-                    Source outgoing = sourceFor(target);
-                    return ownInterface != null
-                            && (outgoing == null || !outgoing.interfaceName().equals(ownInterface.getName()));
+                    if (ownInterface == null) {
+                        return false;
+                    }
+                    return sourceFor(target)
+                            .filter(source -> source.interfaceName().equals(ownInterface.getName()))
+                            .isEmpty();
                 } catch (SocketException e) {
                     return true;
                 }
             }
 
             @Override
-            public @Nullable Source sourceFor(InetAddress target) {
+            public Optional<Source> sourceFor(InetAddress target) {
                 // Connecting a UDP socket sends nothing. Port 9 is discard.
                 try (DatagramSocket socket = new DatagramSocket()) {
                     socket.connect(target, 9);
                     NetworkInterface outgoing = NetworkInterface.getByInetAddress(socket.getLocalAddress());
-                    return outgoing == null ? null : new Source(outgoing.getName(), socket.getLocalAddress());
+                    return Optional.ofNullable(outgoing)
+                            .map(nic -> new Source(nic.getName(), socket.getLocalAddress()));
                 } catch (IOException | RuntimeException e) {
-                    return null;
+                    return Optional.empty();
                 }
             }
         };

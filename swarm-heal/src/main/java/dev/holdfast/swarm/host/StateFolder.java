@@ -32,10 +32,10 @@ import java.time.Instant;
 import java.util.Arrays;
 import java.util.HexFormat;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ThreadLocalRandom;
-import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -71,7 +71,7 @@ public interface StateFolder {
             .build();
 
     /** Returns the file's content, or empty if the file does not exist. */
-    byte @Nullable [] read(String name) throws IOException;
+    Optional<byte[]> read(String name) throws IOException;
 
     /** Replaces or creates a file. */
     void replace(String name, byte[] content) throws IOException;
@@ -125,14 +125,16 @@ public interface StateFolder {
      *
      * @throws IOException if the file is unreadable or invalid
      */
-    default <T> @Nullable T load(String name, Class<T> type) throws IOException {
-        byte[] content = read(name);
+    default <T> Optional<T> load(String name, Class<T> type) throws IOException {
+        Optional<byte[]> content = read(name);
+        if (content.isEmpty()) {
+            return Optional.empty();
+        }
+        String json = verifiedLine(name, content.get());
         try {
-            return content == null
-                    ? null
-                    : JSON.readerFor(type)
-                            .with(DeserializationFeature.FAIL_ON_TRAILING_TOKENS)
-                            .readValue(verifiedLine(name, content), type);
+            return Optional.ofNullable(JSON.readerFor(type)
+                    .with(DeserializationFeature.FAIL_ON_TRAILING_TOKENS)
+                    .readValue(json, type));
         } catch (JacksonException e) {
             throw new IOException(pathOf(name) + " cannot be understood: " + e.getOriginalMessage(), e);
         }
@@ -144,12 +146,12 @@ public interface StateFolder {
     }
 
     /** Like {@link #load}, but logs a failure and returns empty. Use this for state that can be rebuilt. */
-    default <T> @Nullable T loadOrNull(String name, Class<T> type) {
+    default <T> Optional<T> tryLoad(String name, Class<T> type) {
         try {
             return load(name, type);
         } catch (IOException e) {
             LOG.warn("Swarm: cannot read saved state: {}", e.toString());
-            return null;
+            return Optional.empty();
         }
     }
 
@@ -261,10 +263,10 @@ public interface StateFolder {
         }
 
         @Override
-        public byte @Nullable [] read(String name) throws IOException {
+        public Optional<byte[]> read(String name) throws IOException {
             Path file = directory.resolve(name);
             if (!Files.exists(file)) {
-                return null;
+                return Optional.empty();
             }
             // Opening a FIFO would block.
             if (!Files.isRegularFile(file)) {
@@ -275,7 +277,7 @@ public interface StateFolder {
                 if (content.length > MAX_BYTES) {
                     throw new IOException(file + " has more than " + MAX_BYTES + " bytes");
                 }
-                return content;
+                return Optional.of(content);
             }
         }
 

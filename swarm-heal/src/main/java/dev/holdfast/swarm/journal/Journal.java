@@ -244,9 +244,8 @@ public final class Journal {
     private String readText() throws IOException {
         StringBuilder text = new StringBuilder();
         for (String file : List.of(ROTATED_FILE, FILE)) {
-            byte[] content = folder.read(file);
-            text.append(content == null ? "" : new String(content, StandardCharsets.UTF_8))
-                    .append('\n');
+            byte[] content = folder.read(file).orElse(new byte[0]);
+            text.append(new String(content, StandardCharsets.UTF_8)).append('\n');
         }
         return text.toString();
     }

@@ -51,7 +51,7 @@ final class DecisionLog {
         }
         boolean changed = lastSnapshot == null
                 || lastSnapshot.state() != snapshot.get().state()
-                || lastSnapshot.connectionFault() != snapshot.get().connectionFault();
+                || !lastSnapshot.connectionFault().equals(snapshot.get().connectionFault());
         lastSnapshot = snapshot.get();
         if (changed) {
             LOG.info("Swarm: {} ({})", snapshot.get().state(), snapshot.get().detail());

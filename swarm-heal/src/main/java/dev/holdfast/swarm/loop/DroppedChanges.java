@@ -56,7 +56,7 @@ public final class DroppedChanges {
     public List<String> dismissEverywhere() {
         dismiss("this host");
         return world.get().peers().all().stream()
-                .filter(peer -> peer.report().forces().superseded() != null)
+                .filter(peer -> peer.report().healing().forces().superseded().isPresent())
                 .map(KnownPeers.Peer::name)
                 .filter(agent -> !(environment.peers().ask(agent, new PeerRequest.Dismiss(), PEER_TIMEOUT)
                         instanceof PeerReply.Done))

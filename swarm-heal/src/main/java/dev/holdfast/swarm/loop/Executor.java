@@ -24,6 +24,7 @@ import java.io.IOException;
 import java.time.Duration;
 import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import java.util.function.Function;
 import org.slf4j.Logger;
@@ -305,7 +306,7 @@ final class Executor {
                                 access.managers(),
                                 join.advertiseAddress(),
                                 former.port(),
-                                former.availability(),
+                                Optional.of(former.availability()),
                                 join.addresses()));
         };
     }

@@ -27,7 +27,6 @@ import dev.holdfast.swarm.sense.HealEnvironment;
 import dev.holdfast.swarm.sense.Sensors;
 import java.time.Duration;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
@@ -82,9 +81,10 @@ public final class Reconciler {
         this.gate = gate;
         this.listener = listener;
         this.requestRound = requestRound;
-        this.savedState = Objects.requireNonNullElse(
-                environment.stateFolder().loadOrNull(PERSISTENT_STATE_FILE, PersistentState.class),
-                PersistentState.INITIAL);
+        this.savedState = environment
+                .stateFolder()
+                .tryLoad(PERSISTENT_STATE_FILE, PersistentState.class)
+                .orElse(PersistentState.INITIAL);
         this.world = new CurrentWorld(
                 World.initial(environment.clock().timestamp(), config, savedState),
                 environment,

@@ -132,10 +132,10 @@ public interface ManagerProbe {
 
         @Override
         public ProbeOutcome probe(Endpoint manager) {
-            InetAddress address = manager.address();
+
             // Probe the host in parallel, so that a dead host takes no longer than a slow one.
             CompletableFuture<Boolean> hostReachable = CompletableFuture.supplyAsync(
-                    () -> address != null && hostProbe.test(address),
+                    () -> manager.address().filter(hostProbe).isPresent(),
                     task -> Thread.ofVirtual().start(task));
             try {
                 for (int i = 0; i < ICMP_REJECTIONS_NEEDED; i++) {

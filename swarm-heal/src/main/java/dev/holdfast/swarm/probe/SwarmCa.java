@@ -1,5 +1,6 @@
 package dev.holdfast.swarm.probe;
 
+import dev.holdfast.swarm.core.cluster.ClusterFacts;
 import dev.holdfast.swarm.core.cluster.Endpoint;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
@@ -12,6 +13,7 @@ import java.security.cert.Certificate;
 import java.security.cert.CertificateFactory;
 import java.security.cert.X509Certificate;
 import java.time.Duration;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.regex.Matcher;
@@ -33,6 +35,11 @@ public record SwarmCa(String clusterId, String trustRoot) {
 
     private static final Pattern MANAGER_SUBJECT =
             Pattern.compile("CN=(?<node>[0-9a-z]+),OU=swarm-manager,O=(?<cluster>[0-9a-z]+)");
+
+    /** Returns the cluster's CA, if Docker has reported its certificate. */
+    public static Optional<SwarmCa> of(ClusterFacts cluster) {
+        return cluster.trustRoot().map(pem -> new SwarmCa(cluster.id(), pem));
+    }
 
     /**
      * Returns whether another manager of this Swarm listens at the endpoint. The TLS handshake proves that the

@@ -13,13 +13,13 @@ import java.net.NetworkInterface;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.function.BiPredicate;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Probes a {@link Witness}: a host outside the Swarm whose response shows that this host is not cut off from the
@@ -34,7 +34,7 @@ public interface WitnessProbe {
      * @param swarmAddress this node's address in the Swarm, if known; the witness must be reached over the same
      *     interface
      */
-    ProbeResult probe(Witness witness, @Nullable InetAddress swarmAddress);
+    ProbeResult probe(Witness witness, Optional<InetAddress> swarmAddress);
 
     /**
      * Probes a service by TCP, and a host by ARP and then by ICMP echo. Without root, the JDK replaces the echo with
@@ -52,53 +52,56 @@ public interface WitnessProbe {
         private static final Map<String, List<InetAddress>> LAST_RESOLVED = new ConcurrentHashMap<>();
 
         @Override
-        public ProbeResult probe(Witness witness, @Nullable InetAddress swarmAddress) {
-            InetAddress address = addressOf(witness, swarmAddress);
-            ProbeResult result = probeAt(witness, address, swarmAddress);
+        public ProbeResult probe(Witness witness, Optional<InetAddress> swarmAddress) {
+            Optional<InetAddress> address = addressOf(witness, swarmAddress);
+            if (address.isEmpty()) {
+                return unresolved(witness, swarmAddress);
+            }
+            ProbeResult result = probeAt(witness, address.get(), swarmAddress);
             return new ProbeResult(witness, result.outcome(), result.detail(), address);
         }
 
-        private ProbeResult probeAt(
-                Witness witness, @Nullable InetAddress address, @Nullable InetAddress swarmAddress) {
-            if (address == null) {
-                return witness instanceof Witness.Tcp(Endpoint endpoint)
-                        ? new ProbeResult(witness, Outcome.SILENT, "the name " + endpoint.host() + " does not resolve")
-                        : new ProbeResult(
-                                witness,
-                                Outcome.ABSENT,
-                                "this host has no default gateway"
-                                        + (swarmAddress == null ? "" : " for " + swarmAddress.getHostAddress()));
+        private static ProbeResult unresolved(Witness witness, Optional<InetAddress> swarmAddress) {
+            if (witness instanceof Witness.Tcp(Endpoint endpoint)) {
+                return new ProbeResult(witness, Outcome.SILENT, "the name " + endpoint.host() + " does not resolve");
             }
+            String suffix =
+                    swarmAddress.map(own -> " for " + own.getHostAddress()).orElse("");
+            return new ProbeResult(witness, Outcome.ABSENT, "this host has no default gateway" + suffix);
+        }
+
+        private ProbeResult probeAt(Witness witness, InetAddress address, Optional<InetAddress> swarmAddress) {
             if (isLocal(address)) {
                 return new ProbeResult(witness, Outcome.SELF, address.getHostAddress() + " is an address of this host");
             }
             ProbeResult result =
                     witness instanceof Witness.Tcp tcp ? probeService(tcp, address) : probeHost(witness, address);
-            return result.outcome() == Outcome.ANSWERED && swarmAddress != null && !isRoutedVia(address, swarmAddress)
-                    ? new ProbeResult(
-                            witness,
-                            Outcome.ELSEWHERE,
-                            result.detail() + ", but not over the interface of " + swarmAddress.getHostAddress()
-                                    + ", which the Swarm uses: name a host there with holdfast set witnesses")
-                    : result;
+            if (result.outcome() != Outcome.ANSWERED
+                    || swarmAddress.isEmpty()
+                    || isRoutedVia(address, swarmAddress.get())) {
+                return result;
+            }
+            String detail = result.detail() + ", but not over the interface of "
+                    + swarmAddress.get().getHostAddress()
+                    + ", which the Swarm uses: name a host there with holdfast set witnesses";
+            return new ProbeResult(witness, Outcome.ELSEWHERE, detail);
         }
 
         /** Returns the witness's current address, or empty if there is no default gateway or the name does not resolve. */
-        public static @Nullable InetAddress addressOf(Witness witness, @Nullable InetAddress swarmAddress) {
+        public static Optional<InetAddress> addressOf(Witness witness, Optional<InetAddress> swarmAddress) {
             return switch (witness) {
                 case Witness.Gateway _ ->
-                    (swarmAddress == null
-                                    ? DefaultGateway.defaultRoute()
-                                    : DefaultGateway.defaultRouteFor(swarmAddress))
-                            .map(DefaultGateway.DefaultRoute::gateway)
-                            .orElse(null);
-                case Witness.Host host -> host.address();
+                    swarmAddress
+                            .map(DefaultGateway::defaultRouteFor)
+                            .orElseGet(DefaultGateway::defaultRoute)
+                            .map(DefaultGateway.DefaultRoute::gateway);
+                case Witness.Host host -> Optional.of(host.address());
                 case Witness.Tcp tcp -> resolve(tcp.endpoint().host(), swarmAddress);
             };
         }
 
         /** Resolves a host name, preferring an address that is routed over the Swarm's interface. */
-        private static @Nullable InetAddress resolve(String host, @Nullable InetAddress swarmAddress) {
+        private static Optional<InetAddress> resolve(String host, Optional<InetAddress> swarmAddress) {
             FutureTask<?> lookup =
                     new FutureTask<>(() -> LAST_RESOLVED.put(host, List.of(InetAddress.getAllByName(host))));
             Thread.ofVirtual().start(lookup);
@@ -111,24 +114,25 @@ public interface WitnessProbe {
             }
             List<InetAddress> candidates = LAST_RESOLVED.getOrDefault(host, List.of());
             return candidates.stream()
-                    .filter(candidate -> swarmAddress != null && isRoutedVia(candidate, swarmAddress))
+                    .filter(candidate -> swarmAddress.isPresent() && isRoutedVia(candidate, swarmAddress.get()))
                     .findFirst()
-                    .orElse(candidates.isEmpty() ? null : candidates.getFirst());
+                    .or(() -> candidates.stream().findFirst());
         }
 
         /** Connects to the address that was checked. A second lookup of the name could give another one. */
         private static ProbeResult probeService(Witness.Tcp witness, InetAddress address) {
             Endpoint endpoint = witness.endpoint();
-            return ManagerProbe.TcpManagerProbe.canConnect(
-                            new Endpoint(address.getHostAddress(), endpoint.port()), TIMEOUT.multipliedBy(2))
-                    ? new ProbeResult(witness, Outcome.ANSWERED, endpoint + " accepted a connection")
-                    : new ProbeResult(witness, Outcome.SILENT, endpoint + " accepts no connection");
+            Endpoint resolved = new Endpoint(address.getHostAddress(), endpoint.port());
+            if (ManagerProbe.TcpManagerProbe.canConnect(resolved, TIMEOUT.multipliedBy(2))) {
+                return new ProbeResult(witness, Outcome.ANSWERED, endpoint + " accepted a connection");
+            }
+            return new ProbeResult(witness, Outcome.SILENT, endpoint + " accepts no connection");
         }
 
         private boolean isLocal(InetAddress address) {
-            NetworkInterface link = scopeOf(address);
-            return link != null
-                    ? link.inetAddresses().anyMatch(address::equals)
+            Optional<NetworkInterface> link = scopeOf(address);
+            return link.isPresent()
+                    ? link.get().inetAddresses().anyMatch(address::equals)
                     : address.isLoopbackAddress() || addresses.current().contains(address);
         }
 
@@ -136,10 +140,10 @@ public interface WitnessProbe {
          * Returns the interface to which an IPv6 link-local address is scoped. The same such address can exist on
          * several links.
          */
-        private static @Nullable NetworkInterface scopeOf(InetAddress address) {
+        private static Optional<NetworkInterface> scopeOf(InetAddress address) {
             return address instanceof Inet6Address scoped && scoped.isLinkLocalAddress()
-                    ? scoped.getScopedInterface()
-                    : null;
+                    ? Optional.ofNullable(scoped.getScopedInterface())
+                    : Optional.empty();
         }
 
         private ProbeResult probeHost(Witness witness, InetAddress address) {
@@ -161,9 +165,9 @@ public interface WitnessProbe {
          * {@code own}.
          */
         static boolean isRoutedVia(InetAddress target, InetAddress own) {
-            NetworkInterface link = scopeOf(target);
-            if (link != null) {
-                return link.inetAddresses().anyMatch(own::equals);
+            Optional<NetworkInterface> link = scopeOf(target);
+            if (link.isPresent()) {
+                return link.get().inetAddresses().anyMatch(own::equals);
             }
             LocalAddresses host = LocalAddresses.ofThisHost();
             return host.current().contains(own) && !host.lacksRouteVia(target, own);

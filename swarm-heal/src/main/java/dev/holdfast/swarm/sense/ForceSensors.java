@@ -2,7 +2,6 @@ package dev.holdfast.swarm.sense;
 
 import dev.holdfast.swarm.api.SwarmGateway;
 import dev.holdfast.swarm.core.cluster.AdvertiseAddress;
-import dev.holdfast.swarm.core.cluster.ClusterFacts;
 import dev.holdfast.swarm.core.cluster.Endpoint;
 import dev.holdfast.swarm.core.cluster.Manager;
 import dev.holdfast.swarm.core.cluster.ProbeOutcome;
@@ -25,8 +24,6 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.function.Supplier;
 import java.util.stream.IntStream;
-import java.util.stream.Stream;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Runs the queries that decide whether {@code docker swarm init --force-new-cluster} is safe: are the other
@@ -40,23 +37,26 @@ record ForceSensors(HealEnvironment environment, World world) {
                 docker.readLastLogIndex(),
                 docker.freeBytes(),
                 docker.isKeyEncrypted(),
-                Optional.ofNullable(findAddressChange()),
+                findAddressChange(),
                 Manager.endpoints(world.membership().others())
-                        .flatMap(manager -> Stream.ofNullable(findDetour(manager)))
+                        .flatMap(manager -> findDetour(manager).stream())
                         .toList());
     }
 
-    private LocalFacts.@Nullable AddressChange findAddressChange() {
-        InetAddress swarmAddress =
-                world.ownManager().map(Manager::endpoint).map(Endpoint::address).orElse(ownAddress());
+    private Optional<LocalFacts.AddressChange> findAddressChange() {
+        Optional<InetAddress> swarmAddress = world.ownManager()
+                .flatMap(Manager::endpoint)
+                .flatMap(Endpoint::address)
+                .or(this::ownAddress);
         Set<InetAddress> vips = world.config().vips();
-        if (swarmAddress == null || vips.contains(swarmAddress)) {
-            return null;
+        if (swarmAddress.isEmpty() || vips.contains(swarmAddress.get())) {
+            return Optional.empty();
         }
-        LocalAddresses.Source replacement = environment.addresses().replacementFor(swarmAddress, vips);
-        return replacement == null
-                ? null
-                : new LocalFacts.AddressChange(swarmAddress, replacement.address(), replacement.interfaceName());
+        InetAddress oldAddress = swarmAddress.get();
+        return environment
+                .addresses()
+                .replacementFor(oldAddress, vips)
+                .map(source -> new LocalFacts.AddressChange(oldAddress, source.address(), source.interfaceName()));
     }
 
     /** Probes a manager directly and, in parallel, through every present peer. */
@@ -72,7 +72,7 @@ record ForceSensors(HealEnvironment environment, World world) {
                         .filter(i -> results.get(i) == ProbeOutcome.ANSWERS)
                         .mapToObj(i -> agents.get(i).agent())
                         .toList(),
-                Optional.ofNullable(findDetour(manager)));
+                findDetour(manager));
     }
 
     private ProbeOutcome probeThrough(String agent, Endpoint manager) {
@@ -82,35 +82,29 @@ record ForceSensors(HealEnvironment environment, World world) {
 
     /** Returns true if the Swarm's CA is unknown. Takes ten seconds if the TLS handshake hangs. */
     boolean hasManagerCertificate(Endpoint manager) {
-        Optional<ClusterFacts> cluster = world.cluster();
-        if (cluster.isEmpty() || cluster.get().trustRoot() == null) {
+        Optional<SwarmCa> ca = world.cluster().flatMap(SwarmCa::of);
+        if (ca.isEmpty()) {
             return true;
         }
         return environment.managerProbe().isPortOpen(manager)
-                && environment
-                        .managerProbe()
-                        .isManagerOf(
-                                new SwarmCa(cluster.get().id(), cluster.get().trustRoot()), manager, world.nodeId());
+                && environment.managerProbe().isManagerOf(ca.get(), manager, world.nodeId());
     }
 
     /** Returns the route to the manager if that route does not use the Swarm's network interface. */
-    private ProbeHistory.@Nullable Route findDetour(Endpoint manager) {
-        InetAddress localAddress = ownAddress();
-        InetAddress remoteAddress = manager.address();
-        if (localAddress == null
-                || remoteAddress == null
-                || !environment.addresses().lacksRouteVia(remoteAddress, localAddress)) {
-            return null;
+    private Optional<ProbeHistory.Route> findDetour(Endpoint manager) {
+        Optional<InetAddress> local = ownAddress();
+        Optional<InetAddress> remote = manager.address();
+        if (local.isEmpty() || remote.isEmpty() || !environment.addresses().lacksRouteVia(remote.get(), local.get())) {
+            return Optional.empty();
         }
-        LocalAddresses.Source source = environment.addresses().sourceFor(remoteAddress);
-        return source == null
-                ? new ProbeHistory.Route(manager, Optional.empty(), Optional.empty())
-                : new ProbeHistory.Route(manager, Optional.of(source.interfaceName()), Optional.of(source.address()));
+        Optional<LocalAddresses.Source> source = environment.addresses().sourceFor(remote.get());
+        return Optional.of(new ProbeHistory.Route(
+                manager, source.map(LocalAddresses.Source::interfaceName), source.map(LocalAddresses.Source::address)));
     }
 
     Witness.ProbeResult probeWitness(Witness witness) {
-        InetAddress localAddress = ownAddress();
-        if (localAddress == null) {
+        Optional<InetAddress> localAddress = ownAddress();
+        if (localAddress.isEmpty()) {
             // Docker may be down during a partition, so fall back to the last known address.
             localAddress = AdvertiseAddress.parseLiteral(
                     world.persistentState().nodeRoles().ownNode().address());
@@ -130,10 +124,7 @@ record ForceSensors(HealEnvironment environment, World world) {
                 .filter(routers, router -> !environment.managerProbe().isHostReachable(router));
     }
 
-    private @Nullable InetAddress ownAddress() {
-        Optional<SwarmSnapshot> snapshot = world.docker().snapshot();
-        return snapshot.isEmpty()
-                ? null
-                : AdvertiseAddress.parseLiteral(snapshot.get().nodeAddress());
+    private Optional<InetAddress> ownAddress() {
+        return world.docker().snapshot().map(SwarmSnapshot::nodeAddress).flatMap(AdvertiseAddress::parseLiteral);
     }
 }

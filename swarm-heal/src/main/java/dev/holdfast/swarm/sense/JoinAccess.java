@@ -58,15 +58,15 @@ public sealed interface JoinAccess {
     }
 
     private static JoinAccess requestFrom(HealEnvironment environment, OwnNode formerNode, String agent) {
-        String trustRoot =
-                formerNode.cluster() == null ? null : formerNode.cluster().trustRoot();
-        if (trustRoot == null) {
+        Optional<SwarmCa> ca = formerNode.cluster().flatMap(SwarmCa::of);
+        if (ca.isEmpty()) {
             return denied(Reason.AUTHORITY_UNKNOWN, "");
         }
-        JoinTokens tokens = SavedJoinTokens.load(environment);
-        if (tokens == null) {
+        Optional<JoinTokens> savedTokens = SavedJoinTokens.load(environment);
+        if (savedTokens.isEmpty()) {
             return denied(Reason.JOIN_TOKEN_MISSING, "");
         }
+        JoinTokens tokens = savedTokens.get();
         PeerReply reply = environment.peers().ask(agent, tokens.createRequest(formerNode.id()), Sensors.PEER_TIMEOUT);
         if (reply instanceof PeerReply.Refused refused && refused.reason().equals(Reason.JOIN_TOKEN_ROTATED.label())) {
             return denied(Reason.JOIN_TOKEN_ROTATED, "as " + agent + " says");
@@ -85,12 +85,7 @@ public sealed interface JoinAccess {
             return denied(Reason.JOIN_TOKEN_ROTATED, "as " + agent + " says");
         }
         Secret token = tokens.forRole(admitted.asManager() && formerNode.manager());
-        return verifyManagers(
-                environment,
-                formerNode,
-                new SwarmCa(formerNode.clusterId(), trustRoot),
-                agent,
-                new Granted(token, admitted.managers()));
+        return verifyManagers(environment, formerNode, ca.get(), agent, new Granted(token, admitted.managers()));
     }
 
     /** Narrows the agent's offer to the managers that are reachable and have a certificate from the Swarm's CA. */

@@ -3,7 +3,7 @@ package dev.holdfast.swarm.sense;
 import dev.holdfast.swarm.api.JoinTokens;
 import dev.holdfast.swarm.core.cluster.ApiReply;
 import java.io.IOException;
-import org.jspecify.annotations.Nullable;
+import java.util.Optional;
 
 /**
  * Stores the Swarm's join tokens on disk, so that a manager that drops out can rejoin. They must be saved in
@@ -15,14 +15,14 @@ final class SavedJoinTokens {
 
     private SavedJoinTokens() {}
 
-    static @Nullable JoinTokens load(HealEnvironment environment) {
-        return environment.stateFolder().loadOrNull(FILE, JoinTokens.class);
+    static Optional<JoinTokens> load(HealEnvironment environment) {
+        return environment.stateFolder().tryLoad(FILE, JoinTokens.class);
     }
 
     /** Fetches the tokens from Docker and saves them if they have changed. Returns whether the file is up to date. */
     static boolean update(HealEnvironment environment) {
         return environment.administration().readJoinTokens() instanceof ApiReply.Ok<JoinTokens>(JoinTokens tokens)
-                && (tokens.equals(load(environment))
+                && (load(environment).equals(Optional.of(tokens))
                         || environment.stateFolder().trySave(FILE, tokens));
     }
 

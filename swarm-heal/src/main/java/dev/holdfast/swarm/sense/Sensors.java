@@ -126,8 +126,8 @@ public final class Sensors {
     }
 
     private Optional<InetAddress> findReplacementAddress(String oldAddress, World world) {
-        return Optional.ofNullable(AdvertiseAddress.parseLiteral(oldAddress))
-                .map(lost -> environment
+        return AdvertiseAddress.parseLiteral(oldAddress)
+                .flatMap(lost -> environment
                         .addresses()
                         .replacementFor(lost, world.config().vips()))
                 .map(source -> source.address());

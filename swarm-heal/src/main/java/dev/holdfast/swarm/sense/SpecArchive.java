@@ -65,7 +65,7 @@ public final class SpecArchive {
         }
 
         private Optional<Secret> json() {
-            return newSpec.map(Spec::json);
+            return newSpec.flatMap(Spec::json);
         }
 
         private int jsonLength() {
@@ -111,7 +111,7 @@ public final class SpecArchive {
 
     private State state() {
         if (state == null) {
-            onDisk = environment.stateFolder().loadOrNull(FILE, State.class);
+            onDisk = environment.stateFolder().tryLoad(FILE, State.class).orElse(null);
             state = Objects.requireNonNullElse(onDisk, State.INITIAL);
         }
         return state;

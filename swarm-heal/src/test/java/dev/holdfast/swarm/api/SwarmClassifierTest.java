@@ -14,6 +14,7 @@ import dev.holdfast.swarm.core.cluster.SwarmNode;
 import dev.holdfast.swarm.core.cluster.SwarmSnapshot;
 import dev.holdfast.swarm.core.cluster.SwarmState;
 import java.util.List;
+import java.util.Optional;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -171,7 +172,7 @@ class SwarmClassifierTest {
                         new ApiReply.NotSent<>()),
                 0);
         assertThat(snapshot.state()).isEqualTo(SwarmState.DOCKER_DOWN);
-        assertThat(snapshot.connectionFault()).isEqualTo(ConnectionFault.PERMISSION_DENIED);
+        assertThat(snapshot.connectionFault()).contains(ConnectionFault.PERMISSION_DENIED);
         assertThat(snapshot.detail()).contains("permission-denied").contains("/var/run/docker.sock");
     }
 
@@ -194,7 +195,13 @@ class SwarmClassifierTest {
 
     private static ApiReply<SwarmInfo> info(String state, boolean manager, String nodeId) {
         return new ApiReply.Ok<>(new SwarmInfo(
-                state, manager, nodeId, nodeId.isEmpty() ? "" : "10.0.0.1", "", SwarmFixtures.managers(3, 0), null));
+                state,
+                manager,
+                nodeId,
+                nodeId.isEmpty() ? "" : "10.0.0.1",
+                "",
+                SwarmFixtures.managers(3, 0),
+                Optional.empty()));
     }
 
     private static ApiReply<List<SwarmNode>> refused(int status, String message) {
@@ -206,7 +213,7 @@ class SwarmClassifierTest {
     }
 
     private static ApiReply<SwarmInfo> errorInfo(boolean manager, String text) {
-        return new ApiReply.Ok<>(
-                new SwarmInfo("error", manager, "m1", "10.0.0.1", text, SwarmFixtures.managers(3, 0), null));
+        return new ApiReply.Ok<>(new SwarmInfo(
+                "error", manager, "m1", "10.0.0.1", text, SwarmFixtures.managers(3, 0), Optional.empty()));
     }
 }

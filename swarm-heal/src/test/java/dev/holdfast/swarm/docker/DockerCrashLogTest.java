@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.holdfast.swarm.core.cluster.DockerFault;
 import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -22,11 +23,11 @@ class DockerCrashLogTest {
     void reportsCrashOnlyIfNoStartOrStopFollows() {
         assertThat(DockerCrashLog.findCrashLine(
                         "starting up\n" + PANIC + "\npanic: (*logrus.Entry) 0xc00083d0a0\n\ngoroutine 7 [running]:\n"))
-                .isEqualTo(PANIC);
+                .contains(PANIC);
         assertThat(DockerCrashLog.findCrashLine(PANIC + "\nmsg=\"API listen on /run/docker.sock\"\n"))
                 .isEmpty();
         assertThat(DockerCrashLog.findCrashLine("msg=\"API listen on /run/docker.sock\"\n" + PANIC))
-                .isEqualTo(PANIC);
+                .contains(PANIC);
         assertThat(DockerCrashLog.findCrashLine(PANIC + "\nmsg=\"Processing signal 'terminated'\"\n"))
                 .isEmpty();
         assertThat(DockerCrashLog.findCrashLine("")).isEmpty();
@@ -40,7 +41,7 @@ class DockerCrashLogTest {
                 "{\"level\":\"panic\",\"msg\":\"tocommit(54) is out of range [lastIndex(23)]\"}"
             })
     void recognisesCrashLinesOfNewerVersions(String line) {
-        assertThat(DockerCrashLog.findCrashLine("starting up\n" + line + "\n")).isEqualTo(line);
+        assertThat(DockerCrashLog.findCrashLine("starting up\n" + line + "\n")).contains(line);
     }
 
     /** Docker 20.10.24 crashes like this when a length field in the Raft log is corrupt. */
@@ -52,8 +53,10 @@ class DockerCrashLogTest {
             goroutine 1 [running]:
             github.com/docker/swarmkit/vendor/github.com/coreos/etcd/wal.(*decoder).decodeRecord(0xc0)
             """))
+                .get()
                 .isEqualTo("panic: runtime error: makeslice: len out of range, in etcd/wal.(*decoder).decodeRecord()")
-                .matches(line -> DockerFault.fromMessage(line) == DockerFault.COPY_DAMAGED, "a damaged copy");
+                .extracting(DockerFault::fromMessage)
+                .isEqualTo(Optional.of(DockerFault.COPY_DAMAGED));
     }
 
     @Test
@@ -61,7 +64,7 @@ class DockerCrashLogTest {
         DockerCrashLog log = new DockerCrashLog(List.of("sh", "-c", "cat <<'END'\n" + PANIC + "\nEND"));
         Awaitility.await()
                 .atMost(Duration.ofSeconds(60))
-                .untilAsserted(() -> assertThat(log.crashCause()).isEqualTo(PANIC));
+                .untilAsserted(() -> assertThat(log.crashCause()).contains(PANIC));
         log.reset();
         assertThat(new DockerCrashLog(List.of("/no/such/program")).crashCause()).isEmpty();
     }

@@ -208,10 +208,10 @@ class DockerResponseLimitsTest {
                    "TaskTemplate":{"RestartPolicy":{"MaxAttempts":18446744073709551615},
                     "ContainerSpec":{"Groups":["audio"],"Mounts":[{"Type":"cluster"}]}}}}]""");
         DockerServiceGateway gateway = new DockerServiceGateway(api.client());
-        assertThat(gateway.listTasks().describe()).contains("desired=running, state=unknown");
+        assertThat(gateway.listTasks().describe()).contains("desiredState=RUNNING, state=UNKNOWN");
         assertThat(gateway.listServices().describe())
                 .contains("replicas=" + SwarmService.JOB, "protocol=unknown, port=443");
-        assertThat(DockerSwarmGateway.listNodes(api, "").describe()).contains("role=unknown");
+        assertThat(DockerSwarmGateway.listNodes(api, "").describe()).contains("role=UNKNOWN");
     }
 
     @Test

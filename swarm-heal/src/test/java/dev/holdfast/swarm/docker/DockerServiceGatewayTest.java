@@ -12,7 +12,6 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Comparator;
 import java.util.List;
-import java.util.Objects;
 import java.util.Set;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
@@ -66,8 +65,9 @@ class DockerServiceGatewayTest {
         Path file = folder.resolve("daemon.json");
         assertThat(DaemonInspector.findStartError(file, version))
                 .as("without a file")
-                .isNull();
-        assertThat(Objects.toString(DaemonInspector.findStartError(Files.writeString(file, settings), version), ""))
+                .isEmpty();
+        assertThat(DaemonInspector.findStartError(Files.writeString(file, settings), version)
+                        .orElse(""))
                 .containsPattern(errorPattern);
     }
 
@@ -82,7 +82,7 @@ class DockerServiceGatewayTest {
             """)
     void keepsOnlyKnownPhrasesOfTaskError(String error, String expected) throws Exception {
         var task = DockerJson.JSON.readValue("{\"Status\":{\"Err\":\"" + error + "\"}}", DockerJson.TaskModel.class);
-        assertThat(DockerServiceGateway.toListedTask(task).task().error())
+        assertThat(DockerServiceGateway.toListedTask(task).task().error().orElse(""))
                 .isEqualTo(expected.replace("HINT", "see docker service ps --no-trunc"));
     }
 

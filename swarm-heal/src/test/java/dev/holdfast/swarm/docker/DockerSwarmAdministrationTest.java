@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.tuple;
 import dev.holdfast.swarm.api.JoinTokens;
 import dev.holdfast.swarm.api.SwarmAdministration.JoinRequest;
 import dev.holdfast.swarm.core.cluster.ApiReply;
+import dev.holdfast.swarm.core.cluster.Availability;
 import dev.holdfast.swarm.core.cluster.ConnectionFault;
 import dev.holdfast.swarm.core.cluster.Endpoint;
 import dev.holdfast.swarm.core.cluster.NetworkAttachment;
@@ -15,6 +16,7 @@ import dev.holdfast.swarm.core.cluster.SwarmInventory;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.CopyOnWriteArrayList;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -52,7 +54,7 @@ class DockerSwarmAdministrationTest {
                         List.of(new Endpoint("10.0.0.2", 2377)),
                         InetAddress.ofLiteral("10.0.0.1"),
                         2377,
-                        null,
+                        Optional.empty(),
                         NodeAddresses.DEFAULTS)))
                 .isEqualTo(new ApiReply.Refused<>(400, "invalid key (hidden)"));
     }
@@ -116,7 +118,7 @@ class DockerSwarmAdministrationTest {
                 List.of(new Endpoint("10.0.0.2", 2377), new Endpoint("fd00::3", 2377)),
                 InetAddress.ofLiteral("10.0.0.1"),
                 2377,
-                "drain",
+                Optional.of(Availability.DRAIN),
                 NodeAddresses.DEFAULTS));
         assertThat(reply).isEqualTo(new ApiReply.Refused<>(503, "can't join with (hidden)"));
         assertThat(docker.requests().getFirst())
@@ -157,7 +159,7 @@ class DockerSwarmAdministrationTest {
                 List.of(new Endpoint("10.0.0.2", 2377)),
                 advertise,
                 2377,
-                null,
+                Optional.empty(),
                 NodeAddresses.DEFAULTS));
         assertThat(docker.requests())
                 .extracting(request -> request.split("[ ?]", 3)[1])

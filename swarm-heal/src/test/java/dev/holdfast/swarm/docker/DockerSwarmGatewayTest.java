@@ -19,6 +19,7 @@ import java.net.UnixDomainSocketAddress;
 import java.nio.channels.ServerSocketChannel;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.Optional;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -64,7 +65,7 @@ class DockerSwarmGatewayTest {
     @Test
     void neverRetriesForce() {
         docker.respond("/swarm/init", 503, "{\"message\":\"later\"}");
-        assertThat(gateway.forceNewCluster(new ForceRequest(InetAddress.ofLiteral("10.0.0.1"), 2377, null)))
+        assertThat(gateway.forceNewCluster(new ForceRequest(InetAddress.ofLiteral("10.0.0.1"), 2377, Optional.empty())))
                 .isEqualTo(new ApiReply.Refused<>(503, "later"));
         assertThat(docker.requests()).hasSize(1);
     }
@@ -72,7 +73,7 @@ class DockerSwarmGatewayTest {
     /** A force is never retried, so it must not use a pooled connection from before the restart. */
     @Test
     void sendsForceOverNewConnectionAfterDockerRestart() throws IOException {
-        ForceRequest request = new ForceRequest(InetAddress.ofLiteral("10.0.0.1"), 2377, null);
+        ForceRequest request = new ForceRequest(InetAddress.ofLiteral("10.0.0.1"), 2377, Optional.empty());
         for (int run = 0; run < 2; run++) {
             docker.respond("/swarm/init", 200, "\"m1\"");
             assertThat(gateway.forceNewCluster(request)).isInstanceOf(ApiReply.Ok.class);
@@ -94,9 +95,9 @@ class DockerSwarmGatewayTest {
         assertThat(snapshot.managers())
                 .extracting(Manager::displayName)
                 .containsExactly("host1 (10.0.0.1:2377)", "host2 (10.0.0.2:2377)");
-        assertThat(snapshot.cluster()).isNotNull();
-        assertThat(snapshot.cluster().autolock()).isTrue();
-        assertThat(snapshot.cluster().dataPathPort()).isEqualTo(4790);
+        assertThat(snapshot.cluster()).isPresent();
+        assertThat(snapshot.cluster().orElseThrow().autolock()).isTrue();
+        assertThat(snapshot.cluster().orElseThrow().dataPathPort()).isEqualTo(4790);
     }
 
     @Test
@@ -130,13 +131,13 @@ class DockerSwarmGatewayTest {
     @Test
     void reportsResponsesOfOtherServersAsNotUnderstood() {
         docker.respond("/info", 200, "<html>hello</html>");
-        assertThat(poll().connectionFault()).isEqualTo(ConnectionFault.NOT_UNDERSTOOD);
+        assertThat(poll().connectionFault()).contains(ConnectionFault.NOT_UNDERSTOOD);
         docker.respond("/info", 200, "{}");
-        assertThat(poll().connectionFault()).isEqualTo(ConnectionFault.NOT_UNDERSTOOD);
+        assertThat(poll().connectionFault()).contains(ConnectionFault.NOT_UNDERSTOOD);
         docker.respond("/info", 200, "");
-        assertThat(poll().connectionFault()).isEqualTo(ConnectionFault.NOT_UNDERSTOOD);
+        assertThat(poll().connectionFault()).contains(ConnectionFault.NOT_UNDERSTOOD);
         docker.respond("/info", 404, "page not found");
-        assertThat(poll().connectionFault()).isEqualTo(ConnectionFault.NOT_UNDERSTOOD);
+        assertThat(poll().connectionFault()).contains(ConnectionFault.NOT_UNDERSTOOD);
         assertThat(poll().detail()).contains("404").contains("page not found");
     }
 
@@ -148,7 +149,7 @@ class DockerSwarmGatewayTest {
                     Duration.ofMillis(300),
                     StaleLeaderDetector.disabled());
             assertThat(SwarmClassifier.classify(brokenGateway.observe(), 0).connectionFault())
-                    .isEqualTo(ConnectionFault.NO_ANSWER);
+                    .contains(ConnectionFault.NO_ANSWER);
         }
     }
 
@@ -174,7 +175,7 @@ class DockerSwarmGatewayTest {
     @Test
     void reportsClosedPortAsNotRunning() {
         docker.stop();
-        assertThat(poll().connectionFault()).isEqualTo(ConnectionFault.NOT_RUNNING);
+        assertThat(poll().connectionFault()).contains(ConnectionFault.NOT_RUNNING);
     }
 
     @Test
@@ -182,7 +183,7 @@ class DockerSwarmGatewayTest {
         DockerSwarmGateway brokenGateway =
                 new DockerSwarmGateway(new DockerClient(URI.create("unix://" + directory.resolve("docker.sock"))));
         SwarmSnapshot snapshot = SwarmClassifier.classify(brokenGateway.observe(), 0);
-        assertThat(snapshot.connectionFault()).as(snapshot.detail()).isEqualTo(ConnectionFault.NOT_RUNNING);
+        assertThat(snapshot.connectionFault()).as(snapshot.detail()).contains(ConnectionFault.NOT_RUNNING);
     }
 
     @Test
@@ -193,14 +194,16 @@ class DockerSwarmGatewayTest {
         }
         DockerSwarmGateway brokenGateway = new DockerSwarmGateway(new DockerClient(URI.create("unix://" + socket)));
         SwarmSnapshot snapshot = SwarmClassifier.classify(brokenGateway.observe(), 0);
-        assertThat(snapshot.connectionFault()).as(snapshot.detail()).isEqualTo(ConnectionFault.NOT_RUNNING);
+        assertThat(snapshot.connectionFault()).as(snapshot.detail()).contains(ConnectionFault.NOT_RUNNING);
     }
 
     @Test
     void repeatsPortsAndCaRotationCounterInForce() {
         docker.respond("/swarm/init", 200, "\"m1\"");
         ApiReply<String> reply = gateway.forceNewCluster(new ForceRequest(
-                InetAddress.ofLiteral("10.0.0.1"), 4377, new ClusterFacts("c1", false, 4790, null, 2)));
+                InetAddress.ofLiteral("10.0.0.1"),
+                4377,
+                Optional.of(new ClusterFacts("c1", false, 4790, Optional.empty(), 2))));
         assertThat(reply).isEqualTo(new ApiReply.Ok<>("the engine answered 200, node m1"));
         assertThat(docker.requests())
                 .containsExactly(
@@ -211,7 +214,7 @@ class DockerSwarmGatewayTest {
     @Test
     void returnsDockerErrorOfRefusedIpv6Force() {
         docker.respond("/swarm/init", 503, "{\"message\":\"Swarm is encrypted\"}");
-        assertThat(gateway.forceNewCluster(new ForceRequest(InetAddress.ofLiteral("fd00::1"), 2377, null)))
+        assertThat(gateway.forceNewCluster(new ForceRequest(InetAddress.ofLiteral("fd00::1"), 2377, Optional.empty())))
                 .isEqualTo(new ApiReply.Refused<>(503, "Swarm is encrypted"));
         assertThat(docker.requests().getFirst())
                 .contains("[0:0:0:0:0:0:0:0]:2377")

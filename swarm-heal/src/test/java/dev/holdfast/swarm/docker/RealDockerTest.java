@@ -25,6 +25,7 @@ import java.net.URI;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -195,8 +196,8 @@ class RealDockerTest {
 
     private static void assertReadsServicesAndTasks(DockerServiceGateway services, SwarmSnapshot snapshot) {
         await().atMost(Duration.ofSeconds(60))
-                .untilAsserted(() ->
-                        assertThat(services.listTasks().describe()).containsPattern("state=running[^]]*=10.7.0."));
+                .untilAsserted(() -> assertThat(services.listTasks().describe())
+                        .containsPattern("state=RUNNING[^]]*onOverlay=true"));
 
         assertThat(services.listServices().describe())
                 .contains(
@@ -219,7 +220,7 @@ class RealDockerTest {
                         .describe())
                 .contains(dbServiceId));
         assertThat(services.listStandaloneContainers().describe()).contains("lone");
-        assertThat(services.inspectDaemon().describe()).containsPattern("runId=[0-9a-f]{64}");
+        assertThat(services.inspectDaemon().describe()).containsPattern("runId=Optional.[0-9a-f]{64}");
         assertThat(services.checkStandaloneContainers()).isEmpty();
         assertThat(services.listLoadBalancers("10.99.0.1").describe()).contains(dbServiceId);
     }
@@ -292,7 +293,7 @@ class RealDockerTest {
             NodeAddresses original = new NodeAddresses("10.99.0.1:2377", "10.99.0.1:2377", "127.0.0.1");
             InetAddress advertise = InetAddress.ofLiteral("10.99.0.1");
 
-            assertThat(gateway.forceNewCluster(new ForceRequest(advertise, 2377, null)))
+            assertThat(gateway.forceNewCluster(new ForceRequest(advertise, 2377, Optional.empty())))
                     .isInstanceOf(ApiReply.Ok.class);
             assertThat(gateway.readNodeAddresses()).contains(original);
 
@@ -304,7 +305,12 @@ class RealDockerTest {
             NodeSetup setup = ((ApiReply.Ok<NodeSetup>) before.readNodeSetup()).value();
             assertThat(before.leave()).isInstanceOf(ApiReply.Ok.class);
             assertThat(restarted.join(new JoinRequest(
-                            token, List.of(new Endpoint("10.99.0.2", 2377)), advertise, 2377, null, setup.addresses())))
+                            token,
+                            List.of(new Endpoint("10.99.0.2", 2377)),
+                            advertise,
+                            2377,
+                            Optional.empty(),
+                            setup.addresses())))
                     .isInstanceOf(ApiReply.Ok.class);
             assertThat(gateway.readNodeAddresses()).contains(original);
         }
@@ -349,7 +355,8 @@ class RealDockerTest {
         public static void main(String[] arguments) {
             DockerSwarmGateway gateway = new DockerSwarmGateway(new DockerClient(URI.create(arguments[0])));
             SwarmSnapshot snapshot = SwarmClassifier.classify(gateway.observe(), 0);
-            System.out.println(snapshot.state() + " " + snapshot.connectionFault() + " " + snapshot.detail());
+            System.out.println(
+                    snapshot.state() + " " + snapshot.connectionFault().orElseThrow() + " " + snapshot.detail());
         }
     }
 

@@ -10,7 +10,7 @@ import dev.holdfast.swarm.probe.ManagerProbe.TcpManagerProbe;
 import dev.holdfast.swarm.probe.WitnessProbe;
 import dev.holdfast.swarm.probe.WitnessProbe.NetworkWitnessProbe;
 import java.net.InetAddress;
-import java.util.Objects;
+import java.util.Optional;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
@@ -146,18 +146,18 @@ class RealNetworkTest {
 
         public static void main(String[] targets) {
             WitnessProbe witnesses = new NetworkWitnessProbe(LocalAddresses.ofThisHost(), (_, _) -> false);
-            TcpManagerProbe managers = new TcpManagerProbe(
-                    host -> witnesses.probe(new Witness.Host(host), null).outcome() == Witness.Outcome.ANSWERED);
+            TcpManagerProbe managers = new TcpManagerProbe(host ->
+                    witnesses.probe(new Witness.Host(host), Optional.empty()).outcome() == Witness.Outcome.ANSWERED);
             for (String target : targets) {
                 String[] parts = target.split("@", -1);
                 if (parts.length == 2) {
-                    Witness witness = Objects.requireNonNull(Witness.parse(parts[0]));
+                    Witness witness = Witness.parse(parts[0]).orElseThrow();
                     System.out.println(witnesses
-                            .probe(witness, InetAddress.ofLiteral(parts[1]))
+                            .probe(witness, Optional.of(InetAddress.ofLiteral(parts[1])))
                             .outcome());
                 } else {
-                    System.out.println(
-                            managers.probe(Objects.requireNonNull(Endpoint.parse(target, Endpoint.SWARM_PORT))));
+                    System.out.println(managers.probe(
+                            Endpoint.parse(target, Endpoint.SWARM_PORT).orElseThrow()));
                 }
             }
         }

@@ -8,6 +8,8 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import dev.holdfast.swarm.InMemoryStateFolder;
 import dev.holdfast.swarm.api.HostGateway;
 import dev.holdfast.swarm.api.Peers;
+import dev.holdfast.swarm.core.cluster.Availability;
+import dev.holdfast.swarm.core.cluster.Manager;
 import dev.holdfast.swarm.core.cluster.SwarmSnapshot;
 import dev.holdfast.swarm.core.cluster.SwarmState;
 import dev.holdfast.swarm.core.config.HealConfig;
@@ -70,7 +72,7 @@ import org.junit.jupiter.api.io.TempDir;
 class RejoinRealDockerTest {
 
     private static final SwarmConfig CONFIG =
-            new SwarmConfig(true, SwarmConfig.DEFAULT_DOCKER_HOST, null, HealConfig.defaults(), Set.of());
+            new SwarmConfig(true, SwarmConfig.DEFAULT_DOCKER_HOST, Optional.empty(), HealConfig.defaults(), Set.of());
 
     @TempDir
     Path directory;
@@ -138,7 +140,7 @@ class RejoinRealDockerTest {
                 defaults.patience(),
                 defaults.restartCommand(),
                 RejoinMode.FORCE);
-        return new SwarmConfig(true, CONFIG.dockerHost(), null, heal, Set.of());
+        return new SwarmConfig(true, CONFIG.dockerHost(), Optional.empty(), heal, Set.of());
     }
 
     private Agent startAgent(DockerProcess daemon, int number, Peers peers) {
@@ -185,9 +187,7 @@ class RejoinRealDockerTest {
     }
 
     private static long countReachableManagers(SwarmSnapshot snapshot) {
-        return snapshot.managers().stream()
-                .filter(manager -> manager.reachability().equals("reachable"))
-                .count();
+        return snapshot.managers().stream().filter(Manager::isReachable).count();
     }
 
     private static void awaitPlan(Agent agent, Predicate<Plan> condition) {
@@ -219,7 +219,8 @@ class RejoinRealDockerTest {
                         .map(peerAgent -> peerAgent.latest().get())
                         .map(world -> {
                             ObjectNode report = StateFolder.JSON.valueToTree(AgentReportFactory.create(name, world));
-                            return StateFolder.JSON.convertValue(report.putPOJO("lineage", version), AgentReport.class);
+                            report.withObject("/swarm").putPOJO("stateVersion", version);
+                            return StateFolder.JSON.convertValue(report, AgentReport.class);
                         });
             }
 
@@ -355,7 +356,7 @@ class RejoinRealDockerTest {
                 two.loop().submit(new Observation.ConfigReloaded(withForcedRejoin()));
                 awaitRejoin(cluster, agents, formerNodeId);
                 // The old node entry is gone, so the join request itself must have restored the availability.
-                assertThat(cluster.poll(2).self().orElseThrow().availability()).isEqualTo("drain");
+                assertThat(cluster.poll(2).self().orElseThrow().availability()).isEqualTo(Availability.DRAIN);
             }
         }
     }
@@ -415,8 +416,8 @@ class RejoinRealDockerTest {
                 // The agents remove the old node entry, and the entry that the failed join left.
                 await().atMost(Duration.ofMinutes(6))
                         .pollInterval(Duration.ofSeconds(2))
-                        .untilAsserted(
-                                () -> assertThat(cluster.poll(1).nodes()).allMatch(node -> node.manager() != null));
+                        .untilAsserted(() -> assertThat(cluster.poll(1).nodes())
+                                .allMatch(node -> node.manager().isPresent()));
             }
             assertThat(cluster.daemon(1).docker("network", "ls", "-q", "--no-trunc"))
                     .contains(kept);

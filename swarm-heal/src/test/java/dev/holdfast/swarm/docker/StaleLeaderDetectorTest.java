@@ -4,10 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.holdfast.swarm.FakeClock;
 import dev.holdfast.swarm.SwarmFixtures;
-import dev.holdfast.swarm.core.cluster.SwarmNode;
 import java.time.Duration;
 import java.util.List;
-import java.util.Set;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -31,21 +29,7 @@ class StaleLeaderDetectorTest {
     private boolean pollIsStale(int managers, int leader, int... idleSeconds) {
         clock.advance(Duration.ofSeconds(1));
         idleTimes = IntStream.of(idleSeconds).mapToObj(Duration::ofSeconds).toList();
-        return detector.isStaleLeader(
-                "m1",
-                SwarmFixtures.managers(managers, leader).stream()
-                        .map(manager -> new SwarmNode(
-                                manager.id(),
-                                "",
-                                "manager",
-                                "active",
-                                "ready",
-                                "",
-                                1,
-                                Set.of(),
-                                manager,
-                                SwarmNode.Traits.EMPTY))
-                        .toList());
+        return detector.isStaleLeader("m1", SwarmFixtures.nodes(SwarmFixtures.managers(managers, leader)));
     }
 
     private boolean pollAsLeaderOfThree(int... idleSeconds) {

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.holdfast.swarm.SwarmFixtures;
 import java.net.InetAddress;
+import java.util.Optional;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
 
@@ -15,24 +16,24 @@ class LocalAddressesTest {
         InetAddress leased = SwarmFixtures.ip("10.0.0.99");
         LocalAddresses host = new FakeHost(Set.of(vip, leased), vip);
         assertThat(host.replacementFor(SwarmFixtures.ip("10.0.0.1"), Set.of(vip)))
-                .isEqualTo(new LocalAddresses.Source("eth0", leased));
+                .contains(new LocalAddresses.Source("eth0", leased));
     }
 
     @Test
     void findsNoReplacementForPresentOrNatAddress() {
         InetAddress privateAddress = SwarmFixtures.ip("10.0.0.7");
         LocalAddresses host = new FakeHost(Set.of(privateAddress), privateAddress);
-        assertThat(host.replacementFor(privateAddress)).isNull();
-        assertThat(host.replacementFor(SwarmFixtures.ip("203.0.113.7"))).isNull();
+        assertThat(host.replacementFor(privateAddress)).isEmpty();
+        assertThat(host.replacementFor(SwarmFixtures.ip("203.0.113.7"))).isEmpty();
         assertThat(host.replacementFor(SwarmFixtures.ip("192.168.1.7")))
-                .isEqualTo(new LocalAddresses.Source("eth0", privateAddress));
+                .contains(new LocalAddresses.Source("eth0", privateAddress));
     }
 
     /** A host that routes everything over eth0 with one source address. */
     private record FakeHost(Set<InetAddress> current, InetAddress source) implements LocalAddresses {
         @Override
-        public Source sourceFor(InetAddress target) {
-            return new Source("eth0", source);
+        public Optional<Source> sourceFor(InetAddress target) {
+            return Optional.of(new Source("eth0", source));
         }
     }
 }

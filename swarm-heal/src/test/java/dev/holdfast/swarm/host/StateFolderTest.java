@@ -57,13 +57,13 @@ class StateFolderTest {
         InMemoryStateFolder folder = new InMemoryStateFolder();
         PersistentState written =
                 new ReconcilerFixture(folder).reconciler.world().persistentState();
-        byte[] original = folder.read(FILE);
+        byte[] original = folder.read(FILE).orElseThrow();
         Random random = new Random(1);
         int rejected = 0;
         for (int i = 0; i < 5000; i++) {
             folder.replace(FILE, corrupt(original, random));
             try {
-                assertThat(folder.load(FILE, PersistentState.class)).isEqualTo(written);
+                assertThat(folder.load(FILE, PersistentState.class)).contains(written);
             } catch (IOException e) {
                 assertThat(e).hasMessage("memory.json is damaged: the checksum is wrong");
                 rejected++;

@@ -185,7 +185,7 @@ class JournalTest {
                                 DEMOTION.reason(),
                                 "a \"quoted\" {\"at\": detail}\nof two lines"));
             }
-            byte[] content = files.read(Journal.FILE);
+            byte[] content = files.read(Journal.FILE).orElseThrow();
             int lineLength = content.length / 6;
             int from = random.nextInt(content.length);
             int to = Math.min((from / lineLength + 1) * lineLength, from + 1 + random.nextInt(lineLength));

@@ -36,7 +36,7 @@ class RoundTripTest {
     void theMemory() throws Exception {
         Object memory = filled(PersistentState.class);
         files.save("memory", memory);
-        assertThat(files.load("memory", PersistentState.class)).isEqualTo(memory);
+        assertThat(files.load("memory", PersistentState.class)).get().isEqualTo(memory);
     }
 
     @ParameterizedTest

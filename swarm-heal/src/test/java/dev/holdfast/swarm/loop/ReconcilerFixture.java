@@ -115,7 +115,7 @@ public final class ReconcilerFixture implements HealListener, Threads {
     }
 
     public static SwarmConfig config(HealMode policy) {
-        return new SwarmConfig(true, SwarmConfig.DEFAULT_DOCKER_HOST, null, HealConfig.defaults(), Set.of())
+        return new SwarmConfig(true, SwarmConfig.DEFAULT_DOCKER_HOST, Optional.empty(), HealConfig.defaults(), Set.of())
                 .withMode(policy);
     }
 

@@ -16,6 +16,7 @@ import dev.holdfast.swarm.core.cluster.ForceRequest;
 import dev.holdfast.swarm.core.cluster.SwarmService;
 import dev.holdfast.swarm.core.cluster.SwarmState;
 import dev.holdfast.swarm.core.cluster.SwarmTask;
+import dev.holdfast.swarm.core.cluster.TaskState;
 import dev.holdfast.swarm.core.config.HealMode;
 import dev.holdfast.swarm.core.finding.Finding;
 import dev.holdfast.swarm.core.finding.FindingCode;
@@ -50,6 +51,7 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.locks.LockSupport;
@@ -73,7 +75,8 @@ class ReconcilerTest {
     private final ReconcilerFixture fixture = new ReconcilerFixture(new InMemoryStateFolder(() -> onWrite.run()));
 
     private String journalText() {
-        return new String(((InMemoryStateFolder) fixture.folder).read(Journal.FILE), StandardCharsets.UTF_8);
+        return new String(
+                ((InMemoryStateFolder) fixture.folder).read(Journal.FILE).orElseThrow(), StandardCharsets.UTF_8);
     }
 
     private void afterForceIsJournaled(Runnable event) {
@@ -99,7 +102,8 @@ class ReconcilerTest {
                 () -> assertThat(journalText()).contains("\"reason\":\"hold\"", "\"event\":\"attempt\"", "host2"));
         fixture.loseLeader().runSeconds(600);
         assertThat(fixture.forceRequests)
-                .containsExactly(new ForceRequest(SwarmFixtures.ip("10.0.0.1"), 2377, SwarmFixtures.CLUSTER));
+                .containsExactly(
+                        new ForceRequest(SwarmFixtures.ip("10.0.0.1"), 2377, Optional.of(SwarmFixtures.CLUSTER)));
         assertThat(fixture.forceDecisions)
                 .containsSubsequence("wait hold", "force quorum-lost", "nothing-to-do has-leader");
         assertThat(fixture.restart().runSeconds(1).forceResults()).containsExactly(Result.SUCCESS);
@@ -354,11 +358,12 @@ class ReconcilerTest {
             }
 
             @Override
-            public Source sourceFor(InetAddress other) {
-                return new Source("eth0", SwarmFixtures.ip("10.0.0.99"));
+            public Optional<Source> sourceFor(InetAddress other) {
+                return Optional.of(new Source("eth0", SwarmFixtures.ip("10.0.0.99")));
             }
         };
-        var info = new DockerReplies.SwarmInfo("active", true, "m1", "10.0.0.99", "", List.of(), SwarmFixtures.CLUSTER);
+        var info = new DockerReplies.SwarmInfo(
+                "active", true, "m1", "10.0.0.99", "", List.of(), Optional.of(SwarmFixtures.CLUSTER));
         fixture.dockerReplies = () -> new DockerReplies(
                 new ApiReply.Ok<>(info), SwarmFixtures.hasLeader(1, 1).nodes());
         assertThat(Diagnosis.find(fixture.restart().runSeconds(30).reconciler.world())
@@ -399,7 +404,7 @@ class ReconcilerTest {
 
     @Test
     void journalsEndOfHealOnceAndReportsMissingRestartCommand() {
-        fixture.stubs.put("daemon", _ -> new ApiReply.Ok<>(new DaemonInfo("first", null)));
+        fixture.stubs.put("daemon", _ -> new ApiReply.Ok<>(new DaemonInfo(Optional.of("first"), Optional.empty())));
 
         fixture.loseLeader().runSeconds(150).restart().runSeconds(10);
         assertThat(journalText()).containsOnlyOnce("quorum healed").contains("cannot-restart");
@@ -428,7 +433,16 @@ class ReconcilerTest {
     private void deployDatabase() {
         var db = new SwarmService(
                 "db", "db", 1, Map.of(), List.of(), 1, false, true, false, SwarmService.Template.of(List.of()));
-        var task = new SwarmTask("t", "db", "m1", 1, "running", "running", "", Instant.EPOCH, Map.of());
+        var task = new SwarmTask(
+                "t",
+                "db",
+                "m1",
+                1,
+                TaskState.RUNNING,
+                TaskState.RUNNING,
+                Optional.empty(),
+                Instant.EPOCH,
+                /* onOverlay= */ false);
         fixture.stubs.put("services", _ -> new ApiReply.Ok<>(List.of(db)));
         fixture.stubs.put("tasks", _ -> new ApiReply.Ok<>(List.of(task)));
     }
@@ -491,7 +505,10 @@ class ReconcilerTest {
                 fixture.reconciler.submit(new Observation.RoutersChanged(
                         "a",
                         List.of(new AddressReport.Router(
-                                null, AddressReport.Kind.CONFIGURED, AddressReport.ElectionRole.HOLDER, null))));
+                                null,
+                                AddressReport.Kind.CONFIGURED,
+                                AddressReport.ElectionRole.HOLDER,
+                                Optional.empty()))));
             case WORLD_UPDATE ->
                 whenDockerReceivesForce(() -> fixture.reconciler.submit(new Observation.ActionRecorded(null)));
         }

@@ -9,12 +9,14 @@ import dev.holdfast.swarm.core.cluster.Endpoint;
 import dev.holdfast.swarm.core.cluster.SwarmService;
 import dev.holdfast.swarm.core.cluster.SwarmTask;
 import dev.holdfast.swarm.core.cluster.TaskContainer;
+import dev.holdfast.swarm.core.cluster.TaskState;
 import dev.holdfast.swarm.core.services.ServiceHealth;
 import dev.holdfast.swarm.core.world.Observation;
 import dev.holdfast.swarm.core.world.Query;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
@@ -42,7 +44,16 @@ class ServiceChecksTest {
                         SwarmService.Template.of(List.of())));
         stubList(
                 "tasks",
-                new SwarmTask("t1", "web", "m1", 1, "running", "running", "", Instant.EPOCH, Map.of("n", "10.0.1.3")));
+                new SwarmTask(
+                        "t1",
+                        "web",
+                        "m1",
+                        1,
+                        TaskState.RUNNING,
+                        TaskState.RUNNING,
+                        Optional.empty(),
+                        Instant.EPOCH,
+                        /* onOverlay= */ true));
         stubContainer(/* paused= */ false);
         // Each service check calls this method exactly once.
         fixture.stubs.put("checkStandalone", _ -> {

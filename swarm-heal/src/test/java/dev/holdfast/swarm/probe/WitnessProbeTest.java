@@ -9,6 +9,7 @@ import dev.holdfast.swarm.probe.WitnessProbe.NetworkWitnessProbe;
 import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.time.Duration;
+import java.util.Optional;
 import java.util.Set;
 import java.util.function.BiPredicate;
 import org.junit.jupiter.api.Test;
@@ -24,18 +25,18 @@ class WitnessProbeTest {
     @Test
     void acceptsNeighbourButNotOwnAddressAsWitness() {
         WitnessProbe probe = new NetworkWitnessProbe(() -> Set.of(SwarmFixtures.ip("10.0.0.1")), ARP_SUCCEEDS);
-        assertThat(probe.probe(new Witness.Host(SwarmFixtures.ip("10.0.0.1")), null)
+        assertThat(probe.probe(new Witness.Host(SwarmFixtures.ip("10.0.0.1")), Optional.empty())
                         .outcome())
                 .isEqualTo(Witness.Outcome.SELF);
-        assertThat(probe.probe(new Witness.Tcp(new Endpoint("127.0.0.1", 1)), null)
+        assertThat(probe.probe(new Witness.Tcp(new Endpoint("127.0.0.1", 1)), Optional.empty())
                         .outcome())
                 .isEqualTo(Witness.Outcome.SELF);
-        assertThat(probe.probe(new Witness.Host(SwarmFixtures.ip("10.0.0.2")), null))
+        assertThat(probe.probe(new Witness.Host(SwarmFixtures.ip("10.0.0.2")), Optional.empty()))
                 .isEqualTo(new Witness.ProbeResult(
                         new Witness.Host(SwarmFixtures.ip("10.0.0.2")),
                         Witness.Outcome.ANSWERED,
                         "10.0.0.2 answered ARP",
-                        SwarmFixtures.ip("10.0.0.2")));
+                        Optional.of(SwarmFixtures.ip("10.0.0.2"))));
     }
 
     @Test
@@ -43,7 +44,7 @@ class WitnessProbeTest {
         try (ServerSocket service = new ServerSocket(0, 1, InetAddress.getByName("localhost"))) {
             Witness witness = new Witness.Tcp(new Endpoint("localhost", service.getLocalPort()));
             assertThat(new NetworkWitnessProbe(Set::of, ARP_SUCCEEDS)
-                            .probe(witness, null)
+                            .probe(witness, Optional.empty())
                             .outcome())
                     .isEqualTo(Witness.Outcome.SELF);
         }
@@ -57,7 +58,9 @@ class WitnessProbeTest {
         assertThat(NetworkWitnessProbe.isRoutedVia(SwarmFixtures.ip("127.0.0.2"), SwarmFixtures.ip("192.0.2.1")))
                 .isFalse();
         WitnessProbe probe = new NetworkWitnessProbe(Set::of, ARP_SUCCEEDS);
-        assertThat(probe.probe(new Witness.Host(SwarmFixtures.ip("240.0.0.1")), SwarmFixtures.ip("127.0.0.1"))
+        assertThat(probe.probe(
+                                new Witness.Host(SwarmFixtures.ip("240.0.0.1")),
+                                Optional.of(SwarmFixtures.ip("127.0.0.1")))
                         .outcome())
                 .isEqualTo(Witness.Outcome.ELSEWHERE);
     }
@@ -66,7 +69,7 @@ class WitnessProbeTest {
     void reportsUnreachableWitness() {
         // Class E (RFC 1112): no host has such an address.
         WitnessProbe probe = new NetworkWitnessProbe(Set::of, ARP_FAILS);
-        assertThat(probe.probe(new Witness.Host(SwarmFixtures.ip("240.0.0.1")), null)
+        assertThat(probe.probe(new Witness.Host(SwarmFixtures.ip("240.0.0.1")), Optional.empty())
                         .outcome())
                 .isEqualTo(Witness.Outcome.SILENT);
     }

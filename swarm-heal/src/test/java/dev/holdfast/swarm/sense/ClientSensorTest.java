@@ -2,13 +2,16 @@ package dev.holdfast.swarm.sense;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.holdfast.swarm.core.cluster.Availability;
 import dev.holdfast.swarm.core.cluster.CheckResult;
-import dev.holdfast.swarm.core.cluster.DockerFault;
+import dev.holdfast.swarm.core.cluster.NodeRole;
+import dev.holdfast.swarm.core.cluster.NodeState;
 import dev.holdfast.swarm.core.cluster.SwarmNode;
 import dev.holdfast.swarm.core.cluster.SwarmService;
 import dev.holdfast.swarm.core.cluster.SwarmSnapshot;
 import dev.holdfast.swarm.core.cluster.SwarmState;
 import dev.holdfast.swarm.core.cluster.SwarmTask;
+import dev.holdfast.swarm.core.cluster.TaskState;
 import dev.holdfast.swarm.core.cluster.Workload;
 import dev.holdfast.swarm.host.Threads;
 import dev.holdfast.swarm.probe.ManagerProbe;
@@ -19,6 +22,7 @@ import java.net.ServerSocket;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ForkJoinPool;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -37,32 +41,41 @@ class ClientSensorTest {
                 .mapToObj(n -> new SwarmNode(
                         "m" + n,
                         "m" + n,
-                        "worker",
-                        "active",
-                        "ready",
+                        NodeRole.WORKER,
+                        Availability.ACTIVE,
+                        NodeState.READY,
                         "127.0.0." + n,
                         1,
                         Set.of(),
-                        null,
+                        Optional.empty(),
                         SwarmNode.Traits.EMPTY))
                 .toList();
         var ports = IntStream.of(portNumbers)
                 .mapToObj(port -> new SwarmService.PublishedPort(protocol, port, true))
                 .toList();
-        var task = new SwarmTask("t", "web", "m1", 1, "running", "running", "", Instant.EPOCH, Map.of());
+        var task = new SwarmTask(
+                "t",
+                "web",
+                "m1",
+                1,
+                TaskState.RUNNING,
+                TaskState.RUNNING,
+                Optional.empty(),
+                Instant.EPOCH,
+                /* onOverlay= */ false);
         return new ClientSensor(new FakeServiceGateway(), probe, Threads.of(ForkJoinPool.commonPool()))
                 .check(
                         new SwarmSnapshot(
                                 SwarmState.HAS_LEADER,
                                 "",
-                                null,
+                                Optional.empty(),
                                 "m1",
                                 "",
                                 List.of(),
                                 nodes,
-                                null,
+                                Optional.empty(),
                                 0,
-                                DockerFault.NONE,
+                                Optional.empty(),
                                 SwarmSnapshot.LocalState.OTHER),
                         new Workload(
                                 List.of(new SwarmService(

@@ -7,6 +7,7 @@ import dev.holdfast.swarm.SwarmFixtures;
 import dev.holdfast.swarm.api.JoinTokens;
 import dev.holdfast.swarm.api.Peers;
 import dev.holdfast.swarm.core.cluster.ApiReply;
+import dev.holdfast.swarm.core.cluster.Availability;
 import dev.holdfast.swarm.core.cluster.ClusterFacts;
 import dev.holdfast.swarm.core.cluster.Endpoint;
 import dev.holdfast.swarm.core.cluster.NetworkAttachment;
@@ -30,6 +31,7 @@ import java.io.IOException;
 import java.net.InetAddress;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -40,8 +42,14 @@ import org.junit.jupiter.params.provider.CsvSource;
  * replies. The saved worker token is "W", the saved manager token is "M", and the Swarm's CA is "ours".
  */
 class JoinAccessTest {
-    private static final OwnNode FORMER_NODE =
-            new OwnNode("m1", new ClusterFacts("c1", false, 0, "ours", 0), "10.0.0.1", 2377, true, 0, "active");
+    private static final OwnNode FORMER_NODE = new OwnNode(
+            "m1",
+            Optional.of(new ClusterFacts("c1", false, 0, Optional.of("ours"), 0)),
+            "10.0.0.1",
+            2377,
+            true,
+            0,
+            Availability.ACTIVE);
     private static final JoinTokens TOKENS = tokens("W", "M");
     private static final List<Endpoint> MANAGERS = List.of(new Endpoint("10.0.0.9", 2377));
 

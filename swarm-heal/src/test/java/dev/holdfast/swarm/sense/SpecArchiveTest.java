@@ -13,6 +13,7 @@ import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import java.util.function.Consumer;
 import java.util.stream.Collectors;
@@ -192,7 +193,7 @@ class SpecArchiveTest {
     }
 
     private Spec toSpec(SwarmObject object) {
-        return new Spec(object.kind(), object.name(), "v" + object.version(), new Secret(specJson));
+        return new Spec(object.kind(), object.name(), "v" + object.version(), Optional.of(new Secret(specJson)));
     }
 
     private void restartAgent() {
@@ -200,7 +201,7 @@ class SpecArchiveTest {
     }
 
     private boolean fileExists() throws IOException {
-        return fixture.folder.read(SpecArchive.FILE) != null;
+        return fixture.folder.read(SpecArchive.FILE).isPresent();
     }
 
     private static Scenario initially(SwarmObject... objects) {

@@ -10,6 +10,7 @@ import dev.holdfast.swarm.core.cluster.SwarmService;
 import dev.holdfast.swarm.core.cluster.SwarmTask;
 import dev.holdfast.swarm.core.cluster.TaskContainer;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 
 /** A {@link ServiceGateway} for a Swarm without services or containers. It ignores all changes. */
@@ -72,7 +73,7 @@ public class FakeServiceGateway implements ServiceGateway {
 
     @Override
     public ApiReply<DaemonInfo> inspectDaemon() {
-        return new ApiReply.Ok<>(new DaemonInfo("", null));
+        return new ApiReply.Ok<>(new DaemonInfo(Optional.empty(), Optional.empty()));
     }
 
     @Override

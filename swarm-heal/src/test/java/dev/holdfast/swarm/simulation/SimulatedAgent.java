@@ -188,7 +188,7 @@ final class SimulatedAgent implements AgentUnderTest, Peers, ManagerProbe, HealL
         return new SwarmConfig(
                 true,
                 SwarmConfig.DEFAULT_DOCKER_HOST,
-                host.has(Fault.Kind.WRONG_ADDRESS) ? WRONG_ADDRESS : null,
+                host.has(Fault.Kind.WRONG_ADDRESS) ? Optional.of(WRONG_ADDRESS) : Optional.empty(),
                 heal,
                 Set.of(VIRTUAL_ADDRESS));
     }

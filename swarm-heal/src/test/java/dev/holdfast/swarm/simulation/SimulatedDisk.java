@@ -2,6 +2,7 @@ package dev.holdfast.swarm.simulation;
 
 import dev.holdfast.swarm.host.StateFolder;
 import java.io.IOException;
+import java.util.Optional;
 
 /**
  * The agent's state folder in the simulation. It stores files in the memory of the {@link SimulatedHost}, adds write
@@ -89,7 +90,7 @@ final class SimulatedDisk implements StateFolder {
     }
 
     @Override
-    public byte[] read(String name) {
+    public Optional<byte[]> read(String name) {
         return host.files.read(name);
     }
 

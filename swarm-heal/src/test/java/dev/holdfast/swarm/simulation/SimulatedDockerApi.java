@@ -7,6 +7,7 @@ import dev.holdfast.swarm.api.ServiceGateway;
 import dev.holdfast.swarm.api.SwarmAdministration;
 import dev.holdfast.swarm.api.SwarmGateway;
 import dev.holdfast.swarm.core.cluster.ApiReply;
+import dev.holdfast.swarm.core.cluster.Availability;
 import dev.holdfast.swarm.core.cluster.CheckResult;
 import dev.holdfast.swarm.core.cluster.ClusterFacts;
 import dev.holdfast.swarm.core.cluster.ConnectionFault;
@@ -19,8 +20,11 @@ import dev.holdfast.swarm.core.cluster.LoadBalancer;
 import dev.holdfast.swarm.core.cluster.Manager;
 import dev.holdfast.swarm.core.cluster.NetworkAttachment;
 import dev.holdfast.swarm.core.cluster.NodeAddresses;
+import dev.holdfast.swarm.core.cluster.NodeRole;
 import dev.holdfast.swarm.core.cluster.NodeSetup;
+import dev.holdfast.swarm.core.cluster.NodeState;
 import dev.holdfast.swarm.core.cluster.Placements;
+import dev.holdfast.swarm.core.cluster.Reachability;
 import dev.holdfast.swarm.core.cluster.Secret;
 import dev.holdfast.swarm.core.cluster.StandaloneContainer;
 import dev.holdfast.swarm.core.cluster.SwarmInventory;
@@ -28,7 +32,9 @@ import dev.holdfast.swarm.core.cluster.SwarmNode;
 import dev.holdfast.swarm.core.cluster.SwarmService;
 import dev.holdfast.swarm.core.cluster.SwarmTask;
 import dev.holdfast.swarm.core.cluster.TaskContainer;
+import dev.holdfast.swarm.core.cluster.TaskState;
 import dev.holdfast.swarm.core.plan.Operation;
+import dev.holdfast.swarm.core.reason.LabelledEnum;
 import dev.holdfast.swarm.docker.TaskTimestamps;
 import dev.holdfast.swarm.loop.PinWatchdog;
 import dev.holdfast.swarm.simulation.OperationChecker.Change;
@@ -54,7 +60,7 @@ final class SimulatedDockerApi implements SwarmGateway, ServiceGateway, SwarmAdm
 
     private static final JoinTokens TOKENS = new JoinTokens(new Secret("worker"), new Secret("manager"));
     /** The Swarm config that the operator creates in {@link Fault.Kind#CONFIG}. */
-    static final Spec CONFIG = new Spec(DroppedChange.Kind.CONFIG, "settings", "1", new Secret("{}"));
+    static final Spec CONFIG = new Spec(DroppedChange.Kind.CONFIG, "settings", "1", Optional.of(new Secret("{}")));
     /** The ID of the standalone container that runs on an overlay network. */
     private static final String STANDALONE = "standalone";
     /** The ID of the {@code restart=always} container that its owner has stopped. */
@@ -168,7 +174,8 @@ final class SimulatedDockerApi implements SwarmGateway, ServiceGateway, SwarmAdm
         }
         if (docker.joinHangs) {
             return new DockerReplies(
-                    new ApiReply.Ok<>(new DockerReplies.SwarmInfo("pending", false, "", "", "", List.of(), null)),
+                    new ApiReply.Ok<>(
+                            new DockerReplies.SwarmInfo("pending", false, "", "", "", List.of(), Optional.empty())),
                     nodes);
         }
         if (!docker.isInSwarm()) {
@@ -177,11 +184,11 @@ final class SimulatedDockerApi implements SwarmGateway, ServiceGateway, SwarmAdm
         List<Manager> remotes = new ArrayList<>();
         for (RaftStore.Node node : (docker.replica == null ? docker.branch.store : docker.replica).nodes()) {
             if (node.member()) {
-                remotes.add(new Manager(node.id(), "", endpoint(node), "", false));
+                remotes.add(new Manager(node.id(), "", Optional.of(endpoint(node)), Optional.empty(), false));
             }
         }
-        ClusterFacts cluster =
-                new ClusterFacts("cluster1", simulation.scenario.has(Scenario.Trait.AUTOLOCK), VXLAN_PORT, "the CA", 0);
+        ClusterFacts cluster = new ClusterFacts(
+                "cluster1", simulation.scenario.has(Scenario.Trait.AUTOLOCK), VXLAN_PORT, Optional.of("the CA"), 0);
         return new DockerReplies(
                 new ApiReply.Ok<>(new DockerReplies.SwarmInfo(
                         docker.booting ? "pending" : "active",
@@ -190,7 +197,7 @@ final class SimulatedDockerApi implements SwarmGateway, ServiceGateway, SwarmAdm
                         host.address,
                         "",
                         remotes,
-                        nodes instanceof ApiReply.Ok ? cluster : null)),
+                        nodes instanceof ApiReply.Ok ? Optional.of(cluster) : Optional.empty())),
                 nodes);
     }
 
@@ -202,18 +209,22 @@ final class SimulatedDockerApi implements SwarmGateway, ServiceGateway, SwarmAdm
         boolean reachable = Bits.contains(docker.branch.reachableMembers, node.host().id) && node.isCurrent();
         boolean leader = docker.perceivedLeader().orElseThrow().hasNodeId(node.id());
         return new Manager(
-                node.id(), node.host().name, endpoint(node), reachable ? "reachable" : "unreachable", leader);
+                node.id(),
+                node.host().name,
+                Optional.of(endpoint(node)),
+                Optional.of(reachable ? Reachability.REACHABLE : Reachability.UNREACHABLE),
+                leader);
     }
 
     private SwarmNode toSwarmNode(RaftStore.Node node) {
         SimulatedHost nodeHost = node.host();
-        Manager manager = node.member() ? toManager(node) : null;
+        Optional<Manager> manager = node.member() ? Optional.of(toManager(node)) : Optional.empty();
         return new SwarmNode(
                 node.id(),
                 nodeHost.name,
-                node.manager() ? "manager" : "worker",
-                node.isDrainedByOperator() ? "drain" : "active",
-                node.state(),
+                node.manager() ? NodeRole.MANAGER : NodeRole.WORKER,
+                node.isDrainedByOperator() ? Availability.DRAIN : Availability.ACTIVE,
+                LabelledEnum.parse(NodeState.class, node.state()).orElseThrow(),
                 nodeHost.address,
                 node.version(),
                 node.labels().contains(RaftStore.Node.USER_LABEL) ? Set.of(RaftStore.Node.USER_LABEL) : Set.of(),
@@ -337,11 +348,11 @@ final class SimulatedDockerApi implements SwarmGateway, ServiceGateway, SwarmAdm
                 store.services().get(task.service()).id(),
                 task.node().orElse(""),
                 task.slot(),
-                desiredState(task),
-                task.state(),
-                "",
+                LabelledEnum.parse(TaskState.class, desiredState(task)).orElseThrow(),
+                LabelledEnum.parse(TaskState.class, task.state()).orElseThrow(),
+                Optional.empty(),
                 task.updated(),
-                simulation.scenario.has(Scenario.Trait.INGRESS) ? Map.of("overlay", "10.1.0.1") : Map.of());
+                simulation.scenario.has(Scenario.Trait.INGRESS));
     }
 
     @Override
@@ -512,7 +523,7 @@ final class SimulatedDockerApi implements SwarmGateway, ServiceGateway, SwarmAdm
                     docker.join(
                             managerHost.docker.branch,
                             request.token().equals(TOKENS.manager()),
-                            "drain".equals(request.availability()));
+                            request.availability().equals(Optional.of(Availability.DRAIN)));
                     process.delay(simulation.randomDelay(1, 3));
                     return DONE;
                 }
@@ -539,7 +550,7 @@ final class SimulatedDockerApi implements SwarmGateway, ServiceGateway, SwarmAdm
         if (docker.perceivedLeader().isEmpty()) {
             return timeout();
         }
-        consumer.accept(new Spec(DroppedChange.Kind.SWARM, "default", "1", null));
+        consumer.accept(new Spec(DroppedChange.Kind.SWARM, "default", "1", Optional.empty()));
         if (docker.replica.hasConfig()) {
             consumer.accept(CONFIG);
         }
@@ -596,7 +607,7 @@ final class SimulatedDockerApi implements SwarmGateway, ServiceGateway, SwarmAdm
 
     @Override
     public ApiReply<DaemonInfo> inspectDaemon() {
-        return callDaemon(() -> new DaemonInfo("run" + docker.startCount, null));
+        return callDaemon(() -> new DaemonInfo(Optional.of("run" + docker.startCount), Optional.empty()));
     }
 
     @Override

@@ -85,9 +85,10 @@ public final class LinuxHostGateway implements HostGateway {
 
     @Override
     public boolean hasStalledConnection(Endpoint manager) {
-        InetAddress address = manager.address();
+        Optional<InetAddress> address = manager.address();
         try {
-            return address != null && TcpConnections.stalledTo(new InetSocketAddress(address, manager.port()));
+            return address.isPresent()
+                    && TcpConnections.stalledTo(new InetSocketAddress(address.get(), manager.port()));
         } catch (SystemCallException e) {
             LOG.debug("Swarm: {}", e.getMessage());
             return false;

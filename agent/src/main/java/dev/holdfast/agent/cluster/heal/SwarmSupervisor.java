@@ -25,8 +25,8 @@ import dev.holdfast.swarm.host.Threads;
 import dev.holdfast.swarm.loop.HealListener;
 import dev.holdfast.swarm.loop.Reconciler;
 import dev.holdfast.swarm.probe.ManagerProbe.TcpManagerProbe;
-import dev.holdfast.swarm.probe.WitnessProbe.NetworkWitnessProbe;
 import dev.holdfast.swarm.probe.WitnessProbe;
+import dev.holdfast.swarm.probe.WitnessProbe.NetworkWitnessProbe;
 import dev.holdfast.swarm.sense.HealEnvironment;
 import dev.holdfast.vrrp.engine.ffi.SystemCallException;
 import dev.holdfast.vrrp.engine.netlink.TcpConnections;
@@ -111,7 +111,8 @@ public final class SwarmSupervisor implements AutoCloseable {
         healer.subscribeTo(new DockerEvents(docker));
     }
 
-    private HealEnvironment createEnvironment(DockerClient docker, StaleLeaderDetector staleLeaderDetector, Threads threads) {
+    private HealEnvironment createEnvironment(
+            DockerClient docker, StaleLeaderDetector staleLeaderDetector, Threads threads) {
         StateFolder folder = StateFolder.in(stateDir);
         LocalAddresses addresses = LocalAddresses.ofThisHost();
         DockerSwarmGateway swarmGateway = new DockerSwarmGateway(docker, staleLeaderDetector);
@@ -134,7 +135,7 @@ public final class SwarmSupervisor implements AutoCloseable {
     /** Returns a predicate that tests whether a manager's host responds to ARP or ping. */
     private static Predicate<InetAddress> hostReachability() {
         WitnessProbe probe = new NetworkWitnessProbe(LocalAddresses.ofThisHost(), ArpProbes::isManagerReachable);
-        return host -> probe.probe(new Witness.Host(host), null).outcome() == Witness.Outcome.ANSWERED;
+        return host -> probe.probe(new Witness.Host(host), Optional.empty()).outcome() == Witness.Outcome.ANSWERED;
     }
 
     /** Returns the running reconciler, or empty if Swarm support is disabled. */

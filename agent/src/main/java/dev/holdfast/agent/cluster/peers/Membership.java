@@ -19,7 +19,7 @@ import java.util.HashSet;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
+import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.function.Consumer;
@@ -111,9 +111,9 @@ public final class Membership {
      */
     public synchronized MemberList loadFor(List<ClusterSecret> secrets) {
         if (!loaded) {
-            SavedState state = Objects.requireNonNullElse(
-                    folder.get().loadOrNull(FILE, SavedState.class),
-                    new SavedState(Set.of(), Set.of(), MemberList.EMPTY));
+            SavedState state = folder.get()
+                    .tryLoad(FILE, SavedState.class)
+                    .orElse(new SavedState(Set.of(), Set.of(), MemberList.EMPTY));
             loaded = true;
             tokenIds = state.tokenIds();
             retiredTokenIds.addAll(state.retiredTokenIds());
@@ -221,12 +221,12 @@ public final class Membership {
      * @throws ControlException if the host is unknown, or its agent is still running
      */
     public synchronized void forget(String host, Set<String> configuredNames) throws ControlException {
-        Endpoint endpoint = Endpoint.parse(host, PeersConfig.DEFAULT_PORT);
-        InetAddress address = endpoint == null ? null : endpoint.address();
+        Optional<InetAddress> address =
+                Endpoint.parse(host, PeersConfig.DEFAULT_PORT).flatMap(Endpoint::address);
         MemberList next = list();
         // A host that never joined gets an entry to mark as removed, so that no member keeps waiting for it.
-        if (address != null && !next.containsAddress(address) && isRouterOrSeed(address)) {
-            String literal = address.getHostAddress();
+        if (address.isPresent() && !next.containsAddress(address.get()) && isRouterOrSeed(address.get())) {
+            String literal = address.get().getHostAddress();
             next = next.join(literal.replaceAll("[:%]", "-"), placeholderDetails(List.of(literal)));
         }
         if (configuredNames.contains(host) && next.entry(host).isEmpty()) {
@@ -234,7 +234,7 @@ public final class Membership {
         }
         String name = next.entries().stream()
                 .filter(entry -> entry.name().equals(host)
-                        || (address != null && entry.details().hasAddress(address)))
+                        || address.filter(entry.details()::hasAddress).isPresent())
                 .max(Comparator.comparing(Member::isMember))
                 .orElseThrow(() -> new ControlException(
                         "unknown-host: " + host + " is not a member. If it is a node of the Swarm: docker node rm"))

@@ -272,8 +272,9 @@ public final class PeerMessenger implements Peers, AutoCloseable {
         candidates.removeAll(current.virtualAddresses());
         Predicate<InetSocketAddress> isLocal =
                 address -> address.getPort() == port && localAddresses.contains(address.getAddress());
-        Endpoint localNode = Endpoint.parse(localReport.get().nodeAddress(), port);
-        candidates.remove(localNode == null ? null : localNode.address());
+        Endpoint.parse(localReport.get().swarm().nodeAddress(), port)
+                .flatMap(Endpoint::address)
+                .ifPresent(candidates::remove);
         Set<InetAddress> routers = findOtherRouters(current, localAddresses);
         candidates.addAll(routers);
         updateMembers(current, connectedNames(states), routers);

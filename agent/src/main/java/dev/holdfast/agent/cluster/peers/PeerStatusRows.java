@@ -86,7 +86,7 @@ final class PeerStatusRows {
                 state.map(PeerState::connected).orElse(false),
                 reportAgeSeconds.orElse(null),
                 report.map(AgentReport::master).orElse(false),
-                report.map(AgentReport::state).map(Enum::name).orElse(""),
+                report.flatMap(latest -> latest.swarm().state()).map(Enum::name).orElse(""),
                 state.map(PeerStatusRows::describeFailure).orElse("its address is unknown"));
     }
 

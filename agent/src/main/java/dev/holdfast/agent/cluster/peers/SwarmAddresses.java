@@ -7,7 +7,6 @@ import dev.holdfast.swarm.core.world.World;
 import java.net.InetAddress;
 import java.util.LinkedHashSet;
 import java.util.List;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Collectors;
@@ -30,10 +29,8 @@ public final class SwarmAddresses {
         Set<InetAddress> listed = world.stream()
                 .flatMap(current -> current.nodes().stream())
                 .map(SwarmNode::address)
-                .map(address -> Endpoint.parse(address, Endpoint.SWARM_PORT))
-                .filter(Objects::nonNull)
-                .map(Endpoint::address)
-                .filter(Objects::nonNull)
+                .map(address -> Endpoint.parse(address, Endpoint.SWARM_PORT).flatMap(Endpoint::address))
+                .flatMap(Optional::stream)
                 .collect(Collectors.toSet());
         if (!listed.isEmpty()) {
             cachedNodes = listed;
@@ -41,7 +38,7 @@ public final class SwarmAddresses {
         Set<InetAddress> addresses = new LinkedHashSet<>(cachedNodes);
         managerEndpoints(world).stream()
                 .map(Endpoint::address)
-                .filter(Objects::nonNull)
+                .flatMap(Optional::stream)
                 .forEach(addresses::add);
         return addresses;
     }
@@ -53,7 +50,7 @@ public final class SwarmAddresses {
                         current.managers().stream(),
                         current.membership().views().stream().flatMap(List::stream)))
                 .map(Manager::endpoint)
-                .filter(Objects::nonNull)
+                .flatMap(Optional::stream)
                 .collect(Collectors.toSet());
     }
 }

@@ -3,7 +3,9 @@ package dev.holdfast.agent.failover.track;
 import dev.holdfast.config.TrackConfig.SwarmTracking;
 import dev.holdfast.config.TrackerKind;
 import dev.holdfast.swarm.core.cluster.AdvertiseAddress;
+import dev.holdfast.swarm.core.cluster.Availability;
 import dev.holdfast.swarm.core.cluster.ConnectionFault;
+import dev.holdfast.swarm.core.cluster.NodeState;
 import dev.holdfast.swarm.core.cluster.SwarmNode;
 import dev.holdfast.swarm.core.cluster.SwarmSnapshot;
 import dev.holdfast.swarm.core.cluster.SwarmState;
@@ -96,10 +98,10 @@ final class SwarmProbe implements Probe {
         if (lastPoll.beforeFirstSwarm() && tracking == SwarmTracking.AUTO) {
             return Optional.empty();
         }
-        ConnectionFault fault = lastPoll.snapshot().connectionFault();
+        SwarmSnapshot snapshot = lastPoll.snapshot();
         // A daemon that has timed out may only be slow, so that is a failure only if another host can take over.
-        if (fault == ConnectionFault.NOT_RUNNING
-                || (fault == ConnectionFault.NO_ANSWER
+        if (snapshot.hasFault(ConnectionFault.NOT_RUNNING)
+                || (snapshot.hasFault(ConnectionFault.NO_ANSWER)
                         && lastPoll.othersLeadOrCanHeal().getAsBoolean())) {
             return unhealthy(lastPoll.snapshot().detail());
         }
@@ -123,9 +125,10 @@ final class SwarmProbe implements Probe {
         return switch (snapshot.state()) {
             case STARTING, ELECTING -> Optional.empty();
             case DOCKER_DOWN -> {
-                ConnectionFault fault = snapshot.connectionFault();
+
                 // A permission error or an unreadable response shows that the daemon is running.
-                boolean down = fault == ConnectionFault.NOT_RUNNING || fault == ConnectionFault.NO_ANSWER;
+                boolean down =
+                        snapshot.hasFault(ConnectionFault.NOT_RUNNING) || snapshot.hasFault(ConnectionFault.NO_ANSWER);
                 yield down ? unhealthy(snapshot.detail()) : Optional.empty();
             }
             case INACTIVE, LOCKED, BROKEN -> unhealthy(snapshot.detail());
@@ -145,14 +148,14 @@ final class SwarmProbe implements Probe {
     static Optional<ProbeResult> checkLostAddress(
             LatestSwarmSnapshot.Poll poll, Set<InetAddress> vips, LocalAddresses host) {
         SwarmSnapshot snapshot = poll.snapshot();
-        InetAddress nodeAddress = AdvertiseAddress.parseLiteral(snapshot.nodeAddress());
+        Optional<InetAddress> nodeAddress = AdvertiseAddress.parseLiteral(snapshot.nodeAddress());
         // A manager whose address has changed is a worker for some time before it rejoins.
         boolean affectedState = snapshot.state() == SwarmState.NO_LEADER || snapshot.state() == SwarmState.WORKER;
         // If the node address is a virtual address, a host in FAULT would never get it back.
-        if (!affectedState || nodeAddress == null || vips.contains(nodeAddress)) {
+        if (!affectedState || nodeAddress.isEmpty() || vips.contains(nodeAddress.get())) {
             return Optional.empty();
         }
-        if (host.replacementFor(nodeAddress) != null
+        if (host.replacementFor(nodeAddress.get()).isPresent()
                 && poll.othersLeadOrCanHeal().getAsBoolean()) {
             return unhealthy("this host has lost " + snapshot.nodeAddress() + ", by which the Swarm knows it");
         }
@@ -166,14 +169,15 @@ final class SwarmProbe implements Probe {
         }
         SwarmNode node = self.get();
         // After a change of leader every node is "unknown" for a while. That does not mean down.
-        boolean lost = node.state().equals("down") || node.state().equals("disconnected");
+        boolean lost = node.state() == NodeState.DOWN || node.state() == NodeState.DISCONNECTED;
         if (lost) {
-            return unhealthy("node " + node.state());
+            return unhealthy("node " + node.state().label());
         }
-        if (node.availability().equals("drain")) {
+        if (node.availability() == Availability.DRAIN) {
             return unhealthy("node drained");
         }
-        return healthy("node " + node.state() + ", " + node.availability());
+        return healthy(
+                "node " + node.state().label() + ", " + node.availability().label());
     }
 
     private static Optional<ProbeResult> healthy(String detail) {

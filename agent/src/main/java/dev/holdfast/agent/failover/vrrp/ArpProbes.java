@@ -8,6 +8,7 @@ import dev.holdfast.vrrp.net.IpAddress;
 import java.io.UncheckedIOException;
 import java.net.InetAddress;
 import java.time.Duration;
+import java.util.Optional;
 import java.util.Set;
 import java.util.function.BooleanSupplier;
 import java.util.stream.Collectors;
@@ -37,10 +38,10 @@ public final class ArpProbes {
      * prefix length may be wrong. Replies from routers are ignored, because proxy ARP also answers for dead hosts.
      */
     public static boolean isManagerReachable(InetAddress host, Duration timeout) {
-        LocalAddresses.Source route = LocalAddresses.ofThisHost().sourceFor(host);
+        Optional<LocalAddresses.Source> route = LocalAddresses.ofThisHost().sourceFor(host);
         return probeOrWarn(host, () -> {
             // Without a route there is no source address, but the host may still be in a local subnet.
-            IpAddress source = ip(route == null ? host : route.address());
+            IpAddress source = ip(route.map(LocalAddresses.Source::address).orElse(host));
             Set<Long> routerMacs = DefaultGateway.ipv4Routers().stream()
                     .filter(router -> !router.equals(host))
                     .limit(MAX_ROUTERS)

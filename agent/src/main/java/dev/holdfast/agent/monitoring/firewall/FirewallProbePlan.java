@@ -151,7 +151,7 @@ record FirewallProbePlan(HoldfastConfig config, Optional<SwarmSnapshot> swarm, L
 
     /** Returns the traffic that the Swarm needs, or nothing if the Swarm is not monitored. */
     List<RequiredTraffic> swarmTraffic() {
-        int port = swarm.map(SwarmSnapshot::cluster)
+        int port = swarm.flatMap(SwarmSnapshot::cluster)
                 .map(ClusterFacts::dataPathPort)
                 .filter(configured -> configured != 0)
                 .orElse(RequiredTraffic.DEFAULT_OVERLAY_PORT);

@@ -37,7 +37,6 @@ import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
-import java.util.stream.Stream;
 
 /**
  * Detects firewalls between hosts for {@code holdfast doctor}, by exchanging test packets with the other agents.
@@ -79,11 +78,15 @@ public final class FirewallProbes {
 
     /** Handles one round of another agent's measurement. */
     public synchronized PeerReply answer(PeerRequest.Probe request) {
-        InetAddress from = AdvertiseAddress.parseLiteral(request.from());
-        InetAddress to = AdvertiseAddress.parseLiteral(request.to());
-        if (from == null || to == null) {
+        Optional<InetAddress> from = AdvertiseAddress.parseLiteral(request.from());
+        Optional<InetAddress> to = AdvertiseAddress.parseLiteral(request.to());
+        if (from.isEmpty() || to.isEmpty()) {
             return refused("bad-request");
         }
+        return answer(request, from.get(), to.get());
+    }
+
+    private synchronized PeerReply answer(PeerRequest.Probe request, InetAddress from, InetAddress to) {
         SessionKey key = new SessionKey(from, request.token());
         try {
             Session session = sessions.get(key);
@@ -278,7 +281,7 @@ public final class FirewallProbes {
         private List<InetAddress> addresses(ClusterReport.Agent agent) {
             return agent.addresses().stream()
                     // Drop the IPv6 scope, which refers to an interface of the other host.
-                    .flatMap(text -> Stream.ofNullable(AdvertiseAddress.parseLiteral(text.replaceFirst("%.*", ""))))
+                    .flatMap(text -> AdvertiseAddress.parseLiteral(text.replaceFirst("%.*", "")).stream())
                     .filter(plan::isAllowedTarget)
                     .limit(MAX_ADDRESSES)
                     .toList();

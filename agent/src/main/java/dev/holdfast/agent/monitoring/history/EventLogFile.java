@@ -9,7 +9,6 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.stream.Collectors;
 import org.slf4j.Logger;
@@ -44,8 +43,7 @@ final class EventLogFile {
     /** Reads the stored entries, skipping lines that cannot be parsed. */
     List<LogEntry> load() {
         try {
-            String text =
-                    new String(Objects.requireNonNullElse(folder.read(NAME), new byte[0]), StandardCharsets.UTF_8);
+            String text = new String(folder.read(NAME).orElse(new byte[0]), StandardCharsets.UTF_8);
             lineCount = text.lines().count();
             saved = text.lines()
                     .limit(MAX_LINES)

@@ -57,8 +57,7 @@ record HostSnapshot(
     }
 
     boolean anyPeerReports(SwarmState state) {
-        return hosts.reportsWithin(KnownPeers.PRESENCE_TIMEOUT, now).stream()
-                .anyMatch(report -> report.state() == state);
+        return hosts.reportsWithin(KnownPeers.PRESENCE_TIMEOUT, now).stream().anyMatch(report -> report.isIn(state));
     }
 
     /**

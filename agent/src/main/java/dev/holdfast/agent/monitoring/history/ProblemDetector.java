@@ -238,7 +238,7 @@ final class ProblemDetector {
         return ServiceHealth.of(world).stream()
                 .flatMap(health -> health.faults().stream())
                 .filter(fault -> fault.concernsTaskCount() && fault.state() == CheckResult.State.FAILED)
-                .map(CheckResult::service)
+                .flatMap(fault -> fault.service().stream())
                 .toList();
     }
 
@@ -449,7 +449,7 @@ final class ProblemDetector {
                 .filter(SwarmNode::isManagerByRole)
                 .toList();
         if (snapshot.isSwarmLeaderless()
-                || !managers.stream().allMatch(node -> node.manager() != null && node.isHealthy())) {
+                || !managers.stream().allMatch(node -> node.manager().isPresent() && node.isHealthy())) {
             return Optional.empty();
         }
         String names = Excerpt.join(
@@ -467,8 +467,7 @@ final class ProblemDetector {
         }
         ServiceHealth health = checked.get();
         List<String> failingServices = health.faults().stream()
-                .map(CheckResult::service)
-                .filter(name -> !name.isEmpty())
+                .flatMap(fault -> fault.service().stream())
                 .distinct()
                 .toList();
         boolean checksComplete = health.isKnown()

@@ -10,6 +10,7 @@ import dev.holdfast.swarm.core.cluster.Endpoint;
 import dev.holdfast.swarm.core.cluster.Excerpt;
 import dev.holdfast.swarm.core.cluster.Manager;
 import dev.holdfast.swarm.core.cluster.Quorum;
+import dev.holdfast.swarm.core.cluster.Reachability;
 import dev.holdfast.swarm.core.cluster.SwarmSnapshot;
 import dev.holdfast.swarm.core.cluster.SwarmState;
 import dev.holdfast.swarm.core.config.HealMode;
@@ -24,6 +25,7 @@ import dev.holdfast.swarm.core.peer.StateVersion;
 import dev.holdfast.swarm.core.plan.Action;
 import dev.holdfast.swarm.core.plan.Plan;
 import dev.holdfast.swarm.core.plan.Result;
+import dev.holdfast.swarm.core.reason.LabelledEnum;
 import dev.holdfast.swarm.core.reason.Reason;
 import dev.holdfast.swarm.core.rules.Rules;
 import dev.holdfast.swarm.core.services.ServiceHealth;
@@ -31,11 +33,11 @@ import dev.holdfast.swarm.core.time.Timed;
 import dev.holdfast.swarm.core.world.DockerState;
 import dev.holdfast.swarm.core.world.Query;
 import dev.holdfast.swarm.core.world.World;
+import java.net.InetAddress;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -147,7 +149,7 @@ public record SwarmReport(
         static WitnessStatus of(Witness.ProbeResult it) {
             return new WitnessStatus(
                     it.witness().toString(),
-                    it.address() == null ? "" : it.address().getHostAddress(),
+                    it.address().map(InetAddress::getHostAddress).orElse(""),
                     it.outcome() == Witness.Outcome.ANSWERED);
         }
     }
@@ -173,11 +175,20 @@ public record SwarmReport(
             String id, String hostname, @Nullable String endpoint, String reachability, boolean leader) {
         static ManagerStatus of(Manager it) {
             return new ManagerStatus(
-                    it.id(), it.hostname(), Objects.toString(it.endpoint(), null), it.reachability(), it.leader());
+                    it.id(),
+                    it.hostname(),
+                    it.endpoint().map(Endpoint::toString).orElse(null),
+                    it.reachability().map(Reachability::label).orElse(""),
+                    it.leader());
         }
 
         public Manager toManager() {
-            return new Manager(id, hostname, Endpoint.parse(endpoint, Endpoint.SWARM_PORT), reachability, leader);
+            return new Manager(
+                    id,
+                    hostname,
+                    Optional.ofNullable(endpoint).flatMap(text -> Endpoint.parse(text, Endpoint.SWARM_PORT)),
+                    LabelledEnum.parse(Reachability.class, reachability),
+                    leader);
         }
 
         public boolean isReachable() {
@@ -224,7 +235,7 @@ public record SwarmReport(
                 true,
                 world.docker().state().orElse(null),
                 seen.map(SwarmSnapshot::detail).orElse(""),
-                seen.map(SwarmSnapshot::connectionFault).orElse(null),
+                seen.flatMap(SwarmSnapshot::connectionFault).orElse(null),
                 poll == null ? null : poll.unchangedSince().wall(),
                 poll == null ? null : poll.receivedAt().wall(),
                 world.config().heal().mode(),

@@ -36,7 +36,6 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Provides the status to commands, HTTP endpoints and other agents: the {@link HostReport} of this host, or a
@@ -205,7 +204,7 @@ public final class StatusService implements StatusSource {
 
     /** Returns this host's own addresses in CIDR notation, for each interface that VRRP or the Swarm uses. */
     private static Map<String, List<String>> addressesByInterface(
-            HoldfastConfig config, List<InetAddress> ownAddresses, @Nullable InetAddress swarmAddress) {
+            HoldfastConfig config, List<InetAddress> ownAddresses, Optional<InetAddress> swarmAddress) {
         Set<String> used = vrrpInterfaceNames(config);
         Map<String, List<String>> interfaces = new HashMap<>();
         try {
@@ -214,7 +213,8 @@ public final class StatusService implements StatusSource {
                 for (InterfaceAddress assigned : networkInterface.getInterfaceAddresses()) {
                     InetAddress address = assigned.getAddress();
                     if (ownAddresses.contains(address)
-                            && (used.contains(networkInterface.getName()) || address.equals(swarmAddress))) {
+                            && (used.contains(networkInterface.getName())
+                                    || swarmAddress.equals(Optional.of(address)))) {
                         interfaces
                                 .computeIfAbsent(networkInterface.getName(), _ -> new ArrayList<>())
                                 .add(IpAddress.of(address.getAddress()) + "/" + assigned.getNetworkPrefixLength());

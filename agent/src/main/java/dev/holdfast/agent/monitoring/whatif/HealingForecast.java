@@ -7,6 +7,7 @@ import dev.holdfast.swarm.core.peer.PeerRequest;
 import dev.holdfast.swarm.core.plan.Action;
 import dev.holdfast.swarm.core.reason.Reason;
 import java.util.Comparator;
+import java.util.Optional;
 import java.util.function.BiFunction;
 
 /**
@@ -25,8 +26,10 @@ public record HealingForecast(String host, String plan, String reason, long afte
         return loss.masters().stream()
                 .sorted()
                 .map(master -> {
-                    PeerReply reply = agents.apply(master, new PeerRequest.WhatIf(loss, true, null));
-                    String asked = reply instanceof PeerReply.Forecast forecast ? forecast.delegate() : null;
+                    PeerReply reply = agents.apply(master, new PeerRequest.WhatIf(loss, true, Optional.empty()));
+                    String asked = reply instanceof PeerReply.Forecast forecast
+                            ? forecast.delegate().orElse(null)
+                            : null;
                     return asked == null
                             ? of(master, reply)
                             : of(
@@ -34,7 +37,7 @@ public record HealingForecast(String host, String plan, String reason, long afte
                                     agents.apply(
                                             asked,
                                             new PeerRequest.WhatIf(
-                                                    loss, loss.masters().contains(asked), master)));
+                                                    loss, loss.masters().contains(asked), Optional.of(master))));
                 })
                 .min(Comparator.comparing((HealingForecast each) -> !each.heals())
                         .thenComparing(each -> each.reason().equals(Reason.OTHER_MASTER.label())))
@@ -60,9 +63,9 @@ public record HealingForecast(String host, String plan, String reason, long afte
             case FORCE ->
                 host + " heals it " + TextFormat.roughDuration(it.afterSeconds())
                         + " after the loss, or as soon as Docker has noticed it."
-                        + (it.delay() == null
-                                ? ""
-                                : " Reason for the delay: " + it.delay().text() + ".")
+                        + it.delay()
+                                .map(delay -> " Reason for the delay: " + delay.text() + ".")
+                                .orElse("")
                         + " Healing stops the service containers on " + host
                         + " for about half a minute, and restarts Docker there.";
             case WOULD_FORCE -> host + " could heal it, but its policy is observe.";

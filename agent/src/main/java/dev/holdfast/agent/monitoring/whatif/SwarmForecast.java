@@ -59,7 +59,6 @@ public record SwarmForecast(boolean keepsQuorum, int managers, int left, String 
     }
 
     static String address(Manager manager) {
-        Endpoint endpoint = manager.endpoint();
-        return endpoint == null ? "" : endpoint.host();
+        return manager.endpoint().map(Endpoint::host).orElse("");
     }
 }

@@ -33,6 +33,7 @@ import java.util.Collection;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Random;
 import java.util.Set;
 import java.util.stream.Collectors;
@@ -47,52 +48,36 @@ import org.junit.jupiter.params.provider.MethodSource;
 class PeerCodecTest {
     private static final AgentReport REPORT = new AgentReport(
             "cube01",
-            true,
-            SwarmState.NO_LEADER,
-            45_000,
-            "node",
-            "10.0.0.1",
-            "cluster",
-            "leader ✓",
-            new StateVersion(2, 34_567),
-            false,
-            null,
-            null,
-            AddressReport.EMPTY,
-            null,
-            null,
-            null,
-            ForceReport.EMPTY,
-            0);
+            /* master= */ true,
+            new AgentReport.SwarmStatus(
+                    Optional.of(SwarmState.NO_LEADER),
+                    /* stateMillis= */ 45_000,
+                    "node",
+                    "10.0.0.1",
+                    "cluster",
+                    Optional.of("leader ✓"),
+                    new StateVersion(2, 34_567),
+                    /* lastLogIndex= */ 0),
+            AgentReport.Containers.EMPTY,
+            AgentReport.Healing.INITIAL,
+            AddressReport.EMPTY);
 
     static Stream<PeerRequest> requests() {
         return Stream.of(
                 new PeerRequest.Report(REPORT),
                 new PeerRequest.Report(new AgentReport(
                         "b",
-                        false,
-                        null,
-                        0,
-                        "",
-                        "",
-                        "",
-                        "",
-                        StateVersion.INITIAL,
-                        false,
-                        null,
-                        null,
-                        AddressReport.EMPTY,
-                        null,
-                        null,
-                        null,
-                        ForceReport.EMPTY,
-                        0)),
+                        /* master= */ false,
+                        AgentReport.SwarmStatus.INITIAL,
+                        AgentReport.Containers.EMPTY,
+                        AgentReport.Healing.INITIAL,
+                        AddressReport.EMPTY)),
                 new PeerRequest.Reach(new Endpoint("fd00::1", 2377)),
                 new PeerRequest.Heal(),
                 new PeerRequest.WhatIf(
                         new HypotheticalLoss(Set.of("m2"), Set.of("b"), Set.of("gateway"), Set.of(), Set.of("a")),
                         false,
-                        "a"),
+                        Optional.of("a")),
                 new PeerRequest.Standing("node"),
                 new PeerRequest.Readmit("node", "proof"),
                 new PeerRequest.Inventory(),
@@ -102,7 +87,13 @@ class PeerCodecTest {
     static Stream<PeerReply> replies() {
         return Stream.of(
                 new PeerReply.Report(REPORT),
-                new PeerReply.Forecast(PeerReply.Forecast.Verdict.FORCE, Reason.QUORUM_LOST, "why", 30, null, null),
+                new PeerReply.Forecast(
+                        PeerReply.Forecast.Verdict.FORCE,
+                        Reason.QUORUM_LOST,
+                        "why",
+                        30,
+                        Optional.empty(),
+                        Optional.empty()),
                 new PeerReply.Reached(true),
                 new PeerReply.Done("no leader"),
                 new PeerReply.Standing("cluster", new NodeStatus(NodeStatus.Kind.LIMBO, false)),
@@ -288,7 +279,7 @@ class PeerCodecTest {
         String name = "n".repeat(64);
         String address = "fd00" + ":ffff".repeat(7);
         List<Integer> ports = IntStream.range(60_000, 61_000).boxed().toList();
-        Set<String> ids = IntStream.range(0, AgentReport.MAX_SERVICES)
+        Set<String> ids = IntStream.range(0, AgentReport.Containers.MAX_SERVICES)
                 .mapToObj("%025d"::formatted)
                 .collect(Collectors.toSet());
         var serving = new AddressReport(
@@ -298,12 +289,12 @@ class PeerCodecTest {
                                 address,
                                 AddressReport.Kind.CONFIGURED,
                                 AddressReport.ElectionRole.LAST_RESORT,
-                                address)),
+                                Optional.of(address))),
                 Collections.nCopies(
                         1000,
                         new AddressReport.Claim(
                                 address, name, false, false, Claimant.State.UNHEALTHY, Long.MAX_VALUE, ports)),
-                ports,
+                Optional.of(ports),
                 Collections.nCopies(
                         AddressReport.MAX_PORT_PROBES,
                         new AddressReport.PortProbeResult(
@@ -312,23 +303,28 @@ class PeerCodecTest {
                 1000, new DroppedChange(DroppedChange.Kind.SERVICE, name, DroppedChange.ChangeType.CREATED));
         var report = new PeerRequest.Report(new AgentReport(
                 name,
-                false,
-                SwarmState.NO_LEADER,
-                1,
-                name,
-                address,
-                name,
-                name,
-                REPORT.stateVersion(),
-                false,
-                ids,
-                Action.FORCE,
-                serving,
-                ids.stream().collect(Collectors.toMap(id -> id, _ -> DataLocation.SHARED)),
-                Reason.AUTOLOCK,
-                new ForeignForce(name, 1),
-                new ForceReport(1, new ForceReport.Superseded(name, true, 1000, dropped)),
-                0));
+                /* master= */ false,
+                new AgentReport.SwarmStatus(
+                        Optional.of(SwarmState.NO_LEADER),
+                        /* stateMillis= */ 1,
+                        name,
+                        address,
+                        name,
+                        Optional.of(name),
+                        REPORT.stateVersion(),
+                        /* lastLogIndex= */ 0),
+                new AgentReport.Containers(
+                        Optional.of(ids),
+                        Optional.of(ids.stream().collect(Collectors.toMap(id -> id, _ -> DataLocation.SHARED)))),
+                new AgentReport.Healing(
+                        /* observeOnly= */ false,
+                        Optional.of(Action.FORCE),
+                        Optional.of(Reason.AUTOLOCK),
+                        Optional.of(new ForeignForce(name, 1)),
+                        new ForceReport(
+                                Optional.of(1),
+                                Optional.of(new ForceReport.Superseded(name, true, Optional.of(1000), dropped)))),
+                serving));
         assertThat(PeerCodec.encode(report)).hasSizeLessThan(PeerLimits.DEFAULT.maxFrameBytes());
         assertThat(PeerCodec.decodeRequest(PeerCodec.encode(report))).isEqualTo(report);
     }

@@ -1,10 +1,7 @@
 package dev.holdfast.agent.cluster.peers;
 
-import static org.assertj.core.api.Assertions.assertThat;
-import static org.awaitility.Awaitility.await;
-
-import dev.holdfast.config.HoldfastConfig;
 import dev.holdfast.config.HoldfastConfig.PeersConfig;
+import dev.holdfast.config.HoldfastConfig;
 import dev.holdfast.config.loader.SharedSettings;
 import dev.holdfast.config.report.ConfigException;
 import dev.holdfast.peer.ClusterSecret;
@@ -14,7 +11,6 @@ import dev.holdfast.swarm.core.cluster.Endpoint;
 import dev.holdfast.swarm.core.cluster.SwarmState;
 import dev.holdfast.swarm.core.peer.AddressReport;
 import dev.holdfast.swarm.core.peer.AgentReport;
-import dev.holdfast.swarm.core.peer.ForceReport;
 import dev.holdfast.swarm.core.peer.Member;
 import dev.holdfast.swarm.core.peer.MemberList;
 import dev.holdfast.swarm.core.peer.PeerReply;
@@ -39,6 +35,8 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 /** Tests three messengers, named "a", "b" and "c", that are connected over the loopback interface. */
 @Timeout(120)
@@ -77,23 +75,19 @@ class PeerMessengerTest {
     private static AgentReport report(String name) {
         return new AgentReport(
                 name,
-                name.equals("a"),
-                SwarmState.NO_LEADER,
-                5,
-                "node-" + name,
-                "",
-                "",
-                "",
-                StateVersion.INITIAL,
-                false,
-                null,
-                null,
-                AddressReport.EMPTY,
-                null,
-                null,
-                null,
-                ForceReport.EMPTY,
-                0);
+                /* master= */ name.equals("a"),
+                new AgentReport.SwarmStatus(
+                        Optional.of(SwarmState.NO_LEADER),
+                        /* stateMillis= */ 5,
+                        "node-" + name,
+                        "",
+                        "",
+                        Optional.empty(),
+                        StateVersion.INITIAL,
+                        /* lastLogIndex= */ 0),
+                AgentReport.Containers.EMPTY,
+                AgentReport.Healing.INITIAL,
+                AddressReport.EMPTY);
     }
 
     /** A host that runs no VRRP instances. */

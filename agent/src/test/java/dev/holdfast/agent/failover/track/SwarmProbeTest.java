@@ -9,12 +9,15 @@ import dev.holdfast.config.InstanceConfig;
 import dev.holdfast.config.NotifyConfig;
 import dev.holdfast.config.TrackConfig;
 import dev.holdfast.config.TrackConfig.SwarmTracking;
+import dev.holdfast.swarm.core.cluster.Availability;
 import dev.holdfast.swarm.core.cluster.ConnectionFault;
-import dev.holdfast.swarm.core.cluster.DockerFault;
 import dev.holdfast.swarm.core.cluster.Manager;
+import dev.holdfast.swarm.core.cluster.NodeRole;
+import dev.holdfast.swarm.core.cluster.NodeState;
 import dev.holdfast.swarm.core.cluster.SwarmNode;
 import dev.holdfast.swarm.core.cluster.SwarmSnapshot;
 import dev.holdfast.swarm.core.cluster.SwarmState;
+import dev.holdfast.swarm.core.reason.LabelledEnum;
 import dev.holdfast.swarm.host.LocalAddresses;
 import dev.holdfast.vrrp.policy.EffectivePriority;
 import java.net.InetAddress;
@@ -39,19 +42,19 @@ class SwarmProbeTest {
             long nanos, SwarmState state, @Nullable ConnectionFault fault, SwarmNode... nodes) {
         List<Manager> managers = List.of(nodes).stream()
                 .map(SwarmNode::manager)
-                .filter(manager -> manager != null)
+                .flatMap(Optional::stream)
                 .toList();
         return new SwarmSnapshot(
                 state,
                 "detail",
-                fault,
+                Optional.ofNullable(fault),
                 "me",
                 "10.0.0.1",
                 managers,
                 List.of(nodes),
-                null,
+                Optional.empty(),
                 nanos,
-                DockerFault.NONE,
+                Optional.empty(),
                 SwarmSnapshot.LocalState.OTHER);
     }
 
@@ -59,13 +62,13 @@ class SwarmProbeTest {
         return new SwarmNode(
                 "me",
                 "a",
-                "manager",
-                availability,
-                state,
+                NodeRole.MANAGER,
+                LabelledEnum.parse(Availability.class, availability).orElseThrow(),
+                LabelledEnum.parse(NodeState.class, state).orElseThrow(),
                 "10.0.0.1",
                 7,
                 Set.of(),
-                new Manager("me", "a", null, "", leader),
+                Optional.of(new Manager("me", "a", Optional.empty(), Optional.empty(), leader)),
                 SwarmNode.Traits.EMPTY);
     }
 
@@ -73,13 +76,13 @@ class SwarmProbeTest {
         return new SwarmNode(
                 "other",
                 "b",
-                "manager",
-                "active",
-                "ready",
+                NodeRole.MANAGER,
+                Availability.ACTIVE,
+                NodeState.READY,
                 "10.0.0.2",
                 7,
                 Set.of(),
-                new Manager("other", "b", null, "", leader),
+                Optional.of(new Manager("other", "b", Optional.empty(), Optional.empty(), leader)),
                 SwarmNode.Traits.EMPTY);
     }
 
@@ -154,8 +157,8 @@ class SwarmProbeTest {
             }
 
             @Override
-            public Source sourceFor(InetAddress other) {
-                return new Source("eth0", currentAddress);
+            public Optional<Source> sourceFor(InetAddress other) {
+                return Optional.of(new Source("eth0", currentAddress));
             }
         };
         var poll = pollOfSwarmMember(snapshot(1, SwarmState.NO_LEADER, null), othersCanServe);

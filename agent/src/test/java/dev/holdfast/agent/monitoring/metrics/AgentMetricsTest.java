@@ -197,7 +197,7 @@ class AgentMetricsTest {
                                                 "10.0.0.53",
                                                 AddressReport.Kind.SERVICE,
                                                 AddressReport.ElectionRole.OUT,
-                                                null)))),
+                                                Optional.empty())))),
                         new Query.ListServices(),
                         new ApiReply.Ok<>(new Workload(List.of(), List.of(), true))))),
                 base.peers(),

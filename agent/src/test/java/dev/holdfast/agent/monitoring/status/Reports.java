@@ -4,9 +4,12 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import dev.holdfast.agent.runtime.text.JsonCodec;
+import dev.holdfast.swarm.core.cluster.Availability;
 import dev.holdfast.swarm.core.cluster.ConnectionFault;
-import dev.holdfast.swarm.core.cluster.DockerFault;
 import dev.holdfast.swarm.core.cluster.Manager;
+import dev.holdfast.swarm.core.cluster.NodeRole;
+import dev.holdfast.swarm.core.cluster.NodeState;
+import dev.holdfast.swarm.core.cluster.Reachability;
 import dev.holdfast.swarm.core.cluster.SwarmNode;
 import dev.holdfast.swarm.core.cluster.SwarmSnapshot;
 import dev.holdfast.swarm.core.cluster.SwarmState;
@@ -92,7 +95,8 @@ public final class Reports {
     public static World world(SwarmState state, ConnectionFault fault, int seconds) {
         World world = World.initial(
                 new Timestamp(0, Instant.EPOCH),
-                new SwarmConfig(true, SwarmConfig.DEFAULT_DOCKER_HOST, null, HealConfig.defaults(), Set.of()),
+                new SwarmConfig(
+                        true, SwarmConfig.DEFAULT_DOCKER_HOST, Optional.empty(), HealConfig.defaults(), Set.of()),
                 PersistentState.INITIAL);
         return afterPolls(world, state, fault, seconds);
     }
@@ -105,14 +109,14 @@ public final class Reports {
         var snapshot = new SwarmSnapshot(
                 state,
                 "",
-                fault,
+                Optional.ofNullable(fault),
                 fault == null ? "n1" : "",
                 "",
                 List.of(),
                 List.of(),
-                null,
+                Optional.empty(),
                 0,
-                DockerFault.NONE,
+                Optional.empty(),
                 SwarmSnapshot.LocalState.OTHER);
         World world = before;
         for (int i = 0; i <= seconds; i++) {
@@ -128,32 +132,33 @@ public final class Reports {
      */
     public static World withManagers(World world, int voterCount, int managerCount) {
         List<Manager> managers = IntStream.rangeClosed(1, voterCount)
-                .mapToObj(i -> new Manager("n" + i, "m" + i, null, "reachable", i == 1))
+                .mapToObj(i ->
+                        new Manager("n" + i, "m" + i, Optional.empty(), Optional.of(Reachability.REACHABLE), i == 1))
                 .toList();
         List<SwarmNode> nodes = IntStream.rangeClosed(1, managerCount)
                 .mapToObj(i -> new SwarmNode(
                         "n" + i,
                         "m" + i,
-                        "manager",
-                        "active",
-                        "ready",
+                        NodeRole.MANAGER,
+                        Availability.ACTIVE,
+                        NodeState.READY,
                         "",
                         1,
                         Set.of(),
-                        i <= voterCount ? managers.get(i - 1) : null,
+                        i <= voterCount ? Optional.of(managers.get(i - 1)) : Optional.empty(),
                         SwarmNode.Traits.EMPTY))
                 .toList();
         var snapshot = new SwarmSnapshot(
                 SwarmState.HAS_LEADER,
                 "",
-                null,
+                Optional.empty(),
                 "n1",
                 "",
                 managers,
                 nodes,
-                null,
+                Optional.empty(),
                 0,
-                DockerFault.NONE,
+                Optional.empty(),
                 SwarmSnapshot.LocalState.OTHER);
         return withQueryResult(
                 world, new Query.PollDocker(), new DockerState.PollResult(snapshot, Optional.empty(), false));

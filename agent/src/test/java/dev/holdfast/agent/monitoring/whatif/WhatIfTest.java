@@ -18,6 +18,7 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.function.Consumer;
 import org.junit.jupiter.api.BeforeEach;
@@ -233,8 +234,20 @@ class WhatIfTest {
     private PeerReply fakeHealerForecast(HypotheticalLoss loss) {
         requestedLosses.add(loss);
         return loss.witnesses().isEmpty() && loss.cutOff().isEmpty()
-                ? new PeerReply.Forecast(PeerReply.Forecast.Verdict.FORCE, Reason.QUORUM_LOST, "", 30, null, null)
-                : new PeerReply.Forecast(PeerReply.Forecast.Verdict.REFUSE, Reason.WITNESS_SILENT, "", 30, null, null);
+                ? new PeerReply.Forecast(
+                        PeerReply.Forecast.Verdict.FORCE,
+                        Reason.QUORUM_LOST,
+                        "",
+                        30,
+                        Optional.empty(),
+                        Optional.empty())
+                : new PeerReply.Forecast(
+                        PeerReply.Forecast.Verdict.REFUSE,
+                        Reason.WITNESS_SILENT,
+                        "",
+                        30,
+                        Optional.empty(),
+                        Optional.empty());
     }
 
     private static String text(JsonNode forecast) {

@@ -3,6 +3,7 @@ package dev.holdfast.swarm.core.address;
 import dev.holdfast.swarm.core.cluster.Claimant;
 import dev.holdfast.swarm.core.cluster.SwarmService;
 import dev.holdfast.swarm.core.cluster.SwarmTask;
+import dev.holdfast.swarm.core.cluster.TaskState;
 import dev.holdfast.swarm.core.peer.AddressReport;
 import dev.holdfast.swarm.core.peer.AddressReport.Claim;
 import dev.holdfast.swarm.core.peer.AddressReport.ElectionRole;
@@ -168,7 +169,7 @@ final class AddressClaims {
         }
         return world.workload().orElseThrow().tasks().stream()
                 .filter(task -> claimingServiceIds.contains(task.serviceId())
-                        && task.state().equals("running")
+                        && task.state() == TaskState.RUNNING
                         && !task.isWanted())
                 // A node that is not connected to this leader never receives the request to stop.
                 .filter(task -> world.nodes().stream()
@@ -186,7 +187,7 @@ final class AddressClaims {
                 .map(container -> new Claim(
                         router.address(),
                         container.service(),
-                        !container.taskId().isEmpty(),
+                        container.taskId().isPresent(),
                         belongsToOwner(container, owner),
                         effectiveState(container, router),
                         container.created(),
@@ -200,7 +201,8 @@ final class AddressClaims {
                 .isPresent()) {
             return Claimant.State.MISBOUND;
         }
-        boolean stopping = !dockerResponds || stoppingTasks.contains(container.taskId());
+        boolean stopping = !dockerResponds
+                || container.taskId().filter(stoppingTasks::contains).isPresent();
         return stopping ? container.state().cappedAt(Claimant.State.STOPPING) : container.state();
     }
 

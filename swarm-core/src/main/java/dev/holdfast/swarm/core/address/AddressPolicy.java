@@ -125,7 +125,7 @@ public final class AddressPolicy {
                 new AddressReport(
                         previous.routers(),
                         localClaims,
-                        PortRanking.clusterPortsFromLeader(world),
+                        Optional.of(PortRanking.clusterPortsFromLeader(world)),
                         ports.localProbeResults()));
     }
 

@@ -64,7 +64,7 @@ final class PortRanking {
                 .toList();
         this.clusterPorts = Stream.concat(
                         Stream.ofNullable(clusterPortsFromLeader(world)),
-                        peers.values().stream().flatMap(peer -> Stream.ofNullable(peer.ports())))
+                        peers.values().stream().flatMap(peer -> peer.ports().stream()))
                 .findFirst()
                 .orElse(world.addressTracking().expectedPorts().orElse(null));
     }
@@ -114,9 +114,9 @@ final class PortRanking {
             return Stream.empty();
         }
         return peer.routers().stream()
-                .flatMap(router -> Stream.ofNullable(router.hostAddress()))
+                .flatMap(router -> router.hostAddress().stream())
                 .distinct()
-                .filter(address -> AdvertiseAddress.parseLiteral(address) != null)
+                .filter(address -> AdvertiseAddress.parseLiteral(address).isPresent())
                 .limit(AddressReport.MAX_PORT_PROBES / PROBERS_PER_HOST)
                 .map(address -> new Query.ProbePublishedPorts.Target(address, List.copyOf(ports)));
     }
@@ -148,7 +148,7 @@ final class PortRanking {
             return initialState(now);
         }
         List<Integer> relevantPorts = Objects.requireNonNullElse(ports, List.of());
-        String localAddress = router.hostAddress();
+        String localAddress = router.hostAddress().orElse(null);
         SortedSet<Integer> missingPorts = new TreeSet<>();
         boolean fullyProbed = ports != null && wasProbed(localAddress, ports);
         boolean betterThanMaster = false;
@@ -193,7 +193,10 @@ final class PortRanking {
     }
 
     boolean hasBetterPortsThan(AddressReport peer, Router router, List<Integer> ports) {
-        return isBetter(router.hostAddress(), peer.hostAddress(router.address()).orElse(null), ports);
+        return isBetter(
+                router.hostAddress().orElse(null),
+                peer.hostAddress(router.address()).orElse(null),
+                ports);
     }
 
     private boolean isBetter(@Nullable String address, @Nullable String otherAddress, List<Integer> ports) {

@@ -3,8 +3,8 @@ package dev.holdfast.swarm.core.cluster;
 import dev.holdfast.swarm.core.reason.Reason;
 import java.net.Inet6Address;
 import java.net.InetAddress;
+import java.util.Optional;
 import java.util.Set;
-import org.jspecify.annotations.Nullable;
 
 /**
  * The result of choosing the {@code --advertise-addr} for a force
@@ -28,14 +28,15 @@ public sealed interface AdvertiseAddress {
      * @param vips the virtual addresses, which move between hosts and must never be advertised
      */
     static AdvertiseAddress choose(
-            @Nullable InetAddress configured, String nodeAddress, Set<InetAddress> local, Set<InetAddress> vips) {
-        InetAddress address = configured != null ? configured : parseLiteral(nodeAddress);
-        if (address == null) {
+            Optional<InetAddress> configured, String nodeAddress, Set<InetAddress> local, Set<InetAddress> vips) {
+        Optional<InetAddress> chosen = configured.or(() -> parseLiteral(nodeAddress));
+        if (chosen.isEmpty()) {
             return new Unusable(
                     Reason.ADVERTISE_ADDRESS_UNKNOWN,
                     "set swarm.advertise-address; the Swarm knows this node by "
                             + (nodeAddress.isEmpty() ? "no address" : "'" + nodeAddress + "'"));
         }
+        InetAddress address = chosen.get();
         String text = address.getHostAddress();
         if (vips.contains(address)) {
             return new Unusable(Reason.ADVERTISE_ADDRESS_IS_VIP, text);
@@ -53,11 +54,11 @@ public sealed interface AdvertiseAddress {
     }
 
     /** Parses an IP address without a DNS lookup. The result is empty if the text is not an IP literal. */
-    static @Nullable InetAddress parseLiteral(String text) {
+    static Optional<InetAddress> parseLiteral(String text) {
         try {
-            return text.isEmpty() ? null : InetAddress.ofLiteral(text);
+            return text.isEmpty() ? Optional.empty() : Optional.of(InetAddress.ofLiteral(text));
         } catch (IllegalArgumentException e) {
-            return null;
+            return Optional.empty();
         }
     }
 }

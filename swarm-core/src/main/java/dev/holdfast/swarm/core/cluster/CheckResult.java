@@ -1,5 +1,7 @@
 package dev.holdfast.swarm.core.cluster;
 
+import java.util.Optional;
+
 /**
  * The result of one check of whether the Swarm's services work for their clients. Failed checks appear in the
  * status, and some of them trigger a repair.
@@ -8,7 +10,7 @@ package dev.holdfast.swarm.core.cluster;
  * @param nodeId the checked node, if the check concerns a single node
  * @param text a description for operators; no decision may depend on it
  */
-public record CheckResult(Kind kind, String service, String nodeId, State state, String text) {
+public record CheckResult(Kind kind, Optional<String> service, Optional<String> nodeId, State state, String text) {
 
     /** What is checked. */
     public enum Kind {
@@ -45,15 +47,15 @@ public record CheckResult(Kind kind, String service, String nodeId, State state,
     }
 
     public static CheckResult ofService(Kind kind, String service, boolean good, String text) {
-        return new CheckResult(kind, service, "", State.of(good), text);
+        return new CheckResult(kind, Optional.of(service), Optional.empty(), State.of(good), text);
     }
 
     public static CheckResult ofNode(Kind kind, String nodeId, boolean good, String text) {
-        return new CheckResult(kind, "", nodeId, State.of(good), text);
+        return new CheckResult(kind, Optional.empty(), Optional.of(nodeId), State.of(good), text);
     }
 
     public static CheckResult notChecked(Kind kind, String text) {
-        return new CheckResult(kind, "", "", State.NOT_CHECKED, "not checked: " + text);
+        return new CheckResult(kind, Optional.empty(), Optional.empty(), State.NOT_CHECKED, "not checked: " + text);
     }
 
     /** Returns whether the check passed or was skipped. */

@@ -20,7 +20,7 @@ import java.util.stream.Stream;
  */
 public record Claimant(
         String service,
-        String taskId,
+        Optional<String> taskId,
         String label,
         boolean inherited,
         State state,
@@ -105,10 +105,9 @@ public record Claimant(
     public static List<String> parseAddresses(String label) {
         return Stream.of(label.split(",", -1))
                 .map(String::strip)
-                .map(word -> {
-                    InetAddress address = AdvertiseAddress.parseLiteral(word);
-                    return address == null ? word : address.getHostAddress();
-                })
+                .map(item -> AdvertiseAddress.parseLiteral(item)
+                        .map(InetAddress::getHostAddress)
+                        .orElse(item))
                 .distinct()
                 .toList();
     }

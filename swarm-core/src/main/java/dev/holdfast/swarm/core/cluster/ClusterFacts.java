@@ -1,6 +1,6 @@
 package dev.holdfast.swarm.core.cluster;
 
-import org.jspecify.annotations.Nullable;
+import java.util.Optional;
 
 /**
  * The Swarm-wide settings that a force ({@code docker swarm init --force-new-cluster}) depends on. Holdfast
@@ -16,8 +16,4 @@ import org.jspecify.annotations.Nullable;
  *     the CA again
  */
 public record ClusterFacts(
-        String id,
-        boolean autolock,
-        int dataPathPort,
-        @Nullable String trustRoot,
-        long forceRotate) {}
+        String id, boolean autolock, int dataPathPort, Optional<String> trustRoot, long forceRotate) {}

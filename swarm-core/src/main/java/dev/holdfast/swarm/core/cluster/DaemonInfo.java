@@ -1,6 +1,6 @@
 package dev.holdfast.swarm.core.cluster;
 
-import org.jspecify.annotations.Nullable;
+import java.util.Optional;
 
 /**
  * Facts about the running Docker daemon, which show whether a restart is safe and whether one has happened.
@@ -9,4 +9,4 @@ import org.jspecify.annotations.Nullable;
  * @param startError the problem in {@code daemon.json}, if any, that would prevent the daemon from starting
  *     again
  */
-public record DaemonInfo(String runId, @Nullable String startError) {}
+public record DaemonInfo(Optional<String> runId, Optional<String> startError) {}

@@ -1,5 +1,6 @@
 package dev.holdfast.swarm.core.cluster;
 
+import java.util.Optional;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
@@ -8,8 +9,6 @@ import java.util.stream.Stream;
  * message. Healing uses the fault to choose a repair or to advise the operator.
  */
 public enum DockerFault {
-    /** Nothing, or nothing that is known. */
-    NONE("(?!)"),
     CERTIFICATE_EXPIRED("not valid after"),
     CLOCK_WRONG("not valid before"),
     /**
@@ -22,7 +21,7 @@ public enum DockerFault {
     ADDRESS_NOT_REACHED("using its advertised address"),
     /** The node can't listen on its address. */
     ADDRESS_NOT_LOCAL("cannot assign requested address"),
-    /** Docker reports the state {@code active} but no node id. No error message indicates this fault. */
+    /** Docker reports the state {@code active} but no node id. The pattern never matches a message. */
     NODE_LOST("(?!)");
 
     private final Pattern messages;
@@ -32,10 +31,9 @@ public enum DockerFault {
     }
 
     /** Returns the fault that an error message of Docker indicates. */
-    public static DockerFault fromMessage(String message) {
+    public static Optional<DockerFault> fromMessage(String message) {
         return Stream.of(values())
                 .filter(fault -> fault.messages.matcher(message).find())
-                .findFirst()
-                .orElse(NONE);
+                .findFirst();
     }
 }

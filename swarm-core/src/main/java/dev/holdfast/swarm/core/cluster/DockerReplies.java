@@ -1,7 +1,7 @@
 package dev.holdfast.swarm.core.cluster;
 
 import java.util.List;
-import org.jspecify.annotations.Nullable;
+import java.util.Optional;
 
 /**
  * The raw responses from one poll of the Docker daemon. {@link SwarmClassifier} turns them into a
@@ -30,5 +30,5 @@ public record DockerReplies(ApiReply<SwarmInfo> info, ApiReply<List<SwarmNode>> 
             String nodeAddress,
             String error,
             List<Manager> remoteManagers,
-            @Nullable ClusterFacts cluster) {}
+            Optional<ClusterFacts> cluster) {}
 }

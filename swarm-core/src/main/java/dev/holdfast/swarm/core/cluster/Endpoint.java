@@ -1,9 +1,9 @@
 package dev.holdfast.swarm.core.cluster;
 
 import java.net.InetAddress;
+import java.util.Optional;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
-import org.jspecify.annotations.Nullable;
 
 /**
  * A host and a TCP port, such as the address that a Swarm manager advertises.
@@ -35,15 +35,15 @@ public record Endpoint(String host, int port) {
      * @return empty if the text is invalid or is the wildcard address, which some Docker versions report for the
      *     local node
      */
-    public static @Nullable Endpoint parse(@Nullable String text, int defaultPort) {
-        Matcher parts = HOST_AND_PORT.matcher(text == null ? "" : text.strip());
+    public static Optional<Endpoint> parse(String text, int defaultPort) {
+        Matcher parts = HOST_AND_PORT.matcher(text.strip());
         if (!parts.matches()) {
-            return null;
+            return Optional.empty();
         }
         String host = parts.group("host").replace("[", "").replace("]", "");
         int port = parts.group("port") == null ? defaultPort : Integer.parseInt(parts.group("port"));
         boolean wildcard = host.equals("0.0.0.0") || host.equals("::");
-        return isValid(host, port) && !wildcard ? new Endpoint(host, port) : null;
+        return isValid(host, port) && !wildcard ? Optional.of(new Endpoint(host, port)) : Optional.empty();
     }
 
     private static boolean isValid(String host, int port) {
@@ -51,7 +51,7 @@ public record Endpoint(String host, int port) {
     }
 
     /** Returns the host as an IP address, or empty if it is a name. This method never queries DNS. */
-    public @Nullable InetAddress address() {
+    public Optional<InetAddress> address() {
         return AdvertiseAddress.parseLiteral(host);
     }
 

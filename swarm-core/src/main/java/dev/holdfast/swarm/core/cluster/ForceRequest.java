@@ -1,7 +1,7 @@
 package dev.holdfast.swarm.core.cluster;
 
 import java.net.InetAddress;
-import org.jspecify.annotations.Nullable;
+import java.util.Optional;
 
 /**
  * The parameters of {@code docker swarm init --force-new-cluster}. Docker resets settings that the request
@@ -11,5 +11,4 @@ import org.jspecify.annotations.Nullable;
  * @param port the Raft port, 1 to 65535
  * @param cluster the Swarm's last known settings; without them, Docker uses its defaults
  */
-public record ForceRequest(
-        InetAddress advertiseAddress, int port, @Nullable ClusterFacts cluster) {}
+public record ForceRequest(InetAddress advertiseAddress, int port, Optional<ClusterFacts> cluster) {}

@@ -1,8 +1,8 @@
 package dev.holdfast.swarm.core.cluster;
 
 import java.util.List;
+import java.util.Optional;
 import java.util.stream.Stream;
-import org.jspecify.annotations.Nullable;
 
 /**
  * A member of the Swarm's Raft group. The leader reports all components; a Docker daemon without a leader knows
@@ -11,10 +11,11 @@ import org.jspecify.annotations.Nullable;
  * @param id the Swarm node id
  * @param hostname the host name, if known
  * @param endpoint the manager's Raft address, if Docker reports one
- * @param reachability whether the leader can reach this manager
+ * @param reachability whether the leader can reach this manager; empty without a leader
  * @param leader whether this manager is the leader
  */
-public record Manager(String id, String hostname, @Nullable Endpoint endpoint, String reachability, boolean leader) {
+public record Manager(
+        String id, String hostname, Optional<Endpoint> endpoint, Optional<Reachability> reachability, boolean leader) {
 
     /** Returns the display names of the managers, separated by commas. */
     public static String displayNames(List<Manager> managers) {
@@ -23,21 +24,25 @@ public record Manager(String id, String hostname, @Nullable Endpoint endpoint, S
 
     /** Returns the known endpoints of the managers. */
     public static Stream<Endpoint> endpoints(List<Manager> managers) {
-        return managers.stream().flatMap(manager -> Stream.ofNullable(manager.endpoint()));
+        return managers.stream().flatMap(manager -> manager.endpoint().stream());
     }
 
     public static List<Manager> without(List<Manager> managers, String id) {
         return managers.stream().filter(manager -> !manager.id().equals(id)).toList();
     }
 
+    public boolean hasEndpoint(Endpoint candidate) {
+        return endpoint.equals(Optional.of(candidate));
+    }
+
     /** Returns whether the leader can reach this manager. */
     public boolean isReachable() {
-        return reachability.equals("reachable");
+        return reachability.equals(Optional.of(Reachability.REACHABLE));
     }
 
     /** Returns the host name (or else the id), followed by the endpoint if it is known. */
     public String displayName() {
         String name = hostname.isEmpty() ? id : hostname;
-        return endpoint == null ? name : name + " (" + endpoint + ")";
+        return endpoint.map(address -> name + " (" + address + ")").orElse(name);
     }
 }

@@ -1,6 +1,6 @@
 package dev.holdfast.swarm.core.cluster;
 
-import org.jspecify.annotations.Nullable;
+import java.util.Optional;
 
 /**
  * This host's Swarm node, as a leader last listed it. Holdfast persists the record for a later rejoin, because
@@ -14,37 +14,37 @@ import org.jspecify.annotations.Nullable;
  */
 public record OwnNode(
         String id,
-        @Nullable ClusterFacts cluster,
+        Optional<ClusterFacts> cluster,
         String address,
         int port,
         boolean manager,
         long epoch,
-        String availability) {
-    public static final OwnNode NONE = unlisted("", "");
+        Availability availability) {
+    /** The value before the first poll of Docker. */
+    public static final OwnNode INITIAL = unlisted("", "");
 
     private static OwnNode unlisted(String id, String address) {
-        return new OwnNode(id, null, address, Endpoint.SWARM_PORT, false, 0, "active");
+        return new OwnNode(id, Optional.empty(), address, Endpoint.SWARM_PORT, false, 0, Availability.ACTIVE);
     }
 
-    /** Returns the id of the node's cluster, if it is known. */
+    /** Returns the id of the node's cluster, which is blank until a leader has listed the node. */
     public String clusterId() {
-        return cluster == null ? "" : cluster.id();
+        return cluster.map(ClusterFacts::id).orElse("");
     }
 
     /** Returns this record updated from a poll of Docker. Without a leader, only a new node id changes the record. */
     public OwnNode update(SwarmSnapshot snapshot, long currentEpoch) {
-        SwarmNode self = snapshot.self().orElse(null);
-        if (self == null || snapshot.cluster() == null) {
+        if (snapshot.self().isEmpty() || snapshot.cluster().isEmpty()) {
             boolean hasNewId =
                     !snapshot.nodeId().isEmpty() && !snapshot.nodeId().equals(id);
             return hasNewId ? unlisted(snapshot.nodeId(), snapshot.nodeAddress()) : this;
         }
-        Endpoint raft = self.manager() == null ? null : self.manager().endpoint();
+        SwarmNode self = snapshot.self().orElseThrow();
         return new OwnNode(
                 self.id(),
                 snapshot.cluster(),
                 snapshot.nodeAddress(),
-                raft == null ? port : raft.port(),
+                self.raftEndpoint().map(Endpoint::port).orElse(port),
                 self.isManagerByRole(),
                 currentEpoch,
                 self.availability());

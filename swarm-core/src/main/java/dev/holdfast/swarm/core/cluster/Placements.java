@@ -82,7 +82,7 @@ public record Placements(List<Node> nodes, List<Service> services) {
         Map<String, String> attributes = new HashMap<>(node.traits().attributes());
         attributes.put("node.id", node.id());
         attributes.put("node.hostname", node.hostname());
-        attributes.put("node.role", node.role());
+        attributes.put("node.role", node.role().label());
         attributes.put("node.ip", node.address());
         return new Node(
                 node.id(),

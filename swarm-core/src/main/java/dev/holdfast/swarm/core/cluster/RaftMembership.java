@@ -3,8 +3,8 @@ package dev.holdfast.swarm.core.cluster;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.stream.Stream;
-import org.jspecify.annotations.Nullable;
 
 /**
  * The other managers of the Swarm according to two sources that can disagree: the last leader's node list, and
@@ -30,12 +30,9 @@ public record RaftMembership(List<List<Manager>> views) {
      */
     public static RaftMembership of(String selfId, List<Manager> fromLeader, List<Manager> fromDocker) {
         Map<String, Endpoint> endpoints = new LinkedHashMap<>();
-        Stream.concat(fromLeader.stream(), fromDocker.stream()).forEach(manager -> {
-            Endpoint endpoint = manager.endpoint();
-            if (endpoint != null) {
-                endpoints.putIfAbsent(manager.id(), endpoint);
-            }
-        });
+        Stream.concat(fromLeader.stream(), fromDocker.stream())
+                .forEach(manager ->
+                        manager.endpoint().ifPresent(endpoint -> endpoints.putIfAbsent(manager.id(), endpoint)));
         return new RaftMembership(Stream.of(fromLeader, fromDocker)
                 .map(view -> withoutSelf(view, selfId, endpoints))
                 .filter(view -> !view.isEmpty())
@@ -53,8 +50,8 @@ public record RaftMembership(List<List<Manager>> views) {
         Map<String, Manager> others = new LinkedHashMap<>();
         for (Manager manager : view) {
             if (!manager.id().equals(selfId)) {
-                @Nullable
-                Endpoint endpoint = manager.endpoint() != null ? manager.endpoint() : endpoints.get(manager.id());
+                Optional<Endpoint> endpoint =
+                        manager.endpoint().or(() -> Optional.ofNullable(endpoints.get(manager.id())));
                 others.put(
                         manager.id(),
                         new Manager(

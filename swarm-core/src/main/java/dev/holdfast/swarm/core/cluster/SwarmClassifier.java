@@ -3,7 +3,7 @@ package dev.holdfast.swarm.core.cluster;
 import dev.holdfast.swarm.core.cluster.DockerReplies.SwarmInfo;
 import java.util.List;
 import java.util.Locale;
-import java.util.Objects;
+import java.util.Optional;
 
 /**
  * Derives this node's {@link SwarmState} from Docker's responses to {@code GET /info} and {@code GET /nodes}.
@@ -113,7 +113,7 @@ public final class SwarmClassifier {
     private SwarmSnapshot snapshotWithLeader(List<SwarmNode> nodes) {
         // Only raft members count: a node with the manager role that is not in raft has no vote.
         List<Manager> managers =
-                nodes.stream().map(SwarmNode::manager).filter(Objects::nonNull).toList();
+                nodes.stream().map(SwarmNode::manager).flatMap(Optional::stream).toList();
         String leader = managers.stream()
                 .filter(Manager::leader)
                 .map(Manager::displayName)
@@ -136,14 +136,14 @@ public final class SwarmClassifier {
         return new SwarmSnapshot(
                 state,
                 detail,
-                null,
+                Optional.empty(),
                 info.nodeId(),
                 info.nodeAddress(),
                 managers,
                 nodes,
                 info.cluster(),
                 observedNanos,
-                state == SwarmState.BROKEN ? findFault(detail) : DockerFault.NONE,
+                state == SwarmState.BROKEN ? findFault(detail) : Optional.empty(),
                 switch (info.localNodeState().toLowerCase(Locale.ROOT)) {
                     case "pending" -> SwarmSnapshot.LocalState.PENDING;
                     case "error" -> SwarmSnapshot.LocalState.ERROR;
@@ -151,25 +151,22 @@ public final class SwarmClassifier {
                 });
     }
 
-    private DockerFault findFault(String message) {
-        DockerFault fault = DockerFault.fromMessage(message);
-        return fault == DockerFault.NONE
-                        && info.nodeId().isEmpty()
-                        && info.localNodeState().equalsIgnoreCase("active")
-                ? DockerFault.NODE_LOST
-                : fault;
+    private Optional<DockerFault> findFault(String message) {
+        boolean nodeLost = info.nodeId().isEmpty() && info.localNodeState().equalsIgnoreCase("active");
+        return DockerFault.fromMessage(message)
+                .or(() -> nodeLost ? Optional.of(DockerFault.NODE_LOST) : Optional.empty());
     }
 
     private static SwarmSnapshot dockerDown(ConnectionFault fault, String detail, long observedNanos) {
         return new SwarmSnapshot(
                 SwarmState.DOCKER_DOWN,
                 detail,
-                fault,
-                "",
-                "",
-                List.of(),
-                List.of(),
-                null,
+                Optional.of(fault),
+                /* nodeId= */ "",
+                /* nodeAddress= */ "",
+                /* managers= */ List.of(),
+                /* nodes= */ List.of(),
+                /* cluster= */ Optional.empty(),
                 observedNanos,
                 DockerFault.fromMessage(detail),
                 SwarmSnapshot.LocalState.OTHER);

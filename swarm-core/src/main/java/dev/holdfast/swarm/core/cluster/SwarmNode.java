@@ -1,8 +1,8 @@
 package dev.holdfast.swarm.core.cluster;
 
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
-import org.jspecify.annotations.Nullable;
 
 /**
  * A manager or worker node, as the leader reports it in {@code GET /nodes}.
@@ -20,13 +20,13 @@ import org.jspecify.annotations.Nullable;
 public record SwarmNode(
         String id,
         String hostname,
-        String role,
-        String availability,
-        String state,
+        NodeRole role,
+        Availability availability,
+        NodeState state,
         String address,
         long version,
         Set<String> labels,
-        @Nullable Manager manager,
+        Optional<Manager> manager,
         Traits traits) {
 
     /** The label of a node that Holdfast has drained. */
@@ -43,12 +43,13 @@ public record SwarmNode(
 
     /** Returns a copy with another entry in the Raft group. */
     public SwarmNode withManager(Manager other) {
-        return new SwarmNode(id, hostname, role, availability, state, address, version, labels, other, traits);
+        return new SwarmNode(
+                id, hostname, role, availability, state, address, version, labels, Optional.of(other), traits);
     }
 
     /** Returns whether the desired role is manager, whether or not the node is a Raft member. */
     public boolean isManagerByRole() {
-        return role.equals("manager");
+        return role == NodeRole.MANAGER;
     }
 
     /**
@@ -56,22 +57,22 @@ public record SwarmNode(
      * after an election.
      */
     public boolean isUnknown() {
-        return state.equals("unknown");
+        return state == NodeState.UNKNOWN;
     }
 
     /** Returns whether the leader receives the node's heartbeats. */
     public boolean isReady() {
-        return state.equals("ready");
+        return state == NodeState.READY;
     }
 
     /** Returns whether the node accepts new tasks. */
     public boolean isActive() {
-        return availability.equals("active");
+        return availability == Availability.ACTIVE;
     }
 
     /** Returns whether the node keeps its tasks but accepts no new ones. */
     public boolean isPaused() {
-        return availability.equals("pause");
+        return availability == Availability.PAUSE;
     }
 
     /**
@@ -79,8 +80,12 @@ public record SwarmNode(
      * may list its own address as 0.0.0.0.
      */
     public String hostAddress() {
-        Endpoint raft = manager == null ? null : manager.endpoint();
-        return raft == null ? address : raft.host();
+        return raftEndpoint().map(Endpoint::host).orElse(address);
+    }
+
+    /** Returns the Raft address, if the node is a Raft member and Docker reports its address. */
+    public Optional<Endpoint> raftEndpoint() {
+        return manager.flatMap(Manager::endpoint);
     }
 
     /** Returns the host name, or else the id. */
@@ -90,14 +95,14 @@ public record SwarmNode(
 
     /** Returns whether the node is a reachable Raft member or, if it is not a member, is ready. */
     public boolean isHealthy() {
-        return manager != null ? manager.isReachable() : isReady();
+        return manager.map(Manager::isReachable).orElse(isReady());
     }
 
     public Membership membership() {
         if (isManagerByRole()) {
-            return manager != null ? Membership.MANAGER : Membership.MANAGER_OUTSIDE;
+            return manager.isPresent() ? Membership.MANAGER : Membership.MANAGER_OUTSIDE;
         }
-        return manager != null ? Membership.LEAVING : Membership.WORKER;
+        return manager.isPresent() ? Membership.LEAVING : Membership.WORKER;
     }
 
     /** The combination of a node's desired role and its actual Raft membership. */

@@ -5,7 +5,6 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Collectors;
-import org.jspecify.annotations.Nullable;
 
 /**
  * This node's view of the Swarm after one poll of Docker, as classified by {@link SwarmClassifier}.
@@ -24,14 +23,14 @@ import org.jspecify.annotations.Nullable;
 public record SwarmSnapshot(
         SwarmState state,
         String detail,
-        @Nullable ConnectionFault connectionFault,
+        Optional<ConnectionFault> connectionFault,
         String nodeId,
         String nodeAddress,
         List<Manager> managers,
         List<SwarmNode> nodes,
-        @Nullable ClusterFacts cluster,
+        Optional<ClusterFacts> cluster,
         long observedNanos,
-        DockerFault dockerFault,
+        Optional<DockerFault> dockerFault,
         LocalState localState) {
 
     /** The values of Docker's {@code LocalNodeState} that matter in addition to the {@link SwarmState}. */
@@ -57,7 +56,15 @@ public record SwarmSnapshot(
     /** Returns whether Docker has stopped its Swarm node, including all tasks, and cannot start it again. */
     public boolean isStuck() {
         return state == SwarmState.BROKEN
-                && (dockerFault == DockerFault.NODE_LOST || dockerFault == DockerFault.ADDRESS_NOT_LOCAL);
+                && (hasFault(DockerFault.NODE_LOST) || hasFault(DockerFault.ADDRESS_NOT_LOCAL));
+    }
+
+    public boolean hasFault(DockerFault fault) {
+        return dockerFault.equals(Optional.of(fault));
+    }
+
+    public boolean hasFault(ConnectionFault fault) {
+        return connectionFault.equals(Optional.of(fault));
     }
     /** Returns this node's entry in the leader's list, or empty if there is no leader or no such entry. */
     public Optional<SwarmNode> self() {

@@ -1,7 +1,5 @@
 package dev.holdfast.swarm.core.cluster;
 
-import org.jspecify.annotations.Nullable;
-
 /**
  * This node's state in the Swarm, as {@link SwarmClassifier} derives it from Docker's responses. Only
  * {@link #NO_LEADER} is healed by a force ({@code docker swarm init --force-new-cluster}), so an ambiguous
@@ -31,7 +29,7 @@ public enum SwarmState {
     BROKEN;
 
     /** Returns whether the node may have Raft state on disk that Docker can neither use nor report. */
-    public static boolean isOutOfOrder(@Nullable SwarmState state) {
-        return state == DOCKER_DOWN || state == BROKEN;
+    public boolean isOutOfOrder() {
+        return this == DOCKER_DOWN || this == BROKEN;
     }
 }

@@ -3,6 +3,7 @@ package dev.holdfast.swarm.core.cluster;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.function.Function;
 import java.util.stream.Collectors;
 
@@ -15,25 +16,21 @@ import java.util.stream.Collectors;
  * @param state the state that the task's node last reported
  * @param error a sanitised summary of the task's error, if it has one
  * @param timestamp the time of the last state, by the node's clock, capped so that it precedes the task's replacement
- * @param addresses whether the task has an address on an overlay network other than ingress
+ * @param onOverlay whether the task has an address on an overlay network other than ingress
  */
 public record SwarmTask(
         String id,
         String serviceId,
         String nodeId,
         int slot,
-        String desiredState,
-        String state,
-        String error,
+        TaskState desiredState,
+        TaskState state,
+        Optional<String> error,
         Instant timestamp,
-        Map<String, String> addresses) {
+        boolean onOverlay) {
 
     /** Docker's error message for a task whose container is gone. */
     public static final String NO_CONTAINER = "No such container";
-
-    public SwarmTask {
-        addresses = Map.copyOf(addresses);
-    }
 
     /**
      * Indexes the tasks, and returns a function that looks up the tasks of a service. There can be thousands of
@@ -53,7 +50,7 @@ public record SwarmTask(
 
     /** Returns a copy with another timestamp. */
     public SwarmTask withTimestamp(Instant time) {
-        return new SwarmTask(id, serviceId, nodeId, slot, desiredState, state, error, time, addresses);
+        return new SwarmTask(id, serviceId, nodeId, slot, desiredState, state, error, time, onOverlay);
     }
 
     /** Returns a key that a task shares with its replacements within one service. */
@@ -63,21 +60,22 @@ public record SwarmTask(
 
     /** Returns whether the orchestrator wants the task to run or to complete. */
     public boolean isWanted() {
-        return List.of("running", "ready", "complete").contains(desiredState);
+        return List.of(TaskState.RUNNING, TaskState.READY, TaskState.COMPLETE).contains(desiredState);
     }
 
     /** Returns whether the task failed or was rejected after the given time. */
     public boolean hasFailedSince(Instant time) {
-        return (state.equals("failed") || state.equals("rejected")) && timestamp.isAfter(time);
+        return (state == TaskState.FAILED || state == TaskState.REJECTED) && timestamp.isAfter(time);
     }
 
     /** Returns whether the task should run and was last reported as running. */
     public boolean isRunning() {
-        return desiredState.equals("running") && state.equals("running");
+        return desiredState == TaskState.RUNNING && state == TaskState.RUNNING;
     }
 
     /** Returns whether the task failed because a restart of Docker removed its container. */
     public boolean hasLostContainer() {
-        return state.equals("failed") && error.contains(NO_CONTAINER);
+        return state == TaskState.FAILED
+                && error.filter(text -> text.contains(NO_CONTAINER)).isPresent();
     }
 }

@@ -4,8 +4,8 @@ import java.net.InetAddress;
 import java.net.URI;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
-import org.jspecify.annotations.Nullable;
 
 /**
  * The {@code swarm} section of the configuration, together with the virtual addresses from the VRRP section.
@@ -20,7 +20,7 @@ import org.jspecify.annotations.Nullable;
 public record SwarmConfig(
         boolean enabled,
         URI dockerHost,
-        @Nullable InetAddress advertiseAddress,
+        Optional<InetAddress> advertiseAddress,
         HealConfig heal,
         Set<InetAddress> vips) {
 

@@ -4,7 +4,7 @@ import dev.holdfast.swarm.core.cluster.AdvertiseAddress;
 import dev.holdfast.swarm.core.cluster.Endpoint;
 import java.net.InetAddress;
 import java.util.Locale;
-import org.jspecify.annotations.Nullable;
+import java.util.Optional;
 
 /**
  * A host or service outside the Swarm that an agent probes before it forces a new cluster. A response shows that
@@ -44,22 +44,22 @@ public sealed interface Witness {
     }
 
     /** Parses a configured witness. The result is empty unless the text has one of the {@link #ACCEPTED} forms. */
-    static @Nullable Witness parse(String text) {
+    static Optional<Witness> parse(String text) {
         String value = text.strip();
         if (value.toLowerCase(Locale.ROOT).equals("gateway")) {
-            return new Gateway();
+            return Optional.of(new Gateway());
         }
         if (value.toLowerCase(Locale.ROOT).startsWith("tcp:")) {
-            Endpoint endpoint = Endpoint.parse(value.substring("tcp:".length()), -1);
-            return endpoint == null ? null : new Tcp(endpoint);
+            // The default port is invalid, which makes the port mandatory.
+            return Endpoint.parse(value.substring("tcp:".length()), -1).map(Tcp::new);
         }
-        InetAddress address = AdvertiseAddress.parseLiteral(value);
-        return address == null
-                        || address.isAnyLocalAddress()
-                        || address.isLoopbackAddress()
-                        || address.isMulticastAddress()
-                ? null
-                : new Host(address);
+        return AdvertiseAddress.parseLiteral(value)
+                .filter(Witness::canBeRemoteHost)
+                .map(Host::new);
+    }
+
+    private static boolean canBeRemoteHost(InetAddress address) {
+        return !address.isAnyLocalAddress() && !address.isLoopbackAddress() && !address.isMulticastAddress();
     }
 
     /** The outcome of probing a witness. */
@@ -82,14 +82,10 @@ public sealed interface Witness {
      * @param detail a description for operators of how the witness responded or failed
      * @param address the probed address, if the witness could be resolved
      */
-    record ProbeResult(
-            Witness witness,
-            Outcome outcome,
-            String detail,
-            @Nullable InetAddress address) {
+    record ProbeResult(Witness witness, Outcome outcome, String detail, Optional<InetAddress> address) {
         /** Creates a result without a probed address. */
         public ProbeResult(Witness witness, Outcome outcome, String detail) {
-            this(witness, outcome, detail, null);
+            this(witness, outcome, detail, Optional.empty());
         }
     }
 }

@@ -120,10 +120,10 @@ public record Outage(
         Set<String> nodesWithoutReport = new HashSet<>(survivors.reachableNodeIds());
         nodesWithoutReport.removeAll(survivors.runningServicesByNode().keySet());
         for (AgentReport report : world.peerReports(KnownPeers.PRESENCE_TIMEOUT)) {
-            if (report.runningServices() == null) {
+            if (report.containers().runningServices().isEmpty()) {
                 nodesWithoutReport.add(report.nodeId());
             } else {
-                reportedServices.addAll(report.runningServices());
+                reportedServices.addAll(report.containers().runningServices().orElseThrow());
             }
         }
         return service -> reportedServices.contains(service.spec().id())

@@ -36,8 +36,10 @@ record SurvivingNodes(Set<String> reachableNodeIds, Map<String, Set<String>> run
         }
         Map<String, Set<String>> servicesByNode = new HashMap<>();
         for (AgentReport report : world.peerReports(KnownPeers.PRESENCE_TIMEOUT)) {
-            if (report.runningServices() != null && isAgentOfNode(report.agent(), report.nodeId(), world)) {
-                servicesByNode.put(report.nodeId(), report.runningServices());
+            if (report.containers().runningServices().isPresent()
+                    && isAgentOfNode(report.agent(), report.nodeId(), world)) {
+                servicesByNode.put(
+                        report.nodeId(), report.containers().runningServices().orElseThrow());
             }
         }
         servicesByNode.put(taskMap.nodeId(), TaskContainer.serviceIds(localContainers.get()));

@@ -197,7 +197,7 @@ public final class AddressFindings {
     }
 
     private static Finding notAllowed(String service, String address) {
-        if (AdvertiseAddress.parseLiteral(address) == null) {
+        if (AdvertiseAddress.parseLiteral(address).isEmpty()) {
             return new Finding(
                     FindingCode.ADDRESS_NOT_ALLOWED,
                     service,

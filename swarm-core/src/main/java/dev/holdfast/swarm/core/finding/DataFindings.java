@@ -56,8 +56,8 @@ public final class DataFindings {
             ApiReply<Workload> workload,
             ApiReply<List<TaskContainer>> containers,
             Timestamp now) {
-        SwarmConfig config =
-                new SwarmConfig(true, SwarmConfig.DEFAULT_DOCKER_HOST, null, HealConfig.defaults(), Set.of());
+        SwarmConfig config = new SwarmConfig(
+                true, SwarmConfig.DEFAULT_DOCKER_HOST, Optional.empty(), HealConfig.defaults(), Set.of());
         return of(World.initial(now, config, PersistentState.INITIAL)
                 .update(new Observation.QueryCompleted<>(
                         new Query.PollDocker(),

@@ -81,7 +81,7 @@ final class DockerFindings {
     }
 
     private static List<Finding> dockerDown(World world, SwarmSnapshot snapshot, String host) {
-        if (snapshot.connectionFault() == ConnectionFault.PERMISSION_DENIED) {
+        if (snapshot.hasFault(ConnectionFault.PERMISSION_DENIED)) {
             return List.of(new Finding(
                     FindingCode.DOCKER_DOWN,
                     host,

@@ -8,7 +8,6 @@ import dev.holdfast.swarm.core.world.World;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
@@ -42,8 +41,11 @@ public final class PartitionFindings {
             return Optional.empty();
         }
         List<Manager> lostManagers = world.managers().stream()
-                .filter(manager -> manager.endpoint() != null
-                        && world.transientState().partition().rivals().containsKey(manager.endpoint()))
+                .filter(manager -> manager.endpoint().isPresent()
+                        && world.transientState()
+                                .partition()
+                                .rivals()
+                                .containsKey(manager.endpoint().get()))
                 .toList();
         return Optional.of(
                 new Finding(
@@ -64,13 +66,13 @@ public final class PartitionFindings {
                 .map(superseded -> new Report(localHostName(world), superseded));
         Stream<Report> remote = world.peers().all().stream()
                 .filter(host -> world.peers().isMember(host.name()))
-                .flatMap(host -> Stream.ofNullable(host.report().forces().superseded())
+                .flatMap(host -> host.report().healing().forces().superseded().stream()
                         .map(superseded -> new Report(host.name(), superseded)));
         return Stream.concat(local, remote)
                 .filter(report -> report.superseded().quorumHadLeader()
                         || !report.superseded().dropped().isEmpty())
                 .max(Comparator.comparing(
-                        report -> Objects.requireNonNullElse(report.superseded().droppedCount(), -1)))
+                        report -> report.superseded().droppedCount().orElse(-1)))
                 .map(report -> toFinding(report.host(), report.superseded()));
     }
 
@@ -82,8 +84,8 @@ public final class PartitionFindings {
         String cause = describeForce(superseded);
         String dismiss = "sudo holdfast dropped --dismiss   # ends this notice on all hosts";
         List<DroppedChange> dropped = superseded.dropped();
-        if (superseded.droppedCount() == null || dropped.isEmpty()) {
-            String outcome = superseded.droppedCount() == null
+        if (superseded.droppedCount().isEmpty() || dropped.isEmpty()) {
+            String outcome = superseded.droppedCount().isEmpty()
                     ? "What Docker has dropped is not known yet."
                     : "No change of theirs is missing.";
             return new Finding(FindingCode.QUORUM_OVERRULED, Finding.SWARM, cause + outcome, List.of(dismiss));
@@ -100,7 +102,7 @@ public final class PartitionFindings {
         remedy.add(
                 "sudo holdfast dropped NAME   # on " + reportingHost + ": prints the kept spec. Then deploy it again");
         remedy.add(dismiss + ", and gives the rest up");
-        int unlisted = superseded.droppedCount() - dropped.size();
+        int unlisted = superseded.droppedCount().orElseThrow() - dropped.size();
         return new Finding(
                 FindingCode.CHANGES_DROPPED,
                 Finding.SWARM,

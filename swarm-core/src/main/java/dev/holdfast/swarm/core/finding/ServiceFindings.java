@@ -82,13 +82,16 @@ public final class ServiceFindings {
         if (fault.state() == CheckResult.State.NOT_KNOWN_YET) {
             return new Key(FindingCode.SERVICES_UNKNOWN, Finding.SWARM);
         }
-        String host = snapshot.node(fault.nodeId()).map(SwarmNode::hostname).orElse(Finding.THIS_HOST);
+        String host =
+                fault.nodeId().flatMap(snapshot::node).map(SwarmNode::hostname).orElse(Finding.THIS_HOST);
         return switch (fault.kind()) {
             case LIST -> new Key(FindingCode.SERVICES_NOT_WHOLE, Finding.SWARM);
             case NODE -> new Key(FindingCode.NODE_DOWN, host);
-            case TASKS, PORT_WITHOUT_TASK -> new Key(FindingCode.SERVICES_NOT_WHOLE, fault.service());
+            case TASKS, PORT_WITHOUT_TASK ->
+                new Key(FindingCode.SERVICES_NOT_WHOLE, fault.service().orElse(""));
             case NETWORK, OVERLAY -> new Key(FindingCode.NETWORK_BROKEN, host);
-            case PORT, CONTAINER -> new Key(FindingCode.SERVICE_UNREACHED, fault.service());
+            case PORT, CONTAINER ->
+                new Key(FindingCode.SERVICE_UNREACHED, fault.service().orElse(""));
         };
     }
 

@@ -59,18 +59,19 @@ public record Diagnosis(Reason reason, String detail, List<String> steps) {
     }
 
     private static Optional<Diagnosis> diagnoseBrokenNode(SwarmSnapshot snapshot, NodeFacts facts) {
-        DockerFault fault = snapshot.dockerFault();
-        if (fault == DockerFault.CERTIFICATE_EXPIRED) {
+
+        if (snapshot.hasFault(DockerFault.CERTIFICATE_EXPIRED)) {
             return Optional.of(new Diagnosis(Reason.CERTIFICATE_EXPIRED, "", renewCertificateSteps(facts)));
         }
-        if (fault == DockerFault.CLOCK_WRONG) {
+        if (snapshot.hasFault(DockerFault.CLOCK_WRONG)) {
             List<String> steps = List.of("timedatectl set-ntp true   # or set it by hand: date --set", RESTART_DOCKER);
             return Optional.of(new Diagnosis(Reason.CLOCK_WRONG, "", steps));
         }
-        if (fault == DockerFault.COPY_DAMAGED) {
+        if (snapshot.hasFault(DockerFault.COPY_DAMAGED)) {
             return Optional.of(new Diagnosis(Reason.COPY_DAMAGED, "", replaceRaftStateSteps(facts)));
         }
-        boolean isAddressFault = fault == DockerFault.ADDRESS_NOT_REACHED || fault == DockerFault.ADDRESS_NOT_LOCAL;
+        boolean isAddressFault =
+                snapshot.hasFault(DockerFault.ADDRESS_NOT_REACHED) || snapshot.hasFault(DockerFault.ADDRESS_NOT_LOCAL);
         if (isAddressFault && facts.addressChange().isPresent()) {
             return Optional.of(addressChanged(facts.addressChange().get(), facts));
         }
@@ -251,7 +252,7 @@ public record Diagnosis(Reason reason, String detail, List<String> steps) {
     private static String addressOrPlaceholder(NodeFacts facts) {
         return facts.addressChange()
                 .map(change -> change.newAddress().getHostAddress())
-                .or(() -> facts.self().map(Manager::endpoint).map(Endpoint::host))
+                .or(() -> facts.self().flatMap(Manager::endpoint).map(Endpoint::host))
                 .orElse("ADDRESS");
     }
 }

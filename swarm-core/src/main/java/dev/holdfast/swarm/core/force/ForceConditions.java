@@ -121,10 +121,9 @@ public final class ForceConditions {
                 instanceof AdvertiseAddress.Usable(InetAddress address))) {
             throw new IllegalStateException("no condition asks for the address");
         }
-        ForceRequest request =
-                new ForceRequest(address, ownRaftPort(world), world.cluster().orElse(null));
+        ForceRequest request = new ForceRequest(address, ownRaftPort(world), world.cluster());
         String daemonRunId = world.successfulResult(new Query.InspectDaemon())
-                .map(DaemonInfo::runId)
+                .flatMap(DaemonInfo::runId)
                 .orElse("");
         boolean hasUnnamedVolumes = world.containers().stream().anyMatch(TaskContainer::hasAnonymousVolume);
         Operation.Force force = new Operation.Force(
@@ -143,7 +142,7 @@ public final class ForceConditions {
         List<Manager> listedByDocker = world.docker().snapshot().orElseThrow().managers();
         return Stream.concat(world.managers().stream(), listedByDocker.stream())
                 .filter(manager -> manager.id().equals(world.nodeId()))
-                .flatMap(manager -> Stream.ofNullable(manager.endpoint()))
+                .flatMap(manager -> manager.endpoint().stream())
                 .map(Endpoint::port)
                 .findFirst()
                 .orElse(Endpoint.SWARM_PORT);

@@ -19,7 +19,6 @@ import dev.holdfast.swarm.core.world.World;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.stream.Stream;
 
@@ -149,10 +148,10 @@ public final class ForceEvidence {
         if (manager.id().equals(nodeId)) {
             return true;
         }
-        return manager.endpoint() != null
+        return manager.endpoint().isPresent()
                 && world.managers().stream()
                         .anyMatch(other ->
-                                other.id().equals(nodeId) && Objects.equals(manager.endpoint(), other.endpoint()));
+                                other.id().equals(nodeId) && manager.endpoint().equals(other.endpoint()));
     }
 
     /** Returns whether another manager counts as alive. */
@@ -180,10 +179,10 @@ public final class ForceEvidence {
      * successful probe by another manager's agent.
      */
     private static boolean isUnverifiedListener(Manager manager, World world) {
-        Endpoint endpoint = manager.endpoint();
-        if (endpoint == null) {
+        if (manager.endpoint().isEmpty()) {
             return false;
         }
+        Endpoint endpoint = manager.endpoint().get();
         boolean lacksCertificate =
                 !world.result(new Query.VerifyManagerCertificate(endpoint)).orElse(true);
         return lacksCertificate
@@ -224,7 +223,6 @@ public final class ForceEvidence {
     }
 
     static Optional<ProbeHistory.ManagerHistory> findProbeHistory(Manager manager, World world) {
-        return Optional.ofNullable(manager.endpoint())
-                .map(world.transientState().probeHistory().managers()::get);
+        return manager.endpoint().map(world.transientState().probeHistory().managers()::get);
     }
 }

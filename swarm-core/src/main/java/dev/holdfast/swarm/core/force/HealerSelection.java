@@ -32,7 +32,7 @@ public final class HealerSelection {
      * entries might refuse forever.
      */
     static final Comparator<AgentReport> BY_RAFT_STATE = Comparator.comparing(AgentReport::stateVersion)
-            .thenComparingLong(AgentReport::lastLogIndex)
+            .thenComparingLong(report -> report.swarm().lastLogIndex())
             .thenComparing(AgentReport::agent);
 
     /** How long a newly started agent waits for the first report of another agent. */
@@ -103,7 +103,7 @@ public final class HealerSelection {
     public static boolean mayRequestHeal(String agent, World world) {
         return world.peers()
                 .findByName(agent)
-                .filter(host -> !host.report().observeOnly())
+                .filter(host -> !host.report().healing().observeOnly())
                 .isPresent();
     }
 
@@ -119,7 +119,7 @@ public final class HealerSelection {
         return RaftStateIsNewest.findHostWithNewerState(world)
                 .filter(host -> host.reportedAt().isWithin(SwarmSnapshot.MAX_AGE, world.now()))
                 .map(KnownPeers.Peer::report)
-                .filter(report -> report.state() == SwarmState.NO_LEADER && !mayHaveLeader(world));
+                .filter(report -> report.isIn(SwarmState.NO_LEADER) && !mayHaveLeader(world));
     }
 
     /** Returns the agent that should heal because this MASTER cannot; see {@link HealBlockers}. */
@@ -144,11 +144,13 @@ public final class HealerSelection {
     }
 
     private static boolean isForcing(AgentReport report) {
-        return report.intent() == Action.FORCE;
+        return report.healing().intent().equals(Optional.of(Action.FORCE));
     }
 
     private static boolean isAbleToForce(AgentReport report) {
-        return report.state() == SwarmState.NO_LEADER && report.blocker() == null && !report.observeOnly();
+        return report.isIn(SwarmState.NO_LEADER)
+                && report.healing().blocker().isEmpty()
+                && !report.healing().observeOnly();
     }
 
     /** Returns whether the other agent is a MASTER that may heal and has lost its leader too. */

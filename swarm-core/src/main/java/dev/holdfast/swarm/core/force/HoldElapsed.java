@@ -115,7 +115,7 @@ final class HoldElapsed implements OverridableCondition {
     private static boolean reportsNoLeader(Manager manager, World world) {
         return world.peers()
                 .findByManager(manager)
-                .filter(host -> host.report().state() == SwarmState.NO_LEADER)
+                .filter(host -> host.report().isIn(SwarmState.NO_LEADER))
                 .isPresent();
     }
 

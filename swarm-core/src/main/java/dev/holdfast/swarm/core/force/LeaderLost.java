@@ -30,7 +30,7 @@ final class LeaderLost implements ForceCondition {
             case HAS_LEADER ->
                 Optional.of(new Plan.Nothing(Reason.HAS_LEADER, snapshot.get().detail()));
             case DOCKER_DOWN -> {
-                boolean permissionDenied = snapshot.get().connectionFault() == ConnectionFault.PERMISSION_DENIED;
+                boolean permissionDenied = snapshot.get().hasFault(ConnectionFault.PERMISSION_DENIED);
                 yield refuse(permissionDenied ? Reason.SOCKET_NOT_PERMITTED : Reason.ENGINE_DOWN, snapshot.get());
             }
             case INACTIVE -> refuse(Reason.NOT_IN_SWARM, snapshot.get());

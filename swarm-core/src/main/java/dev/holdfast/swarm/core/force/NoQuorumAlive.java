@@ -1,5 +1,6 @@
 package dev.holdfast.swarm.core.force;
 
+import dev.holdfast.swarm.core.cluster.Endpoint;
 import dev.holdfast.swarm.core.cluster.Manager;
 import dev.holdfast.swarm.core.cluster.Quorum;
 import dev.holdfast.swarm.core.plan.Plan;
@@ -98,10 +99,11 @@ final class NoQuorumAlive implements ForceCondition {
 
     /** Returns the managers that are alive or were not probed. Entries with the same address count once. */
     private static List<Manager> findAlive(List<Manager> managers, World world) {
-        Set<Object> addresses = new HashSet<>();
+        Set<String> addresses = new HashSet<>();
         return managers.stream()
                 .filter(manager -> ForceEvidence.livenessOf(manager, world) != ForceEvidence.Liveness.SILENT)
-                .filter(manager -> addresses.add(manager.endpoint() == null ? manager.id() : manager.endpoint()))
+                .filter(manager ->
+                        addresses.add(manager.endpoint().map(Endpoint::toString).orElse(manager.id())))
                 .toList();
     }
 }

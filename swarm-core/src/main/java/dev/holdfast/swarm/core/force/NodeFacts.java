@@ -1,6 +1,5 @@
 package dev.holdfast.swarm.core.force;
 
-import dev.holdfast.swarm.core.cluster.DockerFault;
 import dev.holdfast.swarm.core.cluster.Manager;
 import dev.holdfast.swarm.core.cluster.SwarmSnapshot;
 import dev.holdfast.swarm.core.cluster.SwarmState;
@@ -61,8 +60,8 @@ record NodeFacts(
     static boolean hasNoSymptoms(World world) {
         DockerState.PollResult poll = world.docker().lastPoll().orElseThrow().value();
         LocalFacts local = LocalFacts.of(world);
-        if (SwarmState.isOutOfOrder(poll.snapshot().state())) {
-            return poll.snapshot().dockerFault() == DockerFault.NONE;
+        if (poll.snapshot().state().isOutOfOrder()) {
+            return poll.snapshot().dockerFault().isEmpty();
         }
         return !poll.liveRestore()
                 && local.addressChange().isEmpty()

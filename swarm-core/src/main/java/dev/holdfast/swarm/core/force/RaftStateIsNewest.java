@@ -56,7 +56,8 @@ final class RaftStateIsNewest implements OverridableCondition {
      * replaced.
      */
     private static boolean isNewer(AgentReport report, StateVersion own) {
-        boolean canHeal = report.runsWithoutLeader() && report.blocker() == null;
+        boolean canHeal =
+                report.runsWithoutLeader() && report.healing().blocker().isEmpty();
         return report.stateVersion().epoch() > own.epoch()
                 || (canHeal && report.stateVersion().compareTo(own) > 0);
     }
@@ -68,18 +69,20 @@ final class RaftStateIsNewest implements OverridableCondition {
                     report,
                     "it was last heard " + world.now().since(newer.reportedAt()).toSeconds() + " s ago");
         }
-        return switch (report.state()) {
-            case NO_LEADER -> HealerSelection.planFromReply(report, Reason.BETTER_CANDIDATE, world);
-            case DOCKER_DOWN, BROKEN -> refuseUntilRepaired(report);
-            case null, default -> refuse(report, "its engine is " + report.state());
-        };
+        if (report.isIn(SwarmState.NO_LEADER)) {
+            return HealerSelection.planFromReply(report, Reason.BETTER_CANDIDATE, world);
+        }
+        if (report.isOutOfOrder()) {
+            return refuseUntilRepaired(report);
+        }
+        return refuse(report, "its engine is " + report.swarm().state().orElse(null));
     }
 
     /** Refuses if a manager kept working without this node but cannot heal. A force here would lose its changes. */
     private static Optional<Plan> refuseIfBlockedHostIsNewer(World world) {
         StateVersion own = world.stateVersion();
         return world.clusterReports(SwarmSnapshot.MAX_AGE).stream()
-                .filter(report -> SwarmState.isOutOfOrder(report.state()) || report.runsWithoutLeader())
+                .filter(report -> report.isOutOfOrder() || report.runsWithoutLeader())
                 .filter(report -> report.stateVersion().epoch() >= own.epoch()
                         && report.stateVersion().index() > own.index()
                         && !onlySeemsNewer(report, world))
@@ -93,7 +96,7 @@ final class RaftStateIsNewest implements OverridableCondition {
      */
     private static boolean onlySeemsNewer(AgentReport other, World world) {
         Timestamp otherStoppedAt =
-                world.now().minus(Duration.ofMillis(Math.clamp(other.stateMillis(), 0, Integer.MAX_VALUE)));
+                world.now().minus(Duration.ofMillis(Math.clamp(other.swarm().stateMillis(), 0, Integer.MAX_VALUE)));
         boolean lostLeaderTogether = world.transientState().leaderWait().hadLeader()
                 && world.docker().leaderSeenAt().isWithin(LeaderWait.MAX_DETECTION_SKEW, otherStoppedAt);
         // A former leader's log proves nothing, because it may end with entries that were never replicated.
@@ -114,8 +117,8 @@ final class RaftStateIsNewest implements OverridableCondition {
     }
 
     private static Plan refuseUntilRepaired(AgentReport newer) {
-        Reason blocker = newer.runsWithoutLeader() ? newer.blocker() : null;
-        String advice = blocker == null ? "start or repair Docker there" : blocker.text();
+        Optional<Reason> blocker = newer.runsWithoutLeader() ? newer.healing().blocker() : Optional.empty();
+        String advice = blocker.map(Reason::text).orElse("start or repair Docker there");
         return refuse(newer, advice + "; holdfast heal now gives its changes up");
     }
 

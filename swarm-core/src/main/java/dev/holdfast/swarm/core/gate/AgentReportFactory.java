@@ -7,14 +7,12 @@ import dev.holdfast.swarm.core.cluster.TaskContainer;
 import dev.holdfast.swarm.core.force.HealBlockers;
 import dev.holdfast.swarm.core.peer.AddressReport;
 import dev.holdfast.swarm.core.peer.AgentReport;
-import dev.holdfast.swarm.core.peer.ForceReport;
-import dev.holdfast.swarm.core.peer.StateVersion;
 import dev.holdfast.swarm.core.plan.Action;
-import dev.holdfast.swarm.core.time.Timed;
-import dev.holdfast.swarm.core.world.DockerState;
 import dev.holdfast.swarm.core.world.LocalFacts;
 import dev.holdfast.swarm.core.world.Query;
 import dev.holdfast.swarm.core.world.World;
+import java.util.List;
+import java.util.Optional;
 
 /** Builds the {@link AgentReport} that this agent sends to its peers every second. */
 public final class AgentReportFactory {
@@ -26,55 +24,62 @@ public final class AgentReportFactory {
         return new AgentReport(
                 agent,
                 master,
-                null,
-                0,
-                "",
-                "",
-                "",
-                "",
-                StateVersion.INITIAL,
-                false,
-                null,
-                null,
-                AddressReport.EMPTY,
-                null,
-                null,
-                null,
-                ForceReport.EMPTY,
-                0);
+                AgentReport.SwarmStatus.INITIAL,
+                AgentReport.Containers.EMPTY,
+                AgentReport.Healing.INITIAL,
+                AddressReport.EMPTY);
     }
 
     public static AgentReport create(String agent, World world) {
-        Timed<DockerState.PollResult> poll = world.docker().lastPoll().orElse(null);
-        SwarmSnapshot snapshot = world.docker().snapshot().orElse(null);
-        // While Docker hangs, the last snapshot is stale and its state is not reported.
-        SwarmSnapshot fresh = world.docker().isFresh(world.now()) ? snapshot : null;
         return new AgentReport(
                 agent,
                 world.responsibilities().isMaster(),
-                fresh == null ? null : fresh.state(),
-                poll == null || fresh == null
-                        ? 0
-                        : poll.receivedAt().since(poll.unchangedSince()).toMillis(),
-                snapshot == null ? "" : snapshot.nodeId(),
-                snapshot == null ? "" : snapshot.nodeAddress(),
+                swarmStatus(world),
+                containers(world),
+                healing(world),
+                world.addressTracking().report());
+    }
+
+    private static AgentReport.SwarmStatus swarmStatus(World world) {
+        Optional<SwarmSnapshot> snapshot = world.docker().snapshot();
+        Optional<SwarmSnapshot> fresh = freshSnapshot(world);
+        long stateMillis = world.docker()
+                .lastPoll()
+                .filter(_ -> fresh.isPresent())
+                .map(poll -> poll.receivedAt().since(poll.unchangedSince()).toMillis())
+                .orElse(0L);
+        return new AgentReport.SwarmStatus(
+                fresh.map(SwarmSnapshot::state),
+                stateMillis,
+                snapshot.map(SwarmSnapshot::nodeId).orElse(""),
+                snapshot.map(SwarmSnapshot::nodeAddress).orElse(""),
                 world.clusterId(),
-                fresh == null ? "" : fresh.leader().map(Manager::id).orElse(""),
+                fresh.flatMap(SwarmSnapshot::leader).map(Manager::id),
                 world.stateVersion(),
-                Gate.isObserveOnly(Action.FORCE, world),
-                fresh == null || fresh.state() == SwarmState.HAS_LEADER
-                        ? null
-                        : world.successfulResult(new Query.ListTaskContainers())
-                                .map(TaskContainer::serviceIds)
-                                .orElse(null),
-                world.history().announcedAction(world.now()).orElse(null),
-                world.addressTracking().report(),
-                world.successfulResult(new Query.ListTaskContainers())
-                        .map(TaskContainer::dataByService)
-                        .orElse(null),
-                HealBlockers.findReasonToDelegate(world).orElse(null),
-                world.persistentState().foreignForce().orElse(null),
-                world.persistentState().lostManagers().forceReport(world),
                 world.docker().is(SwarmState.NO_LEADER) ? LocalFacts.of(world).lastIndex() : 0);
+    }
+
+    private static AgentReport.Containers containers(World world) {
+        Optional<List<TaskContainer>> containers = world.successfulResult(new Query.ListTaskContainers());
+        boolean listsServices = freshSnapshot(world)
+                .filter(snapshot -> snapshot.state() != SwarmState.HAS_LEADER)
+                .isPresent();
+        return new AgentReport.Containers(
+                listsServices ? containers.map(TaskContainer::serviceIds) : Optional.empty(),
+                containers.map(TaskContainer::dataByService));
+    }
+
+    private static AgentReport.Healing healing(World world) {
+        return new AgentReport.Healing(
+                Gate.isObserveOnly(Action.FORCE, world),
+                world.history().announcedAction(world.now()),
+                HealBlockers.findReasonToDelegate(world),
+                world.persistentState().foreignForce(),
+                world.persistentState().lostManagers().forceReport(world));
+    }
+
+    /** Returns the last snapshot unless it is stale, as it is while Docker hangs. */
+    private static Optional<SwarmSnapshot> freshSnapshot(World world) {
+        return world.docker().isFresh(world.now()) ? world.docker().snapshot() : Optional.empty();
     }
 }

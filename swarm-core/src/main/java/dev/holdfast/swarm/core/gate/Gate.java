@@ -24,7 +24,6 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.EnumSet;
 import java.util.List;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.BiFunction;
@@ -282,7 +281,7 @@ public record Gate(List<Check> checks, BiFunction<Rule, World, Plan> ruleEvaluat
         }
         AgentReport contender = contenders(SwarmSnapshot.MAX_AGE, world)
                 .map(cached -> fetchedReport(cached, world).orElse(cached))
-                .filter(report -> report.intent() != null)
+                .filter(report -> report.healing().intent().isPresent())
                 .min(Comparator.comparing(AgentReport::nodeId))
                 .orElse(null);
         if (contender == null) {
@@ -293,7 +292,7 @@ public record Gate(List<Check> checks, BiFunction<Rule, World, Plan> ruleEvaluat
         return Optional.of(new Plan.Wait(
                 Reason.OTHER_HOST_ACTS,
                 contender.agent() + ": "
-                        + Objects.requireNonNull(contender.intent()).label(),
+                        + contender.healing().intent().orElseThrow().label(),
                 until));
     }
 

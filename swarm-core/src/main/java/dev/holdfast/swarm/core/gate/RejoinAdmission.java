@@ -13,7 +13,7 @@ import dev.holdfast.swarm.core.world.Readmission;
 import dev.holdfast.swarm.core.world.World;
 import java.util.Comparator;
 import java.util.List;
-import java.util.Objects;
+import java.util.Optional;
 
 /**
  * The decision whether a manager that has dropped out of the Swarm may leave and join again now. The agent of a
@@ -36,7 +36,7 @@ public sealed interface RejoinAdmission {
         return world.docker().isFresh(world.now())
                 && world.docker()
                         .snapshotWithLeader()
-                        .map(SwarmSnapshot::cluster)
+                        .flatMap(SwarmSnapshot::cluster)
                         .isPresent();
     }
 
@@ -70,7 +70,7 @@ public sealed interface RejoinAdmission {
                         .filter(Manager::isReachable)
                         .sorted(Comparator.comparing(manager -> !manager.leader()))
                         .map(Manager::endpoint)
-                        .filter(Objects::nonNull)
+                        .flatMap(Optional::stream)
                         .toList());
     }
 }

@@ -5,7 +5,6 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
-import org.jspecify.annotations.Nullable;
 
 /**
  * The part of an {@link AgentReport} that describes how well a host can serve each virtual address. Agents
@@ -19,9 +18,9 @@ import org.jspecify.annotations.Nullable;
  * @param portProbes the results of this host's probes of other hosts' ports
  */
 public record AddressReport(
-        List<Router> routers, List<Claim> claims, @Nullable List<Integer> ports, List<PortProbeResult> portProbes) {
+        List<Router> routers, List<Claim> claims, Optional<List<Integer>> ports, List<PortProbeResult> portProbes) {
     /** The report of an agent that does not monitor Docker. */
-    public static final AddressReport EMPTY = new AddressReport(List.of(), List.of(), null, List.of());
+    public static final AddressReport EMPTY = new AddressReport(List.of(), List.of(), Optional.empty(), List.of());
     /** The maximum number of routers, and of claims. */
     public static final int MAX_ADDRESSES = 64;
     /** The maximum number of ports that are considered for one address. */
@@ -33,7 +32,7 @@ public record AddressReport(
     public AddressReport {
         routers = routers.stream().limit(MAX_ADDRESSES).toList();
         claims = claims.stream().limit(MAX_ADDRESSES).toList();
-        ports = ports == null ? null : limitPorts(ports.stream());
+        ports = ports.map(list -> limitPorts(list.stream()));
     }
 
     /** Returns the lowest {@value #MAX_PORTS} distinct valid ports, in ascending order. */
@@ -72,7 +71,7 @@ public record AddressReport(
         return routers.stream()
                 .filter(router -> router.address().equals(address))
                 .findFirst()
-                .map(Router::hostAddress);
+                .flatMap(Router::hostAddress);
     }
 
     /**
@@ -80,11 +79,7 @@ public record AddressReport(
      *
      * @param hostAddress the host's own address in the same network, if it has one
      */
-    public record Router(
-            String address,
-            Kind kind,
-            ElectionRole role,
-            @Nullable String hostAddress) {}
+    public record Router(String address, Kind kind, ElectionRole role, Optional<String> hostAddress) {}
 
     /** The origin of a virtual address. */
     public enum Kind {

@@ -5,79 +5,127 @@ import dev.holdfast.swarm.core.cluster.SwarmState;
 import dev.holdfast.swarm.core.plan.Action;
 import dev.holdfast.swarm.core.reason.Reason;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Collectors;
-import org.jspecify.annotations.Nullable;
 
 /**
- * An agent's report about itself.
+ * The state that each agent sends to all other agents every second. Agents use these reports to decide which host
+ * heals the Swarm, and which host should hold each virtual address.
  *
- * @param agent its name ({@code holdfast.node}), unique among the agents
- * @param master whether it holds a virtual address
- * @param state its Swarm state; null before its first poll, or if it does not watch one
- * @param stateMillis how long it has been in that state, in milliseconds
- * @param nodeId its node id in the Swarm, empty if none
- * @param nodeAddress the address the Swarm knows that node by
- * @param clusterId empty if not known
- * @param leaderId the node id of the leader it sees, empty without one
- * @param stateVersion how new its copy of the cluster is
- * @param observeOnly whether it only says what it would do
- * @param runningServices the ids of the services that have a container on its host; null if not reported, e.g. by a manager with a leader
- * @param intent what it is doing to the cluster, or has just done; the others wait for it
- * @param dataLocations by service id, where the containers on its host keep their data; null if not known
- * @param blocker why it could not heal now; null if it could
- * @param foreignForce the last one that it knows of
- * @param lastLogIndex the last raft index on its disk; 0 if not known, and unless its leader is lost
+ * @param agent the agent's unique name, from {@code holdfast.node}
+ * @param master whether the agent is the VRRP MASTER of a virtual address
+ * @param serving how well the host can serve each virtual address
  */
 public record AgentReport(
         String agent,
         boolean master,
-        @Nullable SwarmState state,
-        long stateMillis,
-        String nodeId,
-        String nodeAddress,
-        String clusterId,
-        String leaderId,
-        StateVersion stateVersion,
-        boolean observeOnly,
-        @Nullable Set<String> runningServices,
-        @Nullable Action intent,
-        AddressReport serving,
-        @Nullable Map<String, DataLocation> dataLocations,
-        @Nullable Reason blocker,
-        @Nullable ForeignForce foreignForce,
-        ForceReport forces,
-        long lastLogIndex) {
+        SwarmStatus swarm,
+        Containers containers,
+        Healing healing,
+        AddressReport serving) {
 
-    /** A host with more services does not list them. */
-    public static final int MAX_SERVICES = 200;
+    /**
+     * The agent's Swarm node, as its Docker daemon reports it.
+     *
+     * @param state the node's state; empty if the agent has no recent poll of Docker
+     * @param stateMillis how long the node has been in that state
+     * @param nodeId the node's id, which Docker leaves blank outside a Swarm
+     * @param nodeAddress the node's address in the Swarm, which Docker leaves blank outside a Swarm
+     * @param clusterId the id of the node's cluster, which is blank until Docker has reported it
+     * @param leaderId the node id of the leader, if the node sees one
+     * @param stateVersion the version of the node's Raft state
+     * @param lastLogIndex the last index in the Raft log on disk; 0 unless the leader is lost and the log is readable
+     */
+    public record SwarmStatus(
+            Optional<SwarmState> state,
+            long stateMillis,
+            String nodeId,
+            String nodeAddress,
+            String clusterId,
+            Optional<String> leaderId,
+            StateVersion stateVersion,
+            long lastLogIndex) {
+        /** The status before the first poll of Docker. */
+        public static final SwarmStatus INITIAL =
+                new SwarmStatus(Optional.empty(), 0, "", "", "", Optional.empty(), StateVersion.INITIAL, 0);
+    }
 
-    /** The report must fit one message. Local data is listed first. */
-    private static final int MAX_DATA_LOCATIONS = 60;
+    /**
+     * The task containers on the agent's host. Both components are limited, so that a report fits into one message.
+     *
+     * @param runningServices the ids of the services that have a container on the host; not reported by a manager
+     *     that sees a leader, or if there are too many
+     * @param dataLocations where the containers store their data, by service id, if that is known
+     */
+    public record Containers(Optional<Set<String>> runningServices, Optional<Map<String, DataLocation>> dataLocations) {
+        public static final Containers EMPTY = new Containers(Optional.empty(), Optional.empty());
+        public static final int MAX_SERVICES = 200;
+        private static final int MAX_DATA_LOCATIONS = 60;
 
-    public AgentReport {
-        dataLocations = dataLocations == null
-                ? null
-                : dataLocations.entrySet().stream()
-                        .sorted(Map.Entry.<String, DataLocation>comparingByValue()
-                                .reversed()
-                                .thenComparing(Map.Entry.comparingByKey()))
-                        .limit(MAX_DATA_LOCATIONS)
-                        .collect(Collectors.toUnmodifiableMap(Map.Entry::getKey, Map.Entry::getValue));
-        runningServices = runningServices == null || runningServices.size() > MAX_SERVICES ? null : runningServices;
+        public Containers {
+            runningServices = runningServices.filter(ids -> ids.size() <= MAX_SERVICES);
+            dataLocations = dataLocations.map(Containers::truncate);
+        }
+
+        /** Limits the number of entries, dropping shared data before local data. */
+        private static Map<String, DataLocation> truncate(Map<String, DataLocation> locations) {
+            var localFirst = Map.Entry.<String, DataLocation>comparingByValue().reversed();
+            return locations.entrySet().stream()
+                    .sorted(localFirst.thenComparing(Map.Entry.comparingByKey()))
+                    .limit(MAX_DATA_LOCATIONS)
+                    .collect(Collectors.toUnmodifiableMap(Map.Entry::getKey, Map.Entry::getValue));
+        }
+    }
+
+    /**
+     * The state of the agent's healer. A force is {@code docker swarm init --force-new-cluster}.
+     *
+     * @param observeOnly whether the agent only reports what it would do
+     * @param intent the action that the agent is running on the cluster or has just run, for which other agents wait
+     * @param blocker the reason, if any, why the agent could not heal now
+     * @param foreignForce the last known force that no agent made
+     * @param forces the agent's own last force, and any force that superseded its Raft state
+     */
+    public record Healing(
+            boolean observeOnly,
+            Optional<Action> intent,
+            Optional<Reason> blocker,
+            Optional<ForeignForce> foreignForce,
+            ForceReport forces) {
+        public static final Healing INITIAL =
+                new Healing(false, Optional.empty(), Optional.empty(), Optional.empty(), ForceReport.EMPTY);
+    }
+
+    public String nodeId() {
+        return swarm.nodeId();
+    }
+
+    public StateVersion stateVersion() {
+        return swarm.stateVersion();
+    }
+
+    /** Returns whether the agent's node is known to be in the given state. */
+    public boolean isIn(SwarmState state) {
+        return swarm.state().equals(Optional.of(state));
     }
 
     public boolean seesLeader() {
-        return state == SwarmState.HAS_LEADER;
+        return isIn(SwarmState.HAS_LEADER);
     }
 
-    /** {@return whether its manager runs and has no leader, or can't tell for a moment} */
+    /** Returns whether the agent's manager is running, but has no leader or does not know yet whether it has one. */
     public boolean runsWithoutLeader() {
-        return state == SwarmState.NO_LEADER || state == SwarmState.ELECTING || state == SwarmState.STARTING;
+        return isIn(SwarmState.NO_LEADER) || isIn(SwarmState.ELECTING) || isIn(SwarmState.STARTING);
     }
 
-    /** {@return whether it may heal because it holds a virtual address} */
+    /** Returns whether the agent's Docker daemon is down or its node is broken. */
+    public boolean isOutOfOrder() {
+        return swarm.state().filter(SwarmState::isOutOfOrder).isPresent();
+    }
+
+    /** Returns whether the agent is a MASTER that is allowed and able to heal the Swarm. */
     public boolean mayHeal() {
-        return master && !observeOnly && blocker == null;
+        return master && !healing.observeOnly() && healing.blocker().isEmpty();
     }
 }

@@ -2,7 +2,7 @@ package dev.holdfast.swarm.core.peer;
 
 import dev.holdfast.swarm.core.cluster.DroppedChange;
 import java.util.List;
-import org.jspecify.annotations.Nullable;
+import java.util.Optional;
 
 /**
  * The part of an {@link AgentReport} that describes past forces ({@code docker swarm init --force-new-cluster}).
@@ -11,9 +11,8 @@ import org.jspecify.annotations.Nullable;
  * @param superseded present if a force on another host has superseded this manager's Raft state, until that is
  *     resolved
  */
-public record ForceReport(
-        @Nullable Integer secondsSinceForce, @Nullable Superseded superseded) {
-    public static final ForceReport EMPTY = new ForceReport(null, null);
+public record ForceReport(Optional<Integer> secondsSinceForce, Optional<Superseded> superseded) {
+    public static final ForceReport EMPTY = new ForceReport(Optional.empty(), Optional.empty());
 
     /**
      * A force by a manager that was cut off from the quorum. Its stale Raft state replaced the quorum's state, which
@@ -25,10 +24,7 @@ public record ForceReport(
      * @param dropped the dropped changes, truncated to fit into a message
      */
     public record Superseded(
-            String forcedBy,
-            boolean quorumHadLeader,
-            @Nullable Integer droppedCount,
-            List<DroppedChange> dropped) {
+            String forcedBy, boolean quorumHadLeader, Optional<Integer> droppedCount, List<DroppedChange> dropped) {
         private static final int MAX_LISTED_CHANGES = 20;
 
         public Superseded {

@@ -5,8 +5,8 @@ import dev.holdfast.swarm.core.cluster.SwarmInventory;
 import dev.holdfast.swarm.core.reason.LabelledEnum;
 import dev.holdfast.swarm.core.reason.Reason;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
-import org.jspecify.annotations.Nullable;
 
 /**
  * The reply of another agent (the peer) to a {@link PeerRequest}. Besides the reply type that it documents,
@@ -143,8 +143,8 @@ public sealed interface PeerReply {
             Reason reason,
             String explanation,
             long afterSeconds,
-            @Nullable Reason delay,
-            @Nullable String delegate)
+            Optional<Reason> delay,
+            Optional<String> delegate)
             implements PeerReply {
         /** The predicted decision. The labels match the plans in {@code holdfast heal status}. */
         public enum Verdict implements LabelledEnum {

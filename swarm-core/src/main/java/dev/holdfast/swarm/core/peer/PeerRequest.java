@@ -2,8 +2,8 @@ package dev.holdfast.swarm.core.peer;
 
 import dev.holdfast.swarm.core.cluster.Endpoint;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
-import org.jspecify.annotations.Nullable;
 
 /**
  * A request that one agent (the caller) sends to another (the peer) over the authenticated peer channel. Unless
@@ -102,6 +102,5 @@ public sealed interface PeerRequest {
      * @param master whether the peer would hold a virtual address
      * @param askedBy the VRRP MASTER, if any, that would ask the peer to heal
      */
-    record WhatIf(
-            HypotheticalLoss loss, boolean master, @Nullable String askedBy) implements PeerRequest {}
+    record WhatIf(HypotheticalLoss loss, boolean master, Optional<String> askedBy) implements PeerRequest {}
 }

@@ -4,6 +4,7 @@ import dev.holdfast.swarm.core.cluster.SwarmNode;
 import dev.holdfast.swarm.core.cluster.SwarmSnapshot;
 import dev.holdfast.swarm.core.cluster.SwarmTask;
 import dev.holdfast.swarm.core.cluster.TaskContainer;
+import dev.holdfast.swarm.core.cluster.TaskState;
 import dev.holdfast.swarm.core.cluster.Workload;
 import dev.holdfast.swarm.core.peer.AgentReport;
 import dev.holdfast.swarm.core.plan.Operation;
@@ -120,18 +121,23 @@ final class ActivateNodeRule implements Rule {
     static Duration oldTasksTimeout(SwarmNode node, Workload workload, World world) {
         Set<String> runningServices = workload.tasks().stream()
                 .filter(task -> task.nodeId().equals(node.id())
-                        && (task.state().equals("running") || task.state().equals("starting")))
+                        && (task.state() == TaskState.RUNNING || task.state() == TaskState.STARTING))
                 .map(SwarmTask::serviceId)
                 .collect(Collectors.toCollection(HashSet::new));
         // The leader does not know the tasks that a leader on the other side of a partition started on the node. Only
         // the node's agent reports those.
         boolean taskListPending = false;
         for (AgentReport report : world.peerReports(KnownPeers.PRESENCE_TIMEOUT)) {
-            if (report.nodeId().equals(node.id()) && report.runningServices() != null) {
-                runningServices.addAll(report.runningServices());
+            if (report.nodeId().equals(node.id())
+                    && report.containers().runningServices().isPresent()) {
+                runningServices.addAll(report.containers().runningServices().orElseThrow());
             } else if (report.nodeId().equals(node.id())) {
                 // The agent lists its tasks only after it has noticed that its old leader is gone.
-                taskListPending |= report.seesLeader() && !world.docker().wasLastLeader(report.leaderId());
+                taskListPending |= report.seesLeader()
+                        && report.swarm()
+                                .leaderId()
+                                .filter(world.docker()::wasLastLeader)
+                                .isEmpty();
             }
         }
         if (runningServices.isEmpty() && !taskListPending) {

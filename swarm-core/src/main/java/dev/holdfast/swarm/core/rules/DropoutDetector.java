@@ -84,7 +84,8 @@ record DropoutDetector(
     }
 
     private static boolean hasSameLeader(AgentReport report, DockerState docker) {
-        return docker.is(SwarmState.HAS_LEADER) && docker.wasLastLeader(report.leaderId());
+        return docker.is(SwarmState.HAS_LEADER)
+                && report.swarm().leaderId().filter(docker::wasLastLeader).isPresent();
     }
 
     Query.AskPeer nodeStatusQuery(AgentReport peer) {
@@ -228,7 +229,8 @@ record DropoutDetector(
                 || (status.kind() == NodeStatus.Kind.ABSENT && !status.demoted());
         return world.docker().isSoleManager()
                 && removedByOtherForce
-                && (leaderReports.hasSeveralManagers(other) || other.leaderId().compareTo(snapshot.nodeId()) < 0);
+                && (leaderReports.hasSeveralManagers(other)
+                        || other.swarm().leaderId().orElse("").compareTo(snapshot.nodeId()) < 0);
     }
 
     private Verdict notReady() {

@@ -22,7 +22,8 @@ record LeaderReports(List<AgentReport> reports) {
                 Comparator.comparingLong(report -> -report.stateVersion().epoch());
         return new LeaderReports(world.peerReports(SwarmSnapshot.MAX_AGE).stream()
                 .filter(report -> report.seesLeader() && world.peers().isMember(report.agent()))
-                .filter(report -> own.cluster() != null && report.clusterId().equals(own.clusterId()))
+                .filter(report ->
+                        own.cluster().isPresent() && report.swarm().clusterId().equals(own.clusterId()))
                 .sorted(highestEpochFirst.thenComparing(report -> !runsOnLeader(report)))
                 .toList());
     }
@@ -33,7 +34,8 @@ record LeaderReports(List<AgentReport> reports) {
      */
     List<AgentReport> representatives(Optional<String> ownLeaderId) {
         return reports.stream()
-                .filter(report -> !ownLeaderId.equals(Optional.of(report.leaderId())))
+                .filter(report -> ownLeaderId.isEmpty()
+                        || !ownLeaderId.equals(report.swarm().leaderId()))
                 .filter(report -> runsOnLeader(report) || isFallbackRepresentative(report))
                 .toList();
     }
@@ -51,11 +53,11 @@ record LeaderReports(List<AgentReport> reports) {
 
     private List<AgentReport> withSameLeader(AgentReport report) {
         return reports.stream()
-                .filter(other -> other.leaderId().equals(report.leaderId()))
+                .filter(other -> other.swarm().leaderId().equals(report.swarm().leaderId()))
                 .toList();
     }
 
     private static boolean runsOnLeader(AgentReport report) {
-        return report.nodeId().equals(report.leaderId());
+        return report.swarm().leaderId().equals(Optional.of(report.nodeId()));
     }
 }

@@ -15,7 +15,6 @@ import dev.holdfast.swarm.core.world.World;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Objects;
 import java.util.Set;
 
 /**
@@ -39,7 +38,8 @@ final class ReconnectRule implements Rule {
     public Plan decide(World world) {
         List<Plan.Act> actions = new ArrayList<>();
         for (Manager manager : findStalledManagers(world)) {
-            Operation.Reconnect reconnect = new Operation.Reconnect(Objects.requireNonNull(manager.endpoint()));
+            Operation.Reconnect reconnect =
+                    new Operation.Reconnect(manager.endpoint().orElseThrow());
             boolean justReset = world.history().executed(Action.RECONNECT).stream()
                     .anyMatch(entry -> entry.operation().hasSameTarget(reconnect)
                             && entry.endedAt().isWithin(RESET_COOLDOWN, world.now()));
@@ -60,7 +60,7 @@ final class ReconnectRule implements Rule {
         List<PollRequest> requests = new ArrayList<>();
         for (Manager manager : findStalledManagers(world)) {
             requests.add(
-                    new PollRequest(new Query.ProbeTcpPort(Objects.requireNonNull(manager.endpoint())), POLL_INTERVAL));
+                    new PollRequest(new Query.ProbeTcpPort(manager.endpoint().orElseThrow()), POLL_INTERVAL));
         }
         boolean idle = requests.isEmpty()
                 && (world.docker().is(SwarmState.WORKER)
@@ -75,7 +75,7 @@ final class ReconnectRule implements Rule {
             return List.of();
         }
         return world.managers().stream()
-                .filter(manager -> manager.endpoint() != null && stalled.contains(manager.endpoint()))
+                .filter(manager -> manager.endpoint().filter(stalled::contains).isPresent())
                 .toList();
     }
 

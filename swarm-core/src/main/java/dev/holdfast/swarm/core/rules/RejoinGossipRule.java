@@ -1,5 +1,6 @@
 package dev.holdfast.swarm.core.rules;
 
+import dev.holdfast.swarm.core.cluster.Availability;
 import dev.holdfast.swarm.core.cluster.Manager;
 import dev.holdfast.swarm.core.cluster.SwarmNode;
 import dev.holdfast.swarm.core.cluster.SwarmService;
@@ -72,7 +73,7 @@ public final class RejoinGossipRule implements Rule {
         }
         List<PollRequest> requests =
                 new ArrayList<>(List.of(new PollRequest(new Query.ListGossipPeers(), GOSSIP_POLL_INTERVAL)));
-        if (lacksPeer(healer.nodeAddress(), world)) {
+        if (lacksPeer(healer.swarm().nodeAddress(), world)) {
             requests.addAll(DaemonRestart.pollRequests(RESTART_POLL_INTERVAL));
         }
         return List.copyOf(requests);
@@ -98,7 +99,7 @@ public final class RejoinGossipRule implements Rule {
 
     /** Returns the agent of the manager that has recently forced, if this node does not gossip with that manager. */
     public static Optional<AgentReport> findHealerMissingFromGossip(World world) {
-        return findRecentHealer(world).filter(healer -> lacksPeer(healer.nodeAddress(), world));
+        return findRecentHealer(world).filter(healer -> lacksPeer(healer.swarm().nodeAddress(), world));
     }
 
     /**
@@ -121,9 +122,10 @@ public final class RejoinGossipRule implements Rule {
      * trigger a restart by reporting an address that is not a gossip peer.
      */
     private static boolean isAtManager(AgentReport report, World world) {
-        return world.peers().isAt(report.agent(), report.nodeAddress())
+        return world.peers().isAt(report.agent(), report.swarm().nodeAddress())
                 && Manager.endpoints(world.membership().others())
-                        .anyMatch(manager -> manager.host().equals(report.nodeAddress()));
+                        .anyMatch(
+                                manager -> manager.host().equals(report.swarm().nodeAddress()));
     }
 
     /**
@@ -131,8 +133,11 @@ public final class RejoinGossipRule implements Rule {
      * count.
      */
     private static Duration forceAge(AgentReport report) {
-        Integer seconds = report.forces().secondsSinceForce();
-        return seconds == null ? Recovery.MAX_DURATION : Duration.ofSeconds(seconds);
+        return report.healing()
+                .forces()
+                .secondsSinceForce()
+                .map(Duration::ofSeconds)
+                .orElse(Recovery.MAX_DURATION);
     }
 
     private static boolean mayRestart(Duration forceAge, World world) {
@@ -228,7 +233,7 @@ public final class RejoinGossipRule implements Rule {
     }
 
     private static boolean isDrained(SwarmNode node) {
-        return node.isDrainedByHoldfast() || node.availability().equals("drain");
+        return node.isDrainedByHoldfast() || node.availability() == Availability.DRAIN;
     }
 
     private static Optional<Plan> findDrainBlocker(SwarmNode node, World world) {

@@ -2,6 +2,7 @@ package dev.holdfast.swarm.core.rules;
 
 import dev.holdfast.swarm.core.cluster.AdvertiseAddress;
 import dev.holdfast.swarm.core.cluster.ApiReply;
+import dev.holdfast.swarm.core.cluster.ClusterFacts;
 import dev.holdfast.swarm.core.cluster.DockerFault;
 import dev.holdfast.swarm.core.cluster.Endpoint;
 import dev.holdfast.swarm.core.cluster.Excerpt;
@@ -110,7 +111,7 @@ final class RejoinRule implements Rule {
 
     private static Plan planLeave(World world, DropoutDetector detector, DropoutDetector.MustRejoin dropout) {
         OwnNode ownNode = detector.ownNode();
-        if (dockerFault(world) == DockerFault.CLOCK_WRONG) {
+        if (hasFault(world, DockerFault.CLOCK_WRONG)) {
             return new Plan.Refuse(Reason.CLOCK_WRONG, "");
         }
         if (chooseAdvertiseAddress(world, ownNode) instanceof AdvertiseAddress.Unusable address) {
@@ -125,7 +126,7 @@ final class RejoinRule implements Rule {
         if (world.docker().lastPoll().orElseThrow().value().liveRestore()) {
             return new Plan.Refuse(Reason.LIVE_RESTORE, "");
         }
-        if (ownNode.cluster() == null || ownNode.cluster().trustRoot() == null) {
+        if (ownNode.cluster().flatMap(ClusterFacts::trustRoot).isEmpty()) {
             return new Plan.Refuse(Reason.AUTHORITY_UNKNOWN, "");
         }
         ApiReply<NodeSetup> reply = world.result(new Query.GetNodeSetup()).orElseThrow();
@@ -208,7 +209,7 @@ final class RejoinRule implements Rule {
     }
 
     private static boolean hasPermanentFault(World world) {
-        return dockerFault(world) == DockerFault.COPY_DAMAGED || dockerFault(world) == DockerFault.CERTIFICATE_EXPIRED;
+        return hasFault(world, DockerFault.COPY_DAMAGED) || hasFault(world, DockerFault.CERTIFICATE_EXPIRED);
     }
 
     @Override
@@ -237,13 +238,13 @@ final class RejoinRule implements Rule {
             return List.of();
         }
         Stream<Endpoint> reported = leaders.stream()
-                .flatMap(report -> Stream.ofNullable(Endpoint.parse(report.nodeAddress(), ownNode.port())));
+                .flatMap(report -> Endpoint.parse(report.swarm().nodeAddress(), ownNode.port()).stream());
         Stream<Endpoint> known = Manager.endpoints(Manager.without(world.managers(), ownNode.id()));
         return Stream.concat(reported, known).distinct().toList();
     }
 
-    private static DockerFault dockerFault(World world) {
-        return world.docker().snapshot().orElseThrow().dockerFault();
+    private static boolean hasFault(World world, DockerFault fault) {
+        return world.docker().snapshot().orElseThrow().hasFault(fault);
     }
 
     /** Returns the host's new address, if it has lost the address by which the Swarm knows it. */

@@ -1,6 +1,7 @@
 package dev.holdfast.swarm.core.rules;
 
 import dev.holdfast.swarm.core.cluster.Excerpt;
+import dev.holdfast.swarm.core.cluster.NodeState;
 import dev.holdfast.swarm.core.cluster.Quorum;
 import dev.holdfast.swarm.core.cluster.SwarmNode;
 import dev.holdfast.swarm.core.cluster.SwarmService;
@@ -135,7 +136,10 @@ public final class RemoveOldNodeRule implements Rule {
 
     /** Returns whether this is the blank entry that a manager's join leaves if the leader cannot connect back. */
     private static boolean isIncompleteJoin(SwarmNode node) {
-        return node.isUnknown() && node.hostname().isEmpty() && node.address().isEmpty() && node.manager() == null;
+        return node.isUnknown()
+                && node.hostname().isEmpty()
+                && node.address().isEmpty()
+                && node.manager().isEmpty();
     }
 
     private static Plan planRemoval(SwarmNode node, SwarmNode successor, String detail) {
@@ -167,7 +171,9 @@ public final class RemoveOldNodeRule implements Rule {
 
     private static Plan planDemotion(World world, SwarmNode node, Reason reason, String detail) {
         // A node list that shows the leader or this node as unreachable is wrong, so never demote either.
-        if (node.manager() == null || node.manager().leader() || node.id().equals(world.nodeId())) {
+        if (node.manager().isEmpty()
+                || node.manager().get().leader()
+                || node.id().equals(world.nodeId())) {
             return new Plan.Refuse(Reason.WOULD_LOSE_QUORUM, detail);
         }
         return new Plan.Act(new Operation.Demote(node.id()), reason, detail);
@@ -179,7 +185,7 @@ public final class RemoveOldNodeRule implements Rule {
                 && node.hostname().equals(old.hostname())
                 && node.hostAddress().equals(old.hostAddress());
         return sameHost
-                && old.state().equals("down")
+                && old.state() == NodeState.DOWN
                 && node.isReady()
                 && timers.wasHealthyFor(node, SETTLE_TIME)
                 && timers.healthSince(node).isWithin(MAX_OVERLAP, timers.healthSince(old));

@@ -1,5 +1,6 @@
 package dev.holdfast.swarm.core.rules;
 
+import dev.holdfast.swarm.core.cluster.Manager;
 import dev.holdfast.swarm.core.cluster.SwarmNode;
 import dev.holdfast.swarm.core.cluster.SwarmService;
 import dev.holdfast.swarm.core.cluster.SwarmSnapshot;
@@ -88,7 +89,7 @@ final class UnpinRule implements Rule {
         if (node == null || Readmission.rejoiningNodeIds(world).contains(nodeId)) {
             return false;
         }
-        boolean reachableInRaft = node.manager() != null && node.manager().isReachable();
+        boolean reachableInRaft = node.manager().filter(Manager::isReachable).isPresent();
         if (!node.isManagerByRole() || reachableInRaft) {
             return true;
         }

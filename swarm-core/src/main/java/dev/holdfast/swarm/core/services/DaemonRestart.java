@@ -41,7 +41,7 @@ public final class DaemonRestart {
         if (cluster.isPresent() && cluster.get().autolock()) {
             return Optional.of("it would start locked");
         }
-        return world.successfulResult(new Query.InspectDaemon()).map(DaemonInfo::startError);
+        return world.successfulResult(new Query.InspectDaemon()).flatMap(DaemonInfo::startError);
     }
 
     /**

@@ -91,8 +91,7 @@ public final class NetworkCheck {
         return workload.services().stream()
                         .flatMap(service -> service.ports().stream())
                         .anyMatch(SwarmService.PublishedPort::ingress)
-                || workload.tasks().stream()
-                        .anyMatch(task -> task.isRunning() && !task.addresses().isEmpty());
+                || workload.tasks().stream().anyMatch(task -> task.isRunning() && task.onOverlay());
     }
 
     /**
@@ -137,15 +136,15 @@ public final class NetworkCheck {
         Set<String> unknownPeers = new HashSet<>(overlay.peers());
         unknownPeers.remove(snapshot.nodeAddress());
         snapshot.nodes().forEach(node -> unknownPeers.remove(node.hostAddress()));
-        boolean explainedByOtherAddresses =
-                unmatched.size() <= unknownPeers.size() && unmatched.stream().allMatch(node -> node.manager() == null);
+        boolean explainedByOtherAddresses = unmatched.size() <= unknownPeers.size()
+                && unmatched.stream().allMatch(node -> node.manager().isEmpty());
         if (overlay.peers().isEmpty() || explainedByOtherAddresses) {
             return List.of();
         }
         List<SwarmNode> missing = unmatched.stream()
                 .filter(node -> reachableNodeIds.contains(node.id()))
                 .toList();
-        if (missing.stream().anyMatch(node -> node.manager() != null)) {
+        if (missing.stream().anyMatch(node -> node.manager().isPresent())) {
             String text = "the overlay network is split: this node does not gossip with "
                     + missing.stream().map(SwarmNode::hostname).sorted().collect(Collectors.joining(", "))
                     + "; a restart of Docker on one manager joins the parts: systemctl restart docker";

@@ -74,8 +74,8 @@ public record PortCheck(String service, SwarmService.PublishedPort port, SwarmNo
     public CheckResult result(Outcome outcome) {
         return new CheckResult(
                 Kind.PORT,
-                service,
-                node.id(),
+                Optional.of(service),
+                Optional.of(node.id()),
                 CheckResult.State.of(outcome == Outcome.ACCEPTS),
                 name() + ": " + outcome.text);
     }

@@ -1,5 +1,6 @@
 package dev.holdfast.swarm.core.services;
 
+import dev.holdfast.swarm.core.cluster.NodeState;
 import dev.holdfast.swarm.core.cluster.SwarmNode;
 import dev.holdfast.swarm.core.cluster.SwarmSnapshot;
 import dev.holdfast.swarm.core.peer.AgentReport;
@@ -167,7 +168,7 @@ public record Recovery(World world, ActionHistory.Entry forceEntry, Operation.Fo
         if (force.lostNodes().contains(node.id())) {
             return !node.isReady();
         }
-        return node.state().equals("down") && forceEntry.endedAt().isWithin(NODE_LOSS_WINDOW, world.now());
+        return node.state() == NodeState.DOWN && forceEntry.endedAt().isWithin(NODE_LOSS_WINDOW, world.now());
     }
 
     /**
@@ -227,7 +228,7 @@ public record Recovery(World world, ActionHistory.Entry forceEntry, Operation.Fo
     private boolean hasDaemonRestarted() {
         return !force.daemonRunId().isEmpty()
                 && world.successfulResult(new Query.InspectDaemon())
-                        .filter(daemon -> !daemon.runId().equals(force.daemonRunId()))
+                        .filter(daemon -> !daemon.runId().equals(Optional.of(force.daemonRunId())))
                         .isPresent();
     }
 

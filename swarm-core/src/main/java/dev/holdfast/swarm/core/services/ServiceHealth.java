@@ -117,12 +117,14 @@ public record ServiceHealth(
                 .collect(Collectors.toSet());
         // Ignore the failed ports of services that were removed or scaled to zero after the ports were checked.
         world.successfulResult(new Query.CheckServicesAsClient()).orElse(List.of()).stream()
-                .filter(check -> check.kind() != Kind.PORT || check.isOk() || activeServices.contains(check.service()))
+                .filter(check -> check.kind() != Kind.PORT
+                        || check.isOk()
+                        || check.service().filter(activeServices::contains).isPresent())
                 .forEach(checks::add);
         if (lastCheckTime(world).isEmpty()
                 || world.successfulResult(new Query.CheckServicesAsClient()).isEmpty()) {
             String text = "not checked yet: ports and networks, since the last change";
-            checks.add(new CheckResult(Kind.PORT, "", "", State.NOT_CHECKED, text));
+            checks.add(new CheckResult(Kind.PORT, Optional.empty(), Optional.empty(), State.NOT_CHECKED, text));
         }
         if (!workload.includesEndedTasks()) {
             checks.add(
@@ -147,12 +149,14 @@ public record ServiceHealth(
         if (node.isUnknown()) {
             return new CheckResult(
                     Kind.NODE,
-                    "",
-                    node.id(),
+                    Optional.empty(),
+                    Optional.of(node.id()),
                     State.NOT_KNOWN_YET,
                     name + ", not known yet: the leader has not heard it");
         }
-        String text = isThisNode ? "the leader does not hear " + name : name + " is " + node.state();
+        String text = isThisNode
+                ? "the leader does not hear " + name
+                : name + " is " + node.state().label();
         return CheckResult.ofNode(Kind.NODE, node.id(), false, text);
     }
 

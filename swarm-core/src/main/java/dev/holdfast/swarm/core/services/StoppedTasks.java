@@ -3,6 +3,7 @@ package dev.holdfast.swarm.core.services;
 import dev.holdfast.swarm.core.cluster.SwarmService;
 import dev.holdfast.swarm.core.cluster.SwarmTask;
 import dev.holdfast.swarm.core.cluster.TaskContainer;
+import dev.holdfast.swarm.core.cluster.TaskState;
 import dev.holdfast.swarm.core.world.ActionHistory;
 import dev.holdfast.swarm.core.world.World;
 import java.time.Duration;
@@ -83,12 +84,13 @@ public final class StoppedTasks {
                 && !service.oneShot()
                 && serviceTasks.stream()
                         .filter(task -> !unreplaced.contains(task))
-                        .noneMatch(task -> task.state().equals("complete") && isLastInSlot(task, slotOf.apply(task)));
+                        .noneMatch(
+                                task -> task.state() == TaskState.COMPLETE && isLastInSlot(task, slotOf.apply(task)));
     }
 
     private static boolean hasEnded(SwarmTask task) {
-        return task.desiredState().equals("shutdown")
-                && (List.of("complete", "failed").contains(task.state()) || wasDrained(task));
+        return task.desiredState() == TaskState.SHUTDOWN
+                && (List.of(TaskState.COMPLETE, TaskState.FAILED).contains(task.state()) || wasDrained(task));
     }
 
     /**
@@ -96,7 +98,7 @@ public final class StoppedTasks {
      * Tasks of global services (slot 0) do not count, because they return with their node.
      */
     private static boolean wasDrained(SwarmTask task) {
-        return task.state().equals("shutdown") && task.slot() > 0;
+        return task.state() == TaskState.SHUTDOWN && task.slot() > 0;
     }
 
     private static boolean isLastInSlot(SwarmTask task, List<SwarmTask> slot) {
@@ -110,6 +112,6 @@ public final class StoppedTasks {
      * the delay is meant for tasks that end by themselves.
      */
     private static boolean isDelayed(SwarmTask task) {
-        return task.state().equals("waiting");
+        return task.state() == TaskState.WAITING;
     }
 }

@@ -7,6 +7,7 @@ import dev.holdfast.swarm.core.cluster.SwarmNode;
 import dev.holdfast.swarm.core.cluster.SwarmService;
 import dev.holdfast.swarm.core.cluster.SwarmSnapshot;
 import dev.holdfast.swarm.core.cluster.SwarmTask;
+import dev.holdfast.swarm.core.cluster.TaskState;
 import dev.holdfast.swarm.core.cluster.Workload;
 import dev.holdfast.swarm.core.world.World;
 import java.time.Duration;
@@ -188,7 +189,8 @@ public record TaskCheck(Map<String, SwarmNode> unreadyNodes, Set<SwarmTask> stop
         if (!unknownNodes.isEmpty() && unknownNodes.size() >= summary.missing()) {
             SwarmNode node = unknownNodes.getFirst();
             String text = name + ", not known yet: " + describeLostNode(node);
-            return Optional.of(new CheckResult(Kind.TASKS, name, node.id(), State.NOT_KNOWN_YET, text));
+            return Optional.of(
+                    new CheckResult(Kind.TASKS, Optional.of(name), Optional.of(node.id()), State.NOT_KNOWN_YET, text));
         }
         long starting = tasks.stream().filter(this::isStarting).count();
         boolean allMissingAreStarting = summary.missing() > 0 && starting >= summary.missing();
@@ -196,7 +198,8 @@ public record TaskCheck(Map<String, SwarmNode> unreadyNodes, Set<SwarmTask> stop
                 && !summary.failed()
                 && describeLastError(tasks, summary).isEmpty()) {
             String text = summary.describe(name) + ", starting";
-            return Optional.of(new CheckResult(Kind.TASKS, name, "", State.NOT_KNOWN_YET, text));
+            return Optional.of(
+                    new CheckResult(Kind.TASKS, Optional.of(name), Optional.empty(), State.NOT_KNOWN_YET, text));
         }
         return Optional.empty();
     }
@@ -218,12 +221,12 @@ public record TaskCheck(Map<String, SwarmNode> unreadyNodes, Set<SwarmTask> stop
     private boolean isStarting(SwarmTask task) {
         return task.isWanted()
                 && !task.isRunning()
-                && !task.state().equals("waiting")
+                && task.state() != TaskState.WAITING
                 && Duration.between(task.timestamp(), now).abs().compareTo(START_TIMEOUT) < 0;
     }
 
     private boolean hasCompleted(SwarmTask task) {
-        return task.state().equals("complete") && !stoppedByHealing.contains(task);
+        return task.state() == TaskState.COMPLETE && !stoppedByHealing.contains(task);
     }
 
     /** Returns the task's node if the task is listed as running although the node is not ready. */
@@ -234,7 +237,7 @@ public record TaskCheck(Map<String, SwarmNode> unreadyNodes, Set<SwarmTask> stop
     private static String describeLostNode(SwarmNode node) {
         return node.isUnknown()
                 ? "the leader has not heard " + node.hostname()
-                : node.hostname() + " is " + node.state();
+                : node.hostname() + " is " + node.state().label();
     }
 
     private boolean keepsFailing(List<SwarmTask> tasks, boolean lacksTasks) {
@@ -242,7 +245,7 @@ public record TaskCheck(Map<String, SwarmNode> unreadyNodes, Set<SwarmTask> stop
                 .filter(task -> task.hasFailedSince(now.minus(FAILURE_WINDOW)))
                 // A booting host rejects tasks or has lost their containers. Such failures are not crashes of the
                 // service, and count only while tasks are missing.
-                .filter(task -> lacksTasks || !(task.state().equals("rejected") || task.hasLostContainer()))
+                .filter(task -> lacksTasks || !(task.state() == TaskState.REJECTED || task.hasLostContainer()))
                 .collect(Collectors.groupingBy(SwarmTask::slotKey, Collectors.counting()))
                 .values()
                 .stream()
@@ -258,7 +261,7 @@ public record TaskCheck(Map<String, SwarmNode> unreadyNodes, Set<SwarmTask> stop
                 .max(Comparator.comparing(SwarmTask::timestamp))
                 .map(task -> findLostNode(task)
                         .map(node -> ": " + describeLostNode(node))
-                        .orElse(describeAge(task) + ": " + task.error()))
+                        .orElse(describeAge(task) + ": " + task.error().orElse("")))
                 .map(error -> " (last error" + error + ")");
     }
 
@@ -266,13 +269,14 @@ public record TaskCheck(Map<String, SwarmNode> unreadyNodes, Set<SwarmTask> stop
         if (task.isRunning()) {
             return findLostNode(task).isPresent();
         }
-        return !task.error().isEmpty();
+        return task.error().isPresent();
     }
 
     private static boolean hasRunSince(SwarmTask failed, List<SwarmTask> slot) {
         return slot.stream()
                 .anyMatch(later -> later.timestamp().isAfter(failed.timestamp())
-                        && Set.of("running", "shutdown", "orphaned").contains(later.state()));
+                        && Set.of(TaskState.RUNNING, TaskState.SHUTDOWN, TaskState.ORPHANED)
+                                .contains(later.state()));
     }
 
     /**
@@ -284,14 +288,15 @@ public record TaskCheck(Map<String, SwarmNode> unreadyNodes, Set<SwarmTask> stop
                 + tasks.stream()
                         .filter(task -> stoppedByHealing.contains(task)
                                 || (scheduled == 0
-                                        && Set.of("running", "orphaned").contains(task.state())))
+                                        && Set.of(TaskState.RUNNING, TaskState.ORPHANED)
+                                                .contains(task.state())))
                         .map(SwarmTask::slotKey)
                         .distinct()
                         .count();
     }
 
     private boolean isBetweenRuns(SwarmTask next, List<SwarmTask> slot) {
-        return next.state().equals("waiting")
+        return next.state() == TaskState.WAITING
                 && slot.stream()
                         .filter(task -> !task.isWanted())
                         .max(Comparator.comparing(SwarmTask::timestamp))

@@ -14,6 +14,7 @@ import dev.holdfast.swarm.core.world.Observation;
 import dev.holdfast.swarm.core.world.PollRequest;
 import dev.holdfast.swarm.core.world.World;
 import java.time.Duration;
+import java.util.Optional;
 
 /**
  * Predicts for {@code holdfast whatif} whether and when this host would run
@@ -51,8 +52,8 @@ public final class Forecaster {
                         plan.reason(),
                         plan.explanation(),
                         world.now().since(realWorld.now()).toSeconds(),
-                        delayReason,
-                        delegate);
+                        Optional.ofNullable(delayReason),
+                        Optional.ofNullable(delegate));
             }
             if (wait.reason() != Reason.HOLD) {
                 delayReason = wait.reason();
@@ -68,8 +69,9 @@ public final class Forecaster {
     /** Simulates one poll of all queries of the rule, and the heal request of a delegating MASTER if there is one. */
     private static DryRun simulatePolls(DryRun before, PeerRequest.WhatIf request) {
         DryRun dryRun = before;
-        if (request.askedBy() != null) {
-            dryRun = dryRun.update(new Observation.PeerRequested(request.askedBy(), new PeerRequest.Heal()));
+        if (request.askedBy().isPresent()) {
+            dryRun = dryRun.update(
+                    new Observation.PeerRequested(request.askedBy().get(), new PeerRequest.Heal()));
         }
         for (PollRequest poll : Rules.FORCE.pollRequests(dryRun.world())) {
             dryRun = dryRun.simulateQuery(poll.query());

@@ -2,6 +2,7 @@ package dev.holdfast.swarm.core.world;
 
 import dev.holdfast.swarm.core.cluster.SwarmService;
 import dev.holdfast.swarm.core.cluster.SwarmTask;
+import dev.holdfast.swarm.core.cluster.TaskState;
 import java.util.Comparator;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -26,10 +27,11 @@ public record DataNodes(List<String> current, List<String> former, boolean retur
 
     static final DataNodes EMPTY = new DataNodes(List.of(), List.of(), false);
 
-    private static final Set<String> STARTED_STATES = Set.of("running", "complete");
+    private static final Set<TaskState> STARTED_STATES = Set.of(TaskState.RUNNING, TaskState.COMPLETE);
 
     /** A task can also reach these states without ever having started. */
-    private static final Set<String> POSSIBLY_STARTED_STATES = Set.of("shutdown", "failed", "orphaned");
+    private static final Set<TaskState> POSSIBLY_STARTED_STATES =
+            Set.of(TaskState.SHUTDOWN, TaskState.FAILED, TaskState.ORPHANED);
 
     private static final int MAX_FORMER_HOSTS = 10;
 

@@ -1,7 +1,6 @@
 package dev.holdfast.swarm.core.world;
 
 import dev.holdfast.swarm.core.cluster.ApiReply;
-import dev.holdfast.swarm.core.cluster.DockerFault;
 import dev.holdfast.swarm.core.cluster.Endpoint;
 import dev.holdfast.swarm.core.cluster.ProbeOutcome;
 import dev.holdfast.swarm.core.cluster.SwarmSnapshot;
@@ -79,7 +78,7 @@ public record DryRun(World realWorld, HypotheticalLoss loss, World world) {
     private ProbeHistory.ProbeResult predictProbe(Endpoint endpoint) {
         boolean reachable = realWorld.managers().stream()
                 .anyMatch(manager ->
-                        endpoint.equals(manager.endpoint()) && manager.isReachable() && staysReachable(manager.id()));
+                        manager.hasEndpoint(endpoint) && manager.isReachable() && staysReachable(manager.id()));
         return new ProbeHistory.ProbeResult(
                 reachable ? ProbeOutcome.ANSWERS : ProbeOutcome.SILENT, List.of(), Optional.empty());
     }
@@ -114,14 +113,14 @@ public record DryRun(World realWorld, HypotheticalLoss loss, World world) {
                 new SwarmSnapshot(
                         SwarmState.NO_LEADER,
                         "",
-                        null,
+                        Optional.empty(),
                         snapshot.nodeId(),
                         snapshot.nodeAddress(),
                         snapshot.managers(),
                         List.of(),
-                        null,
+                        Optional.empty(),
                         snapshot.observedNanos(),
-                        DockerFault.NONE,
+                        Optional.empty(),
                         SwarmSnapshot.LocalState.OTHER),
                 actual.dataFolder(),
                 actual.liveRestore());
@@ -129,29 +128,29 @@ public record DryRun(World realWorld, HypotheticalLoss loss, World world) {
 
     /** Predicts a peer's report. Managers that share a leader are assumed to have this node's state version. */
     private AgentReport withoutLeader(AgentReport actual) {
-        boolean manager = actual.state() == SwarmState.HAS_LEADER;
+        boolean manager = actual.isIn(SwarmState.HAS_LEADER);
         Set<String> running = realWorld.persistentState().taskMap().services().stream()
                 .filter(service -> service.runningOn().contains(actual.nodeId()))
                 .map(service -> service.spec().id())
                 .collect(Collectors.toSet());
-        return new AgentReport(
-                actual.agent(),
-                loss.masters().contains(actual.agent()),
-                manager ? SwarmState.NO_LEADER : actual.state(),
-                actual.stateMillis(),
+        AgentReport.SwarmStatus swarm = new AgentReport.SwarmStatus(
+                manager ? Optional.of(SwarmState.NO_LEADER) : actual.swarm().state(),
+                actual.swarm().stateMillis(),
                 actual.nodeId(),
-                actual.nodeAddress(),
-                actual.clusterId(),
-                "",
+                actual.swarm().nodeAddress(),
+                actual.swarm().clusterId(),
+                /* leaderId= */ Optional.empty(),
                 manager ? realWorld.persistentState().raftState().version() : actual.stateVersion(),
-                actual.observeOnly(),
-                running,
-                null,
-                actual.serving(),
-                actual.dataLocations(),
-                actual.blocker(),
-                null,
-                ForceReport.EMPTY,
-                0);
+                /* lastLogIndex= */ 0);
+        AgentReport.Containers containers = new AgentReport.Containers(
+                Optional.of(running), actual.containers().dataLocations());
+        AgentReport.Healing healing = new AgentReport.Healing(
+                actual.healing().observeOnly(),
+                /* intent= */ Optional.empty(),
+                actual.healing().blocker(),
+                /* foreignForce= */ Optional.empty(),
+                ForceReport.EMPTY);
+        boolean master = loss.masters().contains(actual.agent());
+        return new AgentReport(actual.agent(), master, swarm, containers, healing, actual.serving());
     }
 }

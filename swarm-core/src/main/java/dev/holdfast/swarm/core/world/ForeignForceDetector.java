@@ -38,8 +38,8 @@ final class ForeignForceDetector {
         }
         Stream<ForeignForce> reported = world.peers().all().stream()
                 .map(KnownPeers.Peer::report)
-                .filter(report -> report.foreignForce() != null && world.isSameCluster(report))
-                .flatMap(report -> Stream.ofNullable(report.foreignForce()))
+                .filter(report -> report.healing().foreignForce().isPresent() && world.isSameCluster(report))
+                .flatMap(report -> report.healing().foreignForce().stream())
                 .filter(force -> force.noticedAt().isBefore(world.now().wall().plus(MAX_CLOCK_SKEW)));
         return Stream.concat(world.persistentState().foreignForce().stream(), reported)
                 .max(Comparator.comparingLong(ForeignForce::epochSecond));

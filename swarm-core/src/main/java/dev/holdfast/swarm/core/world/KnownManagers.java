@@ -31,11 +31,10 @@ public record KnownManagers(String nodeId, Optional<ClusterFacts> cluster, List<
         }
         return new KnownManagers(
                 snapshot.nodeId(),
-                snapshot.cluster() == null && snapshot.nodeId().equals(nodeId)
-                        ? cluster
-                        : Optional.ofNullable(snapshot.cluster()),
+                snapshot.cluster().isEmpty() && snapshot.nodeId().equals(nodeId) ? cluster : snapshot.cluster(),
                 snapshot.managers().stream()
-                        .map(manager -> new Manager(manager.id(), manager.hostname(), manager.endpoint(), "", false))
+                        .map(manager -> new Manager(
+                                manager.id(), manager.hostname(), manager.endpoint(), Optional.empty(), false))
                         .sorted(Comparator.comparing(Manager::id))
                         .toList());
     }

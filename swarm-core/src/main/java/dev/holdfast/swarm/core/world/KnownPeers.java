@@ -3,6 +3,7 @@ package dev.holdfast.swarm.core.world;
 import dev.holdfast.swarm.core.cluster.Endpoint;
 import dev.holdfast.swarm.core.cluster.Manager;
 import dev.holdfast.swarm.core.cluster.SwarmSnapshot;
+import dev.holdfast.swarm.core.cluster.SwarmState;
 import dev.holdfast.swarm.core.peer.AgentReport;
 import dev.holdfast.swarm.core.time.Timestamp;
 import java.net.InetAddress;
@@ -70,16 +71,15 @@ public record KnownPeers(
         }
 
         public Peer withReport(AgentReport latest, Timestamp now) {
-            Optional<Timestamp> downSince = switch (latest.state()) {
-                case DOCKER_DOWN -> {
-                    Duration downtime =
-                            Duration.ofMillis(Math.clamp(latest.stateMillis(), 0, DOCKER_RESTART_TIME.toMillis()));
-                    yield Optional.of(Timestamp.earlier(dockerDownSince.orElse(now), now.minus(downtime)));
-                }
+            Optional<Timestamp> downSince = Optional.empty();
+            if (latest.isIn(SwarmState.DOCKER_DOWN)) {
+                Duration downtime =
+                        Duration.ofMillis(Math.clamp(latest.swarm().stateMillis(), 0, DOCKER_RESTART_TIME.toMillis()));
+                downSince = Optional.of(Timestamp.earlier(dockerDownSince.orElse(now), now.minus(downtime)));
+            } else if (latest.swarm().state().isEmpty()) {
                 // With docker.socket, every poll of a stopped daemon hangs, and the reports in between have no state.
-                case null -> dockerDownSince;
-                default -> Optional.empty();
-            };
+                downSince = dockerDownSince;
+            }
             // A report that was in transit when the peer announced its shutdown does not mean that the peer is back.
             return new Peer(
                     latest, now, shutDownAt.filter(at -> at.isWithin(MAX_TRANSIT_TIME, now)), handedOverAt, downSince);
@@ -135,7 +135,7 @@ public record KnownPeers(
 
     /** Returns the peer that runs at the manager's address. */
     public Optional<Peer> findByManager(Manager manager) {
-        return Optional.ofNullable(manager.endpoint()).flatMap(this::agentAt).flatMap(this::findByName);
+        return manager.endpoint().flatMap(this::agentAt).flatMap(this::findByName);
     }
 
     public boolean isMember(String agent) {
@@ -147,15 +147,14 @@ public record KnownPeers(
      * callers use the address to verify the claim.
      */
     public Optional<String> agentAt(Endpoint node) {
-        InetAddress address = node.address();
-        String agent = address == null ? null : byAddress.get(address);
-        if (agent != null) {
-            return Optional.of(agent);
+        Optional<String> agent = node.address().map(byAddress::get);
+        if (agent.isPresent()) {
+            return agent;
         }
         // Agents may use another network than the Swarm. A reported address is then trusted if only one member reports
         // it.
         List<Peer> candidates = all.stream()
-                .filter(peer -> peer.report().nodeAddress().equals(node.host()) && isMember(peer.name()))
+                .filter(peer -> peer.report().swarm().nodeAddress().equals(node.host()) && isMember(peer.name()))
                 .toList();
         return candidates.size() == 1 ? Optional.of(candidates.getFirst().name()) : Optional.empty();
     }

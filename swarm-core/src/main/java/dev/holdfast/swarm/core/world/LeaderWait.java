@@ -67,9 +67,7 @@ public record LeaderWait(
 
         private Startup after(SwarmSnapshot snapshot, World world) {
             if (snapshot.state() == SwarmState.DOCKER_DOWN) {
-                return snapshot.connectionFault() == ConnectionFault.NOT_RUNNING
-                        ? new Startup(true, Optional.empty())
-                        : this;
+                return snapshot.hasFault(ConnectionFault.NOT_RUNNING) ? new Startup(true, Optional.empty()) : this;
             }
             // If the node restarts itself while it is pending, Docker reports "error" from then on.
             boolean starting = snapshot.localState() == SwarmSnapshot.LocalState.PENDING
@@ -84,12 +82,12 @@ public record LeaderWait(
 
         /** After a power cut the DHCP server may boot last. While this host has no address, nor do the others. */
         private static boolean lacksAddress(SwarmSnapshot snapshot, World world) {
-            InetAddress ownAddress = AdvertiseAddress.parseLiteral(snapshot.nodeAddress());
-            return ownAddress != null
-                    && !ownAddress.isAnyLocalAddress()
+            Optional<InetAddress> ownAddress = AdvertiseAddress.parseLiteral(snapshot.nodeAddress());
+            return ownAddress.isPresent()
+                    && !ownAddress.get().isAnyLocalAddress()
                     && world.transientState().startedAt().isWithin(MAX_ADDRESS_WAIT, world.now())
                     && world.result(new Query.ListLocalAddresses())
-                            .filter(addresses -> !addresses.contains(ownAddress))
+                            .filter(addresses -> !addresses.contains(ownAddress.get()))
                             .isPresent();
         }
     }
@@ -169,9 +167,9 @@ public record LeaderWait(
 
     /** Excludes a peer under the same leader, which may just have learned of the latest force before this agent. */
     private static boolean hasDivergedState(KnownPeers.Peer peer, DockerState docker) {
-        String leader = peer.report().leaderId();
+        Optional<String> leader = peer.report().swarm().leaderId();
         return !docker.leaderSeenAt().isWithin(SwarmSnapshot.MAX_AGE, peer.reportedAt())
-                || (!leader.isEmpty() && !docker.wasLastLeader(leader));
+                || (leader.isPresent() && !docker.wasLastLeader(leader.get()));
     }
 
     /**
@@ -179,9 +177,9 @@ public record LeaderWait(
      * worker; the node then has no state version until it follows a leader again.
      */
     private static boolean hasDiscardedState(AgentReport report) {
-        return report.state() == SwarmState.WORKER
-                || (report.state() != SwarmState.HAS_LEADER
-                        && !report.clusterId().isEmpty()
+        return report.isIn(SwarmState.WORKER)
+                || (!report.isIn(SwarmState.HAS_LEADER)
+                        && !report.swarm().clusterId().isEmpty()
                         && report.stateVersion().equals(StateVersion.INITIAL));
     }
 
@@ -189,7 +187,7 @@ public record LeaderWait(
     private static boolean wasManager(AgentReport report, List<List<Manager>> views) {
         if (report.nodeId().isEmpty()) {
             // A Docker daemon that fails to rejoin forgets its node id.
-            return report.state() == SwarmState.BROKEN;
+            return report.isIn(SwarmState.BROKEN);
         }
         return !views.isEmpty()
                 && views.stream()

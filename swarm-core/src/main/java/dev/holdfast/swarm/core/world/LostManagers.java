@@ -90,10 +90,7 @@ public record LostManagers(
     /** Returns the information about past forces that this agent reports to its peers. */
     public ForceReport forceReport(World world) {
         return new ForceReport(
-                timeSinceOwnForce(world)
-                        .map(age -> Math.clamp(age.toSeconds(), 0, Integer.MAX_VALUE))
-                        .orElse(null),
-                superseded.orElse(null));
+                timeSinceOwnForce(world).map(age -> Math.clamp(age.toSeconds(), 0, Integer.MAX_VALUE)), superseded);
     }
 
     /** Returns the time since the latest force on this node, whether the agent or an operator ran it. */
@@ -125,8 +122,8 @@ public record LostManagers(
         if (wasJustEvicted(snapshot, world)) {
             return new LostManagers(clusterId, lost, hadLeaderUntil, true, forceNoticedAt, superseded);
         }
-        if (snapshot.state() == SwarmState.HAS_LEADER && snapshot.cluster() != null) {
-            return updateWithLeader(snapshot.cluster().id(), snapshot, world);
+        if (snapshot.state() == SwarmState.HAS_LEADER && snapshot.cluster().isPresent()) {
+            return updateWithLeader(snapshot.cluster().get().id(), snapshot, world);
         }
         return this;
     }
@@ -154,8 +151,8 @@ public record LostManagers(
         if (resolved) {
             return withSuperseded(Optional.empty());
         }
-        return withSuperseded(
-                Optional.of(new Superseded(previous.forcedBy(), previous.quorumHadLeader(), dropped.size(), dropped)));
+        return withSuperseded(Optional.of(
+                new Superseded(previous.forcedBy(), previous.quorumHadLeader(), Optional.of(dropped.size()), dropped)));
     }
 
     private LostManagers updateWithLeader(String cluster, SwarmSnapshot snapshot, World world) {
@@ -180,7 +177,7 @@ public record LostManagers(
         boolean quorumWasAlive = evicted
                 || force.at().isBefore(hadLeaderUntil)
                 || (superseded.isPresent() && superseded.get().quorumHadLeader());
-        Superseded notice = new Superseded(force.manager().host(), quorumWasAlive, null, List.of());
+        Superseded notice = new Superseded(force.manager().host(), quorumWasAlive, Optional.empty(), List.of());
         return new LostManagers(cluster, List.of(), hadLeaderUntil, false, now, Optional.of(notice));
     }
 
@@ -195,7 +192,7 @@ public record LostManagers(
         }
         for (SwarmNode node : snapshot.nodes()) {
             boolean alreadyLost = lost.stream().anyMatch(manager -> manager.id().equals(node.id()));
-            if (node.manager() != null && !node.isHealthy() && !alreadyLost) {
+            if (node.manager().isPresent() && !node.isHealthy() && !alreadyLost) {
                 result.add(new LostManager(node.id(), node.name(), world.now().wall(), highestEpoch(world)));
             }
         }
@@ -236,17 +233,21 @@ public record LostManagers(
         AgentReport lastForcer = null;
         long secondsAgo = timeSinceOwnForce(world).map(Duration::toSeconds).orElse(Long.MAX_VALUE);
         for (AgentReport report : world.clusterReports(KnownPeers.PRESENCE_TIMEOUT)) {
-            Integer reportedSeconds = report.forces().secondsSinceForce();
-            if (reportedSeconds != null && reportedSeconds < secondsAgo) {
+            Optional<Integer> reportedSeconds = report.healing().forces().secondsSinceForce();
+            if (reportedSeconds.isPresent() && reportedSeconds.get() < secondsAgo) {
                 lastForcer = report;
-                secondsAgo = reportedSeconds;
+                secondsAgo = reportedSeconds.get();
             }
         }
         for (LostManager manager : returned) {
             // This node has the forced state only if it follows the same leader as the manager that forced.
             if (lastForcer != null
                     && manager.id().equals(lastForcer.nodeId())
-                    && isLeader(lastForcer.leaderId(), snapshot)) {
+                    && lastForcer
+                            .swarm()
+                            .leaderId()
+                            .filter(id -> isLeader(id, snapshot))
+                            .isPresent()) {
                 Instant at = world.now().wall().minusSeconds(secondsAgo);
                 boolean forcedWhileLost =
                         at.isAfter(manager.since()) || lastForcer.stateVersion().epoch() > manager.epoch();

@@ -22,7 +22,7 @@ import java.util.Map;
  * @param byNodeId the roles by node id, oldest entry first
  */
 public record NodeRoles(OwnNode ownNode, Map<String, ListedRole> byNodeId) {
-    static final NodeRoles INITIAL = new NodeRoles(OwnNode.NONE, Map.of());
+    static final NodeRoles INITIAL = new NodeRoles(OwnNode.INITIAL, Map.of());
 
     private static final int MAX_NODES = 500;
     /** Long enough for an agent that crashed during a demotion to restart and observe the effect. */

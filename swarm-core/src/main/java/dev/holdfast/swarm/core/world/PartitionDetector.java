@@ -1,5 +1,6 @@
 package dev.holdfast.swarm.core.world;
 
+import dev.holdfast.swarm.core.cluster.ClusterFacts;
 import dev.holdfast.swarm.core.cluster.Endpoint;
 import dev.holdfast.swarm.core.cluster.Manager;
 import dev.holdfast.swarm.core.cluster.ProbeOutcome;
@@ -120,12 +121,13 @@ public record PartitionDetector(
 
     /** Drops rivals that are no longer managers: an operator has resolved the conflict by a force or a demotion. */
     private PartitionDetector retainCurrentManagers(SwarmSnapshot snapshot) {
-        if (snapshot.cluster() != null && !Optional.of(snapshot.cluster().id()).equals(clusterId)) {
-            return new PartitionDetector(Optional.of(snapshot.cluster().id()), List.of(), Map.of(), Optional.empty());
+        if (snapshot.cluster().isPresent()
+                && !snapshot.cluster().map(ClusterFacts::id).equals(clusterId)) {
+            return new PartitionDetector(
+                    snapshot.cluster().map(ClusterFacts::id), List.of(), Map.of(), Optional.empty());
         }
         Map<Endpoint, Timestamp> next = new HashMap<>(rivals);
-        next.keySet()
-                .removeIf(rival -> snapshot.managers().stream().noneMatch(manager -> rival.equals(manager.endpoint())));
+        next.keySet().removeIf(rival -> snapshot.managers().stream().noneMatch(manager -> manager.hasEndpoint(rival)));
         return new PartitionDetector(clusterId, provenWitnesses, Map.copyOf(next), witnessDeadline);
     }
 
@@ -212,7 +214,6 @@ public record PartitionDetector(
 
     private static boolean followsOwnLeader(World world, Endpoint manager) {
         return world.docker().isFresh(world.now())
-                && world.managers().stream()
-                        .anyMatch(listed -> listed.isReachable() && manager.equals(listed.endpoint()));
+                && world.managers().stream().anyMatch(listed -> listed.isReachable() && listed.hasEndpoint(manager));
     }
 }

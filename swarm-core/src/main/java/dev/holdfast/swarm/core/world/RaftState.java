@@ -1,5 +1,6 @@
 package dev.holdfast.swarm.core.world;
 
+import dev.holdfast.swarm.core.cluster.ClusterFacts;
 import dev.holdfast.swarm.core.cluster.Manager;
 import dev.holdfast.swarm.core.cluster.SwarmNode;
 import dev.holdfast.swarm.core.cluster.SwarmSnapshot;
@@ -60,8 +61,7 @@ public record RaftState(String nodeId, String clusterId, StateVersion version, l
 
     private RaftState updateWithLeader(Timed<DockerState.PollResult> poll, World world) {
         SwarmSnapshot snapshot = poll.value().snapshot();
-        String cluster =
-                snapshot.cluster() == null ? clusterId : snapshot.cluster().id();
+        String cluster = snapshot.cluster().map(ClusterFacts::id).orElse(clusterId);
         boolean sameIdentity = snapshot.nodeId().equals(nodeId) && (clusterId.isEmpty() || cluster.equals(clusterId));
         RaftState previous = sameIdentity ? this : INITIAL;
         // The index on disk is trusted only if it was read between two polls that both showed a leader.
@@ -99,7 +99,7 @@ public record RaftState(String nodeId, String clusterId, StateVersion version, l
         SwarmSnapshot snapshot = poll.value().snapshot();
         Manager leader = snapshot.leader().orElse(null);
         boolean isRaftMember = snapshot.self()
-                .map(SwarmNode::manager)
+                .flatMap(SwarmNode::manager)
                 .filter(Manager::isReachable)
                 .isPresent();
         if (leader == null || !isRaftMember) {
@@ -109,7 +109,7 @@ public record RaftState(String nodeId, String clusterId, StateVersion version, l
                 .filter(peer -> !poll.requestedAt().isBefore(peer.reportedAt()))
                 .map(KnownPeers.Peer::report)
                 .filter(report -> report.nodeId().equals(leader.id())
-                        && report.clusterId().equals(cluster)
+                        && report.swarm().clusterId().equals(cluster)
                         && report.seesLeader())
                 .map(report -> report.stateVersion().epoch())
                 .filter(epoch -> epoch <= StateVersion.MAX_EPOCH)

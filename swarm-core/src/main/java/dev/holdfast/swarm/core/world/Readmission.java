@@ -42,7 +42,7 @@ public final class Readmission {
         boolean known = node.isPresent()
                 || world.persistentState().nodeRoles().byNodeId().containsKey(nodeId);
         boolean reachableManager = node.filter(SwarmNode::isManagerByRole)
-                .map(SwarmNode::manager)
+                .flatMap(SwarmNode::manager)
                 .filter(Manager::isReachable)
                 .isPresent();
         return world.hasLeader() && known && !reachableManager;
@@ -70,7 +70,7 @@ public final class Readmission {
      */
     public static boolean mustDemoteFirst(World world, String nodeId) {
         return !nodeStatus(world, nodeId).demoted()
-                && world.node(nodeId).map(SwarmNode::manager).isPresent()
+                && world.node(nodeId).flatMap(SwarmNode::manager).isPresent()
                 && !Quorum.ofReachable(world.managers()).withExtraMember(false).hasMajority();
     }
 }

@@ -37,8 +37,8 @@ public record SignsOfLife(Map<String, Timestamp> lastSeen) {
         next.keySet().removeIf(id -> !isAlive(id, world));
         reachableNodeIds.forEach(id -> next.put(id, world.now()));
         for (AgentReport report : world.peerReports(KnownPeers.PRESENCE_TIMEOUT)) {
-            if (report.runningServices() != null) {
-                report.runningServices().forEach(id -> next.put(id, world.now()));
+            if (report.containers().runningServices().isPresent()) {
+                report.containers().runningServices().get().forEach(id -> next.put(id, world.now()));
             }
         }
         return new SignsOfLife(next);

@@ -1,5 +1,6 @@
 package dev.holdfast.swarm.core.world;
 
+import dev.holdfast.swarm.core.cluster.Availability;
 import dev.holdfast.swarm.core.cluster.DataLocation;
 import dev.holdfast.swarm.core.cluster.Placements;
 import dev.holdfast.swarm.core.cluster.SwarmNode;
@@ -7,6 +8,7 @@ import dev.holdfast.swarm.core.cluster.SwarmService;
 import dev.holdfast.swarm.core.cluster.SwarmSnapshot;
 import dev.holdfast.swarm.core.cluster.SwarmTask;
 import dev.holdfast.swarm.core.cluster.TaskContainer;
+import dev.holdfast.swarm.core.cluster.TaskState;
 import dev.holdfast.swarm.core.cluster.Workload;
 import dev.holdfast.swarm.core.peer.AgentReport;
 import java.time.Duration;
@@ -49,7 +51,8 @@ public record TaskMap(
     private static final Duration STALE_READY_TIME = Duration.ofMinutes(1);
 
     private static final Duration RECENT_FAILURE = Duration.ofMinutes(10);
-    private static final Set<String> STARTING_STATES = Set.of("assigned", "accepted", "preparing", "ready", "starting");
+    private static final Set<TaskState> STARTING_STATES =
+            Set.of(TaskState.ASSIGNED, TaskState.ACCEPTED, TaskState.PREPARING, TaskState.READY, TaskState.STARTING);
     private static final int MAX_REMOVED_SERVICES = 100;
 
     /** A node chooses its own host name, so the name may be unsafe in a placement constraint or a shell command. */
@@ -179,7 +182,7 @@ public record TaskMap(
         Map<String, Node> result = new TreeMap<>();
         for (SwarmNode node : listed) {
             Optional<Node> previous = Optional.ofNullable(nodes.get(node.id()));
-            boolean isDrained = node.availability().equals("drain");
+            boolean isDrained = node.availability() == Availability.DRAIN;
             Instant firstListedAt = previous.map(Node::firstListedAt).orElse(now);
             Instant drainedSince = previous.flatMap(Node::drainedSince).orElse(now);
             Instant downSince = previous.flatMap(Node::downSince).orElse(now);
@@ -266,7 +269,7 @@ public record TaskMap(
         return tasks.stream().noneMatch(SwarmTask::isWanted)
                 && tasks.stream()
                         .max(Comparator.comparing(SwarmTask::timestamp))
-                        .filter(last -> last.state().equals("complete"))
+                        .filter(last -> last.state() == TaskState.COMPLETE)
                         .isPresent();
     }
 
@@ -274,8 +277,8 @@ public record TaskMap(
     private Map<String, Map<String, DataLocation>> dataLocations(World world) {
         Map<String, Map<String, DataLocation>> byNode = new HashMap<>();
         for (AgentReport report : world.peerReports(KnownPeers.PRESENCE_TIMEOUT)) {
-            if (report.dataLocations() != null) {
-                byNode.put(report.nodeId(), report.dataLocations());
+            if (report.containers().dataLocations().isPresent()) {
+                byNode.put(report.nodeId(), report.containers().dataLocations().get());
             }
         }
         world.successfulResult(new Query.ListTaskContainers())
@@ -304,7 +307,7 @@ public record TaskMap(
             return Set.of();
         }
         return tasks.stream()
-                .filter(task -> task.desiredState().equals("running") && STARTING_STATES.contains(task.state()))
+                .filter(task -> task.desiredState() == TaskState.RUNNING && STARTING_STATES.contains(task.state()))
                 .map(SwarmTask::nodeId)
                 .collect(Collectors.toSet());
     }

@@ -153,8 +153,8 @@ public record World(
         if (snapshot.isEmpty()) {
             return "";
         }
-        boolean idUnavailable = snapshot.get().nodeId().isEmpty()
-                && SwarmState.isOutOfOrder(snapshot.get().state());
+        boolean idUnavailable =
+                snapshot.get().nodeId().isEmpty() && snapshot.get().state().isOutOfOrder();
         return idUnavailable
                 ? persistentState.knownManagers().nodeId()
                 : snapshot.get().nodeId();
@@ -211,7 +211,8 @@ public record World(
     public boolean isSameCluster(AgentReport report) {
         String ownClusterId =
                 clusterId().isEmpty() ? persistentState.raftState().clusterId() : clusterId();
-        return (!ownClusterId.isEmpty() && ownClusterId.equals(report.clusterId())) || isOtherManager(report.nodeId());
+        return (!ownClusterId.isEmpty() && ownClusterId.equals(report.swarm().clusterId()))
+                || isOtherManager(report.nodeId());
     }
 
     /** Returns whether {@link #membership} contains the node, without the cost of building it. */

@@ -10,12 +10,12 @@ import dev.holdfast.swarm.core.cluster.ApiReply;
 import dev.holdfast.swarm.core.cluster.Claimant;
 import dev.holdfast.swarm.core.cluster.Claimant.State;
 import dev.holdfast.swarm.core.cluster.ConnectionFault;
-import dev.holdfast.swarm.core.cluster.DockerFault;
 import dev.holdfast.swarm.core.cluster.SwarmService;
 import dev.holdfast.swarm.core.cluster.SwarmService.PublishedPort;
 import dev.holdfast.swarm.core.cluster.SwarmSnapshot;
 import dev.holdfast.swarm.core.cluster.SwarmState;
 import dev.holdfast.swarm.core.cluster.SwarmTask;
+import dev.holdfast.swarm.core.cluster.TaskState;
 import dev.holdfast.swarm.core.cluster.Workload;
 import dev.holdfast.swarm.core.finding.AddressFindings;
 import dev.holdfast.swarm.core.finding.Finding;
@@ -40,6 +40,7 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -84,14 +85,14 @@ class AddressPolicyTest {
             builder.withDocker(new SwarmSnapshot(
                     SwarmState.WORKER,
                     "",
-                    null,
+                    Optional.empty(),
                     "m" + number,
                     "100.64.0." + number,
                     List.of(),
                     List.of(),
-                    null,
+                    Optional.empty(),
                     0,
-                    DockerFault.NONE,
+                    Optional.empty(),
                     SwarmSnapshot.LocalState.OTHER));
             setContainers();
             builder.addSensor(question -> switch (question) {
@@ -146,7 +147,9 @@ class AddressPolicyTest {
                         .forEach(other ->
                                 builder.receiveReports(AgentReportFactory.create(other.name, other.builder.world())));
                 builder.apply(new Observation.RoutersChanged(
-                                node.name, List.of(new AddressReport.Router(VIP, kind, node.role, node.lanAddress))))
+                                node.name,
+                                List.of(new AddressReport.Router(
+                                        VIP, kind, node.role, Optional.ofNullable(node.lanAddress)))))
                         .runRound();
                 builder.apply(new Observation.AddressesAssessed(AddressPolicy.evaluate(builder.world())));
             }
@@ -175,7 +178,8 @@ class AddressPolicyTest {
     }
 
     private static Claimant container(String service, String taskId, State state, List<Claimant.Binding> bindings) {
-        return new Claimant(service, taskId, VIP, false, state, 100, true, bindings);
+        return new Claimant(
+                service, Optional.of(taskId).filter(id -> !id.isEmpty()), VIP, false, state, 100, true, bindings);
     }
 
     /** Makes the address claimable, and starts a ready container that claims the address on every host. */
@@ -264,14 +268,14 @@ class AddressPolicyTest {
         b.builder.withDocker(new SwarmSnapshot(
                 SwarmState.WORKER,
                 "",
-                null,
+                Optional.empty(),
                 "m2",
                 "10.0.0.2",
                 a.builder.world().managers(),
                 List.of(),
-                null,
+                Optional.empty(),
                 0,
-                DockerFault.NONE,
+                Optional.empty(),
                 SwarmSnapshot.LocalState.OTHER));
         b.builder.stub(new Query.ListGossipPeers(), new ApiReply.Ok<>(Set.of("10.0.0.2")));
         assertThat(runSeconds(10)).containsExactly(OUTDONE, FIT, FIT);
@@ -397,7 +401,16 @@ class AddressPolicyTest {
                 SwarmService.GLOBAL,
                 false,
                 Map.of(SwarmService.CLAIM_KEY, VIP),
-                new SwarmTask("b", "s", "m2", 0, "shutdown", "running", "", Instant.EPOCH, Map.of()));
+                new SwarmTask(
+                        "b",
+                        "s",
+                        "m2",
+                        0,
+                        TaskState.SHUTDOWN,
+                        TaskState.RUNNING,
+                        Optional.empty(),
+                        Instant.EPOCH,
+                        /* onOverlay= */ false));
         assertThat(runSeconds(1)).containsExactly(FIT, OUTDONE, FIT);
         assertThat(b.assessment().lastHandOver()).isPresent();
         assertThat(ServiceAddress.listAll(c.builder.world()))
@@ -408,7 +421,7 @@ class AddressPolicyTest {
     void givesAddressToSecondServiceOnlyAfterFirstIsGone() {
         claimAddressOnAllHosts(Kind.SERVICE);
         c.builder.restartAgent();
-        c.setContainers(new Claimant("other", "c", VIP, false, State.READY, 1, false, List.of()));
+        c.setContainers(new Claimant("other", Optional.of("c"), VIP, false, State.READY, 1, false, List.of()));
         assertThat(runSeconds(60)).containsExactly(FIT, FIT, UNFIT);
         assertThat(a.findings()).containsExactly(FindingCode.ADDRESS_CLAIMED_TWICE);
         a.setContainers();
@@ -527,7 +540,8 @@ class AddressPolicyTest {
     @Test
     void ignoresLabelInheritedFromImage() {
         claimAddressOnAllHosts(Kind.SERVICE);
-        a.setContainers(new Claimant("web", "a", VIP + ",10.0.0.1", true, State.READY, 1, false, List.of()));
+        a.setContainers(
+                new Claimant("web", Optional.of("a"), VIP + ",10.0.0.1", true, State.READY, 1, false, List.of()));
         assertThat(runSeconds(1)).containsExactly(UNFIT, FIT, FIT);
         assertThat(a.findings()).containsExactly(FindingCode.ADDRESS_LABEL_MISPLACED);
     }

@@ -21,10 +21,10 @@ class EndpointTest {
     })
     void parsesHostAndOptionalPort(String text, String host, int port) {
         Endpoint expected = new Endpoint(host, port);
-        assertThat(Endpoint.parse(text, DEFAULT_PORT)).isEqualTo(expected);
+        assertThat(Endpoint.parse(text, DEFAULT_PORT)).contains(expected);
         assertThat(Endpoint.parse(expected.toString(), Endpoint.SWARM_PORT))
                 .as("round trip")
-                .isEqualTo(expected);
+                .contains(expected);
     }
 
     @ParameterizedTest
@@ -41,6 +41,6 @@ class EndpointTest {
                 "[fd00::1"
             })
     void rejectsMalformedAndWildcardAddresses(String text) {
-        assertThat(Endpoint.parse(text, 2377)).isNull();
+        assertThat(Endpoint.parse(text, 2377)).isEmpty();
     }
 }

@@ -19,7 +19,7 @@ class WitnessTest {
                 "tcp:dns.example:53"
             })
     void parsesAndFormatsWitness(String text) {
-        assertThat(Witness.parse(text)).hasToString(text);
+        assertThat(Witness.parse(text)).get().hasToString(text);
     }
 
     @ParameterizedTest
@@ -35,6 +35,6 @@ class WitnessTest {
                 "udp:10.0.0.1:53"
             })
     void rejectsMalformedAndUnusableWitnesses(String text) {
-        assertThat(Witness.parse(text)).isNull();
+        assertThat(Witness.parse(text)).isEmpty();
     }
 }

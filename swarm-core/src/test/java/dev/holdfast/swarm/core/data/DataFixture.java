@@ -2,24 +2,28 @@ package dev.holdfast.swarm.core.data;
 
 import dev.holdfast.swarm.core.WorldBuilder;
 import dev.holdfast.swarm.core.cluster.ApiReply;
+import dev.holdfast.swarm.core.cluster.Availability;
 import dev.holdfast.swarm.core.cluster.DataLocation;
 import dev.holdfast.swarm.core.cluster.ForceRequest;
+import dev.holdfast.swarm.core.cluster.NodeRole;
+import dev.holdfast.swarm.core.cluster.NodeState;
 import dev.holdfast.swarm.core.cluster.Placements;
 import dev.holdfast.swarm.core.cluster.SwarmNode;
 import dev.holdfast.swarm.core.cluster.SwarmService;
 import dev.holdfast.swarm.core.cluster.SwarmState;
 import dev.holdfast.swarm.core.cluster.SwarmTask;
 import dev.holdfast.swarm.core.cluster.TaskContainer;
+import dev.holdfast.swarm.core.cluster.TaskState;
 import dev.holdfast.swarm.core.cluster.Workload;
 import dev.holdfast.swarm.core.finding.DataFindings;
 import dev.holdfast.swarm.core.finding.FindingCode;
 import dev.holdfast.swarm.core.peer.AddressReport;
 import dev.holdfast.swarm.core.peer.AgentReport;
-import dev.holdfast.swarm.core.peer.ForceReport;
 import dev.holdfast.swarm.core.peer.StateVersion;
 import dev.holdfast.swarm.core.plan.Operation;
 import dev.holdfast.swarm.core.plan.Plan;
 import dev.holdfast.swarm.core.plan.Result;
+import dev.holdfast.swarm.core.reason.LabelledEnum;
 import dev.holdfast.swarm.core.reason.Reason;
 import dev.holdfast.swarm.core.rules.Rules;
 import dev.holdfast.swarm.core.world.Query;
@@ -30,6 +34,7 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
@@ -82,11 +87,11 @@ final class DataFixture {
                 serviceId,
                 node,
                 slot,
-                desired,
-                state,
-                "",
+                LabelledEnum.parse(TaskState.class, desired).orElseThrow(),
+                LabelledEnum.parse(TaskState.class, state).orElseThrow(),
+                Optional.empty(),
                 builder.world().now().wall().plusMillis(tasks.size()),
-                Map.of()));
+                /* onOverlay= */ false));
         return this;
     }
 
@@ -107,13 +112,13 @@ final class DataFixture {
                 new SwarmNode(
                         nodeId,
                         name,
-                        role,
-                        availability,
-                        state,
+                        LabelledEnum.parse(NodeRole.class, role).orElseThrow(),
+                        LabelledEnum.parse(Availability.class, availability).orElseThrow(),
+                        LabelledEnum.parse(NodeState.class, state).orElseThrow(),
                         "10.0.0." + hostNumber,
                         11,
                         Set.of(),
-                        null,
+                        Optional.empty(),
                         SwarmNode.Traits.EMPTY));
         return this;
     }
@@ -127,7 +132,8 @@ final class DataFixture {
         nodes.set(
                 hostNumber - 1,
                 nodes.get(hostNumber - 1)
-                        .withManager(WorldBuilder.manager(hostNumber, true).manager()));
+                        .withManager(
+                                WorldBuilder.manager(hostNumber, true).manager().orElseThrow()));
         return this;
     }
 
@@ -154,11 +160,11 @@ final class DataFixture {
                         "web",
                         "m" + hostNumber,
                         hostNumber,
-                        "running",
-                        "running",
-                        "",
+                        TaskState.RUNNING,
+                        TaskState.RUNNING,
+                        Optional.empty(),
                         Instant.EPOCH,
-                        Map.of())));
+                        /* onOverlay= */ false)));
         List<TaskContainer> localContainers = allTasks.stream()
                 .filter(task -> task.isRunning() && task.nodeId().equals("m1"))
                 .map(this::containerOf)
@@ -219,23 +225,19 @@ final class DataFixture {
             int hostNumber, String nodeId, Set<String> running, Map<String, DataLocation> locations) {
         builder.receiveReports(new AgentReport(
                 "a" + hostNumber,
-                false,
-                SwarmState.WORKER,
-                0,
-                nodeId,
-                "10.0.0." + hostNumber,
-                "",
-                "",
-                StateVersion.INITIAL,
-                false,
-                running,
-                null,
-                AddressReport.EMPTY,
-                locations,
-                null,
-                null,
-                ForceReport.EMPTY,
-                0));
+                /* master= */ false,
+                new AgentReport.SwarmStatus(
+                        Optional.of(SwarmState.WORKER),
+                        /* stateMillis= */ 0,
+                        nodeId,
+                        "10.0.0." + hostNumber,
+                        "",
+                        Optional.empty(),
+                        StateVersion.INITIAL,
+                        /* lastLogIndex= */ 0),
+                new AgentReport.Containers(Optional.ofNullable(running), Optional.ofNullable(locations)),
+                AgentReport.Healing.INITIAL,
+                AddressReport.EMPTY));
         return this;
     }
 
@@ -245,7 +247,7 @@ final class DataFixture {
                 .recordAction(
                         new Plan.Act(
                                 new Operation.Force(
-                                        new ForceRequest(InetAddress.ofLiteral("10.0.0.1"), 0, null),
+                                        new ForceRequest(InetAddress.ofLiteral("10.0.0.1"), 0, Optional.empty()),
                                         "m1",
                                         1,
                                         "first",

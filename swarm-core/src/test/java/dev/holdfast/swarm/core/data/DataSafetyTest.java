@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.holdfast.swarm.core.WorldBuilder;
 import dev.holdfast.swarm.core.cluster.ApiReply;
+import dev.holdfast.swarm.core.cluster.Availability;
 import dev.holdfast.swarm.core.cluster.DataLocation;
 import dev.holdfast.swarm.core.cluster.NodeSetup;
 import dev.holdfast.swarm.core.cluster.OwnNode;
@@ -318,7 +319,8 @@ class DataSafetyTest {
         swarm.localVolume = hasVolume;
         swarm.runsOn("m1").poll();
         swarm.builder.withDocker(SwarmState.INACTIVE);
-        OwnNode formerNode = new OwnNode("m9", WorldBuilder.CLUSTER, "10.0.0.1", 2377, true, 0, "active");
+        OwnNode formerNode =
+                new OwnNode("m9", Optional.of(WorldBuilder.CLUSTER), "10.0.0.1", 2377, true, 0, Availability.ACTIVE);
         swarm.builder
                 .receiveReports(WorldBuilder.report(2, SwarmState.HAS_LEADER, null))
                 .stub(new Query.FindReplacementAddress("10.0.0.1"), Optional.empty())

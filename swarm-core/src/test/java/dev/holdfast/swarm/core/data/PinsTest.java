@@ -4,6 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.holdfast.swarm.core.WorldBuilder;
 import dev.holdfast.swarm.core.cluster.ApiReply;
+import dev.holdfast.swarm.core.cluster.Availability;
+import dev.holdfast.swarm.core.cluster.NodeRole;
+import dev.holdfast.swarm.core.cluster.NodeState;
 import dev.holdfast.swarm.core.cluster.Placements;
 import dev.holdfast.swarm.core.cluster.SwarmNode;
 import dev.holdfast.swarm.core.cluster.Workload;
@@ -19,6 +22,7 @@ import dev.holdfast.swarm.core.world.Query;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -208,7 +212,17 @@ class PinsTest {
                 new SwarmNode.Traits(Map.of("node.labels.holdfast.drained", "true"), Placements.Resources.ZERO);
         swarm.nodes.set(
                 2,
-                new SwarmNode("m3", "host3", "manager", "active", "ready", "10.0.0.3", 12, Set.of(), null, drainLabel));
+                new SwarmNode(
+                        "m3",
+                        "host3",
+                        NodeRole.MANAGER,
+                        Availability.ACTIVE,
+                        NodeState.READY,
+                        "10.0.0.3",
+                        12,
+                        Set.of(),
+                        Optional.empty(),
+                        drainLabel));
         assertThat(swarm.poll().advanceSeconds(60).describePlan(Rules.ACTIVATE)).startsWith("wait");
         assertThat(swarm.findingText(FindingCode.NODE_DRAINED)).contains("host3");
         // The leader no longer lists the old task, but host3's agent still reports it.

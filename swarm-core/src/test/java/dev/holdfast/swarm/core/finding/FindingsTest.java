@@ -4,6 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.holdfast.swarm.core.WorldBuilder;
 import dev.holdfast.swarm.core.cluster.ApiReply;
+import dev.holdfast.swarm.core.cluster.Availability;
+import dev.holdfast.swarm.core.cluster.NodeRole;
+import dev.holdfast.swarm.core.cluster.NodeState;
 import dev.holdfast.swarm.core.cluster.SwarmNode;
 import dev.holdfast.swarm.core.cluster.SwarmState;
 import dev.holdfast.swarm.core.cluster.Workload;
@@ -15,6 +18,7 @@ import dev.holdfast.swarm.core.rules.Rules;
 import dev.holdfast.swarm.core.world.Query;
 import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -50,10 +54,19 @@ class FindingsTest {
     }
 
     @ParameterizedTest
-    @CsvSource({"unknown, SERVICES_UNKNOWN", "down, NODE_DOWN"})
-    void distinguishesUnknownNodeFromDownNode(String state, FindingCode expected) {
+    @CsvSource({"UNKNOWN, SERVICES_UNKNOWN", "DOWN, NODE_DOWN"})
+    void distinguishesUnknownNodeFromDownNode(NodeState state, FindingCode expected) {
         SwarmNode worker = new SwarmNode(
-                "w", "w", "worker", "active", state, "10.0.0.9", 1, Set.of(), null, SwarmNode.Traits.EMPTY);
+                "w",
+                "w",
+                NodeRole.WORKER,
+                Availability.ACTIVE,
+                state,
+                "10.0.0.9",
+                1,
+                Set.of(),
+                Optional.empty(),
+                SwarmNode.Traits.EMPTY);
         WorldBuilder builder = new WorldBuilder()
                 .withLeader(WorldBuilder.manager(1, true), worker)
                 .stub(new Query.ListServices(), new ApiReply.Ok<>(new Workload(List.of(), List.of(), true)));

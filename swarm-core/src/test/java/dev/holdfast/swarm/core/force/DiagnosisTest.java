@@ -93,7 +93,7 @@ class DiagnosisTest {
         return new SnapshotBuilder(state)
                 .nodeId(nodeId)
                 .detail(detail)
-                .dockerFault(DockerFault.fromMessage(detail))
+                .dockerFault(DockerFault.fromMessage(detail).orElse(null))
                 .build();
     }
 
@@ -114,7 +114,7 @@ class DiagnosisTest {
     }
 
     private static SwarmSnapshot activeWithoutNodeId() {
-        var info = new DockerReplies.SwarmInfo("active", false, "", "", "", List.of(), null);
+        var info = new DockerReplies.SwarmInfo("active", false, "", "", "", List.of(), Optional.empty());
         return SwarmClassifier.classify(new DockerReplies(new ApiReply.Ok<>(info), new ApiReply.NotSent<>()), 0);
     }
 

@@ -22,6 +22,7 @@ import dev.holdfast.swarm.core.cluster.DockerFault;
 import dev.holdfast.swarm.core.cluster.Endpoint;
 import dev.holdfast.swarm.core.cluster.Manager;
 import dev.holdfast.swarm.core.cluster.ProbeOutcome;
+import dev.holdfast.swarm.core.cluster.Reachability;
 import dev.holdfast.swarm.core.cluster.SwarmNode;
 import dev.holdfast.swarm.core.cluster.SwarmService;
 import dev.holdfast.swarm.core.cluster.SwarmSnapshot;
@@ -99,7 +100,7 @@ final class FakeCluster {
 
         SwarmState state = HAS_LEADER;
         SwarmSnapshot.LocalState localState = SwarmSnapshot.LocalState.OTHER;
-        DockerFault fault = DockerFault.NONE;
+        DockerFault fault;
         ConnectionFault connectionFault = ConnectionFault.NOT_RUNNING;
         ClusterFacts cluster = WorldBuilder.CLUSTER;
         /** The managers that this host's Docker daemon lists. */
@@ -161,12 +162,12 @@ final class FakeCluster {
         }
 
         void enableAutolock() {
-            cluster = new ClusterFacts("cluster", true, 0, null, 0);
+            cluster = new ClusterFacts("cluster", true, 0, Optional.empty(), 0);
         }
 
         private void configure(InetAddress advertise, HealConfig heal) {
-            builder.apply(new Observation.ConfigReloaded(
-                    new SwarmConfig(true, SwarmConfig.DEFAULT_DOCKER_HOST, advertise, heal, Set.of(VIP))));
+            builder.apply(new Observation.ConfigReloaded(new SwarmConfig(
+                    true, SwarmConfig.DEFAULT_DOCKER_HOST, Optional.ofNullable(advertise), heal, Set.of(VIP))));
         }
 
         void setHealMode(HealMode mode) {
@@ -361,12 +362,16 @@ final class FakeCluster {
     }
 
     private static int hostNumber(Endpoint endpoint) {
-        return endpoint.address().getAddress()[3];
+        return endpoint.address().orElseThrow().getAddress()[3];
     }
 
     static Manager manager(int number, boolean isLeader) {
         return new Manager(
-                "m" + number, "host" + number, new Endpoint("10.0.0." + number, 2377), "reachable", isLeader);
+                "m" + number,
+                "host" + number,
+                Optional.of(new Endpoint("10.0.0." + number, 2377)),
+                Optional.of(Reachability.REACHABLE),
+                isLeader);
     }
 
     /** Returns the first {@code count} managers, none of which is the leader. */

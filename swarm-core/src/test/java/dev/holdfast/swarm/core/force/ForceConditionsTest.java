@@ -64,7 +64,7 @@ class ForceConditionsTest {
         cluster.host1.assertForcesWithin(ofSeconds(1));
         cluster.assertIdleAfter(ofSeconds(100), Reason.HAS_LEADER);
         assertThat(cluster.host1.forces.getFirst().request())
-                .isEqualTo(new ForceRequest(FakeCluster.ip(1), 2377, WorldBuilder.CLUSTER));
+                .isEqualTo(new ForceRequest(FakeCluster.ip(1), 2377, Optional.of(WorldBuilder.CLUSTER)));
         assertThat(cluster.host1.forces.getFirst().lostNodes()).containsExactly("m2");
     }
 
@@ -303,7 +303,8 @@ class ForceConditionsTest {
 
     @ClusterTest(managers = 2)
     void refusesWhileManagerAddressIsUnknown(FakeCluster cluster) {
-        cluster.host1.listedManagers = List.of(FakeCluster.manager(1, true), new Manager("m2", "", null, "", false));
+        cluster.host1.listedManagers =
+                List.of(FakeCluster.manager(1, true), new Manager("m2", "", Optional.empty(), Optional.empty(), false));
         cluster.runSeconds(1);
         cluster.loseHosts(2);
         cluster.assertRefusesAfter(ofSeconds(40), Reason.MANAGER_NOT_PROBED);
@@ -314,7 +315,8 @@ class ForceConditionsTest {
     @ClusterTest(managers = 2)
     void refusesIfManagerListsDisagreeOnAddress(FakeCluster cluster) {
         cluster.loseHosts(2);
-        cluster.host1.listedManagers = List.of(new Manager("m2", "", new Endpoint("10.0.0.9", 2377), "", false));
+        cluster.host1.listedManagers =
+                List.of(new Manager("m2", "", Optional.of(new Endpoint("10.0.0.9", 2377)), Optional.empty(), false));
         cluster.assertRefusesAfter(ofSeconds(40), Reason.QUORUM_STILL_POSSIBLE);
     }
 
@@ -327,8 +329,9 @@ class ForceConditionsTest {
 
     @ClusterTest(managers = 2)
     void keepsCustomRaftPort(FakeCluster cluster) {
-        cluster.host1.listedManagers =
-                List.of(new Manager("m1", "", new Endpoint("10.0.0.1", 4377), "", true), FakeCluster.manager(2, false));
+        cluster.host1.listedManagers = List.of(
+                new Manager("m1", "", Optional.of(new Endpoint("10.0.0.1", 4377)), Optional.empty(), true),
+                FakeCluster.manager(2, false));
         cluster.runSeconds(1);
         cluster.loseHosts(2);
         cluster.host1.assertForcesWithin(ofSeconds(31));
@@ -843,7 +846,7 @@ class ForceConditionsTest {
         List<Manager> aliveManagers = managersIn(alive);
         for (Manager manager : FakeCluster.managers(9)) {
             builder.stub(
-                    new Query.ProbeManager(manager.endpoint()),
+                    new Query.ProbeManager(manager.endpoint().orElseThrow()),
                     new ProbeHistory.ProbeResult(
                             aliveManagers.contains(manager) ? ProbeOutcome.ANSWERS : ProbeOutcome.SILENT,
                             List.of(),

@@ -16,6 +16,7 @@ import dev.holdfast.swarm.core.reason.Reason;
 import dev.holdfast.swarm.core.whatif.Forecaster;
 import dev.holdfast.swarm.core.world.Query;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
 
@@ -113,7 +114,7 @@ class ForecasterTest {
         cluster.runSeconds(2);
         assertThat(forecastAsMaster(cluster.host(3), lossOfHost2WithMaster("a3"))
                         .delegate())
-                .isEqualTo("a1");
+                .contains("a1");
         assertThat(forecastAsDelegate(cluster.host1, lossOfHost2WithMaster("a3"), "a3")
                         .verdict())
                 .isEqualTo(PeerReply.Forecast.Verdict.FORCE);
@@ -124,11 +125,12 @@ class ForecasterTest {
     }
 
     private static PeerReply.Forecast forecastAsMaster(FakeCluster.Host host, HypotheticalLoss loss) {
-        return Forecaster.forecast(host.world(), new PeerRequest.WhatIf(loss, true, null), Gate.ALL);
+        return Forecaster.forecast(host.world(), new PeerRequest.WhatIf(loss, true, Optional.empty()), Gate.ALL);
     }
 
     private static PeerReply.Forecast forecastAsDelegate(FakeCluster.Host host, HypotheticalLoss loss, String askedBy) {
-        return Forecaster.forecast(host.world(), new PeerRequest.WhatIf(loss, false, askedBy), Gate.ALL);
+        return Forecaster.forecast(
+                host.world(), new PeerRequest.WhatIf(loss, false, Optional.ofNullable(askedBy)), Gate.ALL);
     }
 
     private static PeerReply.Forecast forecastLossOfHost2(FakeCluster cluster) {

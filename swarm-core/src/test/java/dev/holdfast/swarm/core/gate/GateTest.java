@@ -307,7 +307,6 @@ class GateTest {
     }
 
     private static Optional<Action> announcedAction(WorldBuilder builder) {
-        return Optional.ofNullable(
-                AgentReportFactory.create("a1", builder.world()).intent());
+        return AgentReportFactory.create("a1", builder.world()).healing().intent();
     }
 }

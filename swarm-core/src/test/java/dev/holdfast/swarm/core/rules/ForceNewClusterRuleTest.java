@@ -20,10 +20,10 @@ class ForceNewClusterRuleTest {
         WorldBuilder builder = new WorldBuilder()
                 .becomeMaster()
                 .withDocker(SwarmState.DOCKER_DOWN)
-                .receiveReports(
-                        RuleFixtures.with(WorldBuilder.report(2, SwarmState.NO_LEADER), "lastLogIndex", logEndOfA2))
-                .receiveReports(
-                        RuleFixtures.with(WorldBuilder.report(3, SwarmState.NO_LEADER), "lastLogIndex", logEndOfA3));
+                .receiveReports(RuleFixtures.withSwarm(
+                        WorldBuilder.report(2, SwarmState.NO_LEADER), "lastLogIndex", logEndOfA2))
+                .receiveReports(RuleFixtures.withSwarm(
+                        WorldBuilder.report(3, SwarmState.NO_LEADER), "lastLogIndex", logEndOfA3));
         assertThat(HealerSelection.findDelegate(builder.runSeconds(2).world()).map(AgentReport::agent))
                 .contains(expectedDelegate);
     }

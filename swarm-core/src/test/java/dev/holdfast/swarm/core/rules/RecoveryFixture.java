@@ -53,7 +53,7 @@ final class RecoveryFixture {
 
     private static final Duration TYPICAL_FORCE_DURATION = Duration.ofSeconds(9);
     private static final ForceRequest REQUEST =
-            new ForceRequest(InetAddress.ofLiteral("10.0.0.1"), 2377, WorldBuilder.CLUSTER);
+            new ForceRequest(InetAddress.ofLiteral("10.0.0.1"), 2377, Optional.of(WorldBuilder.CLUSTER));
 
     private static final Set<Rules> REPAIR_RULES = EnumSet.of(
             Rules.RECOVER,
@@ -203,8 +203,8 @@ final class RecoveryFixture {
     private void setDrained(String id, boolean drained) {
         SwarmNode node = builder.world().node(id).orElseThrow();
         NodeBuilder updated = nodeAfterForce(Integer.parseInt(id.substring(1)))
-                .state(node.state())
-                .availability(node.availability());
+                .state(node.state().label())
+                .availability(node.availability().label());
         if (drained) {
             updated.drainedByHoldfast();
         }
@@ -270,7 +270,8 @@ final class RecoveryFixture {
         gossipName = "restarted";
         loadBalancerCreated = now();
         builder.stub(
-                new Query.InspectDaemon(), new ApiReply.Ok<>(new DaemonInfo("since " + loadBalancerCreated, null)));
+                new Query.InspectDaemon(),
+                new ApiReply.Ok<>(new DaemonInfo(Optional.of("since " + loadBalancerCreated), Optional.empty())));
         return this;
     }
 

@@ -23,6 +23,7 @@ import dev.holdfast.swarm.core.world.Query;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -151,7 +152,9 @@ class RecoveryTest {
     @Test
     void neverRestartsADaemonThatWouldNotStartAgain() {
         host.force();
-        host.builder.stub(new Query.InspectDaemon(), new ApiReply.Ok<>(new DaemonInfo("first", "invalid")));
+        host.builder.stub(
+                new Query.InspectDaemon(),
+                new ApiReply.Ok<>(new DaemonInfo(Optional.of("first"), Optional.of("invalid"))));
         assertThat(host.runSeconds(60).actionLog()).isEqualTo("drain host2, host3");
         assertThat(host.plan(Rules.RECOVER)).isEqualTo("refuse cannot-restart");
     }

@@ -330,7 +330,7 @@ class RejoinRuleTest {
             case LIMIT_REACHED -> {
                 for (int i = 0; i < 3; i++) {
                     builder.recordAction(
-                            new Plan.Act(new Operation.Leave(OwnNode.NONE, NodeSetup.DEFAULTS, 0), Reason.LIMBO, ""),
+                            new Plan.Act(new Operation.Leave(OwnNode.INITIAL, NodeSetup.DEFAULTS, 0), Reason.LIMBO, ""),
                             Result.SUCCESS);
                 }
                 builder.recordAction(new Plan.Act(new Operation.EndRejoin(), Reason.REJOINING, ""), Result.SUCCESS)
@@ -352,7 +352,7 @@ class RejoinRuleTest {
                                 true));
             case AUTHORITY_UNKNOWN -> {
                 builder.withLeader(manager(1), leader(2));
-                ClusterFacts withoutCa = RuleFixtures.with(WorldBuilder.CLUSTER, "trustRoot", null);
+                ClusterFacts withoutCa = RuleFixtures.with(WorldBuilder.CLUSTER, "trustRoot", Optional.empty());
                 builder.withDocker(SnapshotBuilder.withLeader(manager(1), leader(2))
                         .cluster(withoutCa)
                         .build());

@@ -13,6 +13,7 @@ import dev.holdfast.swarm.core.plan.Plan;
 import dev.holdfast.swarm.core.world.Query;
 import java.lang.reflect.RecordComponent;
 import java.util.List;
+import java.util.Optional;
 import java.util.stream.Stream;
 
 /**
@@ -23,10 +24,14 @@ final class RuleFixtures {
 
     /** Returns the report of an agent on host {@code n} that has the given leader and epoch (number of forces). */
     static AgentReport reportWithLeader(String agent, int n, String leader, long epoch) {
-        return with(
-                with(with(WorldBuilder.report(n, SwarmState.HAS_LEADER, null), "agent", agent), "leaderId", leader),
-                "stateVersion",
-                new StateVersion(epoch, 10));
+        AgentReport report = with(WorldBuilder.report(n, SwarmState.HAS_LEADER), "agent", agent);
+        report = withSwarm(report, "leaderId", Optional.of(leader));
+        return withSwarm(report, "stateVersion", new StateVersion(epoch, 10));
+    }
+
+    /** Returns a copy of a report in which the named component of its Swarm status is replaced. */
+    static AgentReport withSwarm(AgentReport report, String component, Object value) {
+        return with(report, "swarm", with(report.swarm(), component, value));
     }
 
     /** Returns a copy of a record in which the named component is replaced. */

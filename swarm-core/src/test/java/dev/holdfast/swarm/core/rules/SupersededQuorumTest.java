@@ -20,6 +20,7 @@ import dev.holdfast.swarm.core.world.Observation;
 import dev.holdfast.swarm.core.world.Query;
 import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
 import java.util.stream.Collectors;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -43,10 +44,9 @@ class SupersededQuorumTest {
             .withLeader(leader(1), manager(2), unreachable(3));
 
     private static AgentReport reportOfForce(int hostNumber, Integer secondsAgo, long epoch) {
-        return RuleFixtures.with(
-                RuleFixtures.reportWithLeader("a" + hostNumber, hostNumber, "m3", epoch),
-                "forces",
-                new ForceReport(secondsAgo, null));
+        AgentReport report = RuleFixtures.reportWithLeader("a" + hostNumber, hostNumber, "m3", epoch);
+        ForceReport forces = new ForceReport(Optional.ofNullable(secondsAgo), Optional.empty());
+        return RuleFixtures.with(report, "healing", RuleFixtures.with(report.healing(), "forces", forces));
     }
 
     private static String findingsText(WorldBuilder builder) {

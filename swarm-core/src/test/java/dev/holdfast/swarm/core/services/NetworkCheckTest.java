@@ -32,7 +32,7 @@ class NetworkCheckTest {
         List<CheckResult> faults =
                 NetworkCheck.checkGossipPeers(snapshot, new Overlay(Set.of(peerAddresses), Set.of()), reachableNodes);
         assertThat(faults).allMatch(fault -> fault.kind() == CheckResult.Kind.OVERLAY);
-        return faults.stream().map(CheckResult::nodeId).toList();
+        return faults.stream().map(fault -> fault.nodeId().orElseThrow()).toList();
     }
 
     @Test

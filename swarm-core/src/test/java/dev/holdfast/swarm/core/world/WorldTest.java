@@ -3,7 +3,6 @@ package dev.holdfast.swarm.core.world;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.holdfast.swarm.core.WorldBuilder;
-import dev.holdfast.swarm.core.cluster.DockerFault;
 import dev.holdfast.swarm.core.cluster.SwarmSnapshot;
 import dev.holdfast.swarm.core.cluster.SwarmState;
 import dev.holdfast.swarm.core.peer.AgentReport;
@@ -40,14 +39,14 @@ class WorldTest {
                 new SwarmSnapshot(
                         state,
                         "",
-                        null,
+                        Optional.empty(),
                         nodeId,
                         "",
                         List.of(),
                         List.of(),
-                        null,
+                        Optional.empty(),
                         0,
-                        DockerFault.NONE,
+                        Optional.empty(),
                         SwarmSnapshot.LocalState.OTHER),
                 folder,
                 false);

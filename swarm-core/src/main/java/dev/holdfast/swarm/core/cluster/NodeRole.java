@@ -1,0 +1,11 @@
+package dev.holdfast.swarm.core.cluster;
+
+import dev.holdfast.swarm.core.reason.LabelledEnum;
+
+/** The desired role of a Swarm node, from {@code Spec.Role} in Docker's API. */
+public enum NodeRole implements LabelledEnum {
+    MANAGER,
+    WORKER,
+    /** Docker reported no value, or one that this version of Holdfast does not know. */
+    UNKNOWN
+}

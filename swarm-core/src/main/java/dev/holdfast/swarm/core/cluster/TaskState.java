@@ -1,0 +1,26 @@
+package dev.holdfast.swarm.core.cluster;
+
+import dev.holdfast.swarm.core.reason.LabelledEnum;
+
+/** The current or desired state of a Swarm task. Docker's own states come first, in lifecycle order. */
+public enum TaskState implements LabelledEnum {
+    NEW,
+    ALLOCATED,
+    PENDING,
+    ASSIGNED,
+    ACCEPTED,
+    PREPARING,
+    READY,
+    STARTING,
+    RUNNING,
+    COMPLETE,
+    SHUTDOWN,
+    FAILED,
+    REJECTED,
+    REMOVE,
+    ORPHANED,
+    /** Holdfast's own state for a task that waits out a restart delay of a minute or more. */
+    WAITING,
+    /** Docker reported no value, or one that this version of Holdfast does not know. */
+    UNKNOWN
+}
