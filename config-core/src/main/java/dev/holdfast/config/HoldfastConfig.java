@@ -7,8 +7,8 @@ import java.net.InetSocketAddress;
 import java.util.List;
 
 /**
- * The agent's complete, validated configuration: the {@code holdfast} object of the file, as {@link HoconLoader}
- * reads it. The keys are described in docs/reference/configuration.md.
+ * The agent's complete, validated configuration: the {@code holdfast} object of the file.
+ * The keys are described in docs/reference/configuration.md.
  *
  * @param node this host's name among the agents
  * @param log the log format
@@ -63,7 +63,7 @@ public record HoldfastConfig(
             List<ClusterSecret> secrets,
             List<InetSocketAddress> seeds,
             SignAdverts signAdverts) {
-        /** The default port. */
+        /** The port at which another agent is expected unless one is given. It equals the default in reference.conf. */
         public static final int DEFAULT_PORT = 9652;
 
         public PeersConfig {

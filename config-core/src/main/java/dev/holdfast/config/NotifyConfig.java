@@ -34,12 +34,19 @@ public record NotifyConfig(
         Duration maxWait,
         boolean priorityChanges,
         List<Hook> rivalGone) {
-    /** The default of {@link #maxWait()}, which lets a typical hook start or stop a service. */
+    /** The {@link #maxWait()} of {@link #EMPTY}. It equals the default in reference.conf. */
     public static final Duration DEFAULT_WAIT = Duration.ofSeconds(2);
 
     /** The configuration without any hooks. */
-    public static final NotifyConfig EMPTY =
-            new NotifyConfig(List.of(), List.of(), List.of(), List.of(), List.of(), DEFAULT_WAIT, false, List.of());
+    public static final NotifyConfig EMPTY = new NotifyConfig(
+            /* any= */ List.of(),
+            /* master= */ List.of(),
+            /* backup= */ List.of(),
+            /* fault= */ List.of(),
+            /* stop= */ List.of(),
+            DEFAULT_WAIT,
+            /* priorityChanges= */ false,
+            /* rivalGone= */ List.of());
 
     public NotifyConfig {
         any = List.copyOf(any);

@@ -150,7 +150,7 @@ final class Converter implements TrackerAndRuleLookup {
 
     private void leaveOut(Statement statement) {
         String keyword = statement.keyword();
-        diagnostics.notCarried(statement.at(), keyword, Keywords.explain(Block.TOP, keyword));
+        diagnostics.keywordLeftOut(statement.at(), keyword, Block.TOP, keyword);
         omissions.put(statement.at(), keyword);
         // Also warn about the known keywords inside the block.
         for (Statement inner : statement.inner()) {
@@ -236,8 +236,7 @@ final class Converter implements TrackerAndRuleLookup {
                     if (readGarpOption(statement, label)) {
                         continue;
                     }
-                    diagnostics.notCarried(
-                            statement.at(), label, Keywords.explain(Block.GLOBAL_DEFS, statement.keyword()));
+                    diagnostics.keywordLeftOut(statement.at(), label, Block.GLOBAL_DEFS, statement.keyword());
                     omissions.put(statement.at(), statement.keyword());
                 }
             }

@@ -1,5 +1,6 @@
 package dev.holdfast.keepalived;
 
+import dev.holdfast.config.keywords.Keywords;
 import dev.holdfast.config.report.ConfigFault;
 import dev.holdfast.config.report.ConfigFault.FaultReason;
 import dev.holdfast.config.report.ConfigWarning;
@@ -11,6 +12,7 @@ import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.regex.Pattern;
 
 /** Collects the errors and warnings of one conversion. */
@@ -26,11 +28,11 @@ final class Diagnostics {
     }
 
     void fault(FaultReason reason, Position at, String label, String value, String accepted) {
-        faults.add(new ConfigFault(reason, at, sanitize(label), sanitize(value), accepted));
+        faults.add(new ConfigFault(reason, at, sanitizeIfPresent(label), sanitizeIfPresent(value), accepted));
     }
 
     void warn(WarningReason reason, Position at, String label, String text) {
-        warnings.add(new ConfigWarning(reason, at, sanitize(label), sanitize(text)));
+        warnings.add(new ConfigWarning(reason, at, sanitizeIfPresent(label), sanitize(text)));
     }
 
     void notCarried(Position at, String label, String why) {
@@ -39,6 +41,15 @@ final class Diagnostics {
 
     void notCarried(Source source, String why) {
         notCarried(source.position(), source.label(), why);
+    }
+
+    /** Warns about a keyword that is unsupported, misplaced or unknown in the given block. */
+    void keywordLeftOut(Position at, String label, Keywords.Block block, String keyword) {
+        boolean isUnsupported = Keywords.find(block, keyword)
+                .filter(known -> known.outcome() == Keywords.Outcome.LEFT_OUT)
+                .isPresent();
+        WarningReason reason = isUnsupported ? WarningReason.UNSUPPORTED_KEYWORD : WarningReason.NOT_CARRIED_OVER;
+        warn(reason, at, label, Keywords.explain(block, keyword));
     }
 
     /** Warns about a line whose effect would surprise its author. */
@@ -66,7 +77,7 @@ final class Diagnostics {
     List<ConfigWarning> warnings() {
         Map<String, List<ConfigWarning>> groups = new LinkedHashMap<>();
         for (ConfigWarning warning : warnings) {
-            boolean leftOut = warning.text().startsWith("is left out: ");
+            boolean leftOut = warning.reason() == WarningReason.UNSUPPORTED_KEYWORD;
             groups.computeIfAbsent(leftOut ? warning.text() : warning.message(), _ -> new ArrayList<>())
                     .add(warning);
         }
@@ -100,6 +111,10 @@ final class Diagnostics {
     /** Writes a comment for each keyword that was left out. */
     void commentOmissions(HoconWriter writer, Map<Position, String> omissions) {
         omissions.forEach((at, keyword) -> writer.comment("Left out: " + keyword + " (" + where(at) + ")"));
+    }
+
+    private static Optional<String> sanitizeIfPresent(String text) {
+        return text.isEmpty() ? Optional.empty() : Optional.of(sanitize(text));
     }
 
     /** Replaces control characters and limits the length. */

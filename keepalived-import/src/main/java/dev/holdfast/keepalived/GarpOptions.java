@@ -1,6 +1,5 @@
 package dev.holdfast.keepalived;
 
-import dev.holdfast.config.keywords.Keywords;
 import dev.holdfast.config.keywords.Keywords.Block;
 import dev.holdfast.keepalived.HoconWriter.Item;
 import dev.holdfast.vrrp.engine.spec.AnnounceSpec;
@@ -202,9 +201,7 @@ final class GarpOptions {
                                 statement.at(), label, "the intervals apply to each interface separately");
                     }
                     case "garp_interval", "gna_interval" -> intervals.read(statement.keyword(), statement, label);
-                    default ->
-                        diagnostics.notCarried(
-                                statement.at(), label, Keywords.explain(Block.GARP_GROUP, statement.keyword()));
+                    default -> diagnostics.keywordLeftOut(statement.at(), label, Block.GARP_GROUP, statement.keyword());
                 }
             }
         }

@@ -1,6 +1,5 @@
 package dev.holdfast.keepalived;
 
-import dev.holdfast.config.keywords.Keywords;
 import dev.holdfast.config.keywords.Keywords.Block;
 import dev.holdfast.config.report.Position;
 import dev.holdfast.keepalived.HoconWriter.Item;
@@ -67,8 +66,7 @@ final class GroupSection {
                 priorityChanges = values.flag(statement, label).orElse(priorityChanges);
             case "sync_group_tracking_weight", "global_tracking" -> usesWeights = true;
             default -> {
-                diagnostics.notCarried(
-                        statement.at(), label, Keywords.explain(Block.VRRP_SYNC_GROUP, statement.keyword()));
+                diagnostics.keywordLeftOut(statement.at(), label, Block.VRRP_SYNC_GROUP, statement.keyword());
                 omissions.put(statement.at(), statement.keyword());
             }
         }

@@ -43,8 +43,7 @@ final class HmacSection {
                 set("time-window", values.seconds(statement, label).map(time -> ValueParser.time(time, at)));
             default -> {
                 String shown = Keywords.isKnown(keyword) ? keyword : ConfigFault.HIDDEN;
-                diagnostics.notCarried(
-                        statement.at(), source.label() + ": " + shown, Keywords.explain(Block.AUTH_HMAC, shown));
+                diagnostics.keywordLeftOut(statement.at(), source.label() + ": " + shown, Block.AUTH_HMAC, shown);
             }
         }
     }

@@ -150,20 +150,18 @@ final class InstanceSection {
     /** keepalived keeps the first valid version, and checks it against the addresses above this line. */
     private void version(Item version) {
         Item before = settings.get("version");
-        String why = addresses.isIpv6() && version.rendered().equals("2")
-                ? "IPv6 has version 3"
-                : before == null || before.rendered().equals(version.rendered())
-                        ? ""
-                        : before.rendered() + " is set above";
-        if (!why.isEmpty()) {
-            diagnostics.warnSurprise(version.source(), version.rendered() + " is ignored, as in keepalived: " + why);
-            return;
+        String ignored = version.rendered() + " is ignored, as in keepalived: ";
+        if (addresses.isIpv6() && version.rendered().equals("2")) {
+            diagnostics.warnSurprise(version.source(), ignored + "IPv6 has version 3");
+        } else if (before != null && !before.rendered().equals(version.rendered())) {
+            diagnostics.warnSurprise(version.source(), ignored + before.rendered() + " is set above");
+        } else {
+            settings.put("version", version);
         }
-        settings.put("version", version);
     }
 
     private void leaveOut(Position at, String label, String keyword) {
-        diagnostics.notCarried(at, label, Keywords.explain(Block.VRRP_INSTANCE, keyword));
+        diagnostics.keywordLeftOut(at, label, Block.VRRP_INSTANCE, keyword);
         omissions.put(at, keyword);
     }
 
@@ -233,8 +231,7 @@ final class InstanceSection {
                 default -> {
                     // Here a word in the wrong place may well be the password.
                     String shown = Keywords.isKnown(entry.keyword()) ? entry.keyword() : ConfigFault.HIDDEN;
-                    diagnostics.notCarried(
-                            entry.at(), label + ": " + shown, Keywords.explain(Block.AUTHENTICATION, shown));
+                    diagnostics.keywordLeftOut(entry.at(), label + ": " + shown, Block.AUTHENTICATION, shown);
                     omissions.put(entry.at(), shown);
                 }
             }

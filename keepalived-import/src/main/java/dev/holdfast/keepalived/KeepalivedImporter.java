@@ -49,7 +49,7 @@ public final class KeepalivedImporter {
         /** Omits the text, because it contains passwords. */
         @Override
         public String toString() {
-            return "Imported[" + warnings.size() + " warnings]";
+            return "ImportResult[" + warnings.size() + " warnings]";
         }
     }
 
@@ -72,7 +72,7 @@ public final class KeepalivedImporter {
     }
 
     private static ConfigWarning keptScriptWarning(Path file, String reason) {
-        return new ConfigWarning(
+        return ConfigWarning.of(
                 WarningReason.KEEPALIVED_MEANING,
                 Position.of(file.toString()),
                 "vrrp_script",
@@ -174,13 +174,13 @@ public final class KeepalivedImporter {
         for (ConfigWarning warning : loaderWarnings) {
             warnings.add(new ConfigWarning(
                     warning.reason(),
-                    conversion.position(warning.key()),
-                    conversion.label(warning.key()),
+                    findPosition(conversion, warning.key()),
+                    warning.key().map(conversion::label),
                     warning.text()));
         }
-        // Warnings that can affect addresses come first.
+        // Warnings that can affect addresses come first, and those about unsupported features last.
         warnings.sort(
-                Comparator.comparing((ConfigWarning warning) -> warning.text().startsWith("is left out: "))
+                Comparator.comparing((ConfigWarning warning) -> warning.reason() == WarningReason.UNSUPPORTED_KEYWORD)
                         .thenComparing(warning -> warning.reason() != WarningReason.KEEPALIVED_MEANING)
                         .thenComparing(ConfigWarning::position));
         return warnings;
@@ -188,17 +188,22 @@ public final class KeepalivedImporter {
 
     private static List<ConfigFault> mergeFaults(ConversionResult conversion, List<ConfigFault> loaderFaults) {
         List<ConfigFault> faults = new ArrayList<>(conversion.faults());
-        Set<String> reportedKeys =
+        Set<Optional<String>> reportedKeys =
                 conversion.faults().stream().map(ConfigFault::key).collect(Collectors.toSet());
         for (ConfigFault fault : loaderFaults) {
-            String label = conversion.label(fault.key());
+            Optional<String> label = fault.key().map(conversion::label);
             // The loader also reports a value that failed to convert. Report it only once.
             if (!reportedKeys.contains(label)) {
                 faults.add(new ConfigFault(
-                        fault.reason(), conversion.position(fault.key()), label, fault.value(), fault.accepted()));
+                        fault.reason(), findPosition(conversion, fault.key()), label, fault.value(), fault.accepted()));
             }
         }
         return faults;
+    }
+
+    /** Returns the position in the keepalived.conf from which a HOCON key was converted. */
+    private static Position findPosition(ConversionResult conversion, Optional<String> key) {
+        return key.map(conversion::position).orElseGet(() -> Position.of(conversion.file()));
     }
 
     private static List<ConfigFault> sortDistinct(List<ConfigFault> faults) {

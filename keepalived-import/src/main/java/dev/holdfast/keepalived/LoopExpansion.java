@@ -46,8 +46,10 @@ final class LoopExpansion {
             return List.of();
         }
         long end = numbers[numbers.length - 1];
-        long start = numbers.length > 1 ? numbers[0] : end < 0 ? -1 : 1;
-        long step = numbers.length > 2 ? numbers[1] : end < start ? -1 : 1;
+        long defaultStart = end < 0 ? -1 : 1;
+        long start = numbers.length > 1 ? numbers[0] : defaultStart;
+        long defaultStep = end < start ? -1 : 1;
+        long step = numbers.length > 2 ? numbers[1] : defaultStep;
         boolean reachesEnd = step != 0 && (end - start) * Long.signum(step) >= 0;
         if (!reachesEnd || (end - start) / step >= MAX_ITERATIONS || (hexadecimal && Math.min(start, end) < 0)) {
             return List.of();

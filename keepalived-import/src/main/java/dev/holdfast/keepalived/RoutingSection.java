@@ -93,8 +93,10 @@ final class RoutingSection {
             } else if (word.matches("table|lookup") && hasValue) {
                 i++;
                 kept.addAll(List.of(word, definitions.table(words.get(i))));
+            } else if (word.equals("default6")) {
+                kept.add("::/0");
             } else {
-                kept.add(word.equals("default6") ? "::/0" : kind.equals("rule") ? network(word) : word);
+                kept.add(kind.equals("rule") ? network(word) : word);
             }
         }
         try {

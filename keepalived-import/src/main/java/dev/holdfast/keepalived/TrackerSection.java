@@ -1,6 +1,5 @@
 package dev.holdfast.keepalived;
 
-import dev.holdfast.config.keywords.Keywords;
 import dev.holdfast.config.keywords.Keywords.Block;
 import dev.holdfast.config.report.Position;
 import dev.holdfast.keepalived.HoconWriter.Item;
@@ -47,7 +46,7 @@ abstract sealed class TrackerSection permits ScriptSection, TrackFileSection, Tr
         for (Statement statement : section.inner()) {
             String statementLabel = label + ": " + statement.keyword();
             if (!read(statement, statementLabel, new Source(statement.at(), statementLabel))) {
-                diagnostics.notCarried(statement.at(), statementLabel, Keywords.explain(block, statement.keyword()));
+                diagnostics.keywordLeftOut(statement.at(), statementLabel, block, statement.keyword());
                 omissions.put(statement.at(), statement.keyword());
             }
         }

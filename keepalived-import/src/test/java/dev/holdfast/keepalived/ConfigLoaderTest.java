@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.holdfast.config.loader.ConfigHostChecks;
 import dev.holdfast.config.loader.ConfigHostChecks.Host;
-import dev.holdfast.config.report.ConfigWarning;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -59,7 +58,7 @@ class ConfigLoaderTest {
                 """);
 
         assertThat(ConfigHostChecks.run(ConfigLoader.loadForCheck(file), Host.ofThisHost()))
-                .extracting(ConfigWarning::key)
+                .extracting(warning -> warning.key().orElseThrow())
                 .containsExactly("vrrp_instance VI_1: interface");
         assertThat(ConfigLoader.isKeepalived(file)).isTrue();
     }

@@ -130,7 +130,8 @@ class ImporterGroupsTest {
         assertThat(vrrp.groups()).extracting(group -> group.members().size()).containsExactly(2);
         assertThat(loaded.warnings())
                 .filteredOn(warning -> warning.reason() == WarningReason.KEEPALIVED_MEANING)
-                .extracting(warning -> warning.key() + " " + warning.text().replaceFirst(".*this name", ""))
+                .extracting(warning ->
+                        warning.key().orElseThrow() + " " + warning.text().replaceFirst(".*this name", ""))
                 .containsExactly(
                         "vrrp_instance VI_1 ; this host will not hold 10.0.0.71",
                         "vrrp_script disk ",

@@ -7,7 +7,6 @@ import static org.junit.jupiter.params.provider.Arguments.arguments;
 import dev.holdfast.config.loader.HoconLoader;
 import dev.holdfast.config.loader.LoadedConfig;
 import dev.holdfast.config.report.ConfigException;
-import dev.holdfast.config.report.ConfigFault;
 import dev.holdfast.config.report.ConfigWarning;
 import dev.holdfast.config.report.ConfigWarning.WarningReason;
 import dev.holdfast.vrrp.engine.spec.InstanceSpec;
@@ -179,7 +178,9 @@ class ImporterProtocolTest {
         LoadedConfig loaded = load("", line);
 
         assertThat(spec(loaded).transport()).isEqualTo(multicast(source, null));
-        assertThat(loaded.warnings()).extracting(ConfigWarning::key).containsExactly("vrrp_instance VI_1: " + keyword);
+        assertThat(loaded.warnings())
+                .extracting(warning -> warning.key().orElseThrow())
+                .containsExactly("vrrp_instance VI_1: " + keyword);
     }
 
     @ParameterizedTest
@@ -193,7 +194,7 @@ class ImporterProtocolTest {
         assertThat(spec(loaded).transport()).isEqualTo(multicast(null, null));
         assertThat(loaded.warnings()).extracting(ConfigWarning::reason).contains(WarningReason.NO_PEERS);
         assertThat(error.faults())
-                .extracting(ConfigFault::key)
+                .extracting(fault -> fault.key().orElseThrow())
                 .containsExactly("vrrp_instance VI_1: unicast_fault_no_peer");
     }
 
@@ -257,7 +258,7 @@ class ImporterProtocolTest {
         assertThat(spec(master).preempt()).isTrue();
         assertThat(spec(master).initialState()).isEqualTo(VrrpState.MASTER);
         assertThat(master.warnings()).singleElement().satisfies(warning -> {
-            assertThat(warning.key()).endsWith("nopreempt");
+            assertThat(warning.key().orElseThrow()).endsWith("nopreempt");
             assertThat(warning.text()).contains("takes 10.0.0.70 back");
         });
         assertThat(spec(backup).preempt()).isFalse();
@@ -284,7 +285,7 @@ class ImporterProtocolTest {
         assertThat(spec(loaded).rivals()).isEqualTo(new RivalPolicy(true, false));
         assertThat(loaded.warnings())
                 .allSatisfy(warning -> assertThat(warning.text()).contains("strict mode"))
-                .extracting(ConfigWarning::key)
+                .extracting(warning -> warning.key().orElseThrow())
                 .containsExactlyInAnyOrder(
                         "vrrp_instance VI_1",
                         "vrrp_instance VI_1: state",

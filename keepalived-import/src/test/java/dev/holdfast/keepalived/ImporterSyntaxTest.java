@@ -137,7 +137,9 @@ class ImporterSyntaxTest {
         ConfigException e = importExpectingFailure(
                 INSTANCE.replace("virtual_router_id", "virtual_routr_id").formatted(""));
 
-        assertThat(e.faults()).extracting(ConfigFault::key).containsExactly("vrrp_instance VI_1: virtual_router_id");
+        assertThat(e.faults())
+                .extracting(fault -> fault.key().orElseThrow())
+                .containsExactly("vrrp_instance VI_1: virtual_router_id");
         assertThat(e.warnings())
                 .singleElement()
                 .satisfies(warning -> assertThat(warning.text()).endsWith("did you mean virtual_router_id?"));
@@ -153,7 +155,7 @@ class ImporterSyntaxTest {
                 .satisfies(fault -> {
                     assertThat(fault.position()).hasToString(second + ":2");
                     assertThat(fault.reason()).isEqualTo(FaultReason.MALFORMED);
-                    assertThat(fault.value()).endsWith("keepalived.conf");
+                    assertThat(fault.value().orElseThrow()).endsWith("keepalived.conf");
                 });
     }
 
@@ -320,7 +322,8 @@ class ImporterSyntaxTest {
                         + spec.addresses().getFirst())
                 .containsExactly("VI_1 eth0.1 130 10.0.1.254/24", "VI_2 eth0.2 130 10.0.2.254/24");
         assertThat(imported.warnings())
-                .extracting(warning -> warning.position().line() + " " + warning.key())
+                .extracting(warning ->
+                        warning.position().line() + " " + warning.key().orElseThrow())
                 .containsExactly("8 vrrp_instance VI_1: debug");
     }
 
@@ -440,7 +443,7 @@ class ImporterSyntaxTest {
         assertThat(importExpectingFailure(
                                 "global_defs {\nrandom_seed 1\n}\n" + INSTANCE.formatted("priority ${_RANDOM 1 5}"))
                         .faults())
-                .anySatisfy(fault -> assertThat(fault.key()).isEqualTo("${_RANDOM}"));
+                .anySatisfy(fault -> assertThat(fault.key()).hasValue("${_RANDOM}"));
     }
 
     @ParameterizedTest
@@ -534,6 +537,6 @@ class ImporterSyntaxTest {
         assertThat(KeepalivedImporter.importText("-", "include *\n" + INSTANCE.formatted(""))
                         .warnings())
                 .singleElement()
-                .satisfies(warning -> assertThat(warning.key()).isEqualTo("include"));
+                .satisfies(warning -> assertThat(warning.key()).hasValue("include"));
     }
 }

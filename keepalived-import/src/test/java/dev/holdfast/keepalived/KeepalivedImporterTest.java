@@ -293,9 +293,11 @@ class KeepalivedImporterTest {
                 """);
 
         assertThat(loaded.warnings())
-                .allSatisfy(warning -> assertThat(warning.reason()).isEqualTo(WarningReason.NOT_CARRIED_OVER));
+                .extracting(ConfigWarning::reason)
+                .containsOnly(WarningReason.NOT_CARRIED_OVER, WarningReason.UNSUPPORTED_KEYWORD);
         assertThat(loaded.warnings())
-                .extracting(warning -> warning.position().line() + " " + warning.key())
+                .extracting(warning ->
+                        warning.position().line() + " " + warning.key().orElseThrow())
                 .containsExactly(
                         "2 global_defs: router_id",
                         "3 global_defs: vrrp_min_garps",
@@ -343,7 +345,7 @@ class KeepalivedImporterTest {
         assertThat(loaded.warnings()).singleElement().satisfies(warning -> {
             assertThat(warning.reason()).isEqualTo(reason);
             assertThat(warning.position().line()).isBetween(5, 8);
-            assertThat(warning.key()).startsWith("vrrp_instance VI_1: ");
+            assertThat(warning.key().orElseThrow()).startsWith("vrrp_instance VI_1: ");
         });
     }
 
@@ -587,8 +589,8 @@ class KeepalivedImporterTest {
         assertThat(faults(INSTANCE.formatted(lines))).singleElement().satisfies(fault -> {
             assertThat(fault.reason()).isEqualTo(reason);
             assertThat(fault.position()).hasToString("k.conf:" + line);
-            assertThat(fault.key()).isEqualTo("vrrp_instance VI_1: " + keyword);
-            assertThat(fault.value()).isEqualTo(value == null ? "" : value);
+            assertThat(fault.key()).hasValue("vrrp_instance VI_1: " + keyword);
+            assertThat(fault.value()).isEqualTo(Optional.ofNullable(value));
             assertThat(fault.accepted()).contains(accepted);
         });
     }
@@ -609,7 +611,8 @@ class KeepalivedImporterTest {
                 """);
 
         assertThat(faults)
-                .extracting(fault -> fault.position().line() + " " + fault.reason() + " " + fault.key())
+                .extracting(fault -> fault.position().line() + " " + fault.reason() + " "
+                        + fault.key().orElseThrow())
                 .containsExactly(
                         "2 MALFORMED vrrp_script s: script",
                         "4 MISSING vrrp_instance A: interface",

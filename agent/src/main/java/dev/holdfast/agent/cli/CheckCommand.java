@@ -63,8 +63,7 @@ record CheckCommand(Output output) implements Subcommand {
         boolean strict = parsed.hasMatchedOption(STRICT);
         // Install scripts use --strict, and they cannot read the credentials that systemd passes to the agent.
         List<ConfigWarning> warnings = loaded.warningsOnThisHost().stream()
-                .filter(warning ->
-                        !(strict && isMissingKey(warning) && warning.key().endsWith(".credential")))
+                .filter(warning -> !(strict && isMissingKey(warning) && warning.hasKeySuffix(".credential")))
                 .toList();
         output.printWarnings(warnings);
         if (strict && warnings.stream().anyMatch(CheckCommand::isMissingKey)) {

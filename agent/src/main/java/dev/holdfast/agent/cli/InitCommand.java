@@ -157,8 +157,9 @@ record InitCommand(Output output, Path keepalivedConf) implements Subcommand {
         if (writeResult != ExitCode.DONE || file.equals(STDOUT)) {
             return writeResult;
         }
-        boolean usesUnsupportedFeatures =
-                imported.warnings().stream().anyMatch(warning -> UNSUPPORTED_KEEPALIVED_BLOCKS.contains(warning.key()));
+        boolean usesUnsupportedFeatures = imported.warnings().stream()
+                .flatMap(warning -> warning.key().stream())
+                .anyMatch(UNSUPPORTED_KEEPALIVED_BLOCKS::contains);
         if (usesUnsupportedFeatures) {
             output.out()
                     .println(

@@ -539,19 +539,21 @@ public final class Keywords {
 
     /** The block that a keyword opens, if its inner keywords are in the table. */
     public static Optional<Block> blockOf(String keyword) {
-        return keyword.equals("vrrp_track_file")
-                ? Optional.of(TRACK_FILE)
-                : Stream.of(Block.values())
-                        .filter(block -> block != TOP && block.title().equals(keyword))
-                        .findFirst();
+        if (keyword.equals("vrrp_track_file")) {
+            return Optional.of(TRACK_FILE);
+        }
+        return Stream.of(Block.values())
+                .filter(block -> block != TOP && block.title().equals(keyword))
+                .findFirst();
     }
 
     /** Whether a keyword in a block takes a block itself. */
     public static boolean opensBlock(String outer, String keyword) {
-        return outer.isEmpty()
-                ? blockOf(keyword).isPresent()
-                : NESTED_BLOCKS.contains(keyword)
-                        && blockOf(outer).flatMap(block -> find(block, keyword)).isPresent();
+        if (outer.isEmpty()) {
+            return blockOf(keyword).isPresent();
+        }
+        return NESTED_BLOCKS.contains(keyword)
+                && blockOf(outer).flatMap(block -> find(block, keyword)).isPresent();
     }
 
     /** Whether its value is a command line, with quotes and escapes as in a shell. */

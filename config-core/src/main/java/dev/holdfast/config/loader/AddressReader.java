@@ -17,13 +17,14 @@ import java.util.stream.Stream;
  * such as {@code "10.0.0.70/24"}, or an object that adds the options of {@code ip address add}.
  */
 final class AddressReader {
-    static final String ADDRESSES_FORM =
+    // The ACCEPTED_ constants describe valid values in error messages.
+    static final String ACCEPTED_ADDRESSES =
             "a list of ADDRESS/PREFIX, ADDRESS or { address = ADDRESS/PREFIX, ... }, each a host address";
 
-    private static final String ADDRESS_FORM = "a host address, as ADDRESS/PREFIX or ADDRESS";
-    private static final String SCOPE_FORM = "global, site, link, host, nowhere, or a whole number 0..255";
-    private static final String BROADCAST_FORM = "an IPv4 address, or + or - for the last or first of its subnet";
-    private static final String LABEL_FORM = "1..15 characters without spaces";
+    private static final String ACCEPTED_ADDRESS = "a host address, as ADDRESS/PREFIX or ADDRESS";
+    private static final String ACCEPTED_SCOPE = "global, site, link, host, nowhere, or a whole number 0..255";
+    private static final String ACCEPTED_BROADCAST = "an IPv4 address, or + or - for the last or first of its subnet";
+    private static final String ACCEPTED_LABEL = "1..15 characters without spaces";
     private static final String IPV4_ONLY = "only with an IPv4 address";
     /** The kernel's numbers for the named address scopes, from rtnetlink(7). */
     private static final Map<String, Integer> SCOPES =
@@ -44,7 +45,7 @@ final class AddressReader {
 
     /** Reads the address list under {@code key}. Invalid items are reported and skipped. */
     List<ListItem<VipAddress>> read(HoconSection instance, String key) {
-        return instance.readList(key, ADDRESSES_FORM, AddressReader::parseVip, this::readAddressObject);
+        return instance.readList(key, ACCEPTED_ADDRESSES, AddressReader::parseVip, this::readAddressObject);
     }
 
     private static VipAddress parseVip(String text) {
@@ -52,23 +53,23 @@ final class AddressReader {
         // Accept 127.0.0.2 and the like: operators use them as placeholders when a hook moves the real address.
         boolean isPlaceholder = vip.address().toString().matches("127\\.(?!0\\.0\\.1$).*");
         if (!isPlaceholder && !NameRules.isHostAddress(vip.address())) {
-            throw new HoconSection.OutOfRangeException(
-                    "the address of a host: not multicast, broadcast, localhost or 0.0.0.0");
+            throw new OutOfRangeException("the address of a host: not multicast, broadcast, localhost or 0.0.0.0");
         }
         return vip;
     }
 
-    private Optional<VipAddress> readAddressObject(HoconSection section) {
-        Optional<VipAddress> address = section.readRequired("address", ADDRESS_FORM, AddressReader::parseVip);
+    private Optional<VipAddress> readAddressObject(HoconSection item) {
+        HoconSection section = item.withTemplate("address");
+        Optional<VipAddress> address = section.readRequired("address", ACCEPTED_ADDRESS, AddressReader::parseVip);
         Optional<String> device =
-                section.readOptional("device", NameRules.INTERFACE_FORM, NameRules::validateInterface);
-        boolean track = section.readBoolean("track", true);
-        Optional<String> label = section.readOptional("label", LABEL_FORM, AddressReader::validateLabel);
-        Optional<Integer> scope = section.readOptional("scope", SCOPE_FORM, AddressReader::parseScope);
+                section.readOptional("device", NameRules.ACCEPTED_INTERFACE, NameRules::validateInterface);
+        boolean track = section.read("track", ValueType.BOOLEAN);
+        Optional<String> label = section.readOptional("label", ACCEPTED_LABEL, AddressReader::validateLabel);
+        Optional<Integer> scope = section.readOptional("scope", ACCEPTED_SCOPE, AddressReader::parseScope);
         Optional<String> broadcastText =
-                section.readOptional("broadcast", BROADCAST_FORM, AddressReader::validateBroadcast);
-        boolean prefixRoute = section.readBoolean("prefix-route", true);
-        Optional<Boolean> deprecated = section.readOptionalBoolean("deprecated");
+                section.readOptional("broadcast", ACCEPTED_BROADCAST, AddressReader::validateBroadcast);
+        boolean prefixRoute = section.read("prefix-route", ValueType.BOOLEAN);
+        Optional<Boolean> deprecated = section.readOptional("deprecated", ValueType.BOOLEAN);
         section.rejectUnknownKeys();
         if (address.isEmpty()) {
             return Optional.empty();
@@ -77,13 +78,13 @@ final class AddressReader {
         if (vip.address().family() == IpFamily.IPV6) {
             Stream.of("label", "scope", "broadcast")
                     .filter(section::has)
-                    .forEach(key -> report.addFault(FaultReason.CONFLICT, section.path(key), "", IPV4_ONLY));
+                    .forEach(key -> report.addFault(FaultReason.CONFLICT, section.path(key), IPV4_ONLY));
             return Optional.of(vip.with(new AddressOptions(
                     device.filter(this::isOtherInterface),
                     track,
-                    Optional.empty(),
+                    /* label= */ Optional.empty(),
                     AddressOptions.GLOBAL,
-                    Optional.empty(),
+                    /* broadcast= */ Optional.empty(),
                     prefixRoute,
                     deprecated)));
         }
@@ -103,7 +104,7 @@ final class AddressReader {
 
     private static String validateLabel(String text) {
         if (!text.matches("[^\\s\\p{Cc}\"'\\\\{}]{1,15}")) {
-            throw new IllegalArgumentException(LABEL_FORM);
+            throw new IllegalArgumentException(ACCEPTED_LABEL);
         }
         return text;
     }
@@ -114,14 +115,14 @@ final class AddressReader {
             return named;
         }
         if (!text.matches("\\d{1,3}") || Integer.parseInt(text) > MAX_SCOPE) {
-            throw new IllegalArgumentException(SCOPE_FORM);
+            throw new IllegalArgumentException(ACCEPTED_SCOPE);
         }
         return Integer.parseInt(text);
     }
 
     private static String validateBroadcast(String text) {
         if (!text.equals("+") && !text.equals("-") && IpAddress.parse(text).family() != IpFamily.IPV4) {
-            throw new IllegalArgumentException(BROADCAST_FORM);
+            throw new IllegalArgumentException(ACCEPTED_BROADCAST);
         }
         return text;
     }

@@ -13,7 +13,6 @@ import java.net.URI;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermission;
-import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
 import java.util.Set;
@@ -23,7 +22,8 @@ import java.util.Set;
  * token, so error messages never include it.
  */
 final class AlertsReader {
-    private static final String URL_FORM = "a URL in double quotes, which begins with https:// or http://";
+    /** Describes a valid value in error messages. */
+    private static final String ACCEPTED_URL = "a URL in double quotes, which begins with https:// or http://";
 
     private AlertsReader() {}
 
@@ -33,11 +33,11 @@ final class AlertsReader {
      * @param overridden the cluster-wide settings for which the file has a value of its own
      */
     static LocalSettings readLocalSettings(HoconSection alerts, Set<SettingKey> overridden) {
-        Format format = alerts.readEnum("format", List.of(Format.values()), Format.JSON);
+
         return new LocalSettings(
                 overridden,
-                Optional.of(format).filter(_ -> alerts.has("format")),
-                alerts.readOptional("initial-url", URL_FORM, AlertsReader::parseUrl));
+                alerts.readOptional("format", ValueType.oneOf(Format.class)),
+                alerts.readOptional("initial-url", ACCEPTED_URL, AlertsReader::parseUrl));
     }
 
     /** Creates a webhook in the configured format, or else in the format that the URL suggests. */
@@ -48,7 +48,7 @@ final class AlertsReader {
     /** Reads the receivers, and warns if the file that contains the URL is world-readable. */
     static AlertsConfig read(HoconSection alerts, LocalSettings local, ScriptWritePolicy writers, ConfigReport report) {
         Optional<URI> url =
-                alerts.readOptional("url", URL_FORM, AlertsReader::parseUrl).or(local::initialAlertUrl);
+                alerts.readOptional("url", ACCEPTED_URL, AlertsReader::parseUrl).or(local::initialAlertUrl);
         Optional<Command> command = alerts.readCommand("command");
         alerts.rejectUnknownKeys();
         // The URL may come from an included file, or from an environment variable, which has no line number.
@@ -78,7 +78,7 @@ final class AlertsReader {
     static URI parseUrl(String text) {
         URI url = URI.create(URI.create(text).toASCIIString());
         if (!text.matches("https?://.*") || url.getHost() == null || url.getPort() > SocketAddresses.MAX_PORT) {
-            throw new IllegalArgumentException(URL_FORM);
+            throw new IllegalArgumentException(ACCEPTED_URL);
         }
         return url;
     }

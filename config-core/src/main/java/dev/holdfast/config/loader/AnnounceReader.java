@@ -8,33 +8,25 @@ import java.time.Duration;
  * neighbour advertisements that a MASTER sends so that the network learns where the virtual addresses are.
  */
 final class AnnounceReader {
+    private static final ValueType<Integer> COUNT = ValueType.integer(1, AnnounceSpec.MAX_REPEAT);
+    private static final ValueType<Integer> COUNT_OR_ZERO = ValueType.integer(0, AnnounceSpec.MAX_REPEAT);
+    private static final ValueType<Duration> DELAY = ValueType.duration(Duration.ZERO, AnnounceSpec.MAX_DELAY);
+    private static final ValueType<Duration> INTERVAL = ValueType.duration(Duration.ZERO, AnnounceSpec.MAX_INTERVAL);
+
     private AnnounceReader() {}
 
     static AnnounceSpec read(HoconSection section) {
-        AnnounceSpec defaults = AnnounceSpec.DEFAULT;
         AnnounceSpec announcements = new AnnounceSpec(
-                readRepeat(section, "repeat", 1, defaults.repeat()),
-                readDelay(section, "delay", defaults.delay()),
-                defaults.spacing(),
-                readRepeat(section, "lower-priority-repeat", 0, defaults.lowerPriorityRepeat()),
-                readDelay(section, "lower-priority-delay", defaults.lowerPriorityDelay()),
-                readDelay(section, "refresh", defaults.refresh()),
-                readRepeat(section, "refresh-repeat", 1, defaults.refreshRepeat()),
-                readInterval(section, "arp-interval", defaults.arpInterval()),
-                readInterval(section, "na-interval", defaults.naInterval()));
+                section.read("repeat", COUNT),
+                section.read("delay", DELAY),
+                AnnounceSpec.DEFAULT.spacing(),
+                section.read("lower-priority-repeat", COUNT_OR_ZERO),
+                section.read("lower-priority-delay", DELAY),
+                section.read("refresh", DELAY),
+                section.read("refresh-repeat", COUNT),
+                section.read("arp-interval", INTERVAL),
+                section.read("na-interval", INTERVAL));
         section.rejectUnknownKeys();
         return announcements;
-    }
-
-    private static int readRepeat(HoconSection section, String key, int min, int fallback) {
-        return section.readInt(key, min, AnnounceSpec.MAX_REPEAT, fallback);
-    }
-
-    private static Duration readDelay(HoconSection section, String key, Duration fallback) {
-        return section.readDuration(key, Duration.ZERO, AnnounceSpec.MAX_DELAY, fallback);
-    }
-
-    private static Duration readInterval(HoconSection section, String key, Duration fallback) {
-        return section.readDuration(key, Duration.ZERO, AnnounceSpec.MAX_INTERVAL, fallback);
     }
 }

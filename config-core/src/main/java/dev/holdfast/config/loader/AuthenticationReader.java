@@ -22,12 +22,15 @@ import java.util.stream.Stream;
  * password or a key.
  */
 final class AuthenticationReader {
-    private static final String PASSWORD_FORM = "a password of at least one character";
-    private static final String ID_FORM = "keys { ID { ... } } with an ID of 1..255";
-    private static final String KEYS_FORM = "keys { 1 { file = PATH } }, at least one";
-    private static final String SOURCE_FORM = "one of file, credential and secret";
+    // The ACCEPTED_ constants describe valid values in error messages.
+    private static final String ACCEPTED_PASSWORD = "a password of at least one character";
+    private static final String ACCEPTED_ID = "keys { ID { ... } } with an ID of 1..255";
+    private static final String ACCEPTED_KEYS = "keys { 1 { file = PATH } }, at least one";
+    private static final String ACCEPTED_SOURCE = "one of file, credential and secret";
 
     private static final int MAX_KEY_ID = 255;
+    private static final ValueType<Duration> TIME_WINDOW = ValueType.durationInSteps(
+            Duration.ofSeconds(1), Duration.ofSeconds(HmacSettings.MAX_WINDOW_SECONDS), /* messageSuffix= */ "");
 
     /** Replaces an unreadable key when a configuration is only validated. A running agent never uses it. */
     private static final String PLACEHOLDER_KEY = "hex:" + "00".repeat(32);
@@ -63,24 +66,16 @@ final class AuthenticationReader {
 
     /** Reads the section. The advert interval determines the default of the anti-replay time window. */
     AuthSettings read(HoconSection section, VrrpVersion version, Duration advertInterval) {
-        Type type = section.readEnum("type", List.of(Type.values()), inferType(section));
+        Type type = section.readOptional("type", ValueType.oneOf(Type.class)).orElse(inferType(section));
         Optional<String> password =
-                section.readOptional("password", PASSWORD_FORM, AuthenticationReader::validatePassword);
+                section.readOptional("password", ACCEPTED_PASSWORD, AuthenticationReader::validatePassword);
         List<HmacKey> keys = readKeys(section);
-        int activeKeyId = section.readInt(
-                "active-key",
-                1,
-                MAX_KEY_ID,
-                keys.isEmpty() ? 1 : keys.getFirst().id());
-        HmacMode mode = section.readEnum("mode", List.of(HmacMode.values()), HmacMode.ENFORCE);
-        AntiReplay antiReplay = section.readEnum("anti-replay", List.of(AntiReplay.values()), AntiReplay.TIME);
-        Duration window = section.readDuration(
-                "time-window",
-                Duration.ofSeconds(1),
-                Duration.ofSeconds(HmacSettings.MAX_WINDOW_SECONDS),
-                Duration.ofSeconds(1),
-                Duration.ofSeconds(HmacSettings.defaultWindowSeconds(advertInterval.toNanos())),
-                "");
+        int activeKeyId = section.readOptional("active-key", ValueType.integer(1, MAX_KEY_ID))
+                .orElse(keys.isEmpty() ? 1 : keys.getFirst().id());
+        HmacMode mode = section.read("mode", ValueType.oneOf(HmacMode.class));
+        AntiReplay antiReplay = section.read("anti-replay", ValueType.oneOf(AntiReplay.class));
+        Duration defaultWindow = Duration.ofSeconds(HmacSettings.defaultWindowSeconds(advertInterval.toNanos()));
+        Duration window = section.readOptional("time-window", TIME_WINDOW).orElse(defaultWindow);
         section.rejectUnknownKeys();
         return switch (type) {
             case NONE -> new AuthSettings(new Authentication.None(), Optional.empty());
@@ -102,7 +97,7 @@ final class AuthenticationReader {
 
     private static String validatePassword(String text) {
         if (text.isEmpty() || text.indexOf('\0') >= 0) {
-            throw new IllegalArgumentException(PASSWORD_FORM);
+            throw new IllegalArgumentException(ACCEPTED_PASSWORD);
         }
         return text;
     }
@@ -116,7 +111,7 @@ final class AuthenticationReader {
                     "pass",
                     "none or hmac, because VRRPv3 has no passwords; or version = 2");
         }
-        section.requirePresent("password", PASSWORD_FORM);
+        section.requirePresent("password", ACCEPTED_PASSWORD);
         password.filter(text -> text.getBytes(StandardCharsets.UTF_8).length > Authentication.Pass.LENGTH)
                 .ifPresent(_ -> report.addWarning(
                         WarningReason.PASSWORD_CUT,
@@ -132,11 +127,10 @@ final class AuthenticationReader {
             report.addFault(
                     FaultReason.CONFLICT,
                     section.path("password"),
-                    "",
                     "no password with type = hmac: it adds no protection, and anyone on the network could read it");
         }
         if (section.namedSections("keys").isEmpty()) {
-            report.addFault(FaultReason.MISSING, section.path("keys"), "", KEYS_FORM);
+            report.addFault(FaultReason.MISSING, section.path("keys"), ACCEPTED_KEYS);
         }
         if (keys.isEmpty()) {
             return Optional.empty();
@@ -159,7 +153,7 @@ final class AuthenticationReader {
             String id = named.name();
             if (!id.matches("[1-9]\\d{0,2}") || Integer.parseInt(id) > MAX_KEY_ID) {
                 // Hide the ID: the user may have written the key there by mistake.
-                report.addFault(FaultReason.OUT_OF_RANGE, section.path("keys"), ConfigFault.HIDDEN, ID_FORM);
+                report.addFault(FaultReason.OUT_OF_RANGE, section.path("keys"), ConfigFault.HIDDEN, ACCEPTED_ID);
                 continue;
             }
             readKey(Integer.parseInt(id), named.section()).ifPresent(keys::add);
@@ -170,15 +164,15 @@ final class AuthenticationReader {
 
     /** Reads one key from a file, a systemd credential or the configuration itself; empty if it is invalid. */
     private Optional<HmacKey> readKey(int id, HoconSection section) {
-        Optional<String> file = section.readOptional("file", SecretFileReader.FILE_FORM, text -> text);
+        Optional<String> file = section.readOptional("file", SecretFileReader.ACCEPTED_FILE, text -> text);
         Optional<String> credential =
-                section.readOptional("credential", SecretFileReader.CREDENTIAL_FORM, text -> text);
+                section.readOptional("credential", SecretFileReader.ACCEPTED_CREDENTIAL, text -> text);
         Optional<String> secret = section.readOptional("secret", HmacKey.ACCEPTED, text -> text);
         section.rejectUnknownKeys();
         long sourceCount =
                 Stream.of(file, credential, secret).filter(Optional::isPresent).count();
         if (sourceCount != 1) {
-            report.addFault(FaultReason.CONFLICT, section.path(), "", SOURCE_FORM);
+            report.addFault(FaultReason.CONFLICT, section.path(), ACCEPTED_SOURCE);
             return Optional.empty();
         }
         if (secret.isPresent()) {
@@ -192,7 +186,7 @@ final class AuthenticationReader {
         try {
             return Optional.of(HmacKey.parse(id, text));
         } catch (IllegalArgumentException e) {
-            report.addFault(FaultReason.OUT_OF_RANGE, path, "", HmacKey.ACCEPTED);
+            report.addFault(FaultReason.OUT_OF_RANGE, path, HmacKey.ACCEPTED);
             return Optional.empty();
         }
     }

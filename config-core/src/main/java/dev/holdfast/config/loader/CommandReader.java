@@ -46,7 +46,7 @@ final class CommandReader {
                     ? list.stream().map(HoconSection::text).toList()
                     : ShellWords.split(HoconSection.text(value));
         } catch (IllegalArgumentException e) {
-            report.addFault(FaultReason.MALFORMED, key, "", accepted + "; " + e.getMessage());
+            report.addFault(FaultReason.MALFORMED, key, accepted + "; " + e.getMessage());
             return Optional.empty();
         }
         String program = words.isEmpty() ? "" : words.getFirst();
@@ -58,7 +58,7 @@ final class CommandReader {
             return Optional.empty();
         }
         if (words.stream().anyMatch(word -> word.indexOf('\0') >= 0)) {
-            report.addFault(FaultReason.MALFORMED, key, "", accepted + "; a command must not contain a NUL character");
+            report.addFault(FaultReason.MALFORMED, key, accepted + "; a command must not contain a NUL character");
             return Optional.empty();
         }
         return Optional.of(new Command(words));

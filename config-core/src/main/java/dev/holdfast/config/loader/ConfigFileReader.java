@@ -77,6 +77,6 @@ public final class ConfigFileReader {
 
     private static ConfigException unreadable(Path file, String accepted) {
         return new ConfigException(
-                List.of(new ConfigFault(FaultReason.UNREADABLE, Position.of(file.toString()), "", "", accepted)));
+                List.of(ConfigFault.ofFile(FaultReason.UNREADABLE, Position.of(file.toString()), accepted)));
     }
 }

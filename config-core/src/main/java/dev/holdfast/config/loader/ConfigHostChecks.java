@@ -289,7 +289,7 @@ public final class ConfigHostChecks {
     }
 
     private void warn(WarningReason reason, String key, String text) {
-        warnings.add(new ConfigWarning(
+        warnings.add(ConfigWarning.of(
                 reason, positions.find(key), positions.displayName().apply(key), text));
     }
 

@@ -11,6 +11,7 @@ import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.function.UnaryOperator;
 
 /**
@@ -51,12 +52,21 @@ final class ConfigReport {
      * @param accepted describes what would be valid instead
      */
     void addFault(FaultReason reason, String key, String value, String accepted) {
-        faults.add(
-                new ConfigFault(reason, KeyPositions.find(file, positionsByKey, key), key, sanitize(value), accepted));
+        addFault(reason, key, Optional.of(sanitize(value)).filter(text -> !text.isEmpty()), accepted);
+    }
+
+    /** Reports an error without showing a value. */
+    void addFault(FaultReason reason, String key, String accepted) {
+        addFault(reason, key, Optional.empty(), accepted);
+    }
+
+    private void addFault(FaultReason reason, String key, Optional<String> value, String accepted) {
+        Position position = KeyPositions.find(file, positionsByKey, key);
+        faults.add(new ConfigFault(reason, position, Optional.of(key), value, accepted));
     }
 
     void addWarning(WarningReason reason, String key, String text) {
-        warnings.add(new ConfigWarning(reason, KeyPositions.find(file, positionsByKey, key), key, text));
+        warnings.add(ConfigWarning.of(reason, KeyPositions.find(file, positionsByKey, key), key, text));
     }
 
     /** Returns the warnings in file order. */

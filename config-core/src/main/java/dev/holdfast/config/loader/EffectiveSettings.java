@@ -96,7 +96,7 @@ public record EffectiveSettings(SwarmConfig swarm, AlertsConfig alerts, LocalSet
                     .toList();
         } catch (IllegalArgumentException e) {
             throw new IllegalArgumentException(
-                    "the witnesses must be " + SwarmReader.WITNESSES_FORM + "; put commas between them", e);
+                    "the witnesses must be " + SwarmReader.ACCEPTED_WITNESSES + "; put commas between them", e);
         }
     }
 

@@ -19,7 +19,8 @@ import java.util.function.Function;
  * that every member exists and belongs to only one group.
  */
 final class GroupReader {
-    private static final String MEMBERS_FORM = "a list of the names of instances, at least one";
+    /** Describes a valid value in error messages. */
+    private static final String ACCEPTED_MEMBERS = "a list of the names of instances, at least one";
 
     private final ConfigReport report;
     private final Map<String, InstanceConfig> instances = new LinkedHashMap<>();
@@ -42,13 +43,13 @@ final class GroupReader {
             Function<HoconSection, NotifyConfig> hookReader) {
         List<GroupConfig> groups = new ArrayList<>();
         for (HoconSection.NamedSection named : vrrp.namedSections("groups")) {
-            HoconSection section = named.section();
+            HoconSection section = named.section().withTemplate("group");
             NameRules.checkName(report, section.path(), named.name());
             List<String> members = readMembers(named.name(), section);
             TrackConfig track = trackReader.apply(section.section("track"));
             NotifyConfig notify = hookReader
                     .apply(section.section("notify"))
-                    .withPriorityChanges(section.readBoolean("notify-priority-changes", false));
+                    .withPriorityChanges(section.read("notify-priority-changes", ValueType.BOOLEAN));
             section.rejectUnknownKeys();
             groups.add(new GroupConfig(named.name(), members, track, notify));
         }
@@ -56,12 +57,12 @@ final class GroupReader {
     }
 
     private List<String> readMembers(String group, HoconSection section) {
-        section.requirePresent("members", MEMBERS_FORM);
+        section.requirePresent("members", ACCEPTED_MEMBERS);
         if (section.isEmptyList("members")) {
-            report.addFault(FaultReason.OUT_OF_RANGE, section.path("members"), "[]", MEMBERS_FORM);
+            report.addFault(FaultReason.OUT_OF_RANGE, section.path("members"), "[]", ACCEPTED_MEMBERS);
         }
         List<String> members = new ArrayList<>();
-        for (ListItem<String> member : section.readList("members", MEMBERS_FORM, text -> text)) {
+        for (ListItem<String> member : section.readList("members", ACCEPTED_MEMBERS, text -> text)) {
             String name = member.value();
             if (!instances.containsKey(name)) {
                 String knownNames = instances.isEmpty() ? "there is none" : String.join(", ", instances.keySet());

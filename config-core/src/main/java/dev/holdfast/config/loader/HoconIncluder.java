@@ -177,7 +177,12 @@ final class HoconIncluder implements ConfigIncluder, ConfigIncluderFile, ConfigI
     }
 
     private IncludeException includeError(String accepted) {
-        return new IncludeException(new ConfigException(
-                List.of(new ConfigFault(FaultReason.OUT_OF_RANGE, Position.of(currentFile), "include", "", accepted))));
+        ConfigFault fault = new ConfigFault(
+                FaultReason.OUT_OF_RANGE,
+                Position.of(currentFile),
+                Optional.of("include"),
+                /* value= */ Optional.empty(),
+                accepted);
+        return new IncludeException(new ConfigException(List.of(fault)));
     }
 }

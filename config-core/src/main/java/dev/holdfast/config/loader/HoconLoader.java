@@ -43,13 +43,16 @@ import java.util.stream.Stream;
 public final class HoconLoader {
     private static final Pattern SECRET_LINE = Pattern.compile("(?i)pass|secret|alerts|://|\\bkey");
     private static final Pattern UNQUOTED_URL = Pattern.compile("url\\h*+[=:]\\h*+https?:");
-    private static final String NODE_FORM = "a name of 1..253 letters, digits, dots, - and _";
+
+    /** Describes a valid value in error messages. */
+    private static final String ACCEPTED_NODE = "a name of 1..253 letters, digits, dots, - and _";
 
     private static final int MAX_PARSER_MESSAGE_LENGTH = 200;
 
     // A syntax error is checked for secrets in its own line and in this many neighbouring lines.
     private static final int LINES_BEFORE_ERROR = 2;
     private static final int LINES_AFTER_ERROR = 1;
+
     private final Map<String, String> environment;
     private final Supplier<String> hostName;
     private final boolean secretsOptional;
@@ -61,7 +64,7 @@ public final class HoconLoader {
      * @param hostName supplies the default of {@code holdfast.node}
      */
     public HoconLoader(Map<String, String> environment, Supplier<String> hostName) {
-        this(environment, hostName, false);
+        this(environment, hostName, /* secretsOptional= */ false);
     }
 
     private HoconLoader(Map<String, String> environment, Supplier<String> hostName, boolean secretsOptional) {
@@ -75,7 +78,7 @@ public final class HoconLoader {
      * warning, and a placeholder replaces the key.
      */
     public HoconLoader forCheck() {
-        return new HoconLoader(environment, hostName, true);
+        return new HoconLoader(environment, hostName, /* secretsOptional= */ true);
     }
 
     /** Returns a loader that uses this process's environment and the local host name. */
@@ -130,15 +133,14 @@ public final class HoconLoader {
         }
         for (TrackerConfig.ScriptConfig script : config.vrrp().scripts()) {
             if (config.vrrp().isTracked(script)) {
-                ScriptAnalysis.of(script.command())
-                        .findForce()
-                        .ifPresent(
-                                location -> report.addFault(
-                                        FaultReason.CHECK_FORCES_SWARM,
-                                        "holdfast.vrrp.scripts." + HoconSection.quoteKey(script.name()) + ".command",
-                                        "",
-                                        "a check without the force in " + location
-                                                + ", because Holdfast heals the Swarm itself; or holdfast.vrrp.scripts-may-force = true"));
+                String key = "holdfast.vrrp.scripts." + HoconSection.quoteKey(script.name()) + ".command";
+                Optional<String> forceLocation =
+                        ScriptAnalysis.of(script.command()).findForce();
+                forceLocation.ifPresent(location -> report.addFault(
+                        FaultReason.CHECK_FORCES_SWARM,
+                        key,
+                        "a check without the force in " + location + ", because Holdfast heals the Swarm itself;"
+                                + " or holdfast.vrrp.scripts-may-force = true"));
             }
         }
         report.throwIfFaulty();
@@ -166,7 +168,7 @@ public final class HoconLoader {
             position = Position.of(name);
             accepted = "HOCON (this is nested too deeply)";
         }
-        throw new ConfigException(List.of(new ConfigFault(FaultReason.SYNTAX, position, "", "", accepted)));
+        throw new ConfigException(List.of(ConfigFault.ofFile(FaultReason.SYNTAX, position, accepted)));
     }
 
     /**
@@ -198,21 +200,20 @@ public final class HoconLoader {
     }
 
     private HoldfastConfig readConfig(HoconSection holdfast, ConfigReport report) {
-        String node = holdfast.readOptional("node", NODE_FORM, HoconLoader::validateNodeName)
+        String node = holdfast.readOptional("node", ACCEPTED_NODE, HoconLoader::validateNodeName)
                 .orElseGet(hostName);
 
         HoconSection log = holdfast.section("log");
-        LogFormat logFormat = log.readEnum("format", List.of(LogFormat.values()), LogFormat.TEXT);
+        LogFormat logFormat = log.read("format", ValueType.oneOf(LogFormat.class));
         log.rejectUnknownKeys();
 
         HttpConfig httpConfig = readHttp(holdfast.section("http"));
 
         SecretFileReader secretFiles = new SecretFileReader(report, environment, secretsOptional);
         HoconSection swarmSection = holdfast.section("swarm");
-        boolean swarmEnabled = swarmSection.readBoolean("enabled", true);
+        boolean swarmEnabled = swarmSection.read("enabled", ValueType.BOOLEAN);
         HoconSection vrrp = holdfast.section("vrrp");
-        ScriptWritePolicy writers =
-                vrrp.readEnum("script-writers", List.of(ScriptWritePolicy.values()), ScriptWritePolicy.GROUP);
+        ScriptWritePolicy writers = vrrp.read("script-writers", ValueType.oneOf(ScriptWritePolicy.class));
         InstanceReader instanceReader = new InstanceReader(
                 report,
                 node,
@@ -245,13 +246,12 @@ public final class HoconLoader {
     }
 
     private static HttpConfig readHttp(HoconSection http) {
-        InetSocketAddress listen = http.readOptional("listen", SocketAddresses.LISTEN_FORM, SocketAddresses::parse)
-                .orElseGet(() -> SocketAddresses.parse("0.0.0.0:9651"));
+        InetSocketAddress listen = http.read("listen", SocketAddresses.ACCEPTED_LISTEN, SocketAddresses::parse);
         List<String> allowedHosts = HoconSection.ListItem.values(http.readList(
                 "allowed-hosts",
                 "a DNS name without a port, such as swarm.example.com",
                 SocketAddresses::validateDnsName));
-        boolean keepalivedMetrics = http.readBoolean("keepalived-metrics", false);
+        boolean keepalivedMetrics = http.read("keepalived-metrics", ValueType.BOOLEAN);
         http.rejectUnknownKeys();
         return new HttpConfig(listen, allowedHosts, keepalivedMetrics);
     }
@@ -269,7 +269,7 @@ public final class HoconLoader {
 
     private static String validateNodeName(String text) {
         if (!text.matches("[A-Za-z0-9._-]{1,253}")) {
-            throw new IllegalArgumentException(NODE_FORM);
+            throw new IllegalArgumentException(ACCEPTED_NODE);
         }
         return text;
     }

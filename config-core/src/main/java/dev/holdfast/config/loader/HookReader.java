@@ -15,7 +15,9 @@ import java.util.Optional;
  * when the VRRP state changes.
  */
 final class HookReader {
-    private static final String TIMEOUT_FORM = "off, or a time 1s..1d";
+    /** Describes a valid value in error messages. */
+    private static final String ACCEPTED_TIMEOUT = "off, or a time 1s..1d";
+
     private static final Duration MIN_TIMEOUT = Duration.ofSeconds(1);
     private static final Duration MAX_TIMEOUT = Duration.ofDays(1);
     private static final Duration MAX_WAIT = Duration.ofHours(1);
@@ -28,25 +30,25 @@ final class HookReader {
 
     /** Reads the hooks of an instance. The section's user and timeout are the defaults for each hook. */
     NotifyConfig read(HoconSection section) {
-        return read(section, true);
+        return read(section, /* allowsRivalGone= */ true);
     }
 
     /** Reads the hooks of a sync group, for which the key {@code rival-gone} does not exist. */
     NotifyConfig readForGroup(HoconSection section) {
-        return read(section, false);
+        return read(section, /* allowsRivalGone= */ false);
     }
 
     private NotifyConfig read(HoconSection section, boolean allowsRivalGone) {
-        Optional<String> user = section.readOptional("user", NameRules.USER_FORM, NameRules::validateUser);
-        Optional<Duration> timeout = readTimeout(section, Optional.empty());
+        Optional<String> user = section.readOptional("user", NameRules.ACCEPTED_USER, NameRules::validateUser);
+        Optional<Duration> timeout = section.read("timeout", ACCEPTED_TIMEOUT, HookReader::parseTimeout);
         NotifyConfig hooks = new NotifyConfig(
                 readHooks(section, "any", user, timeout),
                 readHooks(section, "master", user, timeout),
                 readHooks(section, "backup", user, timeout),
                 readHooks(section, "fault", user, timeout),
                 readHooks(section, "stop", user, timeout),
-                section.readDuration("wait", Duration.ZERO, MAX_WAIT, NotifyConfig.DEFAULT_WAIT),
-                false,
+                section.read("wait", ValueType.duration(Duration.ZERO, MAX_WAIT)),
+                /* priorityChanges= */ false,
                 allowsRivalGone ? readHooks(section, "rival-gone", user, timeout) : List.of());
         section.rejectUnknownKeys();
         return hooks;
@@ -65,16 +67,12 @@ final class HookReader {
             HoconSection item, Optional<String> defaultUser, Optional<Duration> defaultTimeout) {
         item.requirePresent("command", CommandReader.ACCEPTED);
         Optional<Command> command = item.readCommand("command");
-        Optional<String> user = item.readOptional("user", NameRules.USER_FORM, NameRules::validateUser)
+        Optional<String> user = item.readOptional("user", NameRules.ACCEPTED_USER, NameRules::validateUser)
                 .or(() -> defaultUser);
-        Optional<Duration> timeout = readTimeout(item, defaultTimeout);
+        Optional<Duration> timeout = item.readOptional("timeout", ACCEPTED_TIMEOUT, HookReader::parseTimeout)
+                .orElse(defaultTimeout);
         item.rejectUnknownKeys();
         return command.map(validCommand -> new Hook(validCommand, user, timeout, writers));
-    }
-
-    private static Optional<Duration> readTimeout(HoconSection section, Optional<Duration> fallback) {
-        return section.readOptional("timeout", TIMEOUT_FORM, HookReader::parseTimeout)
-                .orElse(fallback);
     }
 
     /** Parses a timeout, and returns empty for {@code off}. */
@@ -84,7 +82,7 @@ final class HookReader {
             default -> {
                 Duration timeout = Durations.parse(text);
                 if (timeout.compareTo(MIN_TIMEOUT) < 0 || timeout.compareTo(MAX_TIMEOUT) > 0) {
-                    throw new HoconSection.OutOfRangeException(TIMEOUT_FORM);
+                    throw new OutOfRangeException(ACCEPTED_TIMEOUT);
                 }
                 yield Optional.of(timeout);
             }

@@ -45,16 +45,18 @@ final class InstanceReader {
     private static final int MAX_ROUTER_ID = 255;
 
     // Version 2 encodes the advert interval as 8 bits of seconds, version 3 as 12 bits of centiseconds.
-    private static final Duration V2_INTERVAL_UNIT = Duration.ofSeconds(1);
-    private static final Duration V2_MAX_INTERVAL = Duration.ofSeconds(255);
-    private static final Duration V3_INTERVAL_UNIT = Duration.ofMillis(10);
-    private static final Duration V3_MAX_INTERVAL = Duration.ofMillis(40_950);
+    private static final ValueType<Duration> V2_ADVERT_INTERVAL =
+            ValueType.durationInSteps(Duration.ofSeconds(1), Duration.ofSeconds(255), " (version 2: whole seconds)");
+    private static final ValueType<Duration> V3_ADVERT_INTERVAL =
+            ValueType.durationInSteps(Duration.ofMillis(10), Duration.ofMillis(40_950), " (version 3)");
 
     private static final Duration MAX_PREEMPT_DELAY = Duration.ofSeconds(1000);
     private static final Duration MAX_LINK_DELAY = Duration.ofSeconds(255);
     private static final Duration MAX_STARTUP_DELAY = Duration.ofHours(1);
     private static final Duration MAX_LIFETIME = Duration.ofHours(1);
-    private static final String LIFETIME_FORM = "auto, off, or whole seconds 1s..1h";
+
+    /** Describes a valid value in error messages. */
+    private static final String ACCEPTED_LIFETIME = "auto, off, or whole seconds 1s..1h";
 
     private final ConfigReport report;
     private final PriorityReader priorityReader;
@@ -93,16 +95,16 @@ final class InstanceReader {
 
     /** Reads everything in {@code vrrp} except the trackers. */
     VrrpConfig read(HoconSection vrrp) {
-        int defaultVersion = vrrp.readInt("version", 2, 3, 2);
-        boolean realTime = vrrp.readBoolean("real-time", true);
+        int defaultVersion = vrrp.read("version", ValueType.integer(2, 3));
+        boolean realTime = vrrp.read("real-time", ValueType.BOOLEAN);
         List<InstanceConfig> instances = new ArrayList<>();
         for (HoconSection.NamedSection named : vrrp.namedSections("instances")) {
             NameRules.checkName(report, named.section().path(), named.name());
-            instances.add(readInstance(named.name(), named.section(), defaultVersion));
+            instances.add(readInstance(named.name(), named.section().withTemplate("instance"), defaultVersion));
         }
         List<GroupConfig> groups =
                 new GroupReader(report, instances).read(vrrp, trackerReader::readTrack, hookReader::readForGroup);
-        Duration startupDelay = vrrp.readDuration("startup-delay", Duration.ZERO, MAX_STARTUP_DELAY, Duration.ZERO);
+        Duration startupDelay = vrrp.read("startup-delay", ValueType.duration(Duration.ZERO, MAX_STARTUP_DELAY));
         trackerReader.warnAboutUnused(vrrp);
         HoconSection notify = vrrp.section("notify");
         Optional<Path> fifo =
@@ -116,19 +118,19 @@ final class InstanceReader {
                 fifo,
                 realTime,
                 priorityReader.nodes(),
-                vrrp.readBoolean("scripts-may-force", false),
+                vrrp.read("scripts-may-force", ValueType.BOOLEAN),
                 readLinkDelays(vrrp));
     }
 
     private static Map<String, LinkDelay> readLinkDelays(HoconSection vrrp) {
         Map<String, LinkDelay> delays = new HashMap<>();
         for (HoconSection.NamedSection named : vrrp.namedSections("interfaces")) {
-            HoconSection section = named.section();
+            HoconSection section = named.section().withTemplate("interface");
             delays.put(
                     named.name(),
                     new LinkDelay(
-                            section.readDuration("down-delay", Duration.ZERO, MAX_LINK_DELAY, Duration.ZERO),
-                            section.readDuration("up-delay", Duration.ZERO, MAX_LINK_DELAY, Duration.ZERO)));
+                            section.read("down-delay", ValueType.duration(Duration.ZERO, MAX_LINK_DELAY)),
+                            section.read("up-delay", ValueType.duration(Duration.ZERO, MAX_LINK_DELAY))));
             section.rejectUnknownKeys();
         }
         return Map.copyOf(delays);
@@ -142,10 +144,11 @@ final class InstanceReader {
     private InstanceConfig readInstance(String name, HoconSection section, int defaultVersion) {
         // If a required key is missing or invalid, a placeholder lets the remaining keys be validated.
         Optional<String> validInterface =
-                section.readRequired("interface", NameRules.INTERFACE_FORM, NameRules::validateInterface);
+                section.readRequired("interface", NameRules.ACCEPTED_INTERFACE, NameRules::validateInterface);
         String interfaceName = validInterface.orElse("");
         section.requirePresent("virtual-router-id", "a whole number 1..255");
-        int virtualRouterId = section.readInt("virtual-router-id", 1, MAX_ROUTER_ID, 0);
+        int virtualRouterId = section.readOptional("virtual-router-id", ValueType.integer(1, MAX_ROUTER_ID))
+                .orElse(0);
 
         // Each step adds to the builder, and may depend on the settings of the steps before it.
         InstanceSpec.Builder builder =
@@ -160,7 +163,7 @@ final class InstanceReader {
         priorityReader.checkFailover(section, track, spec.preempt());
         NotifyConfig hooks = hookReader
                 .read(section.section("notify"))
-                .withPriorityChanges(section.readBoolean("notify-priority-changes", false));
+                .withPriorityChanges(section.read("notify-priority-changes", ValueType.BOOLEAN));
         section.rejectUnknownKeys();
 
         List<RouterUser> routerUsers = routers.computeIfAbsent(
@@ -175,7 +178,7 @@ final class InstanceReader {
 
     private void readAddressesAndVersion(
             HoconSection section, InstanceSpec.Builder builder, String interfaceName, int defaultVersion) {
-        section.requirePresent("addresses", AddressReader.ADDRESSES_FORM);
+        section.requirePresent("addresses", AddressReader.ACCEPTED_ADDRESSES);
         AddressReader reader = new AddressReader(report, interfaceName);
         List<ListItem<VipAddress>> addresses = reader.read(section, "addresses");
         List<ListItem<VipAddress>> excluded = reader.read(section, "excluded-addresses");
@@ -204,10 +207,11 @@ final class InstanceReader {
     }
 
     private void readElectionSettings(HoconSection section, InstanceSpec.Builder builder) {
-        builder.advertInterval(readAdvertInterval(section, builder.build().version()));
+        boolean isVersion2 = builder.build().version() == VrrpVersion.V2;
+        builder.advertInterval(section.read("advert-interval", isVersion2 ? V2_ADVERT_INTERVAL : V3_ADVERT_INTERVAL));
         VrrpState initialState =
-                section.readEnum("initial-state", List.of(VrrpState.BACKUP, VrrpState.MASTER), VrrpState.BACKUP);
-        boolean preempt = section.readBoolean("preempt", true);
+                section.read("initial-state", ValueType.oneOf(List.of(VrrpState.BACKUP, VrrpState.MASTER)));
+        boolean preempt = section.read("preempt", ValueType.BOOLEAN);
         if (!preempt && initialState == VrrpState.MASTER) {
             report.addWarning(
                     WarningReason.MASTER_WITHOUT_PREEMPT,
@@ -217,7 +221,7 @@ final class InstanceReader {
         }
         builder.initialState(initialState)
                 .preempt(preempt)
-                .preemptDelay(section.readDuration("preempt-delay", Duration.ZERO, MAX_PREEMPT_DELAY, Duration.ZERO));
+                .preemptDelay(section.read("preempt-delay", ValueType.duration(Duration.ZERO, MAX_PREEMPT_DELAY)));
     }
 
     private static void readKernelSettings(HoconSection section, InstanceSpec.Builder builder) {
@@ -226,8 +230,8 @@ final class InstanceReader {
                 InstanceSpec.automaticVipLifetime(spec.version(), spec.priority(), spec.advertInterval());
         builder.vipLifetime(readVipLifetime(section, automaticLifetime))
                 .routing(RoutingReader.read(section))
-                .promoteSecondaries(section.readBoolean("promote-secondaries", true))
-                .followsInterface(section.readBoolean("track-interface", true));
+                .promoteSecondaries(section.read("promote-secondaries", ValueType.BOOLEAN))
+                .followsInterface(section.read("track-interface", ValueType.BOOLEAN));
     }
 
     private void readPacketSettings(HoconSection section, InstanceSpec.Builder builder) {
@@ -273,7 +277,7 @@ final class InstanceReader {
 
     private VrrpVersion readVersion(HoconSection section, int defaultVersion, IpFamily family) {
         int fallback = family == IpFamily.IPV6 ? 3 : defaultVersion;
-        int version = section.readInt("version", 2, 3, fallback);
+        int version = section.readOptional("version", ValueType.integer(2, 3)).orElse(fallback);
         if (version == 2 && family == IpFamily.IPV6) {
             report.addFault(
                     FaultReason.CONFLICT, section.path("version"), "2", "3, because IPv6 addresses need VRRPv3");
@@ -331,36 +335,18 @@ final class InstanceReader {
         }
     }
 
-    private static Duration readAdvertInterval(HoconSection section, VrrpVersion version) {
-        Duration second = Duration.ofSeconds(1);
-        return switch (version) {
-            case V2 ->
-                section.readDuration(
-                        "advert-interval",
-                        V2_INTERVAL_UNIT,
-                        V2_MAX_INTERVAL,
-                        V2_INTERVAL_UNIT,
-                        second,
-                        " (version 2: whole seconds)");
-            case V3 ->
-                section.readDuration(
-                        "advert-interval", V3_INTERVAL_UNIT, V3_MAX_INTERVAL, V3_INTERVAL_UNIT, second, " (version 3)");
-        };
-    }
-
     /** Reads the time after which the kernel removes an address that the agent no longer renews; zero for never. */
     private static Duration readVipLifetime(HoconSection section, Duration automatic) {
-        return section.readOptional("vip-lifetime", LIFETIME_FORM, text -> switch (text.toLowerCase(Locale.ROOT)) {
-                    case "auto" -> automatic;
-                    case "off", "false", "no" -> Duration.ZERO;
-                    default -> {
-                        Duration lifetime = Durations.parse(text);
-                        if (lifetime.isZero() || lifetime.toNanosPart() != 0 || lifetime.compareTo(MAX_LIFETIME) > 0) {
-                            throw new HoconSection.OutOfRangeException(LIFETIME_FORM);
-                        }
-                        yield lifetime;
-                    }
-                })
-                .orElse(automatic);
+        return section.read("vip-lifetime", ACCEPTED_LIFETIME, text -> switch (text.toLowerCase(Locale.ROOT)) {
+            case "auto" -> automatic;
+            case "off", "false", "no" -> Duration.ZERO;
+            default -> {
+                Duration lifetime = Durations.parse(text);
+                if (lifetime.isZero() || lifetime.toNanosPart() != 0 || lifetime.compareTo(MAX_LIFETIME) > 0) {
+                    throw new OutOfRangeException(ACCEPTED_LIFETIME);
+                }
+                yield lifetime;
+            }
+        });
     }
 }

@@ -11,12 +11,12 @@ import java.util.regex.Pattern;
  */
 final class NameRules {
     /** Describes a valid interface name in error messages. */
-    static final String INTERFACE_FORM = "the name of a network interface, 1..15 characters without spaces and /";
+    static final String ACCEPTED_INTERFACE = "the name of a network interface, 1..15 characters without spaces and /";
 
     /** Describes a valid user name in error messages. */
-    static final String USER_FORM = "the name of a user, or \"USER:GROUP\"";
+    static final String ACCEPTED_USER = "the name of a user, or \"USER:GROUP\"";
 
-    private static final String NAME_FORM = "a name of 1..64 characters without spaces, quotes, \\, { and }";
+    private static final String ACCEPTED_NAME = "a name of 1..64 characters without spaces, quotes, \\, { and }";
     // Spaces delimit names in the state file and the log, and quotes delimit them in metrics.
     private static final Pattern NAME = Pattern.compile("[^\\s\\p{Cc}\"'\\\\{}]{1,64}");
     private static final Pattern INTERFACE = Pattern.compile("[^\\s\\p{Cc}/\"'\\\\{}]{1,15}");
@@ -29,20 +29,20 @@ final class NameRules {
     /** Reports an invalid name of an instance, group or tracker. */
     static void checkName(ConfigReport report, String path, String name) {
         if (!NAME.matcher(name).matches()) {
-            report.addFault(FaultReason.MALFORMED, path, "", NAME_FORM);
+            report.addFault(FaultReason.MALFORMED, path, ACCEPTED_NAME);
         }
     }
 
     static String validateInterface(String text) {
         if (!INTERFACE.matcher(text).matches() || text.equals(".") || text.equals("..")) {
-            throw new IllegalArgumentException(INTERFACE_FORM);
+            throw new IllegalArgumentException(ACCEPTED_INTERFACE);
         }
         return text;
     }
 
     static String validateUser(String text) {
         if (!USER.matcher(text).matches()) {
-            throw new IllegalArgumentException(USER_FORM);
+            throw new IllegalArgumentException(ACCEPTED_USER);
         }
         return text;
     }
@@ -64,7 +64,7 @@ final class NameRules {
     static IpAddress parseHostAddress(String text, String accepted) {
         IpAddress address = IpAddress.parse(text);
         if (!isHostAddress(address)) {
-            throw new HoconSection.OutOfRangeException(accepted);
+            throw new OutOfRangeException(accepted);
         }
         return address;
     }

@@ -18,10 +18,12 @@ import java.util.Set;
  * {@link HoconLoader}. Error messages never include a secret.
  */
 final class PeersReader {
-    private static final String SEEDS_FORM =
+    // The ACCEPTED_ constants describe valid values in error messages.
+    private static final String ACCEPTED_SEEDS =
             "a list of members' own addresses, each ADDRESS or ADDRESS:PORT with a literal"
                     + " address, and none a virtual address";
-    private static final String OTHER_SECRETS_FORM = "a list of { file = PATH } or { credential = NAME }, 3 at most";
+    private static final String ACCEPTED_OTHER_SECRETS =
+            "a list of { file = PATH } or { credential = NAME }, 3 at most";
     private static final int MAX_OTHER_SECRETS = 3;
 
     /** Replaces an unreadable secret when a configuration is only validated. */
@@ -37,15 +39,14 @@ final class PeersReader {
 
     /** Reads the section. The virtual addresses move between hosts, so they are rejected as seeds. */
     PeersConfig read(HoconSection peers, Set<IpAddress> virtualAddresses) {
-        InetSocketAddress listen = peers.readOptional("listen", SocketAddresses.LISTEN_FORM, SocketAddresses::parse)
-                .orElseGet(() -> SocketAddresses.parse("0.0.0.0:" + PeersConfig.DEFAULT_PORT));
+        InetSocketAddress listen = peers.read("listen", SocketAddresses.ACCEPTED_LISTEN, SocketAddresses::parse);
         List<ClusterSecret> secrets = readSecrets(peers);
         List<InetSocketAddress> seeds = readSeeds(peers, listen.getPort(), virtualAddresses);
-        HoldfastConfig.SignAdverts signAdverts = peers.readEnum(
-                "sign-adverts", List.of(HoldfastConfig.SignAdverts.values()), HoldfastConfig.SignAdverts.AUTO);
+        HoldfastConfig.SignAdverts signAdverts =
+                peers.read("sign-adverts", ValueType.oneOf(HoldfastConfig.SignAdverts.class));
         if (!peers.has("secret") && signAdverts == HoldfastConfig.SignAdverts.ALWAYS) {
             report.addFault(
-                    FaultReason.MISSING, peers.path("secret"), "", "secret { file = PATH }, to sign the adverts with");
+                    FaultReason.MISSING, peers.path("secret"), "secret { file = PATH }, to sign the adverts with");
         }
         long distinctKeyIds =
                 secrets.stream().map(ClusterSecret::advertKeyId).distinct().count();
@@ -53,7 +54,6 @@ final class PeersReader {
             report.addFault(
                     FaultReason.CONFLICT,
                     peers.path("other-secrets"),
-                    "",
                     "another new token: by chance, two of these give the adverts' keys the same id");
         }
         peers.rejectUnknownKeys();
@@ -69,12 +69,11 @@ final class PeersReader {
             readSecret(ownSecret).ifPresent(secrets::add);
         }
         List<HoconSection.ListItem<ClusterSecret>> otherSecrets =
-                peers.readSecretList("other-secrets", OTHER_SECRETS_FORM, this::readSecret);
+                peers.readSecretList("other-secrets", ACCEPTED_OTHER_SECRETS, this::readSecret);
         if (!hasSecret && peers.has("other-secrets")) {
             report.addFault(
                     FaultReason.MISSING,
                     peers.path("secret"),
-                    "",
                     "secret { file = PATH }, which this agent uses to authenticate itself");
         }
         if (otherSecrets.size() > MAX_OTHER_SECRETS) {
@@ -82,7 +81,7 @@ final class PeersReader {
                     FaultReason.OUT_OF_RANGE,
                     peers.path("other-secrets"),
                     otherSecrets.size() + " secrets",
-                    OTHER_SECRETS_FORM);
+                    ACCEPTED_OTHER_SECRETS);
         }
         for (HoconSection.ListItem<ClusterSecret> other : otherSecrets) {
             if (!secrets.contains(other.value())) {
@@ -97,11 +96,11 @@ final class PeersReader {
         List<InetSocketAddress> seeds = new ArrayList<>();
         Set<InetSocketAddress> distinctSeeds = new HashSet<>();
         for (HoconSection.ListItem<InetSocketAddress> item :
-                peers.readList("seeds", SEEDS_FORM, text -> parseSeed(text, defaultPort))) {
+                peers.readList("seeds", ACCEPTED_SEEDS, text -> parseSeed(text, defaultPort))) {
             InetSocketAddress seed = item.value();
             if (virtualAddresses.contains(IpAddress.of(seed.getAddress().getAddress()))) {
                 report.addFault(
-                        FaultReason.CONFLICT, item.path(), seed.getAddress().getHostAddress(), SEEDS_FORM);
+                        FaultReason.CONFLICT, item.path(), seed.getAddress().getHostAddress(), ACCEPTED_SEEDS);
             } else if (!distinctSeeds.add(seed)) {
                 report.addFault(
                         FaultReason.DUPLICATE, item.path(), seed.getAddress().getHostAddress(), "each agent once");
@@ -115,7 +114,7 @@ final class PeersReader {
     private static InetSocketAddress parseSeed(String text, int defaultPort) {
         InetSocketAddress seed = SocketAddresses.parseWithDefaultPort(text, defaultPort);
         if (!NameRules.isHostAddress(IpAddress.of(seed.getAddress().getAddress()))) {
-            throw new HoconSection.OutOfRangeException(SEEDS_FORM);
+            throw new OutOfRangeException(ACCEPTED_SEEDS);
         }
         return seed;
     }
@@ -127,13 +126,13 @@ final class PeersReader {
     private Optional<ClusterSecret> loadSecret(SecretFileReader.Location location) {
         if (location.isFile() && !location.name().startsWith("/")) {
             // Hide the value: it may be the secret itself.
-            report.addFault(FaultReason.UNREADABLE, location.key(), ConfigFault.HIDDEN, SecretFileReader.FILE_FORM);
+            report.addFault(FaultReason.UNREADABLE, location.key(), ConfigFault.HIDDEN, SecretFileReader.ACCEPTED_FILE);
             return Optional.empty();
         }
         try {
             return secretFiles.read(location, PLACEHOLDER_SECRET).map(ClusterSecret::parse);
         } catch (IllegalArgumentException e) {
-            report.addFault(FaultReason.OUT_OF_RANGE, location.key(), "", ClusterSecret.FORMAT_DESCRIPTION);
+            report.addFault(FaultReason.OUT_OF_RANGE, location.key(), ClusterSecret.FORMAT_DESCRIPTION);
             return Optional.empty();
         }
     }

@@ -20,9 +20,7 @@ import java.util.stream.Stream;
  * share one file.
  */
 final class PriorityReader {
-    private static final int MIN_PRIORITY = 1;
-    private static final int MAX_PRIORITY = 255;
-    private static final int DEFAULT = 100;
+    private static final ValueType<Integer> PRIORITY = ValueType.integer(1, 255);
 
     private final ConfigReport report;
     private final String node;
@@ -38,11 +36,11 @@ final class PriorityReader {
 
     /** Returns this host's priority, 1..255. */
     int read(HoconSection instance) {
-        int defaultPriority = instance.readInt("priority", MIN_PRIORITY, MAX_PRIORITY, DEFAULT);
+        int defaultPriority = instance.read("priority", PRIORITY);
         HoconSection priorities = instance.section("priorities");
         Map<String, Integer> byNode = new TreeMap<>();
         for (String name : priorities.keys()) {
-            byNode.put(name, priorities.readInt(name, MIN_PRIORITY, MAX_PRIORITY, defaultPriority));
+            byNode.put(name, priorities.readOptional(name, PRIORITY).orElse(defaultPriority));
         }
         prioritiesByInstance.put(instance.path(), byNode);
         if (byNode.isEmpty()) {

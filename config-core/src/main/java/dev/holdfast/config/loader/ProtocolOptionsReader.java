@@ -35,25 +35,22 @@ final class ProtocolOptionsReader {
     }
 
     ProtocolOptions read(HoconSection section) {
-        boolean strict = section.readBoolean("strict", false);
-        boolean skipAddressCheck = section.readBoolean("skip-check-adv-addr", false);
-        boolean lowerPriorityNoAdvert =
-                section.readBoolean("lower-prio-no-advert", RivalPolicy.USUAL.lowerPriorityNoAdvert());
+        boolean strict = section.read("strict", ValueType.BOOLEAN);
+        boolean skipAddressCheck = section.read("skip-check-adv-addr", ValueType.BOOLEAN);
+        boolean lowerPriorityNoAdvert = section.read("lower-prio-no-advert", ValueType.BOOLEAN);
         // In the RFCs, a MASTER that receives a higher priority sends no final advert, so strict mode forbids one.
-        boolean higherPrioritySendAdvert =
-                section.readBoolean("higher-prio-send-advert", RivalPolicy.USUAL.higherPrioritySendAdvert() && !strict);
+        boolean higherPrioritySendAdvert = strict
+                ? section.readOptional("higher-prio-send-advert", ValueType.BOOLEAN)
+                        .orElse(false)
+                : section.read("higher-prio-send-advert", ValueType.BOOLEAN);
         if (strict && higherPrioritySendAdvert) {
             reportStrictViolation(section, "higher-prio-send-advert", "true", "false");
         }
         return new ProtocolOptions(
                 new RivalPolicy(lowerPriorityNoAdvert, higherPrioritySendAdvert),
                 new ReceiveChecks(strict, skipAddressCheck),
-                section.readInt(
-                        "down-timer-adverts",
-                        1,
-                        RouterSettings.MAX_DOWN_TIMER_ADVERTS,
-                        RouterSettings.DEFAULT_DOWN_TIMER_ADVERTS),
-                section.readBoolean("v3-checksum-as-v2", false));
+                section.read("down-timer-adverts", ValueType.integer(1, RouterSettings.MAX_DOWN_TIMER_ADVERTS)),
+                section.read("v3-checksum-as-v2", ValueType.BOOLEAN));
     }
 
     /** Reports the settings of an instance that strict mode forbids, like keepalived's {@code vrrp_strict}. */
@@ -71,7 +68,7 @@ final class ProtocolOptionsReader {
             reportStrictViolation(section, "initial-state", "master", "backup, or priority = 255");
         }
         if (!preemptDelay.isZero()) {
-            reportStrictViolation(section, "preempt-delay", "", "0s");
+            report.addFault(FaultReason.CONFLICT, section.path("preempt-delay"), "0s" + STRICT_MODE_SUFFIX);
         }
         if (authentication instanceof Authentication.Pass) {
             reportStrictViolation(section, "authentication", "{...}", "no password");

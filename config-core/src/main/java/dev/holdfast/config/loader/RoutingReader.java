@@ -12,16 +12,18 @@ import java.util.function.Function;
  * in the syntax of {@code ip route} or {@code ip rule}.
  */
 final class RoutingReader {
-    private static final String ROUTES_FORM = "a list of routes, such as \"default via 10.0.0.1 dev eth0 table 100\"";
-    private static final String RULES_FORM = "a list of rules, such as \"from 10.0.0.70 table 100\"";
+    // The ACCEPTED_ constants describe valid values in error messages.
+    private static final String ACCEPTED_ROUTES =
+            "a list of routes, such as \"default via 10.0.0.1 dev eth0 table 100\"";
+    private static final String ACCEPTED_RULES = "a list of rules, such as \"from 10.0.0.70 table 100\"";
 
     private RoutingReader() {}
 
     static Routing read(HoconSection instance) {
         List<ListItem<VirtualRoute>> routes =
-                instance.readList("routes", ROUTES_FORM, withParserReason("a route", VirtualRoute::parse));
+                instance.readList("routes", ACCEPTED_ROUTES, withParserReason("a route", VirtualRoute::parse));
         List<ListItem<VirtualRule>> rules =
-                instance.readList("rules", RULES_FORM, withParserReason("a rule", VirtualRule::parse));
+                instance.readList("rules", ACCEPTED_RULES, withParserReason("a rule", VirtualRule::parse));
         return new Routing(ListItem.values(routes), ListItem.values(rules));
     }
 
@@ -31,7 +33,7 @@ final class RoutingReader {
             try {
                 return parse.apply(text);
             } catch (IllegalArgumentException e) {
-                throw new HoconSection.OutOfRangeException(
+                throw new OutOfRangeException(
                         itemDescription + " as described in docs/reference/configuration.md: " + e.getMessage());
             }
         };

@@ -18,8 +18,9 @@ import java.util.Set;
  * {@link PeersReader} uses it for cluster secrets and {@link AuthenticationReader} for HMAC keys.
  */
 final class SecretFileReader {
-    static final String FILE_FORM = "the absolute path of a file that only its owner can read (chmod 600)";
-    static final String CREDENTIAL_FORM = "the name of a credential that the unit loads (LoadCredential=NAME:PATH)";
+    // The ACCEPTED_ constants describe valid values in error messages.
+    static final String ACCEPTED_FILE = "the absolute path of a file that only its owner can read (chmod 600)";
+    static final String ACCEPTED_CREDENTIAL = "the name of a credential that the unit loads (LoadCredential=NAME:PATH)";
 
     /** The environment variable with the directory of a service's credentials; see systemd.exec(5). */
     private static final String CREDENTIALS_DIRECTORY = "CREDENTIALS_DIRECTORY";
@@ -58,11 +59,11 @@ final class SecretFileReader {
 
     /** Reads a section that must have exactly one of {@code file} and {@code credential}; empty if it is invalid. */
     Optional<Location> readLocation(HoconSection section) {
-        Optional<String> file = section.readOptional("file", FILE_FORM, text -> text);
-        Optional<String> credential = section.readOptional("credential", CREDENTIAL_FORM, text -> text);
+        Optional<String> file = section.readOptional("file", ACCEPTED_FILE, text -> text);
+        Optional<String> credential = section.readOptional("credential", ACCEPTED_CREDENTIAL, text -> text);
         section.rejectUnknownKeys();
         if (file.isPresent() == credential.isPresent()) {
-            report.addFault(FaultReason.CONFLICT, section.path(), "", "one of file and credential");
+            report.addFault(FaultReason.CONFLICT, section.path(), "one of file and credential");
             return Optional.empty();
         }
         return Optional.of(location(section, file, credential));
@@ -124,7 +125,7 @@ final class SecretFileReader {
     /** Reads a file that must be accessible only to its owner. */
     private static String readPrivateFile(String path) throws UnreadableException {
         if (!path.startsWith("/") || path.indexOf('\0') >= 0) {
-            throw new UnreadableException(FILE_FORM);
+            throw new UnreadableException(ACCEPTED_FILE);
         }
         Path file = Path.of(path);
         try {
@@ -134,23 +135,23 @@ final class SecretFileReader {
         } catch (NoSuchFileException e) {
             throw UnreadableException.inaccessible("a file that exists");
         } catch (AccessDeniedException e) {
-            throw UnreadableException.inaccessible(FILE_FORM);
+            throw UnreadableException.inaccessible(ACCEPTED_FILE);
         } catch (IOException e) {
-            throw new UnreadableException(FILE_FORM);
+            throw new UnreadableException(ACCEPTED_FILE);
         }
-        return readStripped(file, FILE_FORM);
+        return readStripped(file, ACCEPTED_FILE);
     }
 
     private String readCredential(String name) throws UnreadableException {
         String folder = environment.get(CREDENTIALS_DIRECTORY);
         if (!name.matches("[A-Za-z0-9._-]+") || name.startsWith(".")) {
-            throw new UnreadableException(CREDENTIAL_FORM);
+            throw new UnreadableException(ACCEPTED_CREDENTIAL);
         }
         if (folder == null) {
-            throw UnreadableException.inaccessible(CREDENTIAL_FORM);
+            throw UnreadableException.inaccessible(ACCEPTED_CREDENTIAL);
         }
         // Do not check permissions: systemd sets them, and may let the service's group read the file.
-        return readStripped(Path.of(folder).resolve(name), CREDENTIAL_FORM);
+        return readStripped(Path.of(folder).resolve(name), ACCEPTED_CREDENTIAL);
     }
 
     private static String readStripped(Path file, String accepted) throws UnreadableException {

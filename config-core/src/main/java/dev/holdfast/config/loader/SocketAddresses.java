@@ -10,7 +10,8 @@ import java.util.regex.Pattern;
  * throw {@link IllegalArgumentException} for invalid text.
  */
 final class SocketAddresses {
-    static final String LISTEN_FORM = "ADDRESS:PORT with a literal address and a port 1..65535";
+    /** Describes a valid value in error messages. */
+    static final String ACCEPTED_LISTEN = "ADDRESS:PORT with a literal address and a port 1..65535";
 
     static final int MAX_PORT = 65_535;
 
@@ -35,7 +36,7 @@ final class SocketAddresses {
     static int parsePort(String digits) {
         int port = Integer.parseInt(digits);
         if (port < 1 || port > MAX_PORT) {
-            throw new HoconSection.OutOfRangeException("a port 1..65535");
+            throw new OutOfRangeException("a port 1..65535");
         }
         return port;
     }

@@ -26,9 +26,11 @@ import java.util.stream.Collectors;
  * heal a Swarm that has lost its quorum. {@link HealConfig} explains the individual settings.
  */
 final class SwarmReader {
-    static final String WITNESSES_FORM = "a list, each item " + Witness.ACCEPTED + ", and none a virtual address";
+    /** Describes a valid value in error messages. */
+    static final String ACCEPTED_WITNESSES = "a list, each item " + Witness.ACCEPTED + ", and none a virtual address";
 
     private static final Duration MIN_HOLD = Duration.ofMillis(100);
+    private static final Duration MIN_BACKOFF = HealConfig.defaults().backoffMin();
     private static final Duration DAY = Duration.ofDays(1);
     private static final Duration HOUR = Duration.ofHours(1);
 
@@ -68,24 +70,24 @@ final class SwarmReader {
     }
 
     private HealConfig readHeal(HoconSection heal, Set<InetAddress> vips, boolean isDefaultSocket) {
-        HealConfig defaults = HealConfig.defaults();
-        HealMode policy = heal.readEnum("policy", List.of(HealMode.values()), defaults.mode());
-        Duration hold = heal.readDuration("hold", MIN_HOLD, HOUR, defaults.hold());
+
+        HealMode policy = heal.read("policy", ValueType.oneOf(HealMode.class));
+        Duration hold = heal.read("hold", ValueType.duration(MIN_HOLD, HOUR));
         List<HoconSection.ListItem<Witness>> witnesses =
-                heal.readList("witnesses", WITNESSES_FORM, text -> parseWitness(text, vips));
+                heal.readList("witnesses", ACCEPTED_WITNESSES, text -> parseWitness(text, vips));
         HoconSection backoff = heal.section("backoff");
-        Duration maxBackoff = backoff.readDuration("max", defaults.backoffMin(), HOUR, defaults.backoffMax());
+        Duration maxBackoff = backoff.read("max", ValueType.duration(MIN_BACKOFF, HOUR));
         backoff.rejectUnknownKeys();
-        Duration bootGrace = heal.readDuration("boot-grace", Duration.ZERO, HOUR, defaults.bootGrace());
-        Duration patience = heal.readDuration("patience", Duration.ZERO, DAY, defaults.patience());
+        Duration bootGrace = heal.read("boot-grace", ValueType.duration(Duration.ZERO, HOUR));
+        Duration patience = heal.read("patience", ValueType.duration(Duration.ZERO, DAY));
         List<String> restartCommand = readRestartCommand(heal, isDefaultSocket);
-        RejoinMode rejoin = heal.readEnum("rejoin", List.of(RejoinMode.values()), defaults.rejoin());
+        RejoinMode rejoin = heal.read("rejoin", ValueType.oneOf(RejoinMode.class));
         heal.rejectUnknownKeys();
         return new HealConfig(
                 policy,
                 hold,
                 HoconSection.ListItem.values(witnesses),
-                defaults.backoffMin(),
+                MIN_BACKOFF,
                 maxBackoff,
                 bootGrace,
                 patience,
@@ -141,7 +143,7 @@ final class SwarmReader {
      * @throws IllegalArgumentException if the text is invalid or names one of the virtual addresses
      */
     static Witness parseWitness(String text, Set<InetAddress> vips) {
-        Witness witness = Witness.parse(text).orElseThrow(() -> new IllegalArgumentException(WITNESSES_FORM));
+        Witness witness = Witness.parse(text).orElseThrow(() -> new IllegalArgumentException(ACCEPTED_WITNESSES));
         // A MASTER holds the virtual addresses itself, so it can reach them even when it is isolated.
         boolean isVirtual = switch (witness) {
             case Witness.Gateway() -> false;
@@ -150,7 +152,7 @@ final class SwarmReader {
                 vips.stream().anyMatch(vip -> vip.getHostAddress().equals(endpoint.host()));
         };
         if (isVirtual) {
-            throw new HoconSection.OutOfRangeException(WITNESSES_FORM);
+            throw new OutOfRangeException(ACCEPTED_WITNESSES);
         }
         return witness;
     }

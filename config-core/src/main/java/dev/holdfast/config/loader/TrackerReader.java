@@ -38,13 +38,12 @@ import java.util.stream.Stream;
  * them in each VRRP instance or sync group.
  */
 final class TrackerReader {
-    private static final Duration MIN_DURATION = Duration.ofMillis(10);
-    private static final Duration MAX_DURATION = Duration.ofDays(1);
-    private static final Duration SECOND = Duration.ofSeconds(1);
+    private static final ValueType<Duration> PERIOD = ValueType.duration(Duration.ofMillis(10), Duration.ofDays(1));
+    private static final ValueType<Duration> DELAY = ValueType.duration(Duration.ZERO, Duration.ofHours(1));
+    private static final ValueType<Integer> RESULT_COUNT = ValueType.integer(1, 1000);
+    private static final ValueType<Integer> PROCESS_COUNT = ValueType.integer(0, 65_535);
+
     private static final Duration FILE_POLL_INTERVAL = Duration.ofMillis(250);
-    private static final Duration MAX_DELAY = Duration.ofHours(1);
-    private static final int MAX_PROCESS_COUNT = 65_535;
-    private static final int MAX_RISE_OR_FALL = 1000;
     private static final int MIN_HTTP_STATUS = 100;
     private static final int MAX_HTTP_STATUS = 599;
 
@@ -53,13 +52,16 @@ final class TrackerReader {
             Pattern.compile("(?:\\[([0-9A-Fa-f:.%a-z]+)]|([A-Za-z0-9._-]+)):(\\d{1,5})");
 
     private static final Pattern STATUSES = Pattern.compile("(\\d{3})(?:\\.\\.(\\d{3}))?");
-    private static final String URL_FORM = "a URL, http://HOST/PATH or https://HOST/PATH, without a user or password";
-    private static final String ENDPOINT_FORM = "HOST:PORT with a port 1..65535; IPv6 as [ADDRESS]:PORT";
-    private static final String DNS_FORM = "a name to look up: NAME, NAME@SERVER or NAME@SERVER:PORT";
+
+    // The ACCEPTED_ constants describe valid values in error messages.
+    private static final String ACCEPTED_URL =
+            "a URL, http://HOST/PATH or https://HOST/PATH, without a user or password";
+    private static final String ACCEPTED_ENDPOINT = "HOST:PORT with a port 1..65535; IPv6 as [ADDRESS]:PORT";
+    private static final String ACCEPTED_DNS = "a name to look up: NAME, NAME@SERVER or NAME@SERVER:PORT";
     private static final int MAX_DNS_NAME = 253;
-    private static final String STATUS_FORM = "a status 100..599, or two of them as 200..399";
-    private static final String PATH_FORM = "the absolute path of a file";
-    private static final String PROCESS_FORM =
+    private static final String ACCEPTED_STATUS = "a status 100..599, or two of them as 200..399";
+    private static final String ACCEPTED_PATH = "the absolute path of a file";
+    private static final String ACCEPTED_PROCESS =
             "a process's name, and parameters if they matter: one string or a list of words";
 
     private final ConfigReport report;
@@ -84,7 +86,7 @@ final class TrackerReader {
     }
 
     /** Returns the largest weight for a kind of tracker. The limits are those of keepalived. */
-    static int maxWeight(TrackerKind kind) {
+    private static int maxWeight(TrackerKind kind) {
         return switch (kind) {
             case SCRIPT, INTERFACE, CHECK, SWARM -> 253;
             case FILE, PROCESS -> 254;
@@ -94,66 +96,66 @@ final class TrackerReader {
     private void readAll(HoconSection vrrp, TrackerKind kind, BiFunction<String, HoconSection, TrackerConfig> read) {
         for (HoconSection.NamedSection named : vrrp.namedSections(kind.key())) {
             NameRules.checkName(report, named.section().path(), named.name());
-            trackers.add(read.apply(named.name(), named.section()));
-            named.section().rejectUnknownKeys();
+            HoconSection section = named.section().withTemplate(kind.label());
+            trackers.add(read.apply(named.name(), section));
+            section.rejectUnknownKeys();
         }
     }
 
-    private static int readWeight(HoconSection section, TrackerKind kind, int fallback) {
+    private static int readWeight(HoconSection section, TrackerKind kind) {
         int max = maxWeight(kind);
-        return section.readInt("weight", -max, max, fallback);
+        return section.read("weight", ValueType.integer(-max, max));
     }
 
     private ScriptConfig readScript(String name, HoconSection section) {
         section.requirePresent("command", CommandReader.ACCEPTED);
         // An invalid command is already reported. The placeholder lets us check the other keys.
         Command command = section.readCommand("command").orElseGet(() -> Command.of("/bin/false"));
-        Duration interval = section.readDuration("interval", MIN_DURATION, MAX_DURATION, SECOND);
+        Duration interval = section.read("interval", PERIOD);
         return new ScriptConfig(
                 name,
                 command,
                 interval,
-                section.readDuration("timeout", MIN_DURATION, MAX_DURATION, interval),
-                section.readInt("rise", 1, MAX_RISE_OR_FALL, 1),
-                section.readInt("fall", 1, MAX_RISE_OR_FALL, 1),
-                readWeight(section, TrackerKind.SCRIPT, 0),
-                section.readBoolean("reverse", false),
-                section.readEnum("init", List.of(ScriptConfig.Init.values()), ScriptConfig.Init.UNKNOWN),
-                section.readOptional("user", NameRules.USER_FORM, NameRules::validateUser),
+                section.readOptional("timeout", PERIOD).orElse(interval),
+                section.read("rise", RESULT_COUNT),
+                section.read("fall", RESULT_COUNT),
+                readWeight(section, TrackerKind.SCRIPT),
+                section.read("reverse", ValueType.BOOLEAN),
+                section.read("init", ValueType.oneOf(ScriptConfig.Init.class)),
+                section.readOptional("user", NameRules.ACCEPTED_USER, NameRules::validateUser),
                 writers);
     }
 
     private CheckConfig readCheck(String name, HoconSection section) {
         CheckConfig.Target target = readTarget(section);
-        Duration interval = section.readDuration("interval", MIN_DURATION, MAX_DURATION, SECOND);
+        Duration interval = section.read("interval", PERIOD);
         return new CheckConfig(
                 name,
                 target,
                 interval,
-                section.readDuration("timeout", MIN_DURATION, MAX_DURATION, interval),
-                section.readInt("rise", 1, MAX_RISE_OR_FALL, 1),
-                section.readInt("fall", 1, MAX_RISE_OR_FALL, 1),
-                readWeight(section, TrackerKind.CHECK, 0),
-                section.readBoolean("reverse", false));
+                section.readOptional("timeout", PERIOD).orElse(interval),
+                section.read("rise", RESULT_COUNT),
+                section.read("fall", RESULT_COUNT),
+                readWeight(section, TrackerKind.CHECK),
+                section.read("reverse", ValueType.BOOLEAN));
     }
 
     private CheckConfig.Target readTarget(HoconSection section) {
-        Optional<URI> url = section.readOptional("http", URL_FORM, TrackerReader::parseUrl);
-        Optional<InetSocketAddress> endpoint = section.readOptional("tcp", ENDPOINT_FORM, TrackerReader::parseEndpoint);
-        Optional<CheckConfig.Dns> dns = section.readOptional("dns", DNS_FORM, TrackerReader::parseDns);
+        Optional<URI> url = section.readOptional("http", ACCEPTED_URL, TrackerReader::parseUrl);
+        Optional<InetSocketAddress> endpoint =
+                section.readOptional("tcp", ACCEPTED_ENDPOINT, TrackerReader::parseEndpoint);
+        Optional<CheckConfig.Dns> dns = section.readOptional("dns", ACCEPTED_DNS, TrackerReader::parseDns);
         List<String> targetKeys =
                 Stream.of("http", "tcp", "dns").filter(section::has).toList();
         if (targetKeys.size() > 1) {
-            report.addFault(
-                    FaultReason.CONFLICT, section.path(targetKeys.getLast()), "", "only one of http, tcp and dns");
+            report.addFault(FaultReason.CONFLICT, section.path(targetKeys.getLast()), "only one of http, tcp and dns");
         } else if (targetKeys.isEmpty()) {
             report.addFault(
-                    FaultReason.MISSING, section.path("http"), "", URL_FORM + "; or tcp = HOST:PORT; or dns = NAME");
+                    FaultReason.MISSING, section.path("http"), ACCEPTED_URL + "; or tcp = HOST:PORT; or dns = NAME");
         }
         if (section.has("http")) {
-            StatusRange statuses = section.readOptional("expect-status", STATUS_FORM, TrackerReader::parseStatusRange)
-                    .orElse(new StatusRange(200, 399));
-            boolean tlsVerify = section.readBoolean("tls-verify", true);
+            StatusRange statuses = section.read("expect-status", ACCEPTED_STATUS, TrackerReader::parseStatusRange);
+            boolean tlsVerify = section.read("tls-verify", ValueType.BOOLEAN);
             if (url.isPresent()) {
                 return new CheckConfig.Http(url.get(), statuses.lowest(), statuses.highest(), tlsVerify);
             }
@@ -169,7 +171,7 @@ final class TrackerReader {
         String[] parts = text.split("@", 2);
         String name = parts[0].replaceFirst("\\.$", "");
         if (name.length() > MAX_DNS_NAME || !name.matches("[\\w-]{1,63}(\\.[\\w-]{1,63})*")) {
-            throw new IllegalArgumentException(DNS_FORM);
+            throw new IllegalArgumentException(ACCEPTED_DNS);
         }
         String server = parts.length == 1 ? "127.0.0.1" : parts[1];
         boolean hasPort = ENDPOINT.matcher(server).matches();
@@ -183,7 +185,7 @@ final class TrackerReader {
         boolean isPortValid = url.getPort() != 0 && url.getPort() <= SocketAddresses.MAX_PORT;
         boolean hasUserOrFragment = url.getRawUserInfo() != null || url.getRawFragment() != null;
         if (!isHttp || url.getHost() == null || hasUserOrFragment || !isPortValid) {
-            throw new IllegalArgumentException(URL_FORM);
+            throw new IllegalArgumentException(ACCEPTED_URL);
         }
         return url;
     }
@@ -191,7 +193,7 @@ final class TrackerReader {
     private static InetSocketAddress parseEndpoint(String text) {
         Matcher matcher = ENDPOINT.matcher(text);
         if (!matcher.matches()) {
-            throw new IllegalArgumentException(ENDPOINT_FORM);
+            throw new IllegalArgumentException(ACCEPTED_ENDPOINT);
         }
         int port = SocketAddresses.parsePort(matcher.group(3));
         return InetSocketAddress.createUnresolved(matcher.group(1) == null ? matcher.group(2) : matcher.group(1), port);
@@ -202,21 +204,22 @@ final class TrackerReader {
     private static StatusRange parseStatusRange(String text) {
         Matcher matcher = STATUSES.matcher(text);
         if (!matcher.matches()) {
-            throw new IllegalArgumentException(STATUS_FORM);
+            throw new IllegalArgumentException(ACCEPTED_STATUS);
         }
         int lowest = Integer.parseInt(matcher.group(1));
         int highest = matcher.group(2) == null ? lowest : Integer.parseInt(matcher.group(2));
         if (lowest < MIN_HTTP_STATUS || highest > MAX_HTTP_STATUS || highest < lowest) {
-            throw new HoconSection.OutOfRangeException(STATUS_FORM);
+            throw new OutOfRangeException(ACCEPTED_STATUS);
         }
         return new StatusRange(lowest, highest);
     }
 
     private FileConfig readFile(String name, HoconSection section) {
-        Path path = section.readRequired("file", PATH_FORM, TrackerReader::parseAbsolutePath)
+        Path path = section.readRequired("file", ACCEPTED_PATH, TrackerReader::parseAbsolutePath)
                 .orElse(Path.of("/"));
-        Optional<Integer> initValue = section.readOptionalInt("init-value", Integer.MIN_VALUE, Integer.MAX_VALUE);
-        boolean overwrite = section.readBoolean("overwrite", false);
+        Optional<Integer> initValue =
+                section.readOptional("init-value", ValueType.integer(Integer.MIN_VALUE, Integer.MAX_VALUE));
+        boolean overwrite = section.read("overwrite", ValueType.BOOLEAN);
         if (overwrite && !section.has("init-value")) {
             report.addFault(FaultReason.CONFLICT, section.path("overwrite"), "true", "true only with an init-value");
         }
@@ -226,38 +229,38 @@ final class TrackerReader {
                 FILE_POLL_INTERVAL,
                 initValue,
                 overwrite,
-                readWeight(section, TrackerKind.FILE, 1),
-                section.readBoolean("reverse", false));
+                readWeight(section, TrackerKind.FILE),
+                section.read("reverse", ValueType.BOOLEAN));
     }
 
     static Path parseAbsolutePath(String text) {
         try {
             Path path = Path.of(text);
             if (!path.isAbsolute() || path.getFileName() == null || text.endsWith("/")) {
-                throw new IllegalArgumentException(PATH_FORM);
+                throw new IllegalArgumentException(ACCEPTED_PATH);
             }
             return path.normalize();
         } catch (InvalidPathException e) {
-            throw new IllegalArgumentException(PATH_FORM, e);
+            throw new IllegalArgumentException(ACCEPTED_PATH, e);
         }
     }
 
     private ProcessConfig readProcess(String name, HoconSection section) {
-        section.requirePresent("process", PROCESS_FORM);
-        List<String> words = section.readWords("process", PROCESS_FORM);
+        section.requirePresent("process", ACCEPTED_PROCESS);
+        List<String> words = section.readWords("process", ACCEPTED_PROCESS);
         if (words.isEmpty()) {
             if (section.isEmptyList("process")) {
-                report.addFault(FaultReason.MALFORMED, section.path("process"), "", PROCESS_FORM);
+                report.addFault(FaultReason.MALFORMED, section.path("process"), ACCEPTED_PROCESS);
             }
             // The fault is already reported. The placeholder lets us check the other keys.
             words = List.of("none");
         }
-        boolean fullCommand =
-                section.readBoolean("full-command", words.getFirst().startsWith("/"));
-        ParamMatch match = section.readEnum(
-                "param-match", List.of(ParamMatch.values()), words.size() > 1 ? ParamMatch.EXACT : ParamMatch.ANY);
-        Optional<Integer> quorumMax = section.readOptionalInt("quorum-max", 0, MAX_PROCESS_COUNT);
-        int quorum = section.readInt("quorum", 0, MAX_PROCESS_COUNT, Math.min(1, quorumMax.orElse(1)));
+        boolean fullCommand = section.readOptional("full-command", ValueType.BOOLEAN)
+                .orElse(words.getFirst().startsWith("/"));
+        ParamMatch match = section.readOptional("param-match", ValueType.oneOf(ParamMatch.class))
+                .orElse(words.size() > 1 ? ParamMatch.EXACT : ParamMatch.ANY);
+        Optional<Integer> quorumMax = section.readOptional("quorum-max", PROCESS_COUNT);
+        int quorum = section.readOptional("quorum", PROCESS_COUNT).orElse(Math.min(1, quorumMax.orElse(1)));
         if (quorumMax.isPresent() && quorumMax.get() < quorum) {
             report.addFault(
                     FaultReason.CONFLICT,
@@ -265,7 +268,7 @@ final class TrackerReader {
                     quorumMax.get().toString(),
                     "not less than quorum, which is " + quorum);
         }
-        Duration delay = section.readDuration("delay", Duration.ZERO, MAX_DELAY, Duration.ZERO);
+        Duration delay = section.read("delay", DELAY);
         return new ProcessConfig(
                 name,
                 words,
@@ -273,11 +276,11 @@ final class TrackerReader {
                 match,
                 quorum,
                 quorumMax,
-                section.readDuration("interval", MIN_DURATION, MAX_DURATION, SECOND),
-                section.readDuration("fork-delay", Duration.ZERO, MAX_DELAY, delay),
-                section.readDuration("terminate-delay", Duration.ZERO, MAX_DELAY, delay),
-                readWeight(section, TrackerKind.PROCESS, 0),
-                section.readBoolean("reverse", false));
+                section.read("interval", PERIOD),
+                section.readOptional("fork-delay", DELAY).orElse(delay),
+                section.readOptional("terminate-delay", DELAY).orElse(delay),
+                readWeight(section, TrackerKind.PROCESS),
+                section.read("reverse", ValueType.BOOLEAN));
     }
 
     /** Reads the {@code track} section of an instance or a group. */
@@ -287,8 +290,7 @@ final class TrackerReader {
         List<TrackerReference> files = readReferences(section, TrackerKind.FILE);
         List<TrackerReference> processes = readReferences(section, TrackerKind.PROCESS);
         List<TrackerReference> interfaces = readInterfaces(section);
-        Optional<SwarmTracking> swarm = section.readOptional("swarm", "auto, on or off", this::parseSwarmTracking)
-                .flatMap(tracking -> tracking);
+        Optional<SwarmTracking> swarm = section.read("swarm", "auto, on or off", this::parseSwarmTracking);
         section.rejectUnknownKeys();
         return new TrackConfig(scripts, interfaces, checks, files, processes, swarm);
     }
@@ -342,7 +344,7 @@ final class TrackerReader {
             try {
                 NameRules.validateInterface(reference.name());
             } catch (IllegalArgumentException e) {
-                report.addFault(FaultReason.MALFORMED, entry.path(), reference.name(), NameRules.INTERFACE_FORM);
+                report.addFault(FaultReason.MALFORMED, entry.path(), reference.name(), NameRules.ACCEPTED_INTERFACE);
                 continue;
             }
             if (!listedNames.add(reference.name())) {
@@ -374,8 +376,8 @@ final class TrackerReader {
                 text -> new Entry(HoconSection.requireNonBlank(text), Optional.empty(), Optional.empty()),
                 item -> {
                     Optional<String> name = item.readRequired("name", "a name", HoconSection::requireNonBlank);
-                    Optional<Integer> weight = item.readOptionalInt("weight", -max, max);
-                    Optional<Boolean> reverse = item.readOptionalBoolean("reverse");
+                    Optional<Integer> weight = item.readOptional("weight", ValueType.integer(-max, max));
+                    Optional<Boolean> reverse = item.readOptional("reverse", ValueType.BOOLEAN);
                     item.rejectUnknownKeys();
                     return name.map(validName -> new Entry(validName, weight, reverse));
                 });

@@ -6,7 +6,6 @@ import dev.holdfast.config.report.ConfigWarning.WarningReason;
 import dev.holdfast.vrrp.engine.spec.Transport;
 import dev.holdfast.vrrp.net.IpAddress;
 import dev.holdfast.vrrp.net.IpFamily;
-import dev.holdfast.vrrp.wire.Advertisement;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
@@ -17,11 +16,13 @@ import java.util.Set;
  * (VRRP's heartbeat packets) reach the other hosts. Multicast is the default.
  */
 final class TransportReader {
-    private static final String SOURCE_FORM =
+    // The ACCEPTED_ constants describe valid values in error messages.
+    private static final String ACCEPTED_SOURCE =
             "an address of this host that is not virtual, in the same family as the virtual addresses";
-    private static final String PEER_FORM = "a list of the other routers' addresses, in the same family as the virtual"
-            + " addresses, or of { address = ADDRESS, min-ttl = 0..255, max-ttl = 0..255 }";
-    private static final String GROUP_FORM =
+    private static final String ACCEPTED_PEER =
+            "a list of the other routers' addresses, in the same family as the virtual"
+                    + " addresses, or of { address = ADDRESS, min-ttl = 0..255, max-ttl = 0..255 }";
+    private static final String ACCEPTED_GROUP =
             "a multicast group: 224.0.0.0/4, or ff02::/16 and other link-local groups (ffX2::/16)";
     private static final int MAX_HOP_LIMIT = 255;
 
@@ -56,7 +57,7 @@ final class TransportReader {
 
     private Transport readMulticast(HoconSection section, IpFamily family, Set<IpAddress> virtualAddresses) {
         Optional<IpAddress> source = readSource(section, family, virtualAddresses);
-        Optional<IpAddress> group = section.readOptional("group", GROUP_FORM, text -> parseGroup(text, family));
+        Optional<IpAddress> group = section.readOptional("group", ACCEPTED_GROUP, text -> parseGroup(text, family));
         section.rejectUnknownKeys();
         return new Transport.Multicast(source, group);
     }
@@ -64,10 +65,10 @@ final class TransportReader {
     private Transport readUnicast(HoconSection section, IpFamily family, Set<IpAddress> virtualAddresses) {
         Optional<IpAddress> source = readSource(section, family, virtualAddresses);
         List<ListItem<Transport.Peer>> peers = section.readList(
-                "peers", PEER_FORM, text -> new Transport.Peer(parseHostAddress(text)), this::readPeerObject);
-        int hopLimit = section.readInt("ttl", 1, MAX_HOP_LIMIT, Advertisement.HOP_LIMIT);
-        boolean peersOnly = section.readBoolean("peers-only", true);
-        boolean oldChecksum = section.readBoolean("old-checksum", false);
+                "peers", ACCEPTED_PEER, text -> new Transport.Peer(parseHostAddress(text)), this::readPeerObject);
+        int hopLimit = section.read("ttl", ValueType.integer(1, MAX_HOP_LIMIT));
+        boolean peersOnly = section.read("peers-only", ValueType.BOOLEAN);
+        boolean oldChecksum = section.read("old-checksum", ValueType.BOOLEAN);
         section.rejectUnknownKeys();
         Set<IpAddress> distinctPeers = new HashSet<>();
         for (ListItem<Transport.Peer> item : peers) {
@@ -75,7 +76,7 @@ final class TransportReader {
             if (peer.family() != family
                     || virtualAddresses.contains(peer)
                     || source.filter(peer::equals).isPresent()) {
-                report.addFault(FaultReason.CONFLICT, item.path(), peer.toString(), PEER_FORM);
+                report.addFault(FaultReason.CONFLICT, item.path(), peer.toString(), ACCEPTED_PEER);
             } else if (!distinctPeers.add(peer)) {
                 report.addFault(FaultReason.DUPLICATE, item.path(), peer.toString(), "each peer once");
             }
@@ -94,8 +95,10 @@ final class TransportReader {
         Optional<IpAddress> address =
                 section.readRequired("address", "the address of a host", TransportReader::parseHostAddress);
         boolean hasTtlRange = section.has("min-ttl") || section.has("max-ttl");
-        int min = section.readInt("min-ttl", 0, MAX_HOP_LIMIT, hasTtlRange ? 0 : MAX_HOP_LIMIT);
-        int max = section.readInt("max-ttl", 0, MAX_HOP_LIMIT, MAX_HOP_LIMIT);
+        int min = section.readOptional("min-ttl", ValueType.integer(0, MAX_HOP_LIMIT))
+                .orElse(hasTtlRange ? 0 : MAX_HOP_LIMIT);
+        int max = section.readOptional("max-ttl", ValueType.integer(0, MAX_HOP_LIMIT))
+                .orElse(MAX_HOP_LIMIT);
         section.rejectUnknownKeys();
         if (min > max) {
             report.addFault(
@@ -109,10 +112,10 @@ final class TransportReader {
     }
 
     private Optional<IpAddress> readSource(HoconSection section, IpFamily family, Set<IpAddress> virtualAddresses) {
-        Optional<IpAddress> source = section.readOptional("source", SOURCE_FORM, TransportReader::parseHostAddress);
+        Optional<IpAddress> source = section.readOptional("source", ACCEPTED_SOURCE, TransportReader::parseHostAddress);
         source.filter(address -> address.family() != family || virtualAddresses.contains(address))
-                .ifPresent(address ->
-                        report.addFault(FaultReason.CONFLICT, section.path("source"), address.toString(), SOURCE_FORM));
+                .ifPresent(address -> report.addFault(
+                        FaultReason.CONFLICT, section.path("source"), address.toString(), ACCEPTED_SOURCE));
         return source;
     }
 
@@ -122,7 +125,7 @@ final class TransportReader {
         boolean linkLocal =
                 family == IpFamily.IPV4 || ((group.high() >>> IPV6_SCOPE_SHIFT) & 0xF) == IPV6_SCOPE_LINK_LOCAL;
         if (group.family() != family || !group.isMulticast() || !linkLocal) {
-            throw new HoconSection.OutOfRangeException(GROUP_FORM + ", in the same family as the virtual addresses");
+            throw new OutOfRangeException(ACCEPTED_GROUP + ", in the same family as the virtual addresses");
         }
         return group;
     }

@@ -6,7 +6,6 @@ import dev.holdfast.vrrp.engine.spec.VirtualMac;
 import dev.holdfast.vrrp.engine.spec.VirtualMac.Transmit;
 import dev.holdfast.vrrp.net.IpFamily;
 import java.util.HashMap;
-import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 
@@ -17,7 +16,9 @@ import java.util.Optional;
  */
 final class VirtualMacReader {
     private static final String KEY = "virtual-mac";
-    private static final String ADDRESS_FORM =
+
+    /** Describes a valid value in error messages. */
+    private static final String ACCEPTED_ADDRESS =
             "a unicast MAC address of six bytes, such as 02:00:00:00:00:33, the same on all hosts";
 
     private final ConfigReport report;
@@ -31,7 +32,7 @@ final class VirtualMacReader {
     Optional<VirtualMac> read(
             HoconSection section, String instance, IpFamily family, int virtualRouterId, Transport transport) {
         if (!section.isObject(KEY)) {
-            if (!section.readBoolean(KEY, false)) {
+            if (!section.read(KEY, ValueType.BOOLEAN)) {
                 return Optional.empty();
             }
             return Optional.of(new VirtualMac(
@@ -40,9 +41,11 @@ final class VirtualMacReader {
                     defaultTransmit(transport)));
         }
         HoconSection options = section.section(KEY);
-        Optional<String> name = options.readOptional("name", NameRules.INTERFACE_FORM, NameRules::validateInterface);
-        Optional<Long> address = options.readOptional("address", ADDRESS_FORM, VirtualMac::parseAddress);
-        Transmit transmit = options.readEnum("transmit", List.of(Transmit.values()), defaultTransmit(transport));
+        Optional<String> name =
+                options.readOptional("name", NameRules.ACCEPTED_INTERFACE, NameRules::validateInterface);
+        Optional<Long> address = options.readOptional("address", ACCEPTED_ADDRESS, VirtualMac::parseAddress);
+        Transmit transmit = options.readOptional("transmit", ValueType.oneOf(Transmit.class))
+                .orElse(defaultTransmit(transport));
         options.rejectUnknownKeys();
         if (transport instanceof Transport.Unicast && transmit == Transmit.VIRTUAL) {
             report.addFault(FaultReason.CONFLICT, options.path("transmit"), "virtual", "base, for unicast adverts");

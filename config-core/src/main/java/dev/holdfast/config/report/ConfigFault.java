@@ -1,5 +1,7 @@
 package dev.holdfast.config.report;
 
+import java.util.Optional;
+
 /**
  * An error that makes a configuration unusable. Loaders collect all faults and throw them in one
  * {@link ConfigException}.
@@ -11,23 +13,22 @@ package dev.holdfast.config.report;
  * @param value the invalid value as written, or {@link #HIDDEN} for a secret; empty if there is none to show
  * @param accepted a phrase that describes what would be valid, such as "a whole number 1..255"
  */
-public record ConfigFault(FaultReason reason, Position position, String key, String value, String accepted) {
+public record ConfigFault(
+        FaultReason reason, Position position, Optional<String> key, Optional<String> value, String accepted) {
     /** The text that is displayed instead of a secret value. */
     public static final String HIDDEN = "********";
+
+    /** Creates a fault that concerns no particular key, such as a syntax error. */
+    public static ConfigFault ofFile(FaultReason reason, Position position, String accepted) {
+        return new ConfigFault(reason, position, Optional.empty(), Optional.empty(), accepted);
+    }
 
     /** Formats the error for the user as {@code FILE:LINE: KEY = VALUE PROBLEM; accepted: ...}. */
     public String message() {
         StringBuilder text = new StringBuilder().append(position).append(": ");
-        if (!key.isEmpty()) {
-            text.append(key).append(' ');
-        }
-        if (!value.isEmpty()) {
-            text.append("= ").append(value).append(' ');
-        }
-        return text.append(reason.phrase())
-                .append("; accepted: ")
-                .append(accepted)
-                .toString();
+        key.ifPresent(name -> text.append(name).append(' '));
+        value.ifPresent(written -> text.append("= ").append(written).append(' '));
+        return text + reason.phrase() + "; accepted: " + accepted;
     }
 
     @Override

@@ -1,18 +1,29 @@
 package dev.holdfast.config.report;
 
+import java.util.Optional;
+
 /**
  * A problem in a configuration that is shown to the user but does not prevent the agent from running.
  *
  * @param reason the kind of problem
  * @param position the file and line
- * @param key the affected key, or the keyword of a keepalived.conf
+ * @param key the affected key, or the keyword of a keepalived.conf; empty if there is none to show
  * @param text describes the problem and its consequence; it never contains a secret
  */
-public record ConfigWarning(WarningReason reason, Position position, String key, String text) {
+public record ConfigWarning(WarningReason reason, Position position, Optional<String> key, String text) {
+
+    /** Creates a warning about a key. */
+    public static ConfigWarning of(WarningReason reason, Position position, String key, String text) {
+        return new ConfigWarning(reason, position, Optional.of(key), text);
+    }
 
     /** Formats the warning for the user as {@code FILE:LINE: KEY: TEXT}. */
     public String message() {
-        return position + ": " + (key.isEmpty() ? "" : key + ": ") + text;
+        return position + ": " + key.map(name -> name + ": ").orElse("") + text;
+    }
+
+    public boolean hasKeySuffix(String suffix) {
+        return key.filter(name -> name.endsWith(suffix)).isPresent();
     }
 
     /** Returns whether the problem is severe: the configuration loads, but a script no longer does its job. */
@@ -48,8 +59,10 @@ public record ConfigWarning(WarningReason reason, Position position, String key,
         GROUP_PRIORITIES,
         /** A check, file or process that no instance tracks is never evaluated. */
         UNUSED_TRACKER,
-        /** A setting of a keepalived.conf has no equivalent in Holdfast. */
+        /** A line or an option of a keepalived.conf is dropped, for example because it is unknown or misplaced. */
         NOT_CARRIED_OVER,
+        /** A valid keyword of a keepalived.conf belongs to a feature that Holdfast does not have. */
+        UNSUPPORTED_KEYWORD,
         /** An {@code include} in a keepalived.conf matches no file, or an executable file. */
         NOT_INCLUDED,
         /** A value in a keepalived.conf has a trailing comma, which is dropped. */

@@ -1,67 +1,98 @@
 package dev.holdfast.config.text;
 
+import com.typesafe.config.ConfigException;
+import com.typesafe.config.ConfigValueFactory;
 import java.time.Duration;
+import java.util.concurrent.TimeUnit;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/** Times as people write them in a configuration: a number and its unit. */
+/** Parses and formats the durations of a configuration, in HOCON's syntax: {@code 100ms}, {@code 30 seconds}. */
 public final class Durations {
-    /** What {@link #parse} takes, for messages. */
-    public static final String FORM = "a time with its unit (ms, s, m, h or d), such as 100ms, 1.5s or 10m";
+    /** Describes a valid duration in error messages. */
+    public static final String ACCEPTED = "a time with its unit (ms, s, m, h or d), such as 100ms, 1.5s or 10m";
 
-    private static final Pattern TIME = Pattern.compile("(\\d{1,9})(?:\\.(\\d{1,6}))? ?(ms|s|m|h|d)");
+    private static final Pattern NUMBER_WITH_UNIT =
+            Pattern.compile("(?<whole>\\d{1,18})(?:\\.(?<fraction>\\d{1,9}))?\\h*(?<unit>[a-z]+)");
+
+    private static final long SECONDS_PER_MINUTE = TimeUnit.MINUTES.toSeconds(1);
+    private static final long SECONDS_PER_HOUR = TimeUnit.HOURS.toSeconds(1);
+    private static final long SECONDS_PER_DAY = TimeUnit.DAYS.toSeconds(1);
+    private static final long NANOS_PER_MILLI = TimeUnit.MILLISECONDS.toNanos(1);
+    private static final long NANOS_PER_SECOND = TimeUnit.SECONDS.toNanos(1);
 
     private Durations() {}
 
     /**
-     * Reads a number, whole or with up to six decimals, followed by ms, s, m, h or d. It refuses a number without a
-     * unit, except 0, because that could mean seconds or milliseconds.
+     * Parses an unsigned decimal number with any of HOCON's time units. Unlike in plain HOCON, the unit is required
+     * for all numbers except 0: HOCON would read {@code 30} as milliseconds, where most users mean seconds. Durations
+     * are capped at about 292 years.
      *
-     * @throws IllegalArgumentException if the text is anything else
+     * @throws IllegalArgumentException if the text is not such a duration
      */
     public static Duration parse(String text) {
         if (text.equals("0")) {
             return Duration.ZERO;
         }
-        Matcher matcher = TIME.matcher(text);
+        Matcher matcher = NUMBER_WITH_UNIT.matcher(text);
         if (!matcher.matches()) {
-            throw new IllegalArgumentException(FORM);
+            throw new IllegalArgumentException(ACCEPTED);
         }
-        long unitMillis = switch (matcher.group(3)) {
-            case "ms" -> 1;
-            case "s" -> 1_000;
-            case "m" -> 60_000;
-            case "h" -> 3_600_000;
-            default -> 86_400_000;
-        };
-        // Not with BigDecimal, whose first use delays the agent's start by 20 ms.
-        long millionths = matcher.group(2) == null ? 0 : Long.parseLong((matcher.group(2) + "00000").substring(0, 6));
-        return Duration.ofMillis(Long.parseLong(matcher.group(1)) * unitMillis).plusNanos(millionths * unitMillis);
+        String fraction = matcher.group("fraction");
+        if (fraction == null) {
+            return parseHocon(text);
+        }
+        // typesafe-config truncates a floating-point product, so 2.01s would be one nanosecond short and fail a check
+        // for whole centiseconds. Round the fraction separately instead.
+        String unit = matcher.group("unit");
+        long fractionNanos = Math.round(Double.parseDouble("0." + fraction)
+                * (double) parseHocon("1" + unit).toNanos());
+        return parseHocon(matcher.group("whole") + unit).plusNanos(fractionNanos);
     }
 
-    /** A short form, such as {@code 100ms}, {@code 1.5s} or {@code 10m}. */
-    public static String format(Duration time) {
-        long nanos = time.toNanosPart();
-        long seconds = time.toSeconds();
+    private static Duration parseHocon(String text) {
+        try {
+            return ConfigValueFactory.fromAnyRef(text).atKey("duration").getDuration("duration");
+        } catch (ConfigException.BadValue e) {
+            throw new IllegalArgumentException(ACCEPTED, e);
+        }
+    }
+
+    /** Formats a duration in a short form that {@link #parse} accepts, such as {@code 1.5s} or {@code 10m}. */
+    public static String format(Duration duration) {
+        long seconds = duration.toSeconds();
+        long nanos = duration.toNanosPart();
         if (nanos == 0) {
-            if (seconds > 0 && seconds % 86_400 == 0) {
-                return seconds / 86_400 + "d";
-            }
-            if (seconds > 0 && seconds % 3_600 == 0) {
-                return seconds / 3_600 + "h";
-            }
-            return seconds > 60 && seconds % 60 == 0 ? seconds / 60 + "m" : seconds + "s";
+            return formatWholeSeconds(seconds);
         }
-        return seconds == 0
-                ? decimal(nanos / 1_000_000, nanos % 1_000_000, 1_000_000) + "ms"
-                : decimal(seconds, nanos, 1_000_000_000) + "s";
+        if (seconds == 0) {
+            return formatDecimal(nanos / NANOS_PER_MILLI, nanos % NANOS_PER_MILLI, NANOS_PER_MILLI) + "ms";
+        }
+        return formatDecimal(seconds, nanos, NANOS_PER_SECOND) + "s";
     }
 
-    /** {@return {@code whole + numerator / denominator}, without trailing zeros} */
-    private static String decimal(long whole, long numerator, long denominator) {
-        return numerator == 0
-                ? Long.toString(whole)
-                : whole + "."
-                        + Long.toString(denominator + numerator).substring(1).replaceFirst("0+$", "");
+    private static String formatWholeSeconds(long seconds) {
+        if (seconds <= SECONDS_PER_MINUTE || seconds % SECONDS_PER_MINUTE != 0) {
+            return seconds + "s";
+        }
+        if (seconds % SECONDS_PER_DAY == 0) {
+            return seconds / SECONDS_PER_DAY + "d";
+        }
+        if (seconds % SECONDS_PER_HOUR == 0) {
+            return seconds / SECONDS_PER_HOUR + "h";
+        }
+        return seconds / SECONDS_PER_MINUTE + "m";
+    }
+
+    /**
+     * Formats {@code whole + numerator / powerOfTen} without trailing zeros. It avoids {@code BigDecimal}, whose first
+     * use delays the agent's start by 20 ms.
+     */
+    private static String formatDecimal(long whole, long numerator, long powerOfTen) {
+        if (numerator == 0) {
+            return Long.toString(whole);
+        }
+        String zeroPaddedFraction = Long.toString(powerOfTen + numerator).substring(1);
+        return whole + "." + zeroPaddedFraction.replaceFirst("0+$", "");
     }
 }

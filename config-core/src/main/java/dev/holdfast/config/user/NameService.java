@@ -8,12 +8,17 @@ import java.lang.foreign.MemorySegment;
 import java.util.Optional;
 import java.util.function.UnaryOperator;
 
-/** Finds users and groups where the system does: in /etc/passwd, LDAP, or whatever nsswitch.conf names. */
+/**
+ * Looks up the users and groups that scripts run as. It calls libc, so it finds them wherever the system does: in
+ * /etc/passwd, LDAP or any other source in nsswitch.conf.
+ */
 public final class NameService {
     /** On 64-bit Linux, {@code struct passwd} and {@code struct group} both begin with two pointers and the id. */
     private static final long ID_OFFSET = 16;
 
     private static final long PRIMARY_GROUP_OFFSET = 20;
+
+    /** The length of the leading part of either struct that this class reads. */
     private static final long HEAD_BYTES = 24;
 
     private NameService() {}
@@ -26,15 +31,16 @@ public final class NameService {
     public static synchronized Optional<User> find(String name) {
         // Both calls return a static buffer, so this method locks and copies.
         String[] parts = name.split(":", 2);
-        Optional<User> user = entry(Libc::getpwnam, parts[0])
+        Optional<User> user = findEntry(Libc::getpwnam, parts[0])
                 .map(found -> new User(found.get(JAVA_INT, ID_OFFSET), found.get(JAVA_INT, PRIMARY_GROUP_OFFSET)));
         if (user.isEmpty() || parts.length == 1) {
             return user;
         }
-        return entry(Libc::getgrnam, parts[1]).map(group -> new User(user.get().uid(), group.get(JAVA_INT, ID_OFFSET)));
+        return findEntry(Libc::getgrnam, parts[1])
+                .map(group -> new User(user.get().uid(), group.get(JAVA_INT, ID_OFFSET)));
     }
 
-    private static Optional<MemorySegment> entry(UnaryOperator<MemorySegment> lookUp, String name) {
+    private static Optional<MemorySegment> findEntry(UnaryOperator<MemorySegment> lookUp, String name) {
         try (Arena arena = Arena.ofConfined()) {
             MemorySegment entry = lookUp.apply(arena.allocateFrom(name));
             return entry.equals(MemorySegment.NULL) ? Optional.empty() : Optional.of(entry.reinterpret(HEAD_BYTES));

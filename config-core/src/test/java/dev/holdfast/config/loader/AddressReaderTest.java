@@ -110,7 +110,7 @@ class AddressReaderTest {
         String text = hocon("\"10.0.0.70\"") + "holdfast.vrrp.instances.VI_1.excluded-addresses = [" + item + "]";
         ConfigException error = catchThrowableOfType(ConfigException.class, () -> LOADER.load("test.conf", text));
         assertThat(error.faults()).hasSize(1).first().satisfies(fault -> {
-            assertThat(fault.key()).isEqualTo("holdfast.vrrp.instances.VI_1.excluded-addresses[0]." + key);
+            assertThat(fault.key()).hasValue("holdfast.vrrp.instances.VI_1.excluded-addresses[0]." + key);
             assertThat(fault.reason()).isEqualTo(reason);
         });
     }

@@ -105,7 +105,7 @@ class AuthenticationReaderTest {
 
         assertThat(loaded.warnings()).singleElement().satisfies(warning -> {
             assertThat(warning.reason()).isEqualTo(WarningReason.KEY_MISSING);
-            assertThat(warning.key()).isEqualTo("holdfast.vrrp.instances.VI_1.authentication." + key);
+            assertThat(warning.key()).hasValue("holdfast.vrrp.instances.VI_1.authentication." + key);
             assertThat(warning.text()).contains(text);
         });
     }
@@ -131,7 +131,7 @@ class AuthenticationReaderTest {
             """)
     void reportsInvalidSettingWithoutRevealingKey(String lines, String key, FaultReason reason, String accepted) {
         assertThat(faults(lines.formatted(SECRET))).singleElement().satisfies(fault -> {
-            assertThat(fault.key()).isEqualTo("holdfast.vrrp.instances.VI_1.authentication." + key);
+            assertThat(fault.key()).hasValue("holdfast.vrrp.instances.VI_1.authentication." + key);
             assertThat(fault.reason()).isEqualTo(reason);
             assertThat(fault.accepted()).contains(accepted);
             assertThat(fault.message()).doesNotContain(SECRET);

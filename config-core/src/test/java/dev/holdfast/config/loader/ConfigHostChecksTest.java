@@ -228,7 +228,7 @@ class ConfigHostChecksTest {
         Host host = new FakeHost().withInterfaces("eth0").withDirectory("/etc/holdfast/notify.d");
 
         assertThat(ConfigHostChecks.run(loaded, host))
-                .extracting(ConfigWarning::key)
+                .extracting(warning -> warning.key().orElseThrow())
                 .containsExactly("holdfast.vrrp.instances.VI_1.notify.master[0]");
     }
 

@@ -114,7 +114,7 @@ class DocumentedValuesTest {
         for (String block : List.of(path, path + ".NAME", path + ".ID", path + "[]")) {
             Optional<ConfigFault> unknown = allFaults(toHocon(block, "no-such-key = 1")).stream()
                     .filter(fault -> fault.reason() == FaultReason.UNKNOWN_KEY
-                            && fault.key().endsWith(".no-such-key"))
+                            && fault.key().orElseThrow().endsWith(".no-such-key"))
                     .findFirst();
             if (unknown.isPresent() && !block.endsWith("keys.NAME")) {
                 Stream<String> keys =

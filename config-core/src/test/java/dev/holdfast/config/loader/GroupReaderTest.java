@@ -88,6 +88,6 @@ class GroupReaderTest {
 
         assertThat(error.faults()).hasSize(1);
         assertThat(error.faults().getFirst().reason()).isEqualTo(reason);
-        assertThat(error.faults().getFirst().key()).isEqualTo("holdfast.vrrp." + key);
+        assertThat(error.faults().getFirst().key()).hasValue("holdfast.vrrp." + key);
     }
 }

@@ -282,7 +282,7 @@ class HoconLoaderTest {
         assertThat(config.swarm().dockerHost()).isEqualTo(URI.create("unix:///var/run/docker.sock"));
         assertThat(config.swarm().heal())
                 .usingRecursiveComparison()
-                .ignoringFields("restartEngine")
+                .ignoringFields("restartCommand")
                 .isEqualTo(HealConfig.defaults());
         assertThat(config.swarm().heal().restartCommand())
                 .isEqualTo(
@@ -328,7 +328,7 @@ class HoconLoaderTest {
 
         assertThat(faults).extracting(ConfigFault::reason).containsOnly(FaultReason.MISSING);
         assertThat(faults)
-                .extracting(ConfigFault::key)
+                .extracting(fault -> fault.key().orElseThrow())
                 .containsExactly(
                         "holdfast.vrrp.instances.VI_1.interface",
                         "holdfast.vrrp.instances.VI_1.virtual-router-id",
@@ -456,16 +456,16 @@ class HoconLoaderTest {
         ConfigFault fault = faults.getFirst();
         assertThat(fault.reason()).isEqualTo(reason);
         assertThat(fault.position()).isEqualTo(new Position("test.conf", line));
-        assertThat(fault.key()).endsWith(key);
+        assertThat(fault.key().orElseThrow()).endsWith(key);
         if (value == null) {
             assertThat(fault.value()).isEmpty();
         } else {
-            assertThat(fault.value()).contains(value);
+            assertThat(fault.value().orElseThrow()).contains(value);
         }
         assertThat(fault.accepted()).contains(accepted);
         assertThat(fault.message())
                 .startsWith("test.conf:" + line + ": holdfast.")
-                .contains(fault.key(), accepted);
+                .contains(fault.key().orElseThrow(), accepted);
     }
 
     @ParameterizedTest
@@ -522,7 +522,7 @@ class HoconLoaderTest {
                 .singleElement()
                 .satisfies(fault -> {
                     assertThat(fault.reason()).isEqualTo(FaultReason.DUPLICATE);
-                    assertThat(fault.key()).isEqualTo("holdfast.vrrp.instances.b.virtual-router-id");
+                    assertThat(fault.key()).hasValue("holdfast.vrrp.instances.b.virtual-router-id");
                     assertThat(fault.position().line()).isEqualTo(3);
                     assertThat(fault.accepted()).contains("eth0", "a has it");
                 });
@@ -650,6 +650,20 @@ class HoconLoaderTest {
     void acceptsCentisecondsInVersion3(String text, long millis) throws ConfigException {
         assertThat(spec("version = 3, advert-interval = " + text).advertInterval())
                 .isEqualTo(Duration.ofMillis(millis));
+    }
+
+    @Test
+    void acceptsLongDurationUnits() throws ConfigException {
+        String instanceKeys = "version = 3, advert-interval = 500 millis, vip-lifetime = 2 minutes, "
+                + "notify { timeout = 1 day, any = [/bin/true] }";
+        HoldfastConfig config = load(INSTANCE.formatted(instanceKeys) + "holdfast.swarm.heal.hold = 45 seconds")
+                .config();
+
+        InstanceConfig instance = config.vrrp().instances().getFirst();
+        assertThat(instance.spec().advertInterval()).hasMillis(500);
+        assertThat(instance.spec().vipLifetime()).hasMinutes(2);
+        assertThat(instance.hooks().any().getFirst().timeout()).contains(Duration.ofDays(1));
+        assertThat(config.swarm().heal().hold()).hasSeconds(45);
     }
 
     @Test

@@ -71,7 +71,7 @@ class HookReaderTest {
         ConfigException error = catchThrowableOfType(ConfigException.class, () -> load(notify));
 
         assertThat(error.faults())
-                .extracting(ConfigFault::key, ConfigFault::reason)
+                .extracting(fault -> fault.key().orElseThrow(), ConfigFault::reason)
                 .containsExactly(tuple("holdfast.vrrp.instances.VI_1.notify." + key, reason));
     }
 }

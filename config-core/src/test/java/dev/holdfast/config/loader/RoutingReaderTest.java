@@ -71,7 +71,7 @@ class RoutingReaderTest {
     void explainsInvalidRouteOrRule(String line, String key, FaultReason reason, String explanation) {
         ConfigException error = catchThrowableOfType(ConfigException.class, () -> load(hocon(line)));
         assertThat(error.faults()).hasSize(1).first().satisfies(fault -> {
-            assertThat(fault.key()).isEqualTo("holdfast.vrrp.instances.VI_1." + key);
+            assertThat(fault.key()).hasValue("holdfast.vrrp.instances.VI_1." + key);
             assertThat(fault.reason()).isEqualTo(reason);
             assertThat(fault.accepted()).contains(explanation);
         });

@@ -242,7 +242,7 @@ class TrackerReaderTest {
 
         assertThat(e).as(text).isNotNull();
         assertThat(e.faults()).singleElement().satisfies(fault -> {
-            assertThat(fault.key()).isEqualTo("holdfast.vrrp." + key);
+            assertThat(fault.key()).hasValue("holdfast.vrrp." + key);
             assertThat(fault.reason()).isEqualTo(reason);
             assertThat(fault.message()).doesNotContain("s3cret");
         });

@@ -108,7 +108,7 @@ class TransportReaderTest {
 
         assertThat(error.faults()).singleElement().satisfies(fault -> {
             assertThat(fault.reason()).isEqualTo(reason);
-            assertThat(fault.key()).isEqualTo("holdfast.vrrp." + key);
+            assertThat(fault.key()).hasValue("holdfast.vrrp." + key);
         });
     }
 

@@ -4,7 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.catchThrowableOfType;
 
 import dev.holdfast.config.report.ConfigException;
-import dev.holdfast.config.report.ConfigFault;
 import dev.holdfast.config.report.ConfigFault.FaultReason;
 import dev.holdfast.vrrp.engine.spec.VirtualMac;
 import dev.holdfast.vrrp.engine.spec.VirtualMac.Transmit;
@@ -82,7 +81,7 @@ class VirtualMacReaderTest {
                         + instance("b", "addresses = [\"fd00::70\"], " + sameName)));
         assertThat(error.faults()).singleElement().satisfies(fault -> {
             assertThat(fault.reason()).isEqualTo(FaultReason.DUPLICATE);
-            assertThat(fault).returns("holdfast.vrrp.instances.b.virtual-mac.name", ConfigFault::key);
+            assertThat(fault.key()).hasValue("holdfast.vrrp.instances.b.virtual-mac.name");
             assertThat(fault.accepted()).contains("a has it");
         });
     }

@@ -26,7 +26,12 @@ class DurationsTest {
         "2h, PT2H",
         "1d, PT24H",
         "5 s, PT5S",
-        "999999999d, PT23999999976H"
+        "30 seconds, PT30S",
+        "2 minutes, PT2M",
+        "1 day, PT24H",
+        "500 millis, PT0.5S",
+        "1.5 hours, PT1H30M",
+        "250us, PT0.00025S"
     })
     void parsesNumberWithUnit(String text, Duration time) {
         assertThat(Durations.parse(text)).isEqualTo(time);
@@ -34,9 +39,23 @@ class DurationsTest {
 
     @ParameterizedTest
     @ValueSource(
-            strings = {"", "1", "30", "-1s", "+1s", "1 minute", "1S", "s", ".5s", "1.s", "1e3s", "1s ", "1s2ms", "٣s"})
+            strings = {"", "1", "30", "-1s", "+1s", "1 fortnight", "1S", "s", ".5s", "1.s", "1e3s", "1s ", "1s2ms", "٣s"
+            })
     void rejectsMalformedText(String text) {
         assertThatIllegalArgumentException().isThrownBy(() -> Durations.parse(text));
+    }
+
+    @Test
+    void capsHugeDurationInsteadOfOverflowing() {
+        assertThat(Durations.parse("999999999d")).isEqualTo(Duration.ofNanos(Long.MAX_VALUE));
+    }
+
+    @Test
+    void parsesFractionsWithoutRoundingError() {
+        for (int centiseconds = 0; centiseconds < 5000; centiseconds++) {
+            String text = "%d.%02ds".formatted(centiseconds / 100, centiseconds % 100);
+            assertThat(Durations.parse(text)).isEqualTo(Duration.ofMillis(centiseconds * 10L));
+        }
     }
 
     @Test

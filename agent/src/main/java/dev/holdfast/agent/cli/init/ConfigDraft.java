@@ -82,7 +82,7 @@ public final class ConfigDraft implements AutoCloseable {
     /** Returns the configuration's warnings, except those caused by the files not having been written yet. */
     public static List<ConfigWarning> warnings(LoadedConfig checked) {
         return checked.warningsOnThisHost().stream()
-                .filter(warning -> !warning.key().endsWith("peers.secret.file"))
+                .filter(warning -> !warning.hasKeySuffix("peers.secret.file"))
                 .filter(warning -> warning.reason() != ConfigWarning.WarningReason.SECRET_READABLE)
                 .toList();
     }

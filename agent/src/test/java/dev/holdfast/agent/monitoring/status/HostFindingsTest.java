@@ -60,10 +60,10 @@ class HostFindingsTest {
 
     @Test
     void listsConfigurationHookAndPortProblemsMostSevereFirst() {
-        ConfigWarning problemWarning = new ConfigWarning(
+        ConfigWarning problemWarning = ConfigWarning.of(
                 WarningReason.SCRIPT_FORCES_SWARM, new Position("h.conf", 7), "notify", "forces a Swarm");
         ConfigWarning harmlessWarning =
-                new ConfigWarning(WarningReason.NOT_CARRIED_OVER, new Position("h.conf", 1), "router_id", "a label");
+                ConfigWarning.of(WarningReason.NOT_CARRIED_OVER, new Position("h.conf", 1), "router_id", "a label");
 
         assertThat(HostFindings.of(status(
                         new AgentStatus.Configuration(
