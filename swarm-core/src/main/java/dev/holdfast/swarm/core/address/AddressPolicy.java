@@ -125,7 +125,7 @@ public final class AddressPolicy {
                 new AddressReport(
                         previous.routers(),
                         localClaims,
-                        Optional.of(PortRanking.clusterPortsFromLeader(world)),
+                        Optional.ofNullable(PortRanking.clusterPortsFromLeader(world)),
                         ports.localProbeResults()));
     }
 

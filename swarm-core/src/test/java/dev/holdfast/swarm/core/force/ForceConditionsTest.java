@@ -694,12 +694,12 @@ class ForceConditionsTest {
 
     @ParameterizedTest
     @CsvSource({
-        "DOCKER_DOWN, NONE, ENGINE_DOWN",
-        "INACTIVE, NONE, NOT_IN_SWARM",
-        "LOCKED, NONE, SWARM_LOCKED",
-        "WORKER, NONE, NOT_A_MANAGER",
-        "STARTING, NONE, MANAGER_STARTING",
-        "BROKEN, NONE, NODE_BROKEN",
+        "DOCKER_DOWN, , ENGINE_DOWN",
+        "INACTIVE, , NOT_IN_SWARM",
+        "LOCKED, , SWARM_LOCKED",
+        "WORKER, , NOT_A_MANAGER",
+        "STARTING, , MANAGER_STARTING",
+        "BROKEN, , NODE_BROKEN",
         "BROKEN, CERTIFICATE_EXPIRED, CERTIFICATE_EXPIRED",
         "BROKEN, CLOCK_WRONG, CLOCK_WRONG",
         "BROKEN, NODE_LOST, ENGINE_STUCK",

@@ -205,11 +205,11 @@ class RejoinRuleTest {
     @ParameterizedTest
     @CsvSource(textBlock = """
             # status according to a2 (empty = no reply), fault, seconds, plan
-            UNREACHABLE, NONE,                120, leave error
-            LIMBO,       NONE,                120, leave error
-            REACHABLE,   NONE,                120, nothing-to-do leader-reaches-it
-            WORKER,      NONE,                120, nothing-to-do on-purpose
-            ,            NONE,                120, refuse zombie
+            UNREACHABLE, ,                    120, leave error
+            LIMBO,       ,                    120, leave error
+            REACHABLE,   ,                    120, nothing-to-do leader-reaches-it
+            WORKER,      ,                    120, nothing-to-do on-purpose
+            ,            ,                    120, refuse zombie
             UNREACHABLE, COPY_DAMAGED,         29, wait grace
             UNREACHABLE, COPY_DAMAGED,         30, leave error
             UNREACHABLE, CERTIFICATE_EXPIRED,  30, leave error
