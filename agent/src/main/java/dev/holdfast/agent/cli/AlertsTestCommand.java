@@ -40,7 +40,8 @@ record AlertsTestCommand(Output output) implements Subcommand {
             if (result.failure().isEmpty()) {
                 output.out().println("Sent by " + result.receiver() + ".");
             } else {
-                exitCode = output.reportFailure("not sent by " + result.receiver() + ": " + result.failure());
+                exitCode = output.reportFailure("not sent by " + result.receiver() + ": "
+                        + result.failure().get());
                 result.output().forEach(output.err()::println);
             }
         }

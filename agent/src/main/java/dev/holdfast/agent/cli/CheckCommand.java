@@ -14,6 +14,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Model.PositionalParamSpec;
@@ -100,7 +101,8 @@ record CheckCommand(Output output) implements Subcommand {
     private static List<Finding> findRedundancyRisks(Path runDir, Path file) {
         try {
             ClusterReport cluster = new ControlClient(runDir).send("status-all", ClusterReport.class);
-            if (!Files.isSameFile(file, Path.of(cluster.configFile()))) {
+            Optional<Path> runningFile = cluster.configFile().map(Path::of);
+            if (runningFile.isEmpty() || !Files.isSameFile(file, runningFile.get())) {
                 return List.of();
             }
             return cluster.findings()

@@ -60,10 +60,7 @@ record DoctorCommand(Output output) implements Subcommand {
                     this::printProgress);
         }
         // Check the file that the running agent uses.
-        Path file = cluster.map(ClusterReport::configFile)
-                .filter(running -> !running.isEmpty())
-                .map(Path::of)
-                .orElse(ConfigFileOptions.DEFAULT_FILE);
+        Path file = cluster.flatMap(ClusterReport::configFile).map(Path::of).orElse(ConfigFileOptions.DEFAULT_FILE);
         if (cluster.isPresent() && !Files.isReadable(file) && !isDeleted(file)) {
             return Doctor.clusterOnlyResult(cluster.get());
         }

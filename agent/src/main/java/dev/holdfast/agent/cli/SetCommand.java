@@ -10,6 +10,7 @@ import dev.holdfast.config.loader.EffectiveSettings;
 import dev.holdfast.swarm.core.peer.SettingKey;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
+import java.util.Optional;
 import java.util.stream.Stream;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.ParameterException;
@@ -43,10 +44,10 @@ record SetCommand(Output output) implements Subcommand {
         output.out().println("Set " + key.label() + " for all hosts.");
         for (ClusterReport.Agent host :
                 agent.send("status-all", ClusterReport.class).agents()) {
-            HostReport status = host.status();
-            if (status == null) {
+            Optional<HostReport> status = host.status();
+            if (status.isEmpty()) {
                 output.out().println(host.name() + " does not answer. It catches up when it is back.");
-            } else if (status.settings().stream().anyMatch(setting -> setting.key() == key && setting.inFile())) {
+            } else if (status.get().settings().stream().anyMatch(setting -> setting.key() == key && setting.inFile())) {
                 output.err()
                         .println("warning: the file on " + host.name() + " wins there. Remove " + key.path()
                                 + " from it, and reload");

@@ -2,7 +2,6 @@ package dev.holdfast.agent.cli;
 
 import dev.holdfast.agent.api.control.ControlClient;
 import dev.holdfast.agent.api.control.ControlServer;
-import dev.holdfast.agent.cluster.peers.PeersStatus;
 import dev.holdfast.agent.monitoring.status.HostReport;
 import dev.holdfast.agent.runtime.ControlException;
 import java.util.stream.Collectors;
@@ -32,8 +31,7 @@ record SignCommand(Output output) implements Subcommand {
             HostReport status = agent.send("status", HostReport.class);
             String members = Stream.concat(
                             Stream.of(status.node()),
-                            status.peers().peers().stream().map(PeersStatus.Peer::name))
-                    .filter(name -> !name.isEmpty())
+                            status.peers().peers().stream().flatMap(peer -> peer.name().stream()))
                     .collect(Collectors.joining(", "));
             output.out()
                     .println("Joined: " + members

@@ -13,7 +13,6 @@ import java.time.Clock;
 import java.time.Duration;
 import java.time.ZoneId;
 import java.util.List;
-import java.util.Optional;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import picocli.CommandLine.Model.CommandSpec;
@@ -132,7 +131,8 @@ record StatusCommand(Output output) implements Subcommand {
                         + cluster.agents().stream()
                                 .map(ClusterReport.Agent::name)
                                 .collect(Collectors.joining(", "))));
-        return Optional.ofNullable(agent.status())
-                .orElseThrow(() -> new ControlException(host + " does not answer: " + agent.error()));
+        return agent.status()
+                .orElseThrow(() -> new ControlException(
+                        host + " does not answer: " + agent.error().orElse("")));
     }
 }

@@ -157,8 +157,7 @@ public final class ControlCommands {
             throw new ControlException(
                     "a forecast needs the other agents, and this one has no token; see: holdfast status");
         }
-        Placements placements =
-                swarm.healer().flatMap(ControlCommands::fetchPlacements).orElse(null);
+        Optional<Placements> placements = swarm.healer().flatMap(ControlCommands::fetchPlacements);
         ClusterReport cluster = requireStatus(statusService.clusterReport());
         String localAgent = cluster.agents().getFirst().name();
         try {

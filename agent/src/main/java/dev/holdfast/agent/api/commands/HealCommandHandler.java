@@ -3,7 +3,6 @@ package dev.holdfast.agent.api.commands;
 import dev.holdfast.agent.api.control.ControlServer;
 import dev.holdfast.agent.cluster.heal.HealerStatus;
 import dev.holdfast.agent.monitoring.status.HealReport;
-import dev.holdfast.agent.monitoring.status.SwarmReport;
 import dev.holdfast.agent.runtime.ControlException;
 import dev.holdfast.agent.runtime.text.JsonCodec;
 import dev.holdfast.swarm.loop.Reconciler;
@@ -47,10 +46,8 @@ public final class HealCommandHandler {
     }
 
     private HealReport status() throws InterruptedException {
-        HealerStatus status = healingStatus.get().orElse(null);
-        return status == null
-                ? new HealReport(null, null, List.of())
-                : new HealReport(SwarmReport.of(status), SwarmReport.Maintenance.of(status), readJournalWithTimeout());
+        Optional<HealerStatus> status = healingStatus.get();
+        return status.isPresent() ? HealReport.of(status.get(), readJournalWithTimeout()) : HealReport.DISABLED;
     }
 
     /**
@@ -65,8 +62,7 @@ public final class HealCommandHandler {
         try {
             return journalRead.get(JOURNAL_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS);
         } catch (ExecutionException | TimeoutException e) {
-            return List.of(new HealReport.JournalLine(
-                    Instant.now(), "journal", "", "", "", "", "", "", "", "it can't be read now"));
+            return List.of(HealReport.JournalLine.note(Instant.now(), "journal", "it can't be read now"));
         }
     }
 

@@ -143,10 +143,13 @@ public final class StatusPageFeed implements Feed, AutoCloseable {
             answers = peerReports;
             isComplete = peersPolled;
         }
-        lastAnswers.keySet().retainAll(answers.stream().map(Agent::address).toList());
+        lastAnswers
+                .keySet()
+                .retainAll(answers.stream()
+                        .flatMap(agent -> agent.address().stream())
+                        .toList());
         List<Agent> agents = Stream.concat(
-                        Stream.of(Agent.local(localReport.orElse(null))),
-                        answers.stream().map(this::withLastAnswer))
+                        Stream.of(Agent.local(localReport)), answers.stream().map(this::withLastAnswer))
                 .toList();
         ClusterReport report =
                 isComplete ? ClusterReport.of(agents, Instant.now()) : partialReport(agents, localReport);
@@ -169,13 +172,15 @@ public final class StatusPageFeed implements Feed, AutoCloseable {
 
     /** Remembers when an agent responds, and fills in that name and time once it stops responding. */
     private Agent withLastAnswer(Agent agent) {
-        if (agent.status() != null) {
-            lastAnswers.put(agent.address(), new LastAnswer(agent.name(), Instant.now()));
+        if (agent.address().isEmpty()) {
             return agent;
         }
-        LastAnswer last = lastAnswers.get(agent.address());
-        return last == null
-                ? agent
-                : Agent.unreachable(agent.address(), last.node(), agent.error(), agent.silence(), last.at());
+        String address = agent.address().get();
+        if (agent.isResponding()) {
+            lastAnswers.put(address, new LastAnswer(agent.name(), Instant.now()));
+            return agent;
+        }
+        LastAnswer last = lastAnswers.get(address);
+        return last == null ? agent : agent.withLastAnswer(Optional.of(last.node()), last.at());
     }
 }

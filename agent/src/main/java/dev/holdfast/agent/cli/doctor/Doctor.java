@@ -160,7 +160,7 @@ public final class Doctor {
     private void addClusterFindings(ClusterReport cluster) {
         progress.accept("the status of the agents");
         // Warnings about this file have already been reported, with more specific fixes.
-        boolean sameFile = cluster.configFile().equals(fix.file().toString());
+        boolean sameFile = cluster.configFile().equals(Optional.of(fix.file().toString()));
         add(cluster.findings()
                 .filter(problem -> !(sameFile && HostFindings.isLocalConfigWarning(problem)))
                 .toList());

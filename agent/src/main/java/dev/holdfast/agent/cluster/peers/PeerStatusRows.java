@@ -79,21 +79,20 @@ final class PeerStatusRows {
         Optional<AgentReport> report = host.map(KnownPeers.Peer::report);
         Optional<Long> reportAgeSeconds = host.map(KnownPeers.Peer::reportedAt)
                 .map(time -> TimeUnit.NANOSECONDS.toSeconds(nowNanos - time.nanos()));
+        boolean connected = state.map(PeerState::connected).orElse(false);
+        String failure = state.map(PeerStatusRows::describeFailure).orElse("its address is unknown");
         return new PeersStatus.Peer(
-                name.orElse(""),
-                state.map(PeerState::address).map(PeerStatusRows::formatAddress).orElse(""),
+                name,
+                state.map(PeerState::address).map(PeerStatusRows::formatAddress),
                 isMember,
-                state.map(PeerState::connected).orElse(false),
-                reportAgeSeconds.orElse(null),
+                connected,
+                reportAgeSeconds,
                 report.map(AgentReport::master).orElse(false),
-                report.flatMap(latest -> latest.swarm().state()).map(Enum::name).orElse(""),
-                state.map(PeerStatusRows::describeFailure).orElse("its address is unknown"));
+                report.flatMap(latest -> latest.swarm().state()),
+                connected ? Optional.empty() : Optional.of(failure));
     }
 
     private static String describeFailure(PeerState state) {
-        if (state.connected()) {
-            return "";
-        }
         if (state.refusal().isEmpty()) {
             return "not connected yet";
         }

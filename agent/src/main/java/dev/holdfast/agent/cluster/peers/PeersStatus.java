@@ -1,39 +1,43 @@
 package dev.holdfast.agent.cluster.peers;
 
 import com.fasterxml.jackson.annotation.JsonProperty;
+import dev.holdfast.agent.runtime.text.AbsentAsEmptyString;
+import dev.holdfast.swarm.core.cluster.SwarmState;
 import java.util.List;
 import java.util.Map;
-import org.jspecify.annotations.Nullable;
+import java.util.Optional;
 
 /**
- * The other agents, as this one sees them.
+ * The state of the peer channel and of the other agents, as shown in the status and the metrics.
  *
- * @param enabled whether there is a channel
- * @param detail where it listens, or why it does not, or why there is none
- * @param configured how many agents are members, this one included; 0 if nobody is named
- * @param peers the others that are configured, found or heard
- * @param requests what was asked of others: by type, and by result {@code answered}, {@code refused} or {@code no-answer}
- * @param refused what was refused, by reason
- * @param awaitsSigning whether {@code holdfast sign} is still to be run, or to finish
+ * @param enabled whether the channel is configured, which requires a cluster token
+ * @param detail the address that the channel listens on, or the reason why it does not listen
+ * @param configured the number of cluster members, including this host; 0 if no members are known
+ * @param peers the other agents, whether they are members or have only been discovered
+ * @param requests the numbers of requests sent, by type and result ({@code answered}, {@code refused} or
+ *     {@code no-answer})
+ * @param refused the numbers of refused connections and messages, by reason
+ * @param awaitsSigning whether {@code holdfast sign}, which enforces signed VRRP adverts, has yet to be run or
+ *     to finish
  */
 public record PeersStatus(
-        @JsonProperty("enabled") boolean enabled,
+        boolean enabled,
         String detail,
         int configured,
         @JsonProperty("agents") List<Peer> peers,
         Map<String, Map<String, Long>> requests,
         Map<String, Long> refused,
         boolean awaitsSigning) {
-    /** What an agent without a secret can't do. */
+    /** Explains to the operator the limitations of an agent without a cluster token. */
     public static final String NO_TOKEN_WARNING =
             "This agent has no token, so it talks to no other agent: it shows only this host,"
                     + " heals a Swarm only as its last living manager, and can't tell a planned reboot from a loss";
 
-    /** The commands that give it one. */
+    /** The commands that give an agent a cluster token. */
     public static final String HOW_TO_JOIN =
             "sudo holdfast token   # on one host\nsudo holdfast join ADDRESS   # on each other host, with the address of the first";
 
-    /** There is no channel. */
+    /** The status of an agent without a cluster token. */
     public static final PeersStatus OFF = new PeersStatus(
             false, "no token is configured (holdfast.peers.secret)", 0, List.of(), Map.of(), Map.of(), false);
 
@@ -45,34 +49,51 @@ public record PeersStatus(
     }
 
     /**
-     * Another agent, or an address where one is expected.
+     * Another agent, or an address at which an agent is expected.
      *
-     * @param name empty before it was ever reached
-     * @param address where it is asked; empty if only its reports are known
-     * @param counts whether it is a member
-     * @param connected whether it can be asked now
-     * @param heardSecondsAgo when it last reported; null if it never did
-     * @param master whether it said it is MASTER
-     * @param swarmState the Swarm state that it reported; empty if none
-     * @param reason why it can't be asked; empty if it can
+     * @param name the agent's name; empty if only its address is known
+     * @param address the {@code host:port} of the agent's channel, if known
+     * @param member whether the agent is on the cluster's member list
+     * @param connected whether requests can be sent to the agent now
+     * @param heardSecondsAgo the age of the agent's last heartbeat report; empty if none has arrived
+     * @param master whether the agent was a VRRP MASTER according to that report
+     * @param swarmState the Swarm state in that report, if it had one
+     * @param connectionError why the agent is not connected; empty if it is
      */
     public record Peer(
-            String name,
-            String address,
-            boolean counts,
+            @AbsentAsEmptyString Optional<String> name,
+            @AbsentAsEmptyString Optional<String> address,
+            @JsonProperty("counts") boolean member,
             boolean connected,
-            @Nullable Long heardSecondsAgo,
+            Optional<Long> heardSecondsAgo,
             boolean master,
-            String swarmState,
-            String reason) {
+            @AbsentAsEmptyString Optional<SwarmState> swarmState,
+            @JsonProperty("reason") @AbsentAsEmptyString Optional<String> connectionError) {
 
-        /** {@return its address without the port} */
-        public String host() {
-            return address.replaceAll("^\\[|]?:\\d+$", "");
+        /** Returns a peer of which nothing but the name is known. */
+        public static Peer neverContacted(String name) {
+            return new Peer(
+                    Optional.of(name),
+                    /* address= */ Optional.empty(),
+                    /* member= */ false,
+                    /* connected= */ false,
+                    /* heardSecondsAgo= */ Optional.empty(),
+                    /* master= */ false,
+                    /* swarmState= */ Optional.empty(),
+                    Optional.of("never heard"));
+        }
+
+        /** Returns the address without the port, and without the brackets of an IPv6 address. */
+        public Optional<String> host() {
+            return address.map(hostAndPort -> hostAndPort.replaceAll("^\\[|]?:\\d+$", ""));
+        }
+
+        public boolean hasReportedWithin(long seconds) {
+            return heardSecondsAgo.filter(age -> age <= seconds).isPresent();
         }
     }
 
-    /** {@return how many other agents can be asked now} */
+    /** Returns the number of other agents that are connected. */
     @JsonProperty
     public long connected() {
         return peers.stream().filter(Peer::connected).count();

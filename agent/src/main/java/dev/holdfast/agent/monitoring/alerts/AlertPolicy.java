@@ -10,7 +10,6 @@ import dev.holdfast.swarm.core.time.Timestamp;
 import java.time.Duration;
 import java.util.HashSet;
 import java.util.List;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Collectors;
@@ -51,8 +50,8 @@ final class AlertPolicy {
     private boolean inMinority;
     private Timestamp quietUntil;
     private Timestamp settledAfter;
-    private @Nullable Timestamp urgentSince;
-    private @Nullable Timestamp changedSince;
+    private Optional<Timestamp> urgentSince = Optional.empty();
+    private Optional<Timestamp> changedSince = Optional.empty();
 
     /**
      * The ids of the problems in this host's last message, for as long as they are unchanged. They are not sent
@@ -85,8 +84,8 @@ final class AlertPolicy {
         List<Finding> openErrors = open.stream().filter(OpenProblems::isError).toList();
         boolean urgent = !history.notices().isEmpty() || !notifiedIds.containsAll(ids(openErrors));
         boolean changed = !firingIds.equals(notifiedIds) || (history.unreportedOutage() && lostHosts.isEmpty());
-        urgentSince = urgent ? Objects.requireNonNullElse(urgentSince, now) : null;
-        changedSince = changed ? Objects.requireNonNullElse(changedSince, now) : null;
+        urgentSince = urgent ? Optional.of(urgentSince.orElse(now)) : Optional.empty();
+        changedSince = changed ? Optional.of(changedSince.orElse(now)) : Optional.empty();
 
         boolean errorsMayClear = history.recovering() && firing.stream().anyMatch(OpenProblems::isError);
         boolean settled = problems.isSettled() && !now.isBefore(settledAfter) && !errorsMayClear;
@@ -153,20 +152,20 @@ final class AlertPolicy {
     }
 
     private static AlertStatus statusOf(HostReport host) {
-        return Objects.requireNonNullElse(host.alerts(), AlertStatus.OFF);
+        return host.alerts().orElse(AlertStatus.OFF);
     }
 
     private static Set<Integer> ids(List<Finding> findings) {
         return findings.stream().map(OpenProblems::id).collect(Collectors.toSet());
     }
 
-    private static boolean hasLasted(@Nullable Timestamp since, Duration time, Timestamp now) {
-        return since != null && !since.isWithin(time, now);
+    private static boolean hasLasted(Optional<Timestamp> since, Duration time, Timestamp now) {
+        return since.isPresent() && !since.get().isWithin(time, now);
     }
 
     /** Returns whether the current state has been sent and is not about to change. */
     boolean isIdle() {
-        return urgentSince == null && changedSince == null && problems.isSettled();
+        return urgentSince.isEmpty() && changedSince.isEmpty() && problems.isSettled();
     }
 
     /**
@@ -180,8 +179,8 @@ final class AlertPolicy {
 
     void onDelivered(Draft draft) {
         lastSentIds = draft.receipt().problems();
-        urgentSince = null;
-        changedSince = null;
+        urgentSince = Optional.empty();
+        changedSince = Optional.empty();
     }
 
     void onFailure(Timestamp now) {

@@ -31,7 +31,7 @@ public final class Alerts {
      * @param failure why the delivery failed; empty if it succeeded
      * @param output the error output of a failed command
      */
-    public record TestResult(String receiver, String failure, List<String> output) {}
+    public record TestResult(String receiver, Optional<String> failure, List<String> output) {}
 
     /** The result of {@code alerts test}. */
     public record TestResults(List<TestResult> results) {}
@@ -106,7 +106,7 @@ public final class Alerts {
                 Optional<DeliveryFailure> failure = notifier.deliver(receiver.get(), message);
                 trials.add(new TestResult(
                         receiver.get().toString(),
-                        failure.map(DeliveryFailure::toString).orElse(""),
+                        failure.map(DeliveryFailure::toString),
                         failure.map(DeliveryFailure::output).orElse(List.of())));
             }
         }

@@ -2,6 +2,7 @@ package dev.holdfast.agent.monitoring.alerts;
 
 import dev.holdfast.agent.monitoring.history.AlertHistory;
 import dev.holdfast.agent.monitoring.status.ClusterReport;
+import dev.holdfast.agent.monitoring.status.ForceStatus;
 import dev.holdfast.agent.monitoring.status.HostReport;
 import dev.holdfast.agent.monitoring.status.SwarmReport;
 import dev.holdfast.swarm.core.cluster.Quorum;
@@ -36,7 +37,7 @@ record ClusterView(ClusterReport report, boolean linkDown) {
     /** Returns the reports of the responding hosts, including this host, sorted by name. */
     List<HostReport> respondingHosts() {
         return report.agents().stream()
-                .flatMap(agent -> Stream.ofNullable(agent.status()))
+                .flatMap(agent -> agent.status().stream())
                 .sorted(Comparator.comparing(HostReport::node))
                 .toList();
     }
@@ -51,10 +52,11 @@ record ClusterView(ClusterReport report, boolean linkDown) {
      * down or no witness (a reference host such as the gateway) responds.
      */
     boolean isCutOff() {
-        List<SwarmReport.WitnessStatus> witnesses =
-                swarmReports().flatMap(swarm -> swarm.witnesses().stream()).toList();
+        List<ForceStatus.WitnessStatus> witnesses = swarmReports()
+                .flatMap(swarm -> swarm.force().witnesses().stream())
+                .toList();
         boolean witnessesUnreachable =
-                !witnesses.isEmpty() && witnesses.stream().noneMatch(SwarmReport.WitnessStatus::answers);
+                !witnesses.isEmpty() && witnesses.stream().noneMatch(ForceStatus.WitnessStatus::answers);
         return isMinority() && (linkDown || witnessesUnreachable);
     }
 
@@ -64,11 +66,11 @@ record ClusterView(ClusterReport report, boolean linkDown) {
 
     /** Returns the report of the VRRP MASTER, which decides whether to heal. Empty unless the Swarm has no leader. */
     Optional<SwarmReport> findHealerReport() {
-        if (swarmReports().anyMatch(swarm -> swarm.state() == SwarmState.HAS_LEADER)) {
+        if (swarmReports().anyMatch(swarm -> swarm.is(SwarmState.HAS_LEADER))) {
             return Optional.empty();
         }
         return swarmReports()
-                .filter(swarm -> swarm.master() && swarm.state() == SwarmState.NO_LEADER)
+                .filter(swarm -> swarm.master() && swarm.is(SwarmState.NO_LEADER))
                 .findFirst();
     }
 
@@ -101,7 +103,7 @@ record ClusterView(ClusterReport report, boolean linkDown) {
         List<ClusterReport.Agent> lostAgents = report.agents().stream()
                 .filter(agent -> lost.contains(agent.name()))
                 .toList();
-        return swarmReports().map(SwarmReport::managers).anyMatch(managers -> {
+        return swarmReports().map(swarm -> swarm.membership().managers()).anyMatch(managers -> {
             long remaining = managers.stream()
                     .filter(manager -> lostAgents.stream().noneMatch(agent -> agent.hostsManager(manager)))
                     .count();

@@ -116,8 +116,9 @@ record MessageComposer(ClusterView cluster, AlertHistory history, List<Finding> 
 
     private List<String> describeAddresses() {
         return toSentences(cluster.report().addresses().stream()
-                .filter(shared -> shared.holder() != null)
-                .map(shared -> "Clients reach " + Excerpt.join(", ", shared.addresses()) + " on " + shared.holder()));
+                .filter(group -> group.holder().isPresent())
+                .map(group -> "Clients reach " + Excerpt.join(", ", group.addresses()) + " on "
+                        + group.holder().get()));
     }
 
     /** Returns what Holdfast does about a lost quorum, or empty if no repair is needed or under way. */
@@ -150,14 +151,15 @@ record MessageComposer(ClusterView cluster, AlertHistory history, List<Finding> 
         if (cluster.isHealWithheld()) {
             String period = delay.map(time -> "for the next " + time).orElse("for now");
             return toSentence("Holdfast does not repair it " + period + ": "
-                    + healer.orElseThrow().explanation());
+                    + healer.orElseThrow().forcePlan().explanation());
         }
         return "Holdfast will repair it in " + delay.orElse("about a minute")
                 + ", if services were lost and a repair is safe.";
     }
 
     private Optional<String> formatDelay(SwarmReport swarm) {
-        return Optional.ofNullable(swarm.waitingUntil())
+        return swarm.forcePlan()
+                .waitingUntil()
                 .map(until -> TextFormat.roughDuration(now.until(until).toSeconds() + 1));
     }
 
@@ -197,7 +199,7 @@ record MessageComposer(ClusterView cluster, AlertHistory history, List<Finding> 
             return firstClause(mainProblem.text());
         }
         if (cluster.report().agents().stream()
-                .anyMatch(agent -> agent.silence() == ClusterReport.UnreachableReason.ONE_WAY)) {
+                .anyMatch(agent -> agent.isUnreachableBecause(ClusterReport.UnreachableReason.ONE_WAY))) {
             return cluster.self() + " can't reach " + TextFormat.joinWithAnd(cluster.lostHosts());
         }
         int lost = cluster.lostHosts().size();

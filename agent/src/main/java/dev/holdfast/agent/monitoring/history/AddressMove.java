@@ -91,7 +91,7 @@ public record AddressMove(
             Duration clientWait = failover ? first.sinceLastAdvert : Duration.ZERO;
             String text = self + " takes " + vipText + first.describeTakeOver(peer);
             return List.of(new LocalEvent(
-                    LocalEvent.Phase.ONE_OFF, Event.Kind.ADDRESS_MOVED, key, text, age, clientWait, null));
+                    LocalEvent.Phase.ONE_OFF, Event.Kind.ADDRESS_MOVED, key, text, age, clientWait, Optional.empty()));
         }
         List<LocalEvent> events = new ArrayList<>();
         first.describeReleaseCause().ifPresent(cause -> {

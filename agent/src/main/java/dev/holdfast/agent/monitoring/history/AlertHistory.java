@@ -5,6 +5,7 @@ import java.util.Comparator;
 import java.util.EnumSet;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 
 /**
@@ -55,14 +56,14 @@ public record AlertHistory(
         long incidentStart = 0;
         Set<Integer> sentNoticeIds = new HashSet<>();
         for (LogEntry entry : timeline.entries()) {
-            DeliveryReceipt receipt = entry.event().receipt();
-            if (receipt != null && entry.event().key().equals(receiver)) {
+            Optional<DeliveryReceipt> receipt = entry.event().receipt();
+            if (receipt.isPresent() && entry.event().key().equals(receiver)) {
                 if (!last.hasErrors()) {
                     incidentStart = Math.max(lastSent, entry.logicalTime() - MAX_AGE.toMillis());
                 }
-                last = receipt;
+                last = receipt.get();
                 lastSent = entry.logicalTime();
-                sentNoticeIds.addAll(receipt.notices());
+                sentNoticeIds.addAll(last.notices());
             }
         }
         long oldest = now - MAX_AGE.toMillis();

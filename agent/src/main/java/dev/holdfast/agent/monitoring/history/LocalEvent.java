@@ -4,7 +4,7 @@ import dev.holdfast.agent.runtime.text.Printable;
 import dev.holdfast.swarm.core.finding.FindingCode;
 import dev.holdfast.swarm.core.reason.LabelledEnum;
 import java.time.Duration;
-import org.jspecify.annotations.Nullable;
+import java.util.Optional;
 
 /**
  * Something that one host has done or observed. The {@link EventLog} stores and replicates these, and
@@ -23,7 +23,7 @@ record LocalEvent(
         String text,
         Duration age,
         Duration clientWait,
-        @Nullable DeliveryReceipt receipt) {
+        Optional<DeliveryReceipt> receipt) {
     /** Key prefix for the loss of a host, followed by the name of the lost host. */
     static final String HOST_LOST_PREFIX = "host/";
 
@@ -57,7 +57,7 @@ record LocalEvent(
     }
 
     LocalEvent(Phase step, Event.Kind kind, String key, String text, Duration age) {
-        this(step, kind, key, text, age, Duration.ZERO, null);
+        this(step, kind, key, text, age, Duration.ZERO, Optional.empty());
     }
 
     static LocalEvent notice(String key, String text) {
@@ -65,7 +65,8 @@ record LocalEvent(
     }
 
     static LocalEvent delivered(String receiver, DeliveryReceipt receipt) {
-        return new LocalEvent(Phase.ONE_OFF, Event.Kind.NOTICE, receiver, "", Duration.ZERO, Duration.ZERO, receipt);
+        return new LocalEvent(
+                Phase.ONE_OFF, Event.Kind.NOTICE, receiver, "", Duration.ZERO, Duration.ZERO, Optional.of(receipt));
     }
 
     private static String truncate(String text, int length) {

@@ -35,7 +35,7 @@ public record AddressGroup(List<String> addresses, List<Member> members) {
     static final Comparator<String> BY_ADDRESS = Comparator.comparing(AddressGroup::sortKey);
 
     /** One VRRP instance on one host. */
-    public record Member(ClusterReport.Agent agent, HostReport.Instance instance) {
+    public record Member(ClusterReport.Agent agent, InstanceReport instance) {
         public String host() {
             return agent.name();
         }
@@ -73,9 +73,9 @@ public record AddressGroup(List<String> addresses, List<Member> members) {
         Map<String, List<Member>> byAddress = new HashMap<>();
         for (ClusterReport.Agent agent : agents) {
             Set<String> addressesOfAgent = new HashSet<>();
-            for (HostReport.Instance instance : agent.instances()) {
+            for (InstanceReport instance : agent.instances()) {
                 Member member = new Member(agent, instance);
-                Stream.concat(instance.addresses().stream(), instance.excludedAddresses().stream())
+                Stream.concat(instance.vips().addresses().stream(), instance.vips().excludedAddresses().stream())
                         .map(vip -> normalize(vip, member))
                         .filter(vip -> byAddress.size() < MAX_ADDRESSES || byAddress.containsKey(vip))
                         .filter(addressesOfAgent::add)
@@ -91,7 +91,7 @@ public record AddressGroup(List<String> addresses, List<Member> members) {
         return membersWhere(instance -> instance.state() == state);
     }
 
-    List<Member> membersWhere(Predicate<HostReport.Instance> condition) {
+    List<Member> membersWhere(Predicate<InstanceReport> condition) {
         return members.stream()
                 .filter(member -> condition.test(member.instance()))
                 .toList();
@@ -116,8 +116,8 @@ public record AddressGroup(List<String> addresses, List<Member> members) {
      */
     public Optional<String> advertisingMaster() {
         return membersIn(VrrpState.BACKUP).stream()
-                .flatMap(member -> Stream.ofNullable(member.instance().master()))
-                .map(HostReport.Master::address)
+                .flatMap(member -> member.instance().master().stream())
+                .map(InstanceReport.Master::address)
                 .findFirst();
     }
 
@@ -138,7 +138,7 @@ public record AddressGroup(List<String> addresses, List<Member> members) {
         int slash = vip.indexOf('/');
         String address = slash < 0 ? vip : vip.substring(0, slash);
         if (address.startsWith("fe80")) {
-            return address + " (virtual router " + member.instance().vrid() + ")";
+            return address + " (virtual router " + member.instance().config().vrid() + ")";
         }
         return address;
     }

@@ -4,8 +4,7 @@ import dev.holdfast.agent.cluster.SettingStatus;
 import dev.holdfast.agent.monitoring.status.AddressGroup.Member;
 import dev.holdfast.agent.monitoring.status.ClusterReport.Agent;
 import dev.holdfast.agent.monitoring.status.ClusterReport.UnreachableReason;
-import dev.holdfast.agent.monitoring.status.HostReport.Instance;
-import dev.holdfast.agent.monitoring.status.HostReport.TransportMode;
+import dev.holdfast.agent.monitoring.status.InstanceReport.TransportMode;
 import dev.holdfast.agent.runtime.text.Printable;
 import dev.holdfast.agent.runtime.text.TextFormat;
 import dev.holdfast.config.TrackerKind;
@@ -46,10 +45,11 @@ public final class ClusterFindings {
     private static final long TOLERATED_SKEW_SECONDS = 5;
 
     /** The settings, by display name, on which VRRP instances must agree in order to accept each other's adverts. */
-    private static final List<Map.Entry<String, Function<Instance, Object>>> MUST_AGREE = List.of(
-            Map.entry("virtual router ids", Instance::vrid), Map.entry("VRRP versions", Instance::version),
-            Map.entry("transports", instance -> instance.transport().label()),
-                    Map.entry("intervals (ms)", Instance::advertIntervalMillis));
+    private static final List<Map.Entry<String, Function<InstanceReport.Config, Object>>> MUST_AGREE = List.of(
+            Map.entry("virtual router ids", InstanceReport.Config::vrid),
+                    Map.entry("VRRP versions", InstanceReport.Config::version),
+            Map.entry("transports", config -> config.transport().label()),
+                    Map.entry("intervals (ms)", InstanceReport.Config::advertIntervalMillis));
 
     private static final String END_MAINTENANCE = "Bring a host back into service: sudo holdfast maintenance off";
 
@@ -68,15 +68,15 @@ public final class ClusterFindings {
         this.agents = agents;
         this.now = now;
         this.unreachableCount =
-                agents.stream().filter(agent -> agent.status() == null).count();
+                agents.stream().filter(agent -> !agent.isResponding()).count();
     }
 
     /** Returns one finding for each root cause, with its effects nested in it. */
     static List<Finding> of(List<Agent> agents, Instant now) {
         ClusterFindings collector = new ClusterFindings(
                 agents.stream()
-                        .filter(agent -> agent.silence() != UnreachableReason.NOT_STARTED
-                                && agent.silence() != UnreachableReason.MAINTENANCE)
+                        .filter(agent -> !agent.isUnreachableBecause(UnreachableReason.NOT_STARTED)
+                                && !agent.isUnreachableBecause(UnreachableReason.MAINTENANCE))
                         .toList(),
                 now);
         collector.compareHosts();
@@ -89,7 +89,7 @@ public final class ClusterFindings {
 
     /** Adds the findings that an agent has reported, corrected with what the other reports show. */
     private void addReported(Agent agent) {
-        List<Finding> reported = Stream.ofNullable(agent.status())
+        List<Finding> reported = agent.status().stream()
                 .flatMap(status -> status.problems().stream())
                 .flatMap(Finding::flatten)
                 .limit(MAX_PER_HOST)
@@ -115,7 +115,9 @@ public final class ClusterFindings {
         String host = noLeader.host().orElse("");
         String text = host + " has no contact with the Swarm's leader, which ";
         return agents.stream()
-                .filter(agent -> agent.freshSwarm(now).map(SwarmReport::leader).isPresent())
+                .filter(agent -> agent.freshSwarm(now)
+                        .flatMap(swarm -> swarm.membership().leader())
+                        .isPresent())
                 .map(agent -> noLeader.withSubjectAndText(host, text + agent.name() + " sees"))
                 .findFirst()
                 .orElse(noLeader);
@@ -132,14 +134,14 @@ public final class ClusterFindings {
         }
         String host = agent.get().name();
         boolean onlyDockerIsDown =
-                finding.code() == FindingCode.NODE_DOWN && agent.get().status() != null;
+                finding.code() == FindingCode.NODE_DOWN && agent.get().isResponding();
         return finding.withSubjectAndText(
                 host, onlyDockerIsDown ? "the Swarm's leader does not hear Docker on " + host : finding.text());
     }
 
     private Optional<Agent> findAgentOfNode(String hostname, Agent reporter) {
         Optional<Agent> byAddress = reporter.swarm().stream()
-                .flatMap(swarm -> swarm.nodes().stream())
+                .flatMap(swarm -> swarm.membership().nodes().stream())
                 .filter(node -> node.hostname().equals(hostname))
                 .flatMap(node ->
                         agents.stream().filter(agent -> agent.addresses().contains(node.address())))
@@ -151,7 +153,7 @@ public final class ClusterFindings {
     private void compareHosts() {
         for (Agent agent : agents) {
             checkClock(agent);
-            if (agent.status() == null) {
+            if (!agent.isResponding()) {
                 addUnreachable(agent);
             }
         }
@@ -188,7 +190,7 @@ public final class ClusterFindings {
             add(
                     FindingCode.HOST_SILENT,
                     host,
-                    "the agent here hangs: " + agent.error(),
+                    "the agent here hangs: " + agent.error().orElse(""),
                     "sudo systemctl restart holdfast");
             return;
         }
@@ -204,12 +206,12 @@ public final class ClusterFindings {
             return;
         }
         List<String> lost = agents.stream()
-                .filter(other -> other.status() == null && isMember(other))
+                .filter(other -> !other.isResponding() && isMember(other))
                 .map(Agent::name)
                 .sorted()
                 .toList();
         boolean noneInService =
-                agents.stream().filter(other -> other.status() != null).allMatch(Agent::isInMaintenance);
+                agents.stream().filter(other -> other.isResponding()).allMatch(Agent::isInMaintenance);
         add(
                 FindingCode.HOST_SILENT,
                 host,
@@ -224,18 +226,18 @@ public final class ClusterFindings {
      * known.
      */
     private static boolean isMember(Agent agent) {
-        return !agent.node().isEmpty() && !agent.address().isEmpty();
+        return agent.node().isPresent() && agent.address().isPresent();
     }
 
     private String explainUnreachable(Agent agent) {
-        if (agent.silence() == UnreachableReason.ONE_WAY) {
+        if (agent.isUnreachableBecause(UnreachableReason.ONE_WAY)) {
             return "it reported a moment ago, so Holdfast has just stopped there";
         }
         boolean advertises = agents.getFirst().instances().stream()
                 // An instance in FAULT still remembers the last MASTER, which may be gone.
                 .filter(instance -> instance.state() != VrrpState.FAULT)
-                .flatMap(instance -> Stream.ofNullable(instance.master()))
-                .anyMatch(master -> master.address().equals(agent.address()));
+                .flatMap(instance -> instance.master().stream())
+                .anyMatch(master -> agent.address().equals(Optional.of(master.address())));
         if (advertises) {
             return "it is MASTER, but it runs keepalived or has not joined";
         }
@@ -253,7 +255,7 @@ public final class ClusterFindings {
 
     private void checkAlerts() {
         Map<Boolean, String> hostsBySendsAlerts = agents.stream()
-                .flatMap(agent -> Stream.ofNullable(agent.status()))
+                .flatMap(agent -> agent.status().stream())
                 .sorted(Comparator.comparing(HostReport::node))
                 .collect(Collectors.groupingBy(
                         HostReport::sendsAlerts, Collectors.mapping(HostReport::node, Collectors.joining(" and "))));
@@ -271,7 +273,7 @@ public final class ClusterFindings {
     private void checkSetting(SettingKey key) {
         Map<String, SettingStatus> byHost = new TreeMap<>();
         for (Agent agent : agents) {
-            Stream.ofNullable(agent.status())
+            agent.status().stream()
                     .flatMap(status -> status.settings().stream())
                     .filter(setting -> setting.key() == key)
                     .forEach(setting -> byHost.put(agent.name(), setting));
@@ -306,8 +308,8 @@ public final class ClusterFindings {
     private void checkServicesInMaintenance() {
         List<String> hostsInMaintenance =
                 agents.stream().filter(Agent::isInMaintenance).map(Agent::name).toList();
-        Stream.ofNullable(agents.getFirst().status())
-                .flatMap(local -> local.serviceAddresses().stream())
+        agents.getFirst().status().stream()
+                .flatMap(local -> local.vrrp().serviceAddresses().stream())
                 .filter(address -> address.holders().isEmpty()
                         && !address.ready().isEmpty()
                         && hostsInMaintenance.containsAll(address.ready()))
@@ -323,10 +325,11 @@ public final class ClusterFindings {
         Map<String, Map<String, String>> byCluster = new TreeMap<>();
         for (Agent agent : agents) {
             agent.freshSwarm(now)
-                    .filter(SwarmReport::isOwnNodeLeader)
+                    .map(SwarmReport::membership)
+                    .filter(SwarmMembership::isOwnNodeLeader)
                     .ifPresent(swarm -> byCluster
-                            .computeIfAbsent(swarm.clusterId(), _ -> new LinkedHashMap<>())
-                            .put(swarm.nodeId(), agent.name()));
+                            .computeIfAbsent(swarm.clusterId().orElse(""), _ -> new LinkedHashMap<>())
+                            .put(swarm.nodeId().orElseThrow(), agent.name()));
         }
         for (Map<String, String> leaders : byCluster.values()) {
             if (leaders.size() > 1) {
@@ -374,7 +377,7 @@ public final class ClusterFindings {
     private void checkSuccessor(AddressGroup group) {
         // A host whose heartbeats still arrive may be a working BACKUP, although its report is missing.
         boolean mayHaveSuccessor = !group.successors().isEmpty()
-                || agents.stream().anyMatch(agent -> agent.silence() == UnreachableReason.ONE_WAY);
+                || agents.stream().anyMatch(agent -> agent.isUnreachableBecause(UnreachableReason.ONE_WAY));
         if (group.membersIn(VrrpState.MASTER).size() == 1 && agents.size() > 1 && !mayHaveSuccessor) {
             add(
                     FindingCode.NOBODY_TAKES_OVER,
@@ -402,7 +405,8 @@ public final class ClusterFindings {
     private static String describeMismatch(List<Member> members) {
         for (var setting : MUST_AGREE) {
             List<String> values = members.stream()
-                    .map(member -> setting.getValue().apply(member.instance()).toString())
+                    .map(member ->
+                            setting.getValue().apply(member.instance().config()).toString())
                     .toList();
             if (Set.copyOf(values).size() > 1) {
                 return ": their " + setting.getKey() + " differ, " + String.join(" and ", values);
@@ -413,8 +417,10 @@ public final class ClusterFindings {
 
     /** Reports a mix of unicast and multicast, which may work now and fail only after a failover. */
     private void checkTransports(AddressGroup group) {
-        String unicast = hostNames(group.membersWhere(instance -> instance.transport() == TransportMode.UNICAST));
-        String multicast = hostNames(group.membersWhere(instance -> instance.transport() == TransportMode.MULTICAST));
+        String unicast =
+                hostNames(group.membersWhere(instance -> instance.config().transport() == TransportMode.UNICAST));
+        String multicast =
+                hostNames(group.membersWhere(instance -> instance.config().transport() == TransportMode.MULTICAST));
         if (group.membersIn(VrrpState.MASTER).size() < 2 && !unicast.isEmpty() && !multicast.isEmpty()) {
             String explanation =
                     " may not hear each other after a take-over: unicast on " + unicast + ", multicast on " + multicast;
@@ -429,11 +435,12 @@ public final class ClusterFindings {
 
     private void checkPriorities(AddressGroup group) {
         List<Integer> priorities = group.members().stream()
-                .map(member -> member.instance().priority())
+                .map(member -> member.instance().config().priority())
                 .distinct()
                 .toList();
         for (int priority : priorities) {
-            List<Member> equal = group.membersWhere(instance -> instance.priority() == priority);
+            List<Member> equal =
+                    group.membersWhere(instance -> instance.config().priority() == priority);
             if (equal.size() > 1) {
                 String prefix = hostNames(equal) + " have the same priority for ";
                 String explanation = ", " + priority + ": their addresses decide which of them takes over";
@@ -462,7 +469,7 @@ public final class ClusterFindings {
                         first.host(),
                         priorityRange(second),
                         second.host(),
-                        second.instance().preempt())
+                        second.instance().config().preempt())
                 .ifPresent(explanation -> add(
                         FindingCode.WEIGHT_TOO_SMALL,
                         "a failed check can never move ",
@@ -473,20 +480,18 @@ public final class ClusterFindings {
 
     private static PriorityRange priorityRange(Member member) {
         return new PriorityRange(
-                member.instance().priority(),
+                member.instance().config().priority(),
                 member.instance().trackers().stream()
                         .filter(tracker -> tracker.kind() != TrackerKind.FILE)
-                        .map(HostReport.Tracker::weight)
+                        .map(InstanceReport.Tracker::weight)
                         .toList());
     }
 
     /** Returns the command that edits the configuration. It uses this host's path, because a peer's is untrusted. */
     private String editCommand(String hint) {
-        HostReport local = agents.getFirst().status();
-        return "sudoedit "
-                + (local == null
-                        ? "/etc/holdfast/holdfast.conf"
-                        : local.config().file()) + "   # " + hint;
+        String file =
+                agents.getFirst().status().map(local -> local.config().file()).orElse("/etc/holdfast/holdfast.conf");
+        return "sudoedit " + file + "   # " + hint;
     }
 
     private static String hostNames(List<Member> members) {

@@ -1,148 +1,211 @@
 package dev.holdfast.agent.monitoring.status;
 
+import static com.fasterxml.jackson.annotation.JsonInclude.Include.NON_ABSENT;
+
 import com.fasterxml.jackson.annotation.JsonInclude;
+import com.fasterxml.jackson.annotation.JsonProperty;
+import dev.holdfast.agent.runtime.text.AbsentAsEmptyString;
 import dev.holdfast.agent.runtime.text.TextFormat;
 import dev.holdfast.swarm.core.finding.Finding;
 import dev.holdfast.swarm.core.reason.LabelledEnum;
 import dev.holdfast.vrrp.fsm.VrrpState;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
-import org.jspecify.annotations.Nullable;
 
 /**
- * The reports of all hosts, and what is wrong with them: {@code /api/v1/cluster} and {@code status --all}.
+ * The reports of all hosts and the problems of the cluster, as served by {@code /api/v1/cluster} and
+ * {@code holdfast status --all}. The component names are the JSON keys.
  *
- * @param agents this one first
- * @param complete false until the others have been asked
+ * @param agents one entry for each known host, this host first
+ * @param problems the problems of all hosts and between them, with effects nested under their causes
+ * @param complete false if the other hosts have not been polled yet
+ * @param at when the report was created
  */
 public record ClusterReport(
         List<Agent> agents, List<Finding> problems, List<AddressHolder> addresses, boolean complete, Instant at) {
+
     /**
-     * One host, with a {@code status} or an {@code error}.
+     * The result of polling one agent: either a {@code status} or an {@code error}.
      *
-     * @param address where it is asked
-     * @param node its name; empty if it was never heard
-     * @param clockSkewSeconds how far its clock is ahead of this host's
+     * @param address the agent's address, if known; "this host" for the local agent
+     * @param node the name of a remote agent, if known
+     * @param self whether this is the local agent
+     * @param clockSkewSeconds how far the agent's clock is ahead of this host's
+     * @param unreachableReason why the status is missing, if there is an explanation other than a failed host
+     * @param answeredAt when an unreachable agent last responded, if known
      */
-    @JsonInclude(JsonInclude.Include.NON_EMPTY)
+    @JsonInclude(NON_ABSENT)
     public record Agent(
-            @JsonInclude String address,
-            String node,
+            @JsonInclude @AbsentAsEmptyString Optional<String> address,
+            Optional<String> node,
             boolean self,
-            @Nullable HostReport status,
+            Optional<HostReport> status,
             long clockSkewSeconds,
-            String error,
-            @Nullable UnreachableReason silence,
-            @Nullable Instant answeredAt) {
-        public static Agent local(@Nullable HostReport status) {
+            Optional<String> error,
+            @JsonProperty("silence") Optional<UnreachableReason> unreachableReason,
+            Optional<Instant> answeredAt) {
+
+        /** Returns the entry for this host. The status is empty if the agent's event loop does not respond. */
+        public static Agent local(Optional<HostReport> status) {
+            Optional<String> error =
+                    status.isPresent() ? Optional.empty() : Optional.of("its event loop does not answer");
             return new Agent(
-                    "this host",
-                    "",
-                    true,
+                    Optional.of("this host"),
+                    /* node= */ Optional.empty(),
+                    /* self= */ true,
                     status,
-                    0,
-                    status == null ? "its event loop does not answer" : "",
-                    null,
-                    null);
+                    /* clockSkewSeconds= */ 0,
+                    error,
+                    /* unreachableReason= */ Optional.empty(),
+                    /* answeredAt= */ Optional.empty());
         }
 
-        public static Agent unreachable(
-                String address, String node, String error, @Nullable UnreachableReason why, @Nullable Instant since) {
-            return new Agent(address, node, false, null, 0, error, why, since);
+        /** Returns the entry for another agent that has delivered its report. */
+        public static Agent responding(Optional<String> address, HostReport status, long clockSkewSeconds) {
+            return new Agent(
+                    address,
+                    Optional.of(status.node()),
+                    /* self= */ false,
+                    Optional.of(status),
+                    clockSkewSeconds,
+                    /* error= */ Optional.empty(),
+                    /* unreachableReason= */ Optional.empty(),
+                    /* answeredAt= */ Optional.empty());
         }
 
-        /** {@return its name, or else its address} */
+        /** Returns the entry for another agent that has delivered no report. */
+        public static Agent unreachable(Optional<String> address, Optional<String> node, String error) {
+            return new Agent(
+                    address,
+                    node,
+                    /* self= */ false,
+                    /* status= */ Optional.empty(),
+                    /* clockSkewSeconds= */ 0,
+                    Optional.of(error),
+                    /* unreachableReason= */ Optional.empty(),
+                    /* answeredAt= */ Optional.empty());
+        }
+
+        public Agent withUnreachableReason(UnreachableReason reason) {
+            return new Agent(address, node, self, status, clockSkewSeconds, error, Optional.of(reason), answeredAt);
+        }
+
+        /** Returns a copy with the name under which, and the time at which, the agent last responded. */
+        public Agent withLastAnswer(Optional<String> name, Instant time) {
+            return new Agent(
+                    address, name, self, status, clockSkewSeconds, error, unreachableReason, Optional.of(time));
+        }
+
+        /** Returns the agent's name for display, or its address if the name is unknown. */
         public String name() {
-            return status != null ? status.node() : node.isEmpty() ? address : node;
+            return status.map(HostReport::node).or(() -> node).or(() -> address).orElse("");
         }
 
-        public List<HostReport.Instance> instances() {
-            return status == null ? List.of() : status.instances();
+        public boolean isResponding() {
+            return status.isPresent();
         }
 
+        public boolean isUnreachableBecause(UnreachableReason reason) {
+            return unreachableReason.equals(Optional.of(reason));
+        }
+
+        public List<InstanceReport> instances() {
+            return status.map(report -> report.vrrp().instances()).orElse(List.of());
+        }
+
+        /** Returns the polled address, followed by the addresses that the host has reported. */
         public List<String> addresses() {
-            return Stream.concat(Stream.of(address), status == null ? Stream.empty() : status.addresses().stream())
-                    .toList();
+            List<String> reported =
+                    status.map(report -> report.network().addresses()).orElse(List.of());
+            return Stream.concat(address.stream(), reported.stream()).toList();
         }
 
         public Optional<SwarmReport> swarm() {
-            return Optional.ofNullable(status).map(HostReport::swarm);
+            return status.flatMap(HostReport::swarm);
         }
 
-        /** {@return its view of the Swarm, unless its engine hangs} */
+        /** Returns the agent's view of the Swarm, unless that view is stale because Docker hangs. */
         Optional<SwarmReport> freshSwarm(Instant now) {
             return swarm().filter(swarm -> !swarm.isStale(now.plusSeconds(clockSkewSeconds)));
         }
 
-        /** {@return whether it has no token, and so knows nothing of the others} */
+        /** Returns whether the agent has no cluster token, and so cannot contact other agents. */
         public boolean lacksPeerChannel() {
-            return status != null && !status.peers().enabled();
+            return status.isPresent() && !status.get().peers().enabled();
         }
 
-        /** Returns whether that manager of the Swarm is on this host. */
-        public boolean hostsManager(SwarmReport.ManagerStatus manager) {
-            return String.valueOf(manager.endpoint()).startsWith(address + ":")
-                    || manager.hostname().equals(name());
+        /** Returns whether the Swarm manager runs on this agent's host, judging by its address or its host name. */
+        public boolean hostsManager(SwarmMembership.ManagerStatus manager) {
+            boolean sameAddress = address.isPresent()
+                    && manager.endpoint()
+                            .filter(endpoint -> endpoint.startsWith(address.get() + ":"))
+                            .isPresent();
+            return sameAddress || manager.hostname().equals(Optional.of(name()));
         }
 
-        /** {@return whether an operator has taken it out of service} */
+        /** Returns whether an operator has taken the host out of service. */
         public boolean isInMaintenance() {
-            return status == null ? silence == UnreachableReason.MAINTENANCE : status.maintenance();
+            return status.map(HostReport::maintenance).orElse(isUnreachableBecause(UnreachableReason.MAINTENANCE));
         }
 
         String describeDowntime(Instant now) {
-            long seconds = answeredAt == null ? 0 : answeredAt.until(now).toSeconds();
-            return "not responding" + (seconds < 60 ? "" : " for " + TextFormat.roughDuration(seconds));
+            Duration downtime = answeredAt.map(time -> time.until(now)).orElse(Duration.ZERO);
+            if (downtime.toMinutes() < 1) {
+                return "not responding";
+            }
+            return "not responding for " + TextFormat.roughDuration(downtime.toSeconds());
         }
     }
 
-    /** Why a host that is not down gives no status. */
+    /** An explanation for a missing status, other than a failed host. */
     public enum UnreachableReason implements LabelledEnum {
-        /** It has joined, but its agent has never been heard. */
+        /** The host has joined the cluster, but its agent has never run. */
         NOT_STARTED,
-        /** An operator has taken it out of service. */
+        /** An operator has taken the host out of service. */
         MAINTENANCE,
-        /** Its reports still arrive. */
+        /** This host cannot connect to the agent, but the agent's heartbeats still arrive. */
         ONE_WAY
     }
 
-    /** Addresses that move together, and who takes them over. */
-    public record AddressHolder(
-            List<String> addresses,
-            @Nullable String holder,
-            @Nullable String next) {}
+    /** A group of virtual addresses, the host that holds them, and the host that would take them over. */
+    public record AddressHolder(List<String> addresses, Optional<String> holder, Optional<String> next) {
+        static AddressHolder of(AddressGroup group) {
+            return new AddressHolder(
+                    group.addresses(), firstHost(group.membersIn(VrrpState.MASTER)), firstHost(group.successors()));
+        }
 
+        private static Optional<String> firstHost(List<AddressGroup.Member> members) {
+            return members.stream().findFirst().map(AddressGroup.Member::host);
+        }
+    }
+
+    /** Compares the agents' reports. The first agent must be this host. */
     public static ClusterReport of(List<Agent> agents, Instant now) {
-        List<AddressHolder> holders = AddressGroup.of(agents).stream()
-                .map(each -> new AddressHolder(
-                        each.addresses(), first(each.membersIn(VrrpState.MASTER)), first(each.successors())))
-                .toList();
-        return new ClusterReport(agents, ClusterFindings.of(agents, now), holders, true, now);
+        List<AddressHolder> holders =
+                AddressGroup.of(agents).stream().map(AddressHolder::of).toList();
+        return new ClusterReport(agents, ClusterFindings.of(agents, now), holders, /* complete= */ true, now);
     }
 
-    private static @Nullable String first(List<AddressGroup.Member> members) {
-        return members.isEmpty() ? null : members.getFirst().host();
-    }
-
+    /** Returns all agents except the local one. */
     public List<Agent> peers() {
         return agents.subList(1, agents.size());
     }
 
-    /** {@return the configuration of this host; empty if it is not known} */
-    public String configFile() {
-        HostReport own = agents.getFirst().status();
-        return own == null ? "" : own.config().file();
+    /** Returns the path of this host's configuration file, or empty if the local agent has delivered no status. */
+    public Optional<String> configFile() {
+        return agents.getFirst().status().map(report -> report.config().file());
     }
 
-    /** {@return all findings, causes and effects alike} */
+    /** Returns all findings as a flat stream of causes and effects. */
     public Stream<Finding> findings() {
         return problems.stream().flatMap(Finding::flatten);
     }
 
-    /** {@return those that only a comparison of the hosts shows} */
+    /** Returns the findings that result from comparing the hosts, rather than from a single host's report. */
     public List<Finding> crossHostFindings() {
-        return findings().filter(found -> found.host().isEmpty()).toList();
+        return findings().filter(finding -> finding.host().isEmpty()).toList();
     }
 }

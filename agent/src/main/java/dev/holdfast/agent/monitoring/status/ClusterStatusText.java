@@ -3,7 +3,6 @@ package dev.holdfast.agent.monitoring.status;
 import dev.holdfast.agent.cluster.peers.PeersStatus;
 import dev.holdfast.agent.monitoring.status.AddressGroup.Member;
 import dev.holdfast.agent.monitoring.status.ClusterReport.Agent;
-import dev.holdfast.agent.monitoring.status.HostReport.Instance;
 import dev.holdfast.agent.runtime.text.TextFormat;
 import dev.holdfast.swarm.core.cluster.SwarmState;
 import dev.holdfast.swarm.core.finding.FindingCode;
@@ -33,8 +32,11 @@ public final class ClusterStatusText {
                 .sorted(Comparator.comparing(ClusterStatusText::address, AddressGroup.BY_ADDRESS))
                 .map(agent -> List.of(agent.name(), address(agent), formatState(agent, clock)));
         return TextFormat.table(List.of("ADDRESS", "HOST", "SINCE", "NEXT"), addressRows(report.agents(), clock))
-                + HostStatusText.formatServiceAddresses(
-                        report.agents().getFirst().status()) + "\n"
+                + report.agents()
+                        .getFirst()
+                        .status()
+                        .map(HostStatusText::formatServiceAddresses)
+                        .orElse("") + "\n"
                 + TextFormat.table(List.of("HOST", "ADDRESS", "STATE"), hosts)
                 + formatJoinHint(report)
                 + TextFormat.prefixIfPresent("\n", TextFormat.findings(report.problems()))
@@ -50,19 +52,17 @@ public final class ClusterStatusText {
                     ? ""
                     : PeersStatus.NO_TOKEN_WARNING + ".\n" + PeersStatus.HOW_TO_JOIN.indent(4);
         }
-        HostReport localReport = local.status();
-        if (report.peers().isEmpty()
-                && localReport != null
-                && localReport.peers().configured() == 0) {
+        if (!report.peers().isEmpty()) {
+            return "";
+        }
+        if (local.status().filter(status -> status.peers().configured() == 0).isPresent()) {
             return "The other hosts are not shown: the channel between the agents is not open yet.\n";
         }
-        return report.peers().isEmpty()
-                ? "No other host is known yet. To add one, run there: sudo holdfast join " + address(local) + "\n"
-                : "";
+        return "No other host is known yet. To add one, run there: sudo holdfast join " + address(local) + "\n";
     }
 
     private static Stream<List<String>> addressRows(List<Agent> agents, Clock clock) {
-        boolean incomplete = agents.stream().anyMatch(agent -> agent.status() == null || agent.lacksPeerChannel());
+        boolean incomplete = agents.stream().anyMatch(agent -> !agent.isResponding() || agent.lacksPeerChannel());
         List<List<String>> rows = new ArrayList<>();
         for (AddressGroup group : AddressGroup.of(agents)) {
             List<Member> masters = group.membersIn(VrrpState.MASTER);
@@ -82,31 +82,33 @@ public final class ClusterStatusText {
 
     /** Returns a peer's channel address or, for this host, its address on the interface of the first VRRP instance. */
     private static String address(Agent agent) {
-        HostReport status = agent.status();
-        if (!agent.self() || status == null || status.instances().isEmpty()) {
-            return agent.address();
+        String polledAddress = agent.address().orElse("");
+        if (!agent.self() || agent.instances().isEmpty()) {
+            return polledAddress;
         }
-        return status.interfaces().getOrDefault(status.instances().getFirst().interfaceName(), List.of()).stream()
+        String interfaceName = agent.instances().getFirst().config().interfaceName();
+        return agent.status().orElseThrow().network().interfaces().getOrDefault(interfaceName, List.of()).stream()
                 .map(address -> address.replaceFirst("/.*", ""))
                 .min(AddressGroup.BY_ADDRESS)
-                .orElse(agent.address());
+                .orElse(polledAddress);
     }
 
     private static String formatState(Agent agent, Clock clock) {
         if (agent.isInMaintenance()) {
-            if (agent.status() == null) {
+            if (!agent.isResponding()) {
                 return "in maintenance, " + agent.describeDowntime(clock.instant());
             }
             return "in maintenance; to end it, run there: sudo holdfast maintenance off";
         }
-        if (agent.silence() == ClusterReport.UnreachableReason.NOT_STARTED) {
-            return agent.error();
+        if (agent.isUnreachableBecause(ClusterReport.UnreachableReason.NOT_STARTED)) {
+            return agent.error().orElse("");
         }
-        if (agent.status() == null) {
-            return agent.describeDowntime(clock.instant()) + TextFormat.parenthesized(agent.error());
+        if (!agent.isResponding()) {
+            return agent.describeDowntime(clock.instant())
+                    + TextFormat.parenthesized(agent.error().orElse(""));
         }
         return agent.instances().stream()
-                .map(Instance::state)
+                .map(InstanceReport::state)
                 .distinct()
                 .map(state -> state + " of " + formatInstances(agent, state))
                 .collect(Collectors.joining(", "));
@@ -127,7 +129,7 @@ public final class ClusterStatusText {
     private static Optional<Agent> selectSwarmSource(List<Agent> agents, Instant now) {
         return agents.stream()
                 .filter(agent -> agent.swarm()
-                        .filter(swarm -> swarm.state() != SwarmState.INACTIVE)
+                        .filter(swarm -> !swarm.is(SwarmState.INACTIVE))
                         .isPresent())
                 .min(Comparator.comparing((Agent agent) -> hasUnreliableView(agent, now))
                         .thenComparing(agent -> !agent.swarm().orElseThrow().master()));
@@ -136,25 +138,26 @@ public final class ClusterStatusText {
     /** Returns whether the agent is on a worker, which knows no leader, or names a leader based on stale data. */
     private static boolean hasUnreliableView(Agent agent, Instant now) {
         SwarmReport swarm = agent.swarm().orElseThrow();
-        return swarm.state() == SwarmState.WORKER
-                || (swarm.leader() != null && agent.freshSwarm(now).isEmpty());
+        return swarm.is(SwarmState.WORKER)
+                || (swarm.membership().leader().isPresent()
+                        && agent.freshSwarm(now).isEmpty());
     }
 
     private static String formatSwarm(Agent source, List<Agent> agents) {
         SwarmReport swarm = source.swarm().orElseThrow();
         String plan = formatPlan(source, swarm);
-        if (swarm.leader() == null) {
+        if (swarm.membership().leader().isEmpty()) {
             return "\nSwarm, as " + source.name() + " sees it: " + HealText.formatState(swarm) + "\n" + plan;
         }
-        return "\nSwarm: leader " + swarm.leader() + "\n" + plan + formatManagers(swarm, agents);
+        return "\nSwarm: leader " + swarm.membership().leader().get() + "\n" + plan + formatManagers(swarm, agents);
     }
 
     private static String formatPlan(Agent source, SwarmReport swarm) {
-        if (HealText.isIdle(swarm.plan())) {
+        if (swarm.forcePlan().isIdle()) {
             return "";
         }
         String attribution = source.self() ? "" : ", says " + source.name();
-        return "  now" + attribution + ": " + swarm.explanation() + "; more: sudo holdfast heal status\n";
+        return "  now" + attribution + ": " + swarm.forcePlan().explanation() + "; more: sudo holdfast heal status\n";
     }
 
     /** Returns how many managers may fail, or a caveat if Docker still lists a lost manager as reachable. */
@@ -171,14 +174,15 @@ public final class ClusterStatusText {
     }
 
     private static boolean isLost(Agent agent) {
-        return agent.status() == null
-                ? agent.silence() != ClusterReport.UnreachableReason.ONE_WAY
-                : agent.swarm().map(SwarmReport::state).orElse(null) == SwarmState.DOCKER_DOWN;
+        if (!agent.isResponding()) {
+            return !agent.isUnreachableBecause(ClusterReport.UnreachableReason.ONE_WAY);
+        }
+        return agent.swarm().filter(swarm -> swarm.is(SwarmState.DOCKER_DOWN)).isPresent();
     }
 
     private static boolean isListedAsReachable(Agent agent, SwarmReport swarm) {
-        return swarm.managers().stream()
-                .filter(SwarmReport.ManagerStatus::isReachable)
+        return swarm.membership().managers().stream()
+                .filter(SwarmMembership.ManagerStatus::isReachable)
                 .anyMatch(agent::hostsManager);
     }
 }

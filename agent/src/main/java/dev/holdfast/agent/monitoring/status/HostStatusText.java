@@ -8,115 +8,141 @@ import static dev.holdfast.agent.runtime.text.TextFormat.table;
 
 import dev.holdfast.agent.cluster.peers.PeersStatus;
 import dev.holdfast.agent.runtime.text.TextFormat;
+import dev.holdfast.swarm.core.address.ServiceAddress;
+import dev.holdfast.swarm.core.cluster.SwarmState;
 import java.time.Clock;
 import java.util.List;
 import java.util.stream.Stream;
-import org.jspecify.annotations.Nullable;
 
-/** One host's report as text: a table of the instances, what is wrong with them, and the Swarm. */
+/**
+ * Formats a {@link HostReport} for {@code holdfast status HOST}: tables of the VRRP instances and addresses, the
+ * problems, the details of each instance, the Swarm, and the other agents.
+ */
 public final class HostStatusText {
-    /** An agent's report is out of date after this time. */
+    /** A peer's VRRP role is not shown if its last heartbeat is older than this. */
     private static final long STALE_SECONDS = 10;
+
+    private static final String EMPTY_CELL = "-";
 
     private HostStatusText() {}
 
-    /** {@return lines, with times in the clock's zone} */
-    public static String format(HostReport status, Clock clock) {
-        StringBuilder text = new StringBuilder(status.node() + ": holdfast " + status.version() + "\n\n");
+    /** Returns the report as lines of text, with times in the clock's time zone. */
+    public static String format(HostReport report, Clock clock) {
+        VrrpReport vrrp = report.vrrp();
+        StringBuilder text = new StringBuilder(report.node() + ": holdfast " + report.version() + "\n\n");
         text.append(table(
                 List.of("INSTANCE", "STATE", "SINCE", "PRIORITY", "INTERFACE", "VRID", "ADDRESSES", "MASTER"),
-                status.instances().stream().map(instance -> row(instance, clock))));
-        if (!status.groups().isEmpty()) {
-            Stream<List<String>> groups = status.groups().stream().map(group -> row(group, clock));
-            text.append("\n" + table(List.of("GROUP", "STATE", "SINCE", "MEMBERS"), groups));
+                vrrp.instances().stream().map(instance -> instanceRow(instance, clock))));
+        if (!vrrp.groups().isEmpty()) {
+            Stream<List<String>> rows = vrrp.groups().stream().map(group -> groupRow(group, clock));
+            text.append("\n" + table(List.of("GROUP", "STATE", "SINCE", "MEMBERS"), rows));
         }
-        text.append(formatServiceAddresses(status));
-        if (status.startsAt() != null) {
-            text.append("\nAll instances only listen until " + TextFormat.localTime(status.startsAt(), clock)
-                    + " (startup-delay)\n");
+        text.append(formatServiceAddresses(report));
+        vrrp.startsAt()
+                .ifPresent(time -> text.append("\nAll instances only listen until " + TextFormat.localTime(time, clock)
+                        + " (startup-delay)\n"));
+        text.append(prefixIfPresent("\n", TextFormat.findings(report.problems())));
+        vrrp.instances().forEach(instance -> text.append(formatDetails(instance)));
+        vrrp.strayRejects()
+                .forEach((interfaceName, reasons) -> text.append(lineIfPresent(
+                        "\n" + interfaceName + ": refused adverts that belong to no instance here: ",
+                        counts(reasons))));
+
+        text.append("\n");
+        text.append(report.swarm()
+                .map(swarm -> HealText.formatSummary(swarm, clock.instant()))
+                .orElse("Swarm: not watched (no Docker here yet, or swarm.enabled is false)\n"));
+        report.repairs().ifPresent(repairs -> text.append(HealText.formatRulePlans(repairs)));
+        if (report.peers().enabled()) {
+            text.append(formatPeers(report.peers()));
         }
-        text.append(prefixIfPresent("\n", TextFormat.findings(status.problems())));
-        status.instances().forEach(instance -> text.append(details(instance)));
-        status.strayRejects()
-                .forEach((name, reasons) -> text.append(lineIfPresent(
-                        "\n" + name + ": refused adverts that belong to no instance here: ", counts(reasons))));
-        return text + "\n" + HealText.formatSummary(status.swarm(), clock.instant())
-                + HealText.formatRulePlans(status.managers()) + peers(status.peers());
+        return text.toString();
     }
 
-    /** {@return a table after an empty line; nothing if no address is allowed} */
-    static String formatServiceAddresses(@Nullable HostReport status) {
-        return status == null || status.serviceAddresses().isEmpty()
-                ? ""
-                : "\n"
-                        + table(
-                                List.of("ADDRESS", "SERVICE", "HOST", "READY"),
-                                status.serviceAddresses().stream()
-                                        .map(it -> List.of(
-                                                it.address(),
-                                                orDash(it.service()),
-                                                orDash(String.join(" and ", it.holders())),
-                                                orDash(String.join(", ", it.ready())))));
-    }
-
-    private static List<String> row(HostReport.Instance it, Clock clock) {
-        HostReport.Master master = it.master();
-        return List.of(
-                it.name(),
-                it.state().name(),
-                TextFormat.ago(it.since(), clock),
-                it.effectivePriority() + (it.priority() == it.effectivePriority() ? "" : " (of " + it.priority() + ")"),
-                it.interfaceName(),
-                String.valueOf(it.vrid()),
-                String.join(" ", it.addresses()),
-                master == null ? "-" : master.address() + " (" + master.priority() + ")");
-    }
-
-    private static List<String> row(HostReport.SyncGroup it, Clock clock) {
-        return List.of(it.name(), it.state().name(), TextFormat.ago(it.since(), clock), String.join(" ", it.members()));
-    }
-
-    private static List<String> row(PeersStatus.Peer peer) {
-        Long heard = peer.heardSecondsAgo();
-        return List.of(
-                "  " + orDash(peer.name()),
-                orDash(peer.address()),
-                peer.counts() ? "yes" : "no",
-                heard == null ? "never" : heard + " s ago",
-                heard == null || heard > STALE_SECONDS ? "-" : peer.master() ? "MASTER" : "not MASTER",
-                orDash(peer.swarmState()),
-                peer.connected() ? "connected" : peer.reason());
-    }
-
-    private static String details(HostReport.Instance instance) {
-        HostReport.Skew skew = instance.clockDifference();
-        return "\n" + instance.name() + ", last change: " + instance.reason() + "\n"
-                + lines(instance.faults(), fault -> "  fault: " + fault)
-                + lines(
-                        instance.vipConflicts(),
-                        it -> "  vip conflict: " + it.address() + " is also held by " + it.mac() + "; " + it.advice())
-                + lineIfPresent("  clocks differ: ", skew == null ? "" : skew.text())
-                + lineIfPresent("  adverts refused since the start, by reason: ", counts(instance.rejected()))
-                + lines(
-                        instance.trackers(),
-                        it -> "  " + it.kind().label() + " " + it.name() + ": " + it.state()
-                                + TextFormat.parenthesized(it.detail()));
-    }
-
-    private static String peers(PeersStatus peers) {
-        if (!peers.enabled()) {
+    /** Returns a blank line and a table of the addresses that follow a service, or nothing if there are none. */
+    static String formatServiceAddresses(HostReport report) {
+        List<ServiceAddress> addresses = report.vrrp().serviceAddresses();
+        if (addresses.isEmpty()) {
             return "";
         }
-        List<String> heads = List.of("  AGENT", "ADDRESS", "COUNTS", "HEARD", "VRRP", "SWARM", "CONNECTION");
-        return "\nPeers: " + peers.detail()
-                + (peers.configured() == 0 ? "; no agent is named" : "; agents named: " + peers.configured()) + "\n"
-                + (peers.peers().isEmpty()
-                        ? ""
-                        : table(heads, peers.peers().stream().map(HostStatusText::row)))
-                + lineIfPresent("  refused: ", counts(peers.refused()));
+        Stream<List<String>> rows = addresses.stream().map(HostStatusText::serviceAddressRow);
+        return "\n" + table(List.of("ADDRESS", "SERVICE", "HOST", "READY"), rows);
     }
 
-    private static String orDash(String text) {
-        return text.isEmpty() ? "-" : text;
+    private static List<String> serviceAddressRow(ServiceAddress address) {
+        return List.of(
+                address.address(),
+                address.service().isEmpty() ? EMPTY_CELL : address.service(),
+                joinCell(" and ", address.holders()),
+                joinCell(", ", address.ready()));
+    }
+
+    private static String joinCell(String separator, List<String> values) {
+        return values.isEmpty() ? EMPTY_CELL : String.join(separator, values);
+    }
+
+    private static List<String> instanceRow(InstanceReport instance, Clock clock) {
+        InstanceReport.Config config = instance.config();
+        String configuredPriority =
+                config.priority() == instance.effectivePriority() ? "" : " (of " + config.priority() + ")";
+        return List.of(
+                instance.name(),
+                instance.state().name(),
+                TextFormat.ago(instance.since(), clock),
+                instance.effectivePriority() + configuredPriority,
+                config.interfaceName(),
+                String.valueOf(config.vrid()),
+                String.join(" ", instance.vips().addresses()),
+                instance.master()
+                        .map(master -> master.address() + " (" + master.priority() + ")")
+                        .orElse(EMPTY_CELL));
+    }
+
+    private static List<String> groupRow(VrrpReport.SyncGroup group, Clock clock) {
+        return List.of(
+                group.name(),
+                group.state().name(),
+                TextFormat.ago(group.since(), clock),
+                String.join(" ", group.members()));
+    }
+
+    private static String formatDetails(InstanceReport instance) {
+        StringBuilder text = new StringBuilder("\n" + instance.name() + ", last change: " + instance.reason() + "\n");
+        text.append(lines(instance.faults(), fault -> "  fault: " + fault));
+        for (InstanceReport.Conflict conflict : instance.vips().vipConflicts()) {
+            text.append("  vip conflict: %s is also held by %s; %s\n"
+                    .formatted(conflict.address(), conflict.mac(), conflict.advice()));
+        }
+        InstanceReport.Adverts adverts = instance.adverts();
+        adverts.clockDifference().ifPresent(skew -> text.append("  clocks differ: " + skew.text() + "\n"));
+        text.append(lineIfPresent("  adverts refused since the start, by reason: ", counts(adverts.rejected())));
+        for (InstanceReport.Tracker tracker : instance.trackers()) {
+            text.append("  " + tracker.kind().label() + " " + tracker.name() + ": " + tracker.state()
+                    + TextFormat.parenthesized(tracker.detail().orElse("")) + "\n");
+        }
+        return text.toString();
+    }
+
+    private static String formatPeers(PeersStatus peers) {
+        String members = peers.configured() == 0 ? "no agent is named" : "agents named: " + peers.configured();
+        StringBuilder text = new StringBuilder("\nPeers: " + peers.detail() + "; " + members + "\n");
+        if (!peers.peers().isEmpty()) {
+            text.append(table(
+                    List.of("  AGENT", "ADDRESS", "COUNTS", "HEARD", "VRRP", "SWARM", "CONNECTION"),
+                    peers.peers().stream().map(HostStatusText::peerRow)));
+        }
+        return text + lineIfPresent("  refused: ", counts(peers.refused()));
+    }
+
+    private static List<String> peerRow(PeersStatus.Peer peer) {
+        String role = peer.master() ? "MASTER" : "not MASTER";
+        return List.of(
+                "  " + peer.name().orElse(EMPTY_CELL),
+                peer.address().orElse(EMPTY_CELL),
+                peer.member() ? "yes" : "no",
+                peer.heardSecondsAgo().map(seconds -> seconds + " s ago").orElse("never"),
+                peer.hasReportedWithin(STALE_SECONDS) ? role : EMPTY_CELL,
+                peer.swarmState().map(SwarmState::name).orElse(EMPTY_CELL),
+                peer.connectionError().orElse("connected"));
     }
 }

@@ -20,7 +20,7 @@ import dev.holdfast.swarm.host.StateFolder;
 import java.io.IOException;
 import java.util.List;
 import java.util.Map;
-import org.jspecify.annotations.Nullable;
+import java.util.Optional;
 
 /**
  * Converts status reports to and from JSON for their two remote readers: other agents and the web status page. A
@@ -107,19 +107,29 @@ public final class ReportCodec {
         status.putArray(key).addAll(first);
     }
 
-    /** A Swarm that is not watched is {@code {"enabled": false}}. */
-    static final class NoSwarm extends JsonSerializer<Object> {
+    /** Writes a missing Swarm report as {@code {"enabled": false}}. */
+    static final class SwarmSerializer extends JsonSerializer<Optional<SwarmReport>> {
         @Override
-        public void serialize(Object none, JsonGenerator out, SerializerProvider context) throws IOException {
-            context.defaultSerializeValue(Map.of("enabled", false), out);
+        public void serialize(Optional<SwarmReport> swarm, JsonGenerator out, SerializerProvider context)
+                throws IOException {
+            context.defaultSerializeValue(swarm.isPresent() ? swarm.get() : Map.of("enabled", false), out);
         }
     }
 
-    static final class MaybeSwarm extends JsonDeserializer<SwarmReport> {
+    /** Reads what {@link SwarmSerializer} writes. */
+    static final class SwarmDeserializer extends JsonDeserializer<Optional<SwarmReport>> {
         @Override
-        public @Nullable SwarmReport deserialize(JsonParser in, DeserializationContext context) throws IOException {
+        public Optional<SwarmReport> deserialize(JsonParser in, DeserializationContext context) throws IOException {
             JsonNode swarm = context.readTree(in);
-            return swarm.path("enabled").asBoolean() ? context.readTreeAsValue(swarm, SwarmReport.class) : null;
+            if (!swarm.path("enabled").asBoolean()) {
+                return Optional.empty();
+            }
+            return Optional.of(context.readTreeAsValue(swarm, SwarmReport.class));
+        }
+
+        @Override
+        public Optional<SwarmReport> getNullValue(DeserializationContext context) {
+            return Optional.empty();
         }
     }
 }

@@ -1,307 +1,128 @@
 package dev.holdfast.agent.monitoring.status;
 
-import static com.fasterxml.jackson.annotation.JsonInclude.Include.NON_NULL;
+import static com.fasterxml.jackson.annotation.JsonInclude.Include.NON_ABSENT;
 
 import com.fasterxml.jackson.annotation.JsonInclude;
+import com.fasterxml.jackson.annotation.JsonUnwrapped;
 import dev.holdfast.agent.cluster.heal.HealerStatus;
-import dev.holdfast.swarm.core.cluster.CheckResult;
 import dev.holdfast.swarm.core.cluster.ConnectionFault;
-import dev.holdfast.swarm.core.cluster.Endpoint;
-import dev.holdfast.swarm.core.cluster.Excerpt;
-import dev.holdfast.swarm.core.cluster.Manager;
-import dev.holdfast.swarm.core.cluster.Quorum;
-import dev.holdfast.swarm.core.cluster.Reachability;
 import dev.holdfast.swarm.core.cluster.SwarmSnapshot;
 import dev.holdfast.swarm.core.cluster.SwarmState;
 import dev.holdfast.swarm.core.config.HealMode;
-import dev.holdfast.swarm.core.config.Witness;
 import dev.holdfast.swarm.core.data.Outage;
 import dev.holdfast.swarm.core.force.Diagnosis;
-import dev.holdfast.swarm.core.force.ForceAttempts;
-import dev.holdfast.swarm.core.force.ForceConditions;
-import dev.holdfast.swarm.core.gate.Round;
-import dev.holdfast.swarm.core.peer.ForeignForce;
-import dev.holdfast.swarm.core.peer.StateVersion;
 import dev.holdfast.swarm.core.plan.Action;
 import dev.holdfast.swarm.core.plan.Plan;
-import dev.holdfast.swarm.core.plan.Result;
-import dev.holdfast.swarm.core.reason.LabelledEnum;
 import dev.holdfast.swarm.core.reason.Reason;
 import dev.holdfast.swarm.core.rules.Rules;
 import dev.holdfast.swarm.core.services.ServiceHealth;
-import dev.holdfast.swarm.core.time.Timed;
 import dev.holdfast.swarm.core.world.DockerState;
-import dev.holdfast.swarm.core.world.Query;
 import dev.holdfast.swarm.core.world.World;
-import java.net.InetAddress;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.stream.Collectors;
-import java.util.stream.Stream;
-import org.jspecify.annotations.Nullable;
 
 /**
- * The Swarm and its healing, as one host sees them: a view of one {@link Round}.
+ * The state of the Swarm and of its healing from one host's point of view, taken from the healer's latest
+ * reconciliation round. A <em>force</em> is the {@code docker swarm init --force-new-cluster} with which the
+ * healer restores a lost quorum. In JSON, the components of the unwrapped records are keys of this object.
  *
- * @param state null before the first poll, like {@code since} and {@code observedAt}
- * @param plan that of the force, with its {@code reason} and {@code explanation}
- * @param attempts the forces in a row
- * @param forces those of this process, by result
- * @param nodes all that the leader lists
+ * @param enabled always true; {@link ReportCodec} writes false in place of a missing report
+ * @param master whether the host is a VRRP MASTER, and so responsible for healing
+ * @param forcePlan the current decision on whether to force
+ * @param services the state of the services, if this host can assess it
+ * @param diagnosis a defect of this host's own Swarm node, if there is one
+ * @param refusals how often the healer has refused to act since the agent started, by the label of the reason
  */
 public record SwarmReport(
         boolean enabled,
-        @Nullable SwarmState state,
-        String detail,
-        @Nullable ConnectionFault fault,
-        @Nullable Instant since,
-        @Nullable Instant observedAt,
+        @JsonUnwrapped LastPoll lastPoll,
         HealMode policy,
         boolean master,
-        String plan,
-        String reason,
-        String explanation,
-        @Nullable Instant waitingUntil,
-        int attempts,
-        String nodeId,
-        String clusterId,
-        StateVersion lineage,
-        @JsonInclude(NON_NULL) @Nullable Services services,
-        @JsonInclude(NON_NULL) @Nullable NodeDiagnosis diagnosis,
-        List<ForceCondition> conditions,
-        @Nullable LastForce lastForce,
-        @JsonInclude(NON_NULL) @Nullable ForeignForce foreignForce,
-        Map<Result, Long> forces,
+        @JsonUnwrapped PlanReport forcePlan,
+        @JsonUnwrapped ForceStatus force,
+        @JsonInclude(NON_ABSENT) Optional<ServicesReport> services,
+        @JsonInclude(NON_ABSENT) Optional<NodeDiagnosis> diagnosis,
         Map<String, Long> refusals,
-        List<WitnessStatus> witnesses,
-        List<ManagerStatus> managers,
-        List<Node> nodes,
-        @Nullable String leader) {
+        @JsonUnwrapped SwarmMembership membership) {
 
-    /** More than an idle agent's pause between two polls. */
-    private static final Duration OVERDUE = Duration.ofSeconds(12);
-
-    private static final int MAX_NODES = 100;
+    /** Longer than an idle agent's interval between two polls of Docker. */
+    private static final Duration STALE_AFTER = Duration.ofSeconds(12);
 
     /**
-     * With a leader, what the checks found. Without one, what has stopped.
+     * The result of the latest poll of the local Docker daemon. All components are empty before the first poll.
      *
-     * @param failed whether one of the {@code faults} is certain; a new leader may not have heard all nodes yet
+     * @param detail text that supplements the state, such as Docker's error message
+     * @param fault why the connection to Docker failed, if it did
+     * @param since when the state was first observed
+     * @param observedAt when the poll returned
      */
-    @JsonInclude(NON_NULL)
-    public record Services(
-            boolean known,
-            String text,
-            List<String> missing,
-            @Nullable Integer running,
-            @Nullable Integer here,
-            List<String> expectedBack,
-            @Nullable Integer total,
-            @Nullable Boolean networkUp,
-            @Nullable Instant checkedAt,
-            List<String> notChecked,
-            @Nullable List<String> faults,
-            boolean failed,
-            @Nullable String cure) {
-        static Services of(ServiceHealth it, Plan cure) {
-            return new Services(
-                    it.isKnown(),
-                    it.text(),
-                    Excerpt.of(it.describeMissingTasks()),
-                    null,
-                    null,
-                    List.of(),
-                    it.services(),
-                    it.isNetworkUp(),
-                    it.checkedAt().orElse(null),
-                    Excerpt.of(it.notChecked()),
-                    Excerpt.of(it.faults().stream().map(CheckResult::text).toList()),
-                    it.faults().stream().anyMatch(fault -> fault.state() == CheckResult.State.FAILED),
-                    cure instanceof Plan.Nothing ? null : cure.kind() + ": " + cure.explanation());
-        }
-
-        static Services of(Outage it) {
-            return new Services(
-                    it.known(),
-                    it.describe(),
-                    Excerpt.of(it.stoppedServices()),
-                    it.runningServices(),
-                    it.localContainers().orElse(null),
-                    it.expectedBack(),
-                    null,
-                    null,
-                    null,
-                    List.of(),
-                    null,
-                    false,
-                    null);
+    public record LastPoll(
+            Optional<SwarmState> state,
+            String detail,
+            Optional<ConnectionFault> fault,
+            Optional<Instant> since,
+            Optional<Instant> observedAt) {
+        static LastPoll of(DockerState docker) {
+            return new LastPoll(
+                    docker.state(),
+                    docker.snapshot().map(SwarmSnapshot::detail).orElse(""),
+                    docker.snapshot().flatMap(SwarmSnapshot::connectionFault),
+                    docker.lastPoll().map(poll -> poll.unchangedSince().wall()),
+                    docker.lastPoll().map(poll -> poll.receivedAt().wall()));
         }
     }
 
-    /** What is wrong with this node, and the commands that help. */
-    public record NodeDiagnosis(String reason, String text, List<String> steps) {}
-
-    /** A witness that was asked. Its address is empty if it has none. */
-    public record WitnessStatus(String name, String address, boolean answers) {
-        static WitnessStatus of(Witness.ProbeResult it) {
-            return new WitnessStatus(
-                    it.witness().toString(),
-                    it.address().map(InetAddress::getHostAddress).orElse(""),
-                    it.outcome() == Witness.Outcome.ANSWERED);
+    /** A defect such as an expired certificate: the label of its reason, a description, and the steps that fix it. */
+    public record NodeDiagnosis(String reason, String text, List<String> steps) {
+        static NodeDiagnosis of(Diagnosis diagnosis) {
+            return new NodeDiagnosis(diagnosis.reason().label(), diagnosis.text(), diagnosis.steps());
         }
     }
 
-    /** A condition of the force. */
-    public record ForceCondition(
-            boolean holds, String text, @Nullable String objection) {
-        static ForceCondition of(ForceConditions.Evaluation checked) {
-            Plan objection = checked.objection().orElse(null);
-            return new ForceCondition(
-                    objection == null, checked.description(), objection == null ? null : objection.explanation());
+    static SwarmReport of(HealerStatus healer) {
+        World world = healer.round().world();
+        Plan forcePlan = healer.round().plan(Rules.FORCE);
+        boolean responsibleForLostQuorum =
+                world.docker().is(SwarmState.NO_LEADER) && forcePlan.reason() != Reason.NOT_MASTER;
+        Optional<ServicesReport> services = ServiceHealth.of(world)
+                .map(health -> ServicesReport.of(health, healer.round().plan(Rules.RECOVER)));
+        if (services.isEmpty() && responsibleForLostQuorum) {
+            services = Optional.of(
+                    ServicesReport.of(Outage.of(world, world.docker().leaderSeenAt())));
         }
-    }
-
-    /** The latest force, also of an earlier run. */
-    public record LastForce(Instant at, Result result) {}
-
-    /** A node, by the names that the Swarm has for it. */
-    public record Node(String id, String hostname, String address) {}
-
-    /** A {@link Manager}. */
-    public record ManagerStatus(
-            String id, String hostname, @Nullable String endpoint, String reachability, boolean leader) {
-        static ManagerStatus of(Manager it) {
-            return new ManagerStatus(
-                    it.id(),
-                    it.hostname(),
-                    it.endpoint().map(Endpoint::toString).orElse(null),
-                    it.reachability().map(Reachability::label).orElse(""),
-                    it.leader());
-        }
-
-        public Manager toManager() {
-            return new Manager(
-                    id,
-                    hostname,
-                    Optional.ofNullable(endpoint).flatMap(text -> Endpoint.parse(text, Endpoint.SWARM_PORT)),
-                    LabelledEnum.parse(Reachability.class, reachability),
-                    leader);
-        }
-
-        public boolean isReachable() {
-            return reachability.equals("reachable");
-        }
-    }
-
-    /** The plan of one rule. */
-    public record Task(
-            String task,
-            String plan,
-            String reason,
-            String explanation,
-            @Nullable Instant waitingUntil) {
-        static Task of(Rules rule, Plan plan) {
-            return new Task(rule.label(), plan.kind(), plan.reasonLabel(), plan.explanation(), until(plan));
-        }
-    }
-
-    /** All rules and actions besides the force. */
-    public record Maintenance(List<Task> tasks, Map<String, Map<Result, Long>> repairs) {
-        public static Maintenance of(HealerStatus healing) {
-            Round round = healing.round();
-            Stream<Task> rules = Stream.of(Rules.values())
-                    .filter(rule -> rule != Rules.FORCE)
-                    .map(rule -> Task.of(rule, round.plan(rule)));
-            return new Maintenance(
-                    rules.toList(),
-                    Stream.of(Action.values())
-                            .filter(action -> action != Action.FORCE)
-                            .collect(Collectors.toMap(Action::label, healing::countResults)));
-        }
-    }
-
-    public static SwarmReport of(HealerStatus healing) {
-        World world = healing.round().world();
-        Plan plan = healing.round().plan(Rules.FORCE);
-        Timed<DockerState.PollResult> poll = world.docker().lastPoll().orElse(null);
-        Optional<SwarmSnapshot> seen = world.docker().snapshot();
-        boolean heals = world.docker().is(SwarmState.NO_LEADER) && plan.reason() != Reason.NOT_MASTER;
-        Diagnosis sick = Diagnosis.find(world).orElse(null);
-        Map<Reason, Long> refusals = healing.refusals();
+        Map<Reason, Long> refusals = healer.refusals();
         return new SwarmReport(
-                true,
-                world.docker().state().orElse(null),
-                seen.map(SwarmSnapshot::detail).orElse(""),
-                seen.flatMap(SwarmSnapshot::connectionFault).orElse(null),
-                poll == null ? null : poll.unchangedSince().wall(),
-                poll == null ? null : poll.receivedAt().wall(),
+                /* enabled= */ true,
+                LastPoll.of(world.docker()),
                 world.config().heal().mode(),
                 world.responsibilities().isMaster(),
-                plan.kind(),
-                plan.reasonLabel(),
-                plan.explanation(),
-                until(plan),
-                ForceAttempts.countConsecutive(world),
-                seen.map(SwarmSnapshot::nodeId).orElse(""),
-                world.clusterId(),
-                world.stateVersion(),
-                ServiceHealth.of(world)
-                        .map(health -> Services.of(health, healing.round().plan(Rules.RECOVER)))
-                        .orElseGet(() -> heals
-                                ? Services.of(Outage.of(world, world.docker().leaderSeenAt()))
-                                : null),
-                sick == null ? null : new NodeDiagnosis(sick.reason().label(), sick.text(), sick.steps()),
-                heals
-                        ? ForceConditions.evaluateAll(world).stream()
-                                .map(ForceCondition::of)
-                                .toList()
-                        : List.of(),
-                world.history()
-                        .lastExecuted(Action.FORCE)
-                        .map(last -> new LastForce(last.endedAt().wall(), last.result()))
-                        .orElse(null),
-                world.persistentState().foreignForce().orElse(null),
-                healing.countResults(Action.FORCE),
+                PlanReport.of(forcePlan),
+                ForceStatus.of(healer, responsibleForLostQuorum),
+                services,
+                Diagnosis.find(world).map(NodeDiagnosis::of),
                 refusals.keySet().stream().collect(Collectors.toMap(Reason::label, refusals::get)),
-                world.config().heal().effectiveWitnesses().stream()
-                        .flatMap(witness -> world.result(new Query.ProbeWitness(witness)).stream())
-                        .map(WitnessStatus::of)
-                        .toList(),
-                world.managers().stream().map(ManagerStatus::of).toList(),
-                seen.map(SwarmSnapshot::nodes).orElse(List.of()).stream()
-                        .limit(MAX_NODES)
-                        .map(node -> new Node(node.id(), node.hostname(), node.hostAddress()))
-                        .toList(),
-                seen.flatMap(SwarmSnapshot::leader).map(Manager::displayName).orElse(null));
+                SwarmMembership.of(world));
     }
 
-    private static @Nullable Instant until(Plan plan) {
-        return plan instanceof Plan.Wait wait ? wait.until().wall() : null;
+    /** Returns whether the latest poll found the given state. */
+    public boolean is(SwarmState state) {
+        return lastPoll.state().equals(Optional.of(state));
     }
 
-    /** {@return whether the next poll is overdue} An engine that loses its leader keeps a request waiting for 20 s. */
-    public boolean isStale(Instant now) {
-        return observedAt != null && !now.isBefore(observedAt.plus(OVERDUE));
+    /** Returns whether the next poll is overdue. A Docker daemon that loses its leader blocks requests for 20 s. */
+    boolean isStale(Instant now) {
+        return lastPoll.observedAt()
+                .filter(time -> !now.isBefore(time.plus(STALE_AFTER)))
+                .isPresent();
     }
 
-    /** Returns whether this host forces now, or only waits for the hold or for fresh facts before it does. */
+    /** Returns whether the host is forcing, or is only waiting for the configured hold time or for fresh data. */
     public boolean isAboutToForce() {
-        return policy.repairsAutomatically()
-                && (plan.equals(Action.FORCE.label())
-                        || reason.equals(Reason.HOLD.label())
-                        || reason.equals(Reason.STALE_EVIDENCE.label()));
-    }
-
-    public boolean isOwnNodeLeader() {
-        return managers.stream()
-                .anyMatch(manager -> manager.leader() && manager.id().equals(nodeId));
-    }
-
-    public Quorum quorum() {
-        return new Quorum(managers.size(), (int)
-                managers.stream().filter(ManagerStatus::isReachable).count());
+        boolean waitsBriefly = forcePlan.hasReason(Reason.HOLD) || forcePlan.hasReason(Reason.STALE_EVIDENCE);
+        return policy.repairsAutomatically() && (forcePlan.kind().runs(Action.FORCE) || waitsBriefly);
     }
 }

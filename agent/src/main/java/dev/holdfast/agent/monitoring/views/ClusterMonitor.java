@@ -57,14 +57,14 @@ public final class ClusterMonitor {
                 && status.instances().stream()
                         .allMatch(instance -> instance.vrrp().reason() == TransitionReason.INTERFACE_DOWN);
         List<PeersStatus.Peer> members = status.peers().peers().stream()
-                .filter(peer -> !peer.name().isEmpty() && !peer.name().equals(status.node()))
+                .filter(peer -> peer.name().isPresent() && !peer.name().get().equals(status.node()))
                 .toList();
         List<Finding> findings = log.update(
                 HostFindings.of(status), statusService.crossHostFindings().orElse(List.of()));
         healthy = members.stream().allMatch(ClusterStatusCollector::isReporting)
                 && findings.stream().noneMatch(finding -> finding.severity() == FindingCode.Severity.ERROR);
         history.submitSnapshot(
-                members.stream().map(PeersStatus.Peer::name).toList(),
+                members.stream().flatMap(peer -> peer.name().stream()).toList(),
                 status.healing().map(HealerStatus::round),
                 findings,
                 linkDown);

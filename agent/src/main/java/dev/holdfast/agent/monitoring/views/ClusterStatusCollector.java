@@ -63,38 +63,47 @@ public final class ClusterStatusCollector {
 
     /** Returns whether the peer's heartbeat reports are still arriving. */
     static boolean isReporting(PeersStatus.Peer peer) {
-        Long heard = peer.heardSecondsAgo();
-        return heard != null && heard <= ALIVE_WITHIN_SECONDS;
+        return peer.hasReportedWithin(ALIVE_WITHIN_SECONDS);
     }
 
     private Agent requestStatus(PeersStatus.Peer peer, PeerRequest request) {
-        PeerReply reply =
-                peer.connected() ? channel.apply(peer.name(), request) : new PeerReply.NoAnswer(peer.reason());
+        if (!peer.connected() || peer.name().isEmpty()) {
+            return unreachable(peer, peer.connectionError().orElse("not connected yet"));
+        }
+        String name = peer.name().get();
+        PeerReply reply = channel.apply(name, request);
+        if (!(reply instanceof PeerReply.Status(PeerReply.Document document, long peerEpochSecond))) {
+            return unreachable(
+                    peer, reply instanceof PeerReply.NoAnswer(String error) ? error : reply.describeFailure());
+        }
+        long skewSeconds =
+                Math.clamp(peerEpochSecond - Instant.now().getEpochSecond(), -Integer.MAX_VALUE, Integer.MAX_VALUE);
+        try {
+            return Agent.responding(peer.host(), ReportCodec.readPeerReport(name, document.json()), skewSeconds);
+        } catch (IOException e) {
+            return Agent.unreachable(peer.host(), peer.name(), "its status can't be read");
+        }
+    }
+
+    private Agent unreachable(PeersStatus.Peer peer, String error) {
+        if (hasJoinedButNeverRun(peer)) {
+            return Agent.unreachable(peer.host(), peer.name(), "it has joined, but has not been heard yet")
+                    .withUnreachableReason(UnreachableReason.NOT_STARTED);
+        }
+        Agent agent = Agent.unreachable(peer.host(), peer.name(), error);
+        if (isReporting(peer) && !peer.connected()) {
+            return agent.withUnreachableReason(UnreachableReason.ONE_WAY);
+        }
         Instant now = Instant.now().truncatedTo(ChronoUnit.SECONDS);
-        if (reply instanceof PeerReply.Status(PeerReply.Document document, long peerEpochSecond)) {
-            long skew = Math.clamp(peerEpochSecond - now.getEpochSecond(), -Integer.MAX_VALUE, Integer.MAX_VALUE);
-            try {
-                HostReport status = ReportCodec.readPeerReport(peer.name(), document.json());
-                return new Agent(peer.host(), peer.name(), false, status, skew, "", null, null);
-            } catch (IOException e) {
-                return Agent.unreachable(peer.host(), peer.name(), "its status can't be read", null, null);
-            }
-        }
-        Long heard = peer.heardSecondsAgo();
-        if (heard == null && !peer.name().isEmpty() && !peer.address().isEmpty() && !hasRun.test(peer.name())) {
-            return Agent.unreachable(
-                    peer.host(),
-                    peer.name(),
-                    "it has joined, but has not been heard yet",
-                    UnreachableReason.NOT_STARTED,
-                    null);
-        }
-        boolean alive = isReporting(peer) && !peer.connected();
-        return Agent.unreachable(
-                peer.host(),
-                peer.name(),
-                reply instanceof PeerReply.NoAnswer(String why) ? why : reply.describeFailure(),
-                alive ? UnreachableReason.ONE_WAY : null,
-                heard == null || alive ? null : now.minusSeconds(heard));
+        return peer.heardSecondsAgo()
+                .map(age -> agent.withLastAnswer(peer.name(), now.minusSeconds(age)))
+                .orElse(agent);
+    }
+
+    private boolean hasJoinedButNeverRun(PeersStatus.Peer peer) {
+        return peer.heardSecondsAgo().isEmpty()
+                && peer.address().isPresent()
+                && peer.name().isPresent()
+                && !hasRun.test(peer.name().get());
     }
 }

@@ -108,7 +108,7 @@ public final class StatusService implements StatusSource {
 
     private Optional<ClusterReport> collect() {
         return snapshot().map(status -> {
-            ClusterReport.Agent local = ClusterReport.Agent.local(toReport(status));
+            ClusterReport.Agent local = ClusterReport.Agent.local(Optional.of(toReport(status)));
             List<ClusterReport.Agent> agents =
                     Stream.concat(Stream.of(local), pollPeers(status).stream()).toList();
             return ClusterReport.of(agents, Instant.now());
@@ -123,16 +123,14 @@ public final class StatusService implements StatusSource {
 
     /** Marks an unresponsive agent as being in maintenance if the member list has that flag for it. */
     private ClusterReport.Agent withMaintenance(ClusterReport.Agent agent) {
-        boolean expected = agent.status() == null
-                && members.get().entry(agent.node()).filter(Member::maintenance).isPresent();
-        return expected
-                ? ClusterReport.Agent.unreachable(
-                        agent.address(),
-                        agent.node(),
-                        agent.error(),
-                        ClusterReport.UnreachableReason.MAINTENANCE,
-                        agent.answeredAt())
-                : agent;
+        boolean inMaintenance = agent.node()
+                .flatMap(members.get()::entry)
+                .filter(Member::maintenance)
+                .isPresent();
+        if (inMaintenance && !agent.isResponding()) {
+            return agent.withUnreachableReason(ClusterReport.UnreachableReason.MAINTENANCE);
+        }
+        return agent;
     }
 
     /**
@@ -145,9 +143,9 @@ public final class StatusService implements StatusSource {
                 .filter(name -> status.peers().enabled()
                         && !name.equals(status.node())
                         && members.get().entry(name).isEmpty()
-                        && known.stream().map(PeersStatus.Peer::name).noneMatch(name::equals))
+                        && known.stream().flatMap(peer -> peer.name().stream()).noneMatch(name::equals))
                 .sorted()
-                .map(name -> new PeersStatus.Peer(name, "", false, false, null, false, "", "never heard"));
+                .map(PeersStatus.Peer::neverContacted);
         return Stream.concat(known.stream(), unknown).toList();
     }
 
@@ -170,10 +168,9 @@ public final class StatusService implements StatusSource {
                 .flatMap(healing -> healing.round().world().docker().snapshot())
                 .map(SwarmSnapshot::nodeAddress)
                 .orElse("");
-        return HostReport.of(
-                status,
-                addresses,
-                addressesByInterface(config.get(), ownAddresses, AdvertiseAddress.parseLiteral(swarmAddress)));
+        Map<String, List<String>> interfaces =
+                addressesByInterface(config.get(), ownAddresses, AdvertiseAddress.parseLiteral(swarmAddress));
+        return HostReport.of(status, new HostReport.Network(addresses, interfaces));
     }
 
     /** Returns this host's routable addresses, without the virtual addresses, which move between hosts. */

@@ -2,7 +2,7 @@ package dev.holdfast.agent.monitoring.whatif;
 
 import dev.holdfast.agent.monitoring.status.AddressGroup;
 import dev.holdfast.agent.monitoring.status.AddressGroup.Member;
-import dev.holdfast.agent.monitoring.status.HostReport;
+import dev.holdfast.agent.monitoring.status.VrrpReport;
 import dev.holdfast.config.TrackerKind;
 import dev.holdfast.swarm.core.cluster.SwarmState;
 import dev.holdfast.vrrp.fsm.TimerMath;
@@ -33,35 +33,34 @@ public record AddressForecast(List<String> addresses, List<String> holders, long
     /** The priority of an address owner, which tracker weights do not change. */
     private static final int OWNER_PRIORITY = 255;
 
-    static AddressForecast of(AddressGroup shared, SimulatedLoss loss, boolean losesQuorum) {
-        if (shared.addresses().stream().allMatch(loss::isOnLostNetwork)) {
-            return heldBy(shared, List.of(), "no client can reach it, because its network is down.");
+    static AddressForecast of(AddressGroup group, SimulatedLoss loss, boolean losesQuorum) {
+        if (group.addresses().stream().allMatch(loss::isOnLostNetwork)) {
+            return heldBy(group, List.of(), "no client can reach it, because its network is down.");
         }
-        List<Member> eligible = shared.members().stream()
-                .filter(member -> canHold(member, loss))
-                .toList();
+        List<Member> eligible =
+                group.members().stream().filter(member -> canHold(member, loss)).toList();
         // An instance that survives the loss of its interface receives no advertisements, and so becomes MASTER.
         List<String> masters = eligible.stream()
                 .filter(member -> member.instance().state() == VrrpState.MASTER
                         || loss.isInterfaceLost(
-                                member.agent(), member.instance().interfaceName()))
+                                member.agent(), member.instance().config().interfaceName()))
                 .map(Member::host)
                 .toList();
         if (masters.size() > 1) {
             return heldBy(
-                    shared,
+                    group,
                     masters,
                     String.join(" and ", masters) + " hold it at once, because they can't hear each other.");
         }
-        Optional<String> externalMaster = shared.advertisingMaster()
-                .filter(master -> shared.membersIn(VrrpState.MASTER).isEmpty() && !loss.isLost(master));
+        Optional<String> externalMaster = group.advertisingMaster()
+                .filter(master -> group.membersIn(VrrpState.MASTER).isEmpty() && !loss.isLost(master));
         if (externalMaster.isPresent()) {
-            return heldBy(shared, List.of(externalMaster.get()), "stays on " + externalMaster.get() + ".");
+            return heldBy(group, List.of(externalMaster.get()), "stays on " + externalMaster.get() + ".");
         }
-        Optional<String> healer = findHostThatRecovers(shared, loss);
+        Optional<String> healer = findHostThatRecovers(group, loss);
         if (losesQuorum && eligible.isEmpty() && healer.isPresent()) {
             return heldBy(
-                    shared,
+                    group,
                     List.of(healer.get()),
                     "moves to " + healer.get()
                             + " when Docker reports the lost quorum, because only Docker itself counts then.");
@@ -69,28 +68,28 @@ public record AddressForecast(List<String> addresses, List<String> holders, long
         List<Member> candidates = findCandidates(eligible, loss);
         if (candidates.isEmpty()) {
             return heldBy(
-                    shared,
+                    group,
                     masters,
                     masters.isEmpty() ? "no host can take it." : "stays on " + masters.getFirst() + ".");
         }
-        return failover(shared, candidates, loss);
+        return failover(group, candidates, loss);
     }
 
-    private static AddressForecast heldBy(AddressGroup shared, List<String> holders, String outcome) {
-        return new AddressForecast(shared.addresses(), holders, 0, shared.describe() + ": " + outcome);
+    private static AddressForecast heldBy(AddressGroup group, List<String> holders, String outcome) {
+        return new AddressForecast(group.addresses(), holders, 0, group.describe() + ": " + outcome);
     }
 
-    private static AddressForecast failover(AddressGroup shared, List<Member> candidates, SimulatedLoss loss) {
+    private static AddressForecast failover(AddressGroup group, List<Member> candidates, SimulatedLoss loss) {
         Member next = candidates.getFirst();
         String tiedHosts = candidates.stream()
                 .filter(member -> priorityAfterLoss(member, loss) == priorityAfterLoss(next, loss))
                 .map(Member::host)
                 .collect(Collectors.joining(" or "));
-        long millis = masterDownMillis(next, priorityAfterLoss(next, loss), shared);
+        long millis = masterDownMillis(next, priorityAfterLoss(next, loss), group);
         double secondsRoundedUp = Math.ceil(millis / 100.0) / 10;
         String text = String.format(
-                Locale.ROOT, "%s: moves to %s within %.1f s.", shared.describe(), tiedHosts, secondsRoundedUp);
-        return new AddressForecast(shared.addresses(), List.of(next.host()), millis, text);
+                Locale.ROOT, "%s: moves to %s within %.1f s.", group.describe(), tiedHosts, secondsRoundedUp);
+        return new AddressForecast(group.addresses(), List.of(next.host()), millis, text);
     }
 
     /** Returns the members that would try to become MASTER, highest priority first. */
@@ -104,8 +103,8 @@ public record AddressForecast(List<String> addresses, List<String> holders, long
                 .toList();
     }
 
-    private static Optional<String> findHostThatRecovers(AddressGroup shared, SimulatedLoss loss) {
-        return shared.members().stream()
+    private static Optional<String> findHostThatRecovers(AddressGroup group, SimulatedLoss loss) {
+        return group.members().stream()
                 .filter(member -> recoversWithoutLeader(member, loss))
                 .max(Comparator.comparingInt(member -> priorityAfterLoss(member, loss)))
                 .map(Member::host);
@@ -116,7 +115,7 @@ public record AddressForecast(List<String> addresses, List<String> holders, long
      * priority is deliberately not preempting, for example after a hand-over.
      */
     private static boolean preempts(Member backup, Member master, SimulatedLoss loss) {
-        return backup.instance().preempt()
+        return backup.instance().config().preempt()
                 && backup.priority() <= master.priority()
                 && priorityAfterLoss(backup, loss) > priorityAfterLoss(master, loss);
     }
@@ -138,7 +137,7 @@ public record AddressForecast(List<String> addresses, List<String> holders, long
                         .anyMatch(tracker -> tracker.fault() && tracker.kind() == TrackerKind.SWARM);
         boolean isWorkingManager = member.agent()
                 .swarm()
-                .filter(swarm -> swarm.state() == SwarmState.HAS_LEADER)
+                .filter(swarm -> swarm.is(SwarmState.HAS_LEADER))
                 .isPresent();
         return !loss.isLost(member.host())
                 && onlySwarmTrackerFails
@@ -148,18 +147,18 @@ public record AddressForecast(List<String> addresses, List<String> holders, long
 
     /** Returns whether a lost interface would put the member into FAULT, as a tracker with weight 0 does. */
     private static boolean losesInterface(Member member, SimulatedLoss loss) {
-        return (member.instance().trackInterface()
+        return (member.instance().config().trackInterface()
                         && loss.isInterfaceLost(
-                                member.agent(), member.instance().interfaceName()))
+                                member.agent(), member.instance().config().interfaceName()))
                 || lostWeights(member, loss).anyMatch(weight -> weight == 0);
     }
 
     /** Returns the member itself and the other instances of its sync group. */
     private static Stream<Member> syncGroup(Member member) {
         Set<String> names = new HashSet<>(Set.of(member.instance().name()));
-        Stream.ofNullable(member.agent().status())
-                .flatMap(host -> host.groups().stream())
-                .map(HostReport.SyncGroup::members)
+        member.agent().status().stream()
+                .flatMap(host -> host.vrrp().groups().stream())
+                .map(VrrpReport.SyncGroup::members)
                 .filter(group -> group.contains(member.instance().name()))
                 .forEach(names::addAll);
         return member.agent().instances().stream()
@@ -188,11 +187,11 @@ public record AddressForecast(List<String> addresses, List<String> holders, long
      * Returns the BACKUP's master-down interval, which is based on the MASTER's advert interval (RFC 9568, section
      * 6.1).
      */
-    private static long masterDownMillis(Member backup, int priority, AddressGroup shared) {
-        Member master = shared.membersIn(VrrpState.MASTER).stream().findFirst().orElse(backup);
-        long interval = TimeUnit.MILLISECONDS.toNanos(master.instance().advertIntervalMillis());
-        VrrpVersion version = backup.instance().version() == 2 ? VrrpVersion.V2 : VrrpVersion.V3;
-        return TimeUnit.NANOSECONDS.toMillis(
-                backup.instance().downTimerAdverts() * interval + TimerMath.skewNanos(version, priority, interval));
+    private static long masterDownMillis(Member backup, int priority, AddressGroup group) {
+        Member master = group.membersIn(VrrpState.MASTER).stream().findFirst().orElse(backup);
+        long interval = TimeUnit.MILLISECONDS.toNanos(master.instance().config().advertIntervalMillis());
+        VrrpVersion version = backup.instance().config().version() == 2 ? VrrpVersion.V2 : VrrpVersion.V3;
+        return TimeUnit.NANOSECONDS.toMillis(backup.instance().config().downTimerAdverts() * interval
+                + TimerMath.skewNanos(version, priority, interval));
     }
 }

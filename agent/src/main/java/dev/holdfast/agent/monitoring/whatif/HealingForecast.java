@@ -1,81 +1,97 @@
 package dev.holdfast.agent.monitoring.whatif;
 
+import dev.holdfast.agent.runtime.text.AbsentAsEmptyString;
 import dev.holdfast.agent.runtime.text.TextFormat;
 import dev.holdfast.swarm.core.peer.HypotheticalLoss;
 import dev.holdfast.swarm.core.peer.PeerReply;
+import dev.holdfast.swarm.core.peer.PeerReply.Forecast.Verdict;
 import dev.holdfast.swarm.core.peer.PeerRequest;
-import dev.holdfast.swarm.core.plan.Action;
 import dev.holdfast.swarm.core.reason.Reason;
 import java.util.Comparator;
 import java.util.Optional;
 import java.util.function.BiFunction;
 
 /**
- * What healing does after the quorum is lost.
+ * Predicts whether Holdfast would restore a lost quorum by forcing a new cluster. The prediction comes from the
+ * agents that would make that decision, each of which simulates the loss with its real rules. Part of
+ * {@link WhatIf}.
  *
- * @param host the host that decides; empty if no host holds a virtual address
- * @param plan for example {@code force} or {@code refuse}; {@code unknown} if that host can't tell
- * @param reason the name under which {@code heal status} would show that plan
- * @param afterSeconds from the loss to the force
- * @param text the same as a sentence
+ * @param host the host that would decide; empty if no host would hold a virtual address
+ * @param plan that host's decision
+ * @param reason the reason that {@code holdfast heal status} would show; empty if the host gave no forecast
+ * @param afterSeconds the time from the loss to the forced new cluster
+ * @param text the forecast as a sentence for operators
  */
-public record HealingForecast(String host, String plan, String reason, long afterSeconds, String text) {
+public record HealingForecast(
+        @AbsentAsEmptyString Optional<String> host,
+        Verdict plan,
+        @AbsentAsEmptyString Optional<Reason> reason,
+        long afterSeconds,
+        String text) {
+    private static final HealingForecast WITHOUT_MASTER = new HealingForecast(
+            Optional.empty(),
+            Verdict.NOTHING_TO_DO,
+            Optional.of(Reason.NOT_MASTER),
+            0,
+            "Nobody heals it: that starts from a host where Holdfast holds a virtual address.");
 
-    /** Asks each host that is MASTER after the loss, and the host that it would ask to heal. */
+    /** Sorts a host that heals first, and a host that merely defers to another MASTER last. */
+    private static final Comparator<HealingForecast> MOST_RELEVANT_FIRST = Comparator.comparing(
+                    (HealingForecast forecast) -> !forecast.heals())
+            .thenComparing(forecast -> forecast.reason().equals(Optional.of(Reason.OTHER_MASTER)));
+
+    /** Requests a forecast from each host that would be a VRRP MASTER after the loss, and returns the most relevant. */
     static HealingForecast of(HypotheticalLoss loss, BiFunction<String, PeerRequest, PeerReply> agents) {
         return loss.masters().stream()
                 .sorted()
-                .map(master -> {
-                    PeerReply reply = agents.apply(master, new PeerRequest.WhatIf(loss, true, Optional.empty()));
-                    String asked = reply instanceof PeerReply.Forecast forecast
-                            ? forecast.delegate().orElse(null)
-                            : null;
-                    return asked == null
-                            ? of(master, reply)
-                            : of(
-                                    asked,
-                                    agents.apply(
-                                            asked,
-                                            new PeerRequest.WhatIf(
-                                                    loss, loss.masters().contains(asked), Optional.of(master))));
-                })
-                .min(Comparator.comparing((HealingForecast each) -> !each.heals())
-                        .thenComparing(each -> each.reason().equals(Reason.OTHER_MASTER.label())))
-                .orElse(new HealingForecast(
-                        "",
-                        "nothing-to-do",
-                        Reason.NOT_MASTER.label(),
-                        0,
-                        "Nobody heals it: that starts from a host where Holdfast holds a virtual address."));
+                .map(master -> requestFrom(master, loss, agents))
+                .min(MOST_RELEVANT_FIRST)
+                .orElse(WITHOUT_MASTER);
     }
 
-    private static HealingForecast of(String host, PeerReply reply) {
-        if (!(reply instanceof PeerReply.Forecast it)) {
-            return new HealingForecast(
-                    host,
-                    "unknown",
-                    "",
-                    0,
-                    "It is up to " + host + ", which gives no forecast: " + reply.describeFailure() + ".");
+    /** Requests the forecast of a MASTER or, if that MASTER would delegate the healing, of its delegate. */
+    private static HealingForecast requestFrom(
+            String master, HypotheticalLoss loss, BiFunction<String, PeerRequest, PeerReply> agents) {
+        PeerReply reply = agents.apply(master, new PeerRequest.WhatIf(loss, /* master= */ true, Optional.empty()));
+        if (reply instanceof PeerReply.Forecast forecast && forecast.delegate().isPresent()) {
+            String delegate = forecast.delegate().get();
+            PeerRequest request = new PeerRequest.WhatIf(loss, loss.masters().contains(delegate), Optional.of(master));
+            return fromReply(delegate, agents.apply(delegate, request));
         }
-        String why = it.explanation() + " [" + it.reason().label() + "].";
-        String text = switch (it.verdict()) {
+        return fromReply(master, reply);
+    }
+
+    private static HealingForecast fromReply(String host, PeerReply reply) {
+        if (reply instanceof PeerReply.Forecast forecast) {
+            return new HealingForecast(
+                    Optional.of(host),
+                    forecast.verdict(),
+                    Optional.of(forecast.reason()),
+                    forecast.afterSeconds(),
+                    describe(host, forecast));
+        }
+        String text = "It is up to " + host + ", which gives no forecast: " + reply.describeFailure() + ".";
+        return new HealingForecast(Optional.of(host), Verdict.UNKNOWN, Optional.empty(), 0, text);
+    }
+
+    private static String describe(String host, PeerReply.Forecast forecast) {
+        String explanation = forecast.explanation() + " [" + forecast.reason().label() + "].";
+        String delay = forecast.delay()
+                .map(cause -> " Reason for the delay: " + cause.text() + ".")
+                .orElse("");
+        return switch (forecast.verdict()) {
             case FORCE ->
-                host + " heals it " + TextFormat.roughDuration(it.afterSeconds())
-                        + " after the loss, or as soon as Docker has noticed it."
-                        + it.delay()
-                                .map(delay -> " Reason for the delay: " + delay.text() + ".")
-                                .orElse("")
+                host + " heals it " + TextFormat.roughDuration(forecast.afterSeconds())
+                        + " after the loss, or as soon as Docker has noticed it." + delay
                         + " Healing stops the service containers on " + host
                         + " for about half a minute, and restarts Docker there.";
             case WOULD_FORCE -> host + " could heal it, but its policy is observe.";
-            case REFUSE, NOTHING_TO_DO -> host + " does not heal it: " + why;
-            case UNKNOWN -> host + " can't tell yet whether it heals it: " + why;
+            case REFUSE, NOTHING_TO_DO -> host + " does not heal it: " + explanation;
+            case UNKNOWN -> host + " can't tell yet whether it heals it: " + explanation;
         };
-        return new HealingForecast(host, it.verdict().label(), it.reason().label(), it.afterSeconds(), text);
     }
 
     boolean heals() {
-        return plan.equals(Action.FORCE.label());
+        return plan == Verdict.FORCE;
     }
 }

@@ -1,74 +1,108 @@
 package dev.holdfast.agent.monitoring.whatif;
 
 import dev.holdfast.swarm.core.cluster.Placements;
+import dev.holdfast.swarm.core.reason.LabelledEnum;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
 
 /**
- * What becomes of a service after a loss.
+ * Predicts what would become of one Swarm service after a simulated loss, by imitating Swarm's scheduler. Part
+ * of {@link WhatIf}.
  *
- * @param outcome {@code runs}: a task survives; {@code moves}: a new one starts elsewhere; {@code no-place}: no other node fits;
- *     {@code no-leader}: nobody can start a new one; {@code ends}: its restart policy starts none; {@code waits}: healing pins it to the lost host
- * @param text the same as a sentence
+ * @param text the forecast as a sentence for operators
  */
-public record ServiceForecast(String name, String outcome, String text) {
+public record ServiceForecast(String name, Outcome outcome, String text) {
+
+    /** The possible outcomes for a service that loses tasks. */
+    public enum Outcome implements LabelledEnum {
+        /** At least one task survives. */
+        RUNS,
+        /** A replacement task starts on another node. */
+        MOVES,
+        /** No remaining node meets the service's constraints and reservations. */
+        NO_PLACE,
+        /** The Swarm has no leader that could schedule a replacement. */
+        NO_LEADER,
+        /** The restart policy allows no replacement. */
+        ENDS,
+        /** The healer constrains the service to the lost node, because that node has its data. */
+        WAITS
+    }
 
     /**
-     * Makes a forecast for each service that loses a task.
+     * Returns a forecast for each service that would lose a task.
      *
-     * @param keepsQuorum whether the Swarm goes on without healing
-     * @param healed whether healing gives it a leader again
+     * @param keepsQuorum whether the Swarm would keep its quorum
+     * @param healed whether the healer would restore a lost quorum
      */
-    static List<ServiceForecast> of(Placements now, SimulatedLoss loss, boolean keepsQuorum, boolean healed) {
-        List<Placements.Node> nodes =
-                now.nodes().stream().filter(node -> !loss.isLost(node.id())).toList();
+    static List<ServiceForecast> of(Placements placements, SimulatedLoss loss, boolean keepsQuorum, boolean healed) {
+        Rescheduler rescheduler = new Rescheduler(placements, loss, keepsQuorum, healed);
         List<ServiceForecast> forecasts = new ArrayList<>();
-        Placements after = now;
-        for (Placements.Service service : now.services()) {
-            String name = service.spec().name();
+        for (Placements.Service service : placements.services()) {
             int tasks = service.nodeIds().size();
-            long left = service.nodeIds().stream()
+            long surviving = service.nodeIds().stream()
                     .filter(node -> !loss.isLost(node))
                     .count();
-            if (left > 0 || tasks == 0) {
-                if (left < tasks) {
-                    forecasts.add(new ServiceForecast(
-                            name, "runs", name + " keeps running, with " + left + " of its " + tasks + " tasks."));
-                }
+            if (surviving == tasks) {
                 continue;
             }
-            Set<String> needs = new TreeSet<>();
-            List<Placements.Node> fitting = new ArrayList<>();
-            for (Placements.Node node : nodes) {
-                after.findUnmetRequirement(service, node).ifPresentOrElse(needs::add, () -> fitting.add(node));
-            }
-            if (service.spec().oneShot()) {
-                forecasts.add(new ServiceForecast(
-                        name, "ends", name + " stops, and its restart policy does not start it again."));
-            } else if (fitting.isEmpty()) {
-                forecasts.add(new ServiceForecast(
-                        name,
-                        "no-place",
-                        name + " stops and has no place to run"
-                                + (needs.isEmpty() ? "." : ". It needs " + String.join("; ", needs) + ".")));
-            } else if (healed && service.spec().canMoveAwayFromData()) {
-                forecasts.add(new ServiceForecast(
-                        name, "waits", name + " stops and waits for its host, which has its data."));
-            } else if (keepsQuorum || healed) {
-                after = after.withTask(service, fitting.getFirst());
-                forecasts.add(new ServiceForecast(
-                        name,
-                        "moves",
-                        name + " stops, and starts on another node"
-                                + (service.spec().canMoveAwayFromData() ? " without its data" : "")
-                                + (keepsQuorum ? "." : " after healing.")));
+            if (surviving > 0) {
+                forecasts.add(create(
+                        service, Outcome.RUNS, "keeps running, with " + surviving + " of its " + tasks + " tasks."));
             } else {
-                forecasts.add(
-                        new ServiceForecast(name, "no-leader", name + " stops until the Swarm has a leader again."));
+                forecasts.add(rescheduler.reschedule(service));
             }
         }
         return forecasts;
+    }
+
+    private static ServiceForecast create(Placements.Service service, Outcome outcome, String description) {
+        String name = service.spec().name();
+        return new ServiceForecast(name, outcome, name + " " + description);
+    }
+
+    /** Places services that have lost all tasks, one after another, so that each uses up its node's resources. */
+    private static final class Rescheduler {
+        private final List<Placements.Node> survivingNodes;
+        private final boolean keepsQuorum;
+        private final boolean healed;
+        private Placements placements;
+
+        Rescheduler(Placements placements, SimulatedLoss loss, boolean keepsQuorum, boolean healed) {
+            this.survivingNodes = placements.nodes().stream()
+                    .filter(node -> !loss.isLost(node.id()))
+                    .toList();
+            this.keepsQuorum = keepsQuorum;
+            this.healed = healed;
+            this.placements = placements;
+        }
+
+        ServiceForecast reschedule(Placements.Service service) {
+            if (service.spec().oneShot()) {
+                return create(service, Outcome.ENDS, "stops, and its restart policy does not start it again.");
+            }
+            Set<String> unmet = new TreeSet<>();
+            List<Placements.Node> suitable = new ArrayList<>();
+            for (Placements.Node node : survivingNodes) {
+                placements.findUnmetRequirement(service, node).ifPresentOrElse(unmet::add, () -> suitable.add(node));
+            }
+            if (suitable.isEmpty()) {
+                String requirements = unmet.isEmpty() ? "" : " It needs " + String.join("; ", unmet) + ".";
+                return create(service, Outcome.NO_PLACE, "stops and has no place to run." + requirements);
+            }
+            if (!keepsQuorum && !healed) {
+                return create(service, Outcome.NO_LEADER, "stops until the Swarm has a leader again.");
+            }
+            boolean wouldLeaveData = service.spec().canMoveAwayFromData();
+            if (healed && wouldLeaveData) {
+                return create(service, Outcome.WAITS, "stops and waits for its host, which has its data.");
+            }
+            placements = placements.withTask(service, suitable.getFirst());
+            String dataLoss = wouldLeaveData ? " without its data" : "";
+            String when = keepsQuorum ? "" : " after healing";
+            return create(service, Outcome.MOVES, "stops, and starts on another node" + dataLoss + when + ".");
+        }
     }
 }

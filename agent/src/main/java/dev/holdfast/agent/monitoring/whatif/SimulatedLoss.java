@@ -1,6 +1,8 @@
 package dev.holdfast.agent.monitoring.whatif;
 
 import dev.holdfast.agent.monitoring.status.ClusterReport;
+import dev.holdfast.agent.monitoring.status.ForceStatus;
+import dev.holdfast.agent.monitoring.status.SwarmMembership;
 import dev.holdfast.agent.monitoring.status.SwarmReport;
 import dev.holdfast.swarm.core.cluster.Manager;
 import dev.holdfast.swarm.core.cluster.Placements;
@@ -53,7 +55,7 @@ final class SimulatedLoss {
         addAliases(hosts);
     }
 
-    /** Adds all aliases of the lost hosts, transitively: a shared id or address links an agent to its Swarm node. */
+    /** Adds all aliases of the lost hosts, transitively: a group id or address links an agent to its Swarm node. */
     private void addAliases(List<List<String>> hosts) {
         int previousSize;
         do {
@@ -91,17 +93,17 @@ final class SimulatedLoss {
      * Converts this loss to the input of the healer's forecast. {@code masters} are the VRRP MASTERs after the loss.
      */
     HypotheticalLoss toLoss(ClusterReport cluster, Set<String> masters) {
-        List<SwarmReport.Node> nodes = cluster.agents().stream()
+        List<SwarmMembership.Node> nodes = cluster.agents().stream()
                 .flatMap(agent -> agent.swarm().stream())
                 .flatMap(SimulatedLoss::nodes)
                 .toList();
         return new HypotheticalLoss(
-                filterLost(nodes.stream().map(SwarmReport.Node::id)),
+                filterLost(nodes.stream().map(SwarmMembership.Node::id)),
                 filterLost(cluster.agents().stream().map(ClusterReport.Agent::name)),
-                filterLost(witnesses(cluster).map(SwarmReport.WitnessStatus::name)),
+                filterLost(witnesses(cluster).map(ForceStatus.WitnessStatus::name)),
                 nodes.stream()
                         .filter(node -> isOnLostNetwork(node.address()))
-                        .map(SwarmReport.Node::id)
+                        .map(SwarmMembership.Node::id)
                         .collect(Collectors.toSet()),
                 masters);
     }
@@ -111,22 +113,24 @@ final class SimulatedLoss {
     }
 
     /** Returns the nodes and the managers of a report. The list of nodes is truncated, so it may lack a manager. */
-    private static Stream<SwarmReport.Node> nodes(SwarmReport swarm) {
+    private static Stream<SwarmMembership.Node> nodes(SwarmReport swarm) {
         return Stream.concat(
-                swarm.nodes().stream(),
-                swarm.managers().stream()
-                        .map(manager -> new SwarmReport.Node(
-                                manager.id(), manager.hostname(), SwarmForecast.address(manager.toManager()))));
+                swarm.membership().nodes().stream(),
+                swarm.membership().managers().stream()
+                        .map(manager -> new SwarmMembership.Node(
+                                manager.id(),
+                                manager.hostname().orElse(""),
+                                SwarmForecast.address(manager.toManager()))));
     }
 
-    private static Stream<SwarmReport.WitnessStatus> witnesses(ClusterReport cluster) {
+    private static Stream<ForceStatus.WitnessStatus> witnesses(ClusterReport cluster) {
         return cluster.agents().stream()
                 .flatMap(agent -> agent.swarm().stream())
-                .flatMap(swarm -> swarm.witnesses().stream());
+                .flatMap(swarm -> swarm.force().witnesses().stream());
     }
 
     private static Map<String, List<String>> interfaces(ClusterReport.Agent agent) {
-        return agent.status() == null ? Map.of() : agent.status().interfaces();
+        return agent.status().map(report -> report.network().interfaces()).orElse(Map.of());
     }
 
     /** Returns one list of aliases for each agent, Swarm node, manager and witness. */
@@ -134,16 +138,19 @@ final class SimulatedLoss {
             ClusterReport cluster, List<Manager> managers, List<Placements.Node> nodes) {
         List<Stream<String>> hosts = new ArrayList<>();
         for (ClusterReport.Agent agent : cluster.agents()) {
-            String nodeId = agent.swarm().map(SwarmReport::nodeId).orElse("");
+            String nodeId =
+                    agent.swarm().flatMap(swarm -> swarm.membership().nodeId()).orElse("");
             Stream<String> addresses = interfaces(agent).values().stream()
                     .flatMap(List::stream)
                     .map(address -> address.replaceFirst("/.*", ""));
-            hosts.add(Stream.concat(Stream.of(agent.name(), agent.address(), nodeId), addresses));
+            hosts.add(Stream.concat(Stream.of(agent.name(), agent.address().orElse(""), nodeId), addresses));
         }
         nodes.forEach(node -> hosts.add(Stream.of(node.hostname(), node.id(), node.address())));
         managers.forEach(
                 manager -> hosts.add(Stream.of(manager.hostname(), manager.id(), SwarmForecast.address(manager))));
-        witnesses(cluster).forEach(witness -> hosts.add(Stream.of(witness.name(), witness.address())));
+        witnesses(cluster)
+                .forEach(witness ->
+                        hosts.add(Stream.of(witness.name(), witness.address().orElse(""))));
         // Newly installed hosts often share a default host name, which then identifies none of them.
         Set<String> ambiguous = new HashSet<>(Set.of("", "0.0.0.0", "127.0.0.1"));
         ambiguous.addAll(findDuplicates(

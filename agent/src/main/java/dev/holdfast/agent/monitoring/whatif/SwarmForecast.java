@@ -1,7 +1,7 @@
 package dev.holdfast.agent.monitoring.whatif;
 
 import dev.holdfast.agent.monitoring.status.ClusterReport;
-import dev.holdfast.agent.monitoring.status.SwarmReport;
+import dev.holdfast.agent.monitoring.status.SwarmMembership;
 import dev.holdfast.swarm.core.cluster.Endpoint;
 import dev.holdfast.swarm.core.cluster.Manager;
 import dev.holdfast.swarm.core.cluster.Quorum;
@@ -46,10 +46,10 @@ public record SwarmForecast(boolean keepsQuorum, int managers, int left, String 
     static List<Manager> findManagers(ClusterReport cluster) {
         return cluster.agents().stream()
                 .flatMap(agent -> agent.swarm().stream())
-                .filter(swarm -> swarm.state() == SwarmState.HAS_LEADER)
+                .filter(swarm -> swarm.is(SwarmState.HAS_LEADER))
                 .limit(1)
-                .flatMap(swarm -> swarm.managers().stream())
-                .map(SwarmReport.ManagerStatus::toManager)
+                .flatMap(swarm -> swarm.membership().managers().stream())
+                .map(SwarmMembership.ManagerStatus::toManager)
                 .toList();
     }
 

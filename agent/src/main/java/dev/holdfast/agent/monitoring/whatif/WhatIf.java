@@ -9,97 +9,126 @@ import dev.holdfast.swarm.core.cluster.Placements;
 import dev.holdfast.swarm.core.finding.Finding;
 import dev.holdfast.swarm.core.peer.PeerReply;
 import dev.holdfast.swarm.core.peer.PeerRequest;
+import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import java.util.function.BiFunction;
 import java.util.stream.Collectors;
-import java.util.stream.Stream;
-import org.jspecify.annotations.Nullable;
 
 /**
- * A loss, step by step: the addresses, the quorum, healing, the services. A step is null where it does not apply.
+ * The result of {@code holdfast whatif --lose}: a forecast of how the loss of hosts or networks would affect the
+ * virtual addresses, the Swarm's quorum, healing and the services. The component names are the JSON keys.
  *
- * @param lost names or addresses of hosts and witnesses, prefixes or interface names of networks
+ * @param lost what the operator has named: hosts and witnesses by name or address, networks by prefix or
+ *     interface
+ * @param swarm the effect on the quorum; empty if the Swarm has no leader now
+ * @param healing the healer's reaction; empty unless the quorum would be lost
+ * @param services the services that would lose tasks; absent if this host cannot list the services
+ * @param notes the limits of the forecast, and problems to fix before a real loss
  */
-@JsonInclude(JsonInclude.Include.NON_NULL)
+@JsonInclude(JsonInclude.Include.NON_ABSENT)
 public record WhatIf(
         List<String> lost,
         List<AddressForecast> addresses,
-        @Nullable SwarmForecast swarm,
-        @Nullable HealingForecast healing,
-        @Nullable List<ServiceForecast> services,
+        Optional<SwarmForecast> swarm,
+        Optional<HealingForecast> healing,
+        Optional<List<ServiceForecast>> services,
         List<String> notes) {
 
     /**
-     * Makes the forecast.
+     * Computes the forecast.
      *
-     * @param placements null if this host's engine can't list the services
-     * @param agents asks an agent by its name, also this one
-     * @throws IllegalArgumentException if something in {@code lost} is not known
+     * @param placements the nodes, services and tasks; empty if this host's Docker daemon cannot list them
+     * @param agents sends a request to the agent with the given name, which may be the local agent
+     * @throws IllegalArgumentException if a name in {@code lost} is unknown
      */
     public static WhatIf forecast(
             List<String> lost,
             ClusterReport cluster,
-            @Nullable Placements placements,
+            Optional<Placements> placements,
             BiFunction<String, PeerRequest, PeerReply> agents) {
         List<Manager> managers = SwarmForecast.findManagers(cluster);
-        SimulatedLoss loss =
-                new SimulatedLoss(lost, cluster, managers, placements == null ? List.of() : placements.nodes());
-        SwarmForecast swarm = managers.isEmpty() ? null : SwarmForecast.of(managers, loss);
-        boolean losesQuorum = swarm != null && !swarm.keepsQuorum();
+        List<Placements.Node> nodes = placements.map(Placements::nodes).orElse(List.of());
+        SimulatedLoss loss = new SimulatedLoss(lost, cluster, managers, nodes);
+
+        Optional<SwarmForecast> swarm =
+                managers.isEmpty() ? Optional.empty() : Optional.of(SwarmForecast.of(managers, loss));
+        boolean losesQuorum = swarm.isPresent() && !swarm.get().keepsQuorum();
         List<AddressForecast> addresses = AddressGroup.of(cluster.agents()).stream()
-                .map(shared -> AddressForecast.of(shared, loss, losesQuorum))
+                .map(group -> AddressForecast.of(group, loss, losesQuorum))
                 .toList();
-        Set<String> masters = cluster.agents().stream()
-                .map(ClusterReport.Agent::name)
-                .filter(host ->
-                        addresses.stream().anyMatch(each -> each.holders().contains(host)))
-                .collect(Collectors.toSet());
-        HealingForecast healing = losesQuorum ? HealingForecast.of(loss.toLoss(cluster, masters), agents) : null;
-        List<ServiceForecast> services = null;
-        if (swarm != null && placements != null) {
-            placements.nodes().stream()
-                    .filter(node -> !losesQuorum && loss.isOnLostNetwork(node.address()))
-                    .filter(node ->
-                            managers.stream().noneMatch(manager -> manager.id().equals(node.id())))
-                    .forEach(node -> loss.addNode(node.id()));
-            services = ServiceForecast.of(placements, loss, !losesQuorum, healing != null && healing.heals());
+
+        Optional<HealingForecast> healing = Optional.empty();
+        if (losesQuorum) {
+            healing = Optional.of(HealingForecast.of(loss.toLoss(cluster, findMasters(cluster, addresses)), agents));
+        } else if (swarm.isPresent()) {
+            addDisconnectedWorkers(loss, nodes, managers);
         }
-        return new WhatIf(
-                lost, addresses, swarm, healing, services, List.copyOf(notesOn(cluster, loss, managers, placements)));
+
+        Optional<List<ServiceForecast>> services = Optional.empty();
+        if (swarm.isPresent() && placements.isPresent()) {
+            boolean healed = healing.filter(HealingForecast::heals).isPresent();
+            services = Optional.of(ServiceForecast.of(placements.get(), loss, !losesQuorum, healed));
+        }
+        List<String> notes = List.copyOf(collectNotes(cluster, loss, managers, placements.isPresent()));
+        return new WhatIf(lost, addresses, swarm, healing, services, notes);
     }
 
-    /** {@return the forecast as readable lines} */
+    /** Returns the agents that would hold a virtual address after the loss. */
+    private static Set<String> findMasters(ClusterReport cluster, List<AddressForecast> addresses) {
+        return cluster.agents().stream()
+                .map(ClusterReport.Agent::name)
+                .filter(host -> addresses.stream()
+                        .anyMatch(forecast -> forecast.holders().contains(host)))
+                .collect(Collectors.toSet());
+    }
+
+    /** Counts the workers on a lost network as lost, because the leader would mark them as down. */
+    private static void addDisconnectedWorkers(
+            SimulatedLoss loss, List<Placements.Node> nodes, List<Manager> managers) {
+        for (Placements.Node node : nodes) {
+            boolean isWorker =
+                    managers.stream().noneMatch(manager -> manager.id().equals(node.id()));
+            if (isWorker && loss.isOnLostNetwork(node.address())) {
+                loss.addNode(node.id());
+            }
+        }
+    }
+
+    /** Returns the forecast as text for a terminal. */
     public String text() {
-        List<String> tasks = services == null
-                ? List.of()
-                : services.isEmpty()
-                        ? List.of("No service loses a task.")
-                        : services.stream().map(ServiceForecast::text).toList();
+        List<String> addressLines =
+                addresses.stream().map(AddressForecast::text).toList();
+        List<String> swarmLines = new ArrayList<>();
+        swarm.ifPresent(forecast -> swarmLines.add(forecast.text()));
+        healing.ifPresent(forecast -> swarmLines.add(forecast.text()));
+        List<String> serviceLines = services.map(WhatIf::describeServices).orElse(List.of());
         return "If you lose " + String.join(" and ", lost) + " now:\n"
-                + section(
-                        "Addresses",
-                        addresses.stream().map(AddressForecast::text).toList())
-                + section(
-                        "Swarm",
-                        Stream.concat(
-                                        Stream.ofNullable(swarm).map(SwarmForecast::text),
-                                        Stream.ofNullable(healing).map(HealingForecast::text))
-                                .toList())
-                + section("Services", tasks) + section("Note", notes);
+                + section("Addresses", addressLines)
+                + section("Swarm", swarmLines)
+                + section("Services", serviceLines)
+                + section("Note", notes);
+    }
+
+    private static List<String> describeServices(List<ServiceForecast> forecasts) {
+        if (forecasts.isEmpty()) {
+            return List.of("No service loses a task.");
+        }
+        return forecasts.stream().map(ServiceForecast::text).toList();
     }
 
     private static String section(String title, List<String> lines) {
-        return lines.isEmpty()
-                ? ""
-                : "\n" + title + "\n" + String.join("\n", lines).indent(2);
+        if (lines.isEmpty()) {
+            return "";
+        }
+        return "\n" + title + "\n" + String.join("\n", lines).indent(2);
     }
 
-    /** What the forecast can't know, and what to mend before a loss. */
-    private static Set<String> notesOn(
-            ClusterReport cluster, SimulatedLoss loss, List<Manager> managers, @Nullable Placements placements) {
+    private static Set<String> collectNotes(
+            ClusterReport cluster, SimulatedLoss loss, List<Manager> managers, boolean servicesKnown) {
         Set<String> notes = new LinkedHashSet<>();
         Set<String> hosts = new HashSet<>();
         for (ClusterReport.Agent agent : cluster.agents()) {
@@ -108,11 +137,13 @@ public record WhatIf(
                 notes.add("Several hosts are called " + host
                         + ", so this forecast may be wrong. Give each its own holdfast.node.");
             }
-            if (agent.status() == null && !loss.isLost(host)) {
+            if (!agent.isResponding() && !loss.isLost(host)) {
                 notes.add(host + " is not responding, so it does not count as a host that can take an address.");
             }
             if (managers.isEmpty()
-                    && agent.swarm().filter(it -> !it.nodeId().isEmpty()).isPresent()) {
+                    && agent.swarm()
+                            .flatMap(swarm -> swarm.membership().nodeId())
+                            .isPresent()) {
                 notes.add("No agent sees a leader of the Swarm now. Ask a manager: sudo holdfast heal status");
             }
             if (agent.instances().stream()
@@ -124,7 +155,7 @@ public record WhatIf(
         if (managers.stream().anyMatch(manager -> loss.isOnLostNetwork(SwarmForecast.address(manager)))) {
             notes.add("Tasks on different nodes can't reach each other without the Swarm's network.");
         }
-        if (placements == null && !managers.isEmpty()) {
+        if (!servicesKnown && !managers.isEmpty()) {
             notes.add("This host can't list the services. To see what becomes of them, run this on a manager.");
         }
         cluster.findings().forEach(finding -> {

@@ -40,7 +40,7 @@ class StatusPageFeedTest {
         private volatile String state = "BACKUP";
         private volatile boolean eventLoopHangs;
         private volatile boolean peerHangs;
-        private volatile String peerError = "";
+        private volatile boolean peerRefuses;
 
         @Override
         public List<Event> history() {
@@ -58,15 +58,12 @@ class StatusPageFeedTest {
             if (peerHangs) {
                 releasePeer.await();
             }
-            return List.of(new ClusterReport.Agent(
-                    "10.0.0.2",
-                    "",
-                    false,
-                    peerError.isEmpty() ? status("b", "BACKUP") : null,
-                    0,
-                    peerError,
-                    null,
-                    null));
+            Optional<String> address = Optional.of("10.0.0.2");
+            if (peerRefuses) {
+                return List.of(
+                        ClusterReport.Agent.unreachable(address, /* node= */ Optional.empty(), "connection refused"));
+            }
+            return List.of(ClusterReport.Agent.responding(address, status("b", "BACKUP"), /* clockSkewSeconds= */ 0));
         }
 
         private HostReport status(String node, String state) {
@@ -122,7 +119,7 @@ class StatusPageFeedTest {
     @Test
     void keepsNameOfPeerThatStopsResponding() throws Exception {
         feed.awaitComplete(TIMEOUT);
-        source.peerError = "connection refused";
+        source.peerRefuses = true;
         await().atMost(TIMEOUT).until(() -> {
             JsonNode other = read(feed.awaitComplete(TIMEOUT)).at("/agents/1");
             return other.path("error").asText().equals("connection refused")

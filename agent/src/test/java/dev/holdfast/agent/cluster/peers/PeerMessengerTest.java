@@ -1,7 +1,10 @@
 package dev.holdfast.agent.cluster.peers;
 
-import dev.holdfast.config.HoldfastConfig.PeersConfig;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
 import dev.holdfast.config.HoldfastConfig;
+import dev.holdfast.config.HoldfastConfig.PeersConfig;
 import dev.holdfast.config.loader.SharedSettings;
 import dev.holdfast.config.report.ConfigException;
 import dev.holdfast.peer.ClusterSecret;
@@ -35,8 +38,6 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
-import static org.assertj.core.api.Assertions.assertThat;
-import static org.awaitility.Awaitility.await;
 
 /** Tests three messengers, named "a", "b" and "c", that are connected over the loopback interface. */
 @Timeout(120)
@@ -247,16 +248,16 @@ class PeerMessengerTest {
         agent("c").close();
         await().atMost(TIMEOUT)
                 .until(() -> agent("a").status().peers().stream()
-                        .anyMatch(peer -> peer.name().equals("c")
+                        .anyMatch(peer -> peer.name().equals(Optional.of("c"))
                                 && !peer.connected()
-                                && !peer.reason().isEmpty()));
+                                && peer.connectionError().isPresent()));
         assertThat(agent("a").status().peers())
-                .filteredOn(peer -> peer.name().equals("b"))
+                .filteredOn(peer -> peer.name().equals(Optional.of("b")))
                 .singleElement()
                 .satisfies(peer -> {
                     assertThat(peer.connected()).isTrue();
-                    assertThat(peer.counts()).isTrue();
-                    assertThat(peer.swarmState()).isEqualTo("NO_LEADER");
+                    assertThat(peer.member()).isTrue();
+                    assertThat(peer.swarmState()).contains(SwarmState.NO_LEADER);
                 });
         assertThat(agent("a").clusterSize()).isEqualTo(3);
     }

@@ -125,13 +125,14 @@ final class SimulatedCluster {
 
     private ClusterView pollCluster(String host) {
         List<String> peers = HOSTS.stream().filter(peer -> !peer.equals(host)).toList();
-        List<ClusterReport.Agent> agents = new ArrayList<>(List.of(ClusterReport.Agent.local(report(host))));
+        List<ClusterReport.Agent> agents =
+                new ArrayList<>(List.of(ClusterReport.Agent.local(Optional.of(report(host)))));
         for (String peer : peers) {
             if (isConnected(host) && isConnected(peer) && !faults.contains(cannotReach(host, peer))) {
                 history(host).syncWith(history(peer));
-                agents.add(new ClusterReport.Agent(peer, peer, false, report(peer), 0, "", null, null));
+                agents.add(ClusterReport.Agent.responding(Optional.of(peer), report(peer), /* clockSkewSeconds= */ 0));
             } else {
-                agents.add(ClusterReport.Agent.unreachable(peer, peer, "no answer", null, null));
+                agents.add(ClusterReport.Agent.unreachable(Optional.of(peer), Optional.of(peer), "no answer"));
             }
         }
         history(host).observe(peers, findings(host));

@@ -61,7 +61,7 @@ public final class SimulatedHistory {
                 self + " takes over",
                 Duration.ZERO,
                 Duration.ofMillis(3_600),
-                null));
+                Optional.empty()));
     }
 
     public void recordNotice(String text) {

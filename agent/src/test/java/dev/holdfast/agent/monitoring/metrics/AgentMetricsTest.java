@@ -253,9 +253,7 @@ class AgentMetricsTest {
                         true,
                         "",
                         3,
-                        List.of(
-                                new PeersStatus.Peer("b", "10.0.0.2:9652", true, true, 1L, true, "", ""),
-                                new PeersStatus.Peer("", "10.0.0.3:9652", true, false, null, false, "", "")),
+                        List.of(Reports.connectedPeer("b", "10.0.0.2:9652"), PeersStatus.Peer.neverContacted("c")),
                         Map.of("report", Map.of("answered", 7L)),
                         Map.of(PeerRefusal.WRONG_TOKEN.label(), 8L),
                         false),
@@ -301,12 +299,13 @@ class AgentMetricsTest {
 
     @Test
     void roundTripsReportThroughFullAndBriefJson() throws IOException {
-        HostReport report = HostReport.of(fullStatus(), List.of("10.0.0.1"), Map.of());
+        HostReport report = HostReport.of(fullStatus(), new HostReport.Network(List.of("10.0.0.1"), Map.of()));
         assertThat(JsonCodec.read(JsonCodec.write(report), HostReport.class)).isEqualTo(report);
         assertThat(ReportCodec.readPeerReport("b", ReportCodec.writeBrief(report))
+                        .vrrp()
                         .instances()
                         .getFirst()
                         .trackers())
-                .isEqualTo(report.instances().getFirst().trackers());
+                .isEqualTo(report.vrrp().instances().getFirst().trackers());
     }
 }

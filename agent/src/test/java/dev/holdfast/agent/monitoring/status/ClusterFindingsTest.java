@@ -264,7 +264,7 @@ class ClusterFindingsTest {
     void suggestsForgetOnlyForClusterMembers() throws Exception {
         ObjectNode cluster = cluster(master("a", 100), unreachable("10.0.0.2"), unreachable("10.0.0.3"));
         cluster.withObject("/agents/1").put("node", "b");
-        cluster.withObject("/agents/2").put("node", "");
+        cluster.withObject("/agents/2").remove("node");
 
         assertThat(Reports.cluster(cluster, NOW).findings())
                 .flatExtracting(Finding::remedy)
@@ -378,7 +378,7 @@ class ClusterFindingsTest {
         cluster.withObject("/agents/0/status/peers").put("enabled", false);
         assertThat(ClusterStatusText.format(Reports.cluster(cluster, NOW), Clock.systemUTC()))
                 .contains("none known");
-        assertThat(Reports.cluster(cluster, NOW).addresses().getFirst().next()).isNull();
+        assertThat(Reports.cluster(cluster, NOW).addresses().getFirst().next()).isEmpty();
     }
 
     @Test

@@ -2,14 +2,14 @@ package dev.holdfast.agent.monitoring.status;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.ObjectMapper;
 import java.time.Instant;
 import java.util.List;
+import java.util.Optional;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
+/** Tests the text of {@code holdfast heal status} for Swarm reports that are given as partial JSON. */
 class HealTextTest {
     @ParameterizedTest
     @CsvSource({
@@ -18,25 +18,35 @@ class HealTextTest {
         // The clock was set back.
         "-60, This host: MASTER"
     })
-    void anOverduePollIsToldRightBelowTheState(int ageSeconds, String secondLine) throws Exception {
-        JsonNode heal = new ObjectMapper().readTree("""
-                {"swarm": {"enabled": true, "master": true, "state": "HAS_LEADER", "observedAt": "%s"}}""".formatted(Instant.EPOCH));
-        assertThat(HealText.formatStatus(
-                                new HealReport(
-                                        Reports.read(Reports.withSwarmDefaults(heal.path("swarm")), SwarmReport.class),
-                                        null,
-                                        List.of()),
-                                Instant.EPOCH.plusSeconds(ageSeconds))
-                        .lines())
-                .startsWith("Swarm: HAS_LEADER", secondLine);
+    void warnsBelowTheStateIfLastPollIsStale(int ageSeconds, String secondLine) {
+        HealReport report = reportOf("""
+                {"enabled": true, "master": true, "state": "HAS_LEADER", "observedAt": "1970-01-01T00:00:00Z"}""");
+
+        String text = HealText.formatStatus(report, Instant.EPOCH.plusSeconds(ageSeconds));
+
+        assertThat(text.lines()).startsWith("Swarm: HAS_LEADER", secondLine);
     }
 
     @Test
-    void aForceBySomebodyElseIsOnRecord() {
-        JsonNode swarm = Reports.withSwarmDefaults(Reports.parse("{\"foreignForce\": {\"host\": \"b\"}}"));
-        assertThat(HealText.formatStatus(
-                        new HealReport(Reports.read(swarm, SwarmReport.class), null, List.of()), Instant.EPOCH))
+    void showsNewClusterThatWasForcedWithoutHoldfast() {
+        HealReport report = reportOf("""
+                {"foreignForce": {"host": "b"}}""");
+
+        assertThat(HealText.formatStatus(report, Instant.EPOCH))
                 .contains("somebody else forced a new cluster on b")
                 .doesNotContain("none on record");
+    }
+
+    @Test
+    void toleratesPlanAndReasonOfNewerAgent() {
+        HealReport report = reportOf("""
+                {"plan": "new-action", "reason": "new-reason", "explanation": "something new"}""");
+
+        assertThat(HealText.formatStatus(report, Instant.EPOCH)).contains("Now: unknown [unknown]: something new");
+    }
+
+    private static HealReport reportOf(String swarmJson) {
+        SwarmReport swarm = Reports.read(Reports.withSwarmDefaults(Reports.parse(swarmJson)), SwarmReport.class);
+        return new HealReport(Optional.of(swarm), Optional.empty(), List.of());
     }
 }

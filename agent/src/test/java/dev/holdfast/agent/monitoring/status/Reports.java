@@ -3,6 +3,7 @@ package dev.holdfast.agent.monitoring.status;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import dev.holdfast.agent.cluster.peers.PeersStatus;
 import dev.holdfast.agent.runtime.text.JsonCodec;
 import dev.holdfast.swarm.core.cluster.Availability;
 import dev.holdfast.swarm.core.cluster.ConnectionFault;
@@ -81,6 +82,26 @@ public final class Reports {
             addDefaults(agent, "{'self': " + agent.path("address").asText().equals("this host") + "}");
         }
         return ClusterReport.of(List.of(read(cluster.path("agents"), ClusterReport.Agent[].class)), now);
+    }
+
+    public static PeersStatus.Peer connectedPeer(String name, String address) {
+        return peer(name, address, 0, Optional.empty());
+    }
+
+    public static PeersStatus.Peer disconnectedPeer(String name, String address, long heardSecondsAgo, String error) {
+        return peer(name, address, heardSecondsAgo, Optional.of(error));
+    }
+
+    private static PeersStatus.Peer peer(String name, String address, long heardSecondsAgo, Optional<String> error) {
+        return new PeersStatus.Peer(
+                Optional.of(name),
+                Optional.of(address),
+                /* member= */ true,
+                /* connected= */ error.isEmpty(),
+                Optional.of(heardSecondsAgo),
+                /* master= */ false,
+                /* swarmState= */ Optional.empty(),
+                error);
     }
 
     /** Adds the fields of {@code defaults}, which is JSON with single quotes, that the node lacks. */

@@ -16,6 +16,7 @@ import dev.holdfast.swarm.core.peer.PeerReply;
 import java.time.Clock;
 import java.time.Instant;
 import java.util.List;
+import java.util.Optional;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
@@ -26,7 +27,7 @@ import org.junit.jupiter.api.Test;
 class ClusterStatusCollectorTest {
 
     private static ObjectNode collectFromOnePeer(String status) {
-        return collect(status, new PeersStatus.Peer("b", "10.0.0.2:9652", true, true, 0L, false, "", ""));
+        return collect(status, Reports.connectedPeer("b", "10.0.0.2:9652"));
     }
 
     /** Returns the cluster report, as JSON, that results when every connected peer replies with {@code status}. */
@@ -37,7 +38,7 @@ class ClusterStatusCollectorTest {
         List<ClusterReport.Agent> others =
                 new ClusterStatusCollector((_, _) -> decode(message), _ -> true).collect(1, List.of(peers));
         var local = ClusterReport.Agent.local(
-                Reports.read(Reports.withHostDefaults(Reports.parse("{}")), HostReport.class));
+                Optional.of(Reports.read(Reports.withHostDefaults(Reports.parse("{}")), HostReport.class)));
         return (ObjectNode) JsonCodec.toTree(ClusterReport.of(
                 Stream.concat(Stream.of(local), others.stream()).toList(), Instant.now()));
     }
@@ -91,8 +92,8 @@ class ClusterStatusCollectorTest {
     void listsDisconnectedPeersWithTheReason() {
         ObjectNode cluster = collect(
                 "",
-                new PeersStatus.Peer("b", "[fd00::2]:9652", true, false, 90L, false, "", "unreachable"),
-                new PeersStatus.Peer("c", "10.0.0.3:9652", true, false, 0L, false, "", "too-slow"));
+                Reports.disconnectedPeer("b", "[fd00::2]:9652", /* heardSecondsAgo= */ 90, "unreachable"),
+                Reports.disconnectedPeer("c", "10.0.0.3:9652", /* heardSecondsAgo= */ 0, "too-slow"));
 
         assertThat(cluster.findValuesAsText("address")).containsExactly("this host", "fd00::2", "10.0.0.3");
         assertThat(cluster.findValuesAsText("error")).containsExactly("unreachable", "too-slow");

@@ -87,7 +87,7 @@ class WhatIfTest {
                         Map.of("node.role", "manager", "node.labels.Disk", host.equals("a") ? "ssd" : "card"),
                         new Placements.Resources(4, 1000)))
                 .toList();
-        return forecast(List.of(lost.split(" ", -1)), new Placements(nodes, services));
+        return forecast(List.of(lost.split(" ", -1)), Optional.of(new Placements(nodes, services)));
     }
 
     private void onAllHosts(String path, Consumer<ObjectNode> change) {
@@ -194,7 +194,7 @@ class WhatIfTest {
             swarm.withArrayProperty("managers").remove(1);
         });
         var worker = new Placements.Node("id-c", "c", "10.0.1.3", true, Map.of(), NO_RESOURCES);
-        JsonNode forecast = forecast(List.of("eth1"), new Placements(List.of(worker), services));
+        JsonNode forecast = forecast(List.of("eth1"), Optional.of(new Placements(List.of(worker), services)));
         assertThat(text(forecast)).contains("web keeps running, with 1 of its 2 tasks");
     }
 
@@ -216,13 +216,14 @@ class WhatIfTest {
 
     @Test
     void asksHealingHostForForecastWhenRunOnWorker() {
-        assertThat(text(forecast(List.of("a", "b"), null))).contains("c heals it 30 s after", "run this on a manager");
+        assertThat(text(forecast(List.of("a", "b"), Optional.empty())))
+                .contains("c heals it 30 s after", "run this on a manager");
         assertThat(requestedLosses)
                 .containsExactly(new HypotheticalLoss(
                         Set.of("id-a", "id-b"), Set.of("a", "b"), Set.of(), Set.of(), Set.of("c")));
     }
 
-    private JsonNode forecast(List<String> lost, Placements placements) {
+    private JsonNode forecast(List<String> lost, Optional<Placements> placements) {
         return JsonCodec.toTree(WhatIf.forecast(
                 lost,
                 Reports.cluster(cluster, Instant.EPOCH),

@@ -1,0 +1,213 @@
+package dev.holdfast.agent.monitoring.status;
+
+import static com.fasterxml.jackson.annotation.JsonInclude.Include.NON_ABSENT;
+
+import com.fasterxml.jackson.annotation.JsonInclude;
+import com.fasterxml.jackson.annotation.JsonProperty;
+import com.fasterxml.jackson.annotation.JsonUnwrapped;
+import com.typesafe.config.Config;
+import dev.holdfast.agent.failover.notify.HookCounters;
+import dev.holdfast.agent.failover.track.TrackerEffect;
+import dev.holdfast.agent.failover.track.TrackerStatus;
+import dev.holdfast.agent.runtime.text.AbsentAsEmptyString;
+import dev.holdfast.config.TrackerKind;
+import dev.holdfast.swarm.core.reason.LabelledEnum;
+import dev.holdfast.vrrp.engine.spec.InstanceSpec;
+import dev.holdfast.vrrp.engine.spec.Transport;
+import dev.holdfast.vrrp.engine.status.InstanceStatus;
+import dev.holdfast.vrrp.engine.status.VipConflict;
+import dev.holdfast.vrrp.fsm.VrrpState;
+import dev.holdfast.vrrp.policy.RiseFall;
+import java.time.Instant;
+import java.util.Collection;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Optional;
+import javax.crypto.Mac;
+
+/**
+ * One VRRP instance (virtual router) in a {@link HostReport}. In JSON, the components of the unwrapped records
+ * are keys of the instance itself.
+ *
+ * @param since when the instance entered its state
+ * @param reason the cause of the latest state change, as text
+ * @param effectivePriority the configured priority, adjusted by the weights of the trackers
+ * @param master the current MASTER, if one is known
+ * @param faults the conditions that keep the instance in the FAULT state
+ * @param transitions how often each state has been entered
+ * @param hooks the results of the notify hooks; omitted from a brief report
+ */
+public record InstanceReport(
+        String name,
+        VrrpState state,
+        Instant since,
+        String reason,
+        int effectivePriority,
+        @JsonUnwrapped Config config,
+        @JsonUnwrapped VirtualAddresses vips,
+        Optional<Master> master,
+        List<String> faults,
+        @JsonUnwrapped Adverts adverts,
+        Map<VrrpState, Long> transitions,
+        List<Tracker> trackers,
+        Optional<VrrpReport.HookRuns> hooks) {
+
+    /**
+     * The configured protocol parameters.
+     *
+     * @param vrid the virtual router id
+     * @param version the VRRP version, 2 or 3
+     * @param family {@code ipv4} or {@code ipv6}
+     * @param trackInterface whether the instance enters FAULT when its interface goes down
+     * @param downTimerAdverts the number of missed adverts after which the MASTER counts as down
+     */
+    public record Config(
+            int priority,
+            int vrid,
+            int version,
+            String family,
+            @JsonProperty("interface") String interfaceName,
+            TransportMode transport,
+            boolean trackInterface,
+            boolean preempt,
+            int downTimerAdverts,
+            long advertIntervalMillis,
+            @JsonInclude(NON_ABSENT) Optional<Mac> virtualMac) {
+        static Config of(InstanceSpec spec) {
+            return new Config(
+                    spec.priority(),
+                    spec.virtualRouterId(),
+                    spec.version().number(),
+                    spec.family().name().toLowerCase(Locale.ROOT),
+                    spec.interfaceName(),
+                    spec.transport() instanceof Transport.Unicast ? TransportMode.UNICAST : TransportMode.MULTICAST,
+                    spec.followsInterface(),
+                    spec.preempt(),
+                    spec.downTimerAdverts(),
+                    spec.advertInterval().toMillis(),
+                    spec.virtualMac().map(mac -> new Mac(mac.interfaceName(), mac.addressText())));
+        }
+    }
+
+    /**
+     * The instance's virtual addresses, in CIDR notation.
+     *
+     * @param addresses the addresses that are listed in adverts
+     * @param excludedAddresses the addresses that move with the instance without being listed in adverts
+     * @param heldAddresses the addresses that are assigned to this host now
+     */
+    public record VirtualAddresses(
+            List<String> addresses,
+            List<String> excludedAddresses,
+            List<String> heldAddresses,
+            List<Conflict> vipConflicts) {
+        static VirtualAddresses of(InstanceStatus vrrp) {
+            return new VirtualAddresses(
+                    toStrings(vrrp.spec().addresses()),
+                    toStrings(vrrp.spec().excludedAddresses()),
+                    toStrings(vrrp.heldAddresses()),
+                    vrrp.conflicts().stream().map(Conflict::of).toList());
+        }
+
+        private static List<String> toStrings(Collection<?> addresses) {
+            return addresses.stream().map(Object::toString).toList();
+        }
+    }
+
+    /**
+     * Statistics and problems of the instance's advertisements.
+     *
+     * @param rejected the numbers of rejected packets, by reason
+     * @param refused the senders whose adverts are currently being rejected
+     */
+    public record Adverts(
+            @JsonInclude(NON_ABSENT) Optional<Skew> clockDifference,
+            long advertsSent,
+            long advertsReceived,
+            Map<String, Long> rejected,
+            List<Sender> refused) {
+        static Adverts of(InstanceStatus vrrp) {
+            Optional<Skew> skew = vrrp.clock()
+                    .map(clock -> new Skew(clock.host().toString(), clock.secondsAhead(), clock.toString()));
+            List<Sender> refused = vrrp.refused().stream()
+                    .map(sender ->
+                            new Sender(sender.host().toString(), sender.reason().label()))
+                    .toList();
+            return new Adverts(
+                    skew, vrrp.advertsSent(), vrrp.advertsReceived(), VrrpReport.byLabel(vrrp.rejected()), refused);
+        }
+    }
+
+    /** How adverts are addressed. */
+    public enum TransportMode implements LabelledEnum {
+        MULTICAST,
+        UNICAST
+    }
+
+    /** A virtual MAC address and the interface that carries it. */
+    public record Mac(@JsonProperty("interface") String interfaceName, String address) {}
+
+    /** The address and the advertised priority of a MASTER. */
+    public record Master(String address, int priority) {}
+
+    /** Another device, identified by its MAC address, that also holds one of the virtual addresses. */
+    public record Conflict(String address, String mac, Instant since, String advice) {
+        static Conflict of(VipConflict conflict) {
+            return new Conflict(conflict.address().toString(), conflict.mac(), conflict.since(), VipConflict.ADVICE);
+        }
+    }
+
+    /** A host whose clock differs from this host's, according to the timestamps in its signed adverts. */
+    public record Skew(String address, long secondsAhead, String text) {}
+
+    /** A host whose adverts are rejected, and the label of the reason. */
+    public record Sender(String address, String reason) {}
+
+    /**
+     * A health check and its effect on the instance.
+     *
+     * @param weight the configured weight
+     * @param points the amount that the tracker currently adds to the priority; may be negative
+     * @param fault whether the tracker currently keeps the instance in FAULT
+     */
+    public record Tracker(
+            String name,
+            TrackerKind kind,
+            RiseFall.State state,
+            @AbsentAsEmptyString Optional<String> detail,
+            int weight,
+            int points,
+            boolean fault) {
+        static Tracker of(TrackerEffect effect) {
+            TrackerStatus tracker = effect.tracker();
+            return new Tracker(
+                    tracker.name(),
+                    tracker.kind(),
+                    tracker.state(),
+                    tracker.detail(),
+                    effect.weight(),
+                    effect.points(),
+                    effect.fault());
+        }
+    }
+
+    static InstanceReport of(AgentStatus.Instance instance, HookCounters.Totals hooks) {
+        InstanceStatus vrrp = instance.vrrp();
+        String name = vrrp.spec().name();
+        return new InstanceReport(
+                name,
+                vrrp.state(),
+                vrrp.since(),
+                vrrp.reason().text(),
+                vrrp.effectivePriority(),
+                Config.of(vrrp.spec()),
+                VirtualAddresses.of(vrrp),
+                vrrp.masterAddress().map(address -> new Master(address.toString(), vrrp.masterPriority())),
+                vrrp.faults(),
+                Adverts.of(vrrp),
+                vrrp.transitions(),
+                instance.trackers().stream().map(Tracker::of).toList(),
+                Optional.of(VrrpReport.HookRuns.of(hooks, name)));
+    }
+}

@@ -1,0 +1,43 @@
+package dev.holdfast.agent.monitoring.status;
+
+import com.fasterxml.jackson.annotation.JsonProperty;
+import dev.holdfast.agent.runtime.text.AbsentAsEmptyString;
+import dev.holdfast.swarm.core.plan.Plan;
+import dev.holdfast.swarm.core.reason.Reason;
+import java.time.Instant;
+import java.util.Optional;
+
+/**
+ * The serializable form of a {@link Plan}: the current decision of one of the healer's rules to act, wait,
+ * refuse or do nothing.
+ *
+ * @param reason the reason for the decision; empty if another agent has reported a reason that this version
+ *     lacks
+ * @param explanation the reason and its details, as text for operators
+ * @param waitingUntil the earliest time at which the decision can change, if the rule is waiting
+ */
+public record PlanReport(
+        @JsonProperty("plan") PlanKind kind,
+        @AbsentAsEmptyString Optional<Reason> reason,
+        String explanation,
+        Optional<Instant> waitingUntil) {
+
+    static PlanReport of(Plan plan) {
+        Optional<Instant> waitingUntil =
+                plan instanceof Plan.Wait wait ? Optional.of(wait.until().wall()) : Optional.empty();
+        return new PlanReport(
+                PlanKind.parse(plan.kind()), Optional.of(plan.reason()), plan.explanation(), waitingUntil);
+    }
+
+    boolean isIdle() {
+        return kind.type() == PlanKind.Type.NOTHING_TO_DO;
+    }
+
+    boolean hasReason(Reason candidate) {
+        return reason.equals(Optional.of(candidate));
+    }
+
+    String reasonLabel() {
+        return reason.map(Reason::label).orElse("unknown");
+    }
+}

@@ -1,0 +1,96 @@
+package dev.holdfast.agent.monitoring.status;
+
+import com.fasterxml.jackson.annotation.JsonProperty;
+import dev.holdfast.agent.runtime.text.AbsentAsEmptyString;
+import dev.holdfast.swarm.core.cluster.Endpoint;
+import dev.holdfast.swarm.core.cluster.Manager;
+import dev.holdfast.swarm.core.cluster.Quorum;
+import dev.holdfast.swarm.core.cluster.Reachability;
+import dev.holdfast.swarm.core.cluster.SwarmSnapshot;
+import dev.holdfast.swarm.core.peer.StateVersion;
+import dev.holdfast.swarm.core.world.World;
+import java.util.List;
+import java.util.Optional;
+
+/**
+ * The part of a {@link SwarmReport} that identifies the Swarm and lists its managers and nodes.
+ *
+ * @param nodeId the Swarm node id of the reporting host, if Docker reports one
+ * @param clusterId the id of the Swarm, if known
+ * @param stateVersion the version of the reporting host's Raft state
+ * @param managers the members of the Raft group, as last known
+ * @param nodes the first {@value #MAX_NODES} nodes; Docker lists nodes only while there is a leader
+ * @param leader the display name of the leader, if there is one
+ */
+public record SwarmMembership(
+        @AbsentAsEmptyString Optional<String> nodeId,
+        @AbsentAsEmptyString Optional<String> clusterId,
+        @JsonProperty("lineage") StateVersion stateVersion,
+        List<ManagerStatus> managers,
+        List<Node> nodes,
+        Optional<String> leader) {
+    private static final int MAX_NODES = 100;
+
+    /** A node as {@code docker node inspect} identifies it. */
+    public record Node(String id, String hostname, String address) {}
+
+    /** The serializable form of a {@link Manager}, with its Raft endpoint as {@code host:port}. */
+    public record ManagerStatus(
+            String id,
+            @AbsentAsEmptyString Optional<String> hostname,
+            Optional<String> endpoint,
+            @AbsentAsEmptyString Optional<Reachability> reachability,
+            boolean leader) {
+        static ManagerStatus of(Manager manager) {
+            return new ManagerStatus(
+                    manager.id(),
+                    nonEmpty(manager.hostname()),
+                    manager.endpoint().map(Endpoint::toString),
+                    manager.reachability(),
+                    manager.leader());
+        }
+
+        public Manager toManager() {
+            return new Manager(
+                    id,
+                    hostname.orElse(""),
+                    endpoint.flatMap(text -> Endpoint.parse(text, Endpoint.SWARM_PORT)),
+                    reachability,
+                    leader);
+        }
+
+        boolean isReachable() {
+            return reachability.equals(Optional.of(Reachability.REACHABLE));
+        }
+    }
+
+    static SwarmMembership of(World world) {
+        Optional<SwarmSnapshot> snapshot = world.docker().snapshot();
+        List<Node> nodes = snapshot.map(SwarmSnapshot::nodes).orElse(List.of()).stream()
+                .limit(MAX_NODES)
+                .map(node -> new Node(node.id(), node.hostname(), node.hostAddress()))
+                .toList();
+        return new SwarmMembership(
+                snapshot.map(SwarmSnapshot::nodeId).flatMap(SwarmMembership::nonEmpty),
+                nonEmpty(world.clusterId()),
+                world.stateVersion(),
+                world.managers().stream().map(ManagerStatus::of).toList(),
+                nodes,
+                snapshot.flatMap(SwarmSnapshot::leader).map(Manager::displayName));
+    }
+
+    /** Docker reports an unknown id or name as an empty string. */
+    private static Optional<String> nonEmpty(String value) {
+        return value.isEmpty() ? Optional.empty() : Optional.of(value);
+    }
+
+    /** Returns whether the reporting host considers itself the leader. */
+    boolean isOwnNodeLeader() {
+        return managers.stream().anyMatch(manager -> manager.leader() && nodeId.equals(Optional.of(manager.id())));
+    }
+
+    Quorum quorum() {
+        long reachable = managers.stream().filter(ManagerStatus::isReachable).count();
+        return new Quorum(managers.size(), (int) reachable);
+    }
+}

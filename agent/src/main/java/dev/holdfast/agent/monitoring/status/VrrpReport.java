@@ -1,0 +1,66 @@
+package dev.holdfast.agent.monitoring.status;
+
+import dev.holdfast.agent.failover.notify.HookCounters;
+import dev.holdfast.agent.failover.notify.NotifyEvent;
+import dev.holdfast.swarm.core.address.ServiceAddress;
+import dev.holdfast.vrrp.engine.status.EngineStatus.GroupStatus;
+import dev.holdfast.vrrp.fsm.VrrpState;
+import dev.holdfast.vrrp.policy.SyncGroup;
+import dev.holdfast.vrrp.wire.RejectReason;
+import java.time.Instant;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.stream.Collectors;
+
+/**
+ * The VRRP part of a {@link HostReport}.
+ *
+ * @param instances the configured instances, in the order of the configuration
+ * @param serviceAddresses the virtual addresses that follow the containers of a Swarm service
+ * @param startsAt the end of the startup delay, while that delay keeps all instances passive
+ * @param strayRejects the numbers of rejected packets that belong to no instance, by interface and reason
+ */
+public record VrrpReport(
+        List<InstanceReport> instances,
+        List<SyncGroup> groups,
+        List<ServiceAddress> serviceAddresses,
+        Optional<Instant> startsAt,
+        Map<String, Map<String, Long>> strayRejects) {
+
+    /** A group of instances, named in {@code members}, that change their state together. */
+    public record SyncGroup(String name, VrrpState state, Instant since, List<String> members, HookRuns hooks) {
+        static SyncGroup of(GroupStatus group, HookCounters.Totals totals) {
+            HookRuns hooks = HookRuns.of(totals, NotifyEvent.groupSubject(group.name()));
+            return new SyncGroup(group.name(), group.state(), group.since(), group.members(), hooks);
+        }
+    }
+
+    /** The results of the notify hooks of one instance or sync group since the agent started. */
+    public record HookRuns(long succeeded, long failed, long dropped) {
+        static HookRuns of(HookCounters.Totals totals, String subject) {
+            return new HookRuns(
+                    totals.succeeded().getOrDefault(subject, 0L),
+                    totals.failed().getOrDefault(subject, 0L),
+                    totals.dropped().getOrDefault(subject, 0L));
+        }
+    }
+
+    static VrrpReport of(AgentStatus status) {
+        List<InstanceReport> instances = status.instances().stream()
+                .map(instance -> InstanceReport.of(instance, status.hooks()))
+                .toList();
+        List<SyncGroup> groups = status.vrrp().groups().stream()
+                .map(group -> SyncGroup.of(group, status.hooks()))
+                .toList();
+        Map<String, Map<String, Long>> strayRejects = new HashMap<>();
+        status.strayRejects().forEach((interfaceName, counts) -> strayRejects.put(interfaceName, byLabel(counts)));
+        return new VrrpReport(
+                instances, groups, status.serviceAddresses(), status.vrrp().startsAt(), strayRejects);
+    }
+
+    static Map<String, Long> byLabel(Map<RejectReason, Long> counts) {
+        return counts.keySet().stream().collect(Collectors.toMap(RejectReason::label, counts::get));
+    }
+}
