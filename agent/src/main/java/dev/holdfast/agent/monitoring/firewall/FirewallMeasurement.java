@@ -1,0 +1,226 @@
+package dev.holdfast.agent.monitoring.firewall;
+
+import static dev.holdfast.agent.monitoring.firewall.FirewallProbePlan.toIpAddress;
+
+import dev.holdfast.agent.monitoring.firewall.FirewallProbes.LostPacket;
+import dev.holdfast.agent.monitoring.firewall.FirewallProbes.Report;
+import dev.holdfast.agent.monitoring.status.ClusterReport;
+import dev.holdfast.swarm.api.Peers;
+import dev.holdfast.swarm.core.cluster.AdvertiseAddress;
+import dev.holdfast.swarm.core.peer.PeerReply;
+import dev.holdfast.swarm.core.peer.PeerReply.Probed;
+import dev.holdfast.swarm.core.peer.PeerRequest;
+import dev.holdfast.vrrp.engine.ffi.Errno;
+import dev.holdfast.vrrp.engine.ffi.SystemCallException;
+import dev.holdfast.vrrp.engine.raw.ProbePacket;
+import dev.holdfast.vrrp.engine.spec.InstanceSpec;
+import dev.holdfast.vrrp.net.IpFamily;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ConcurrentSkipListSet;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.ThreadLocalRandom;
+
+/**
+ * One run of the firewall test that {@link FirewallProbes} describes, on the host where {@code holdfast doctor} was
+ * started. It exchanges test packets with all other hosts concurrently, and collects the packets that were lost and the
+ * traffic that could not be tested.
+ */
+final class FirewallMeasurement {
+    private static final Duration REQUEST_TIMEOUT = Duration.ofSeconds(2);
+    private static final int MAX_ADDRESSES = 16;
+    private static final int TOKEN_BOUND = 1_000_000_000;
+    private static final long FIRST_WAIT_MILLIS = 50;
+    /** Later rounds wait longer, because Wi-Fi delays multicast by a few beacon intervals. */
+    private static final long WAIT_INCREMENT_MILLIS = 300;
+
+    private final FirewallProbePlan plan;
+    private final Peers peers;
+    private final List<LostPacket> lost = new CopyOnWriteArrayList<>();
+    private final Set<String> unmeasured = new ConcurrentSkipListSet<>();
+    private final Set<String> measured = ConcurrentHashMap.newKeySet();
+
+    FirewallMeasurement(FirewallProbePlan plan, Peers peers) {
+        this.plan = plan;
+        this.peers = peers;
+    }
+
+    Report run(ClusterReport cluster) {
+        List<InstanceSpec> specs = plan.config().vrrp().specs();
+        if (peers.hosts().channelDisabled()) {
+            return new Report(
+                    List.of(), List.of("packets between the hosts: this agent has no token; see: holdfast status"));
+        }
+        // The status does not show which host has a link-local address, so every agent is tried for each.
+        List<InetAddress> linkLocal = specs.stream()
+                .flatMap(spec -> FirewallProbePlan.unicastPeers(spec).stream()
+                        .map(peer -> FirewallProbePlan.toScopedAddress(peer, plan.ifindex(spec))))
+                .filter(InetAddress::isLinkLocalAddress)
+                .distinct()
+                .toList();
+        try (ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor()) {
+            // Hosts that sent no status are included, because with an MTU problem small replies still arrive.
+            cluster.peers().forEach(agent -> {
+                String name = agent.name();
+                threads.execute(() -> measureHost(name, addresses(agent)));
+                linkLocal.forEach(peer -> threads.execute(() -> measureHost(name, List.of(peer))));
+            });
+        }
+        if (unmeasured.isEmpty()) {
+            reportUntestedTraffic(specs);
+        }
+        return new Report(
+                lost.stream().sorted(Comparator.comparing(LostPacket::address)).toList(), List.copyOf(unmeasured));
+    }
+
+    private void reportUntestedTraffic(List<InstanceSpec> specs) {
+        for (InstanceSpec spec : specs) {
+            RequiredTraffic adverts = RequiredTraffic.ofAdverts(spec);
+            if (!measured.contains(deduplicationKey(adverts, plan.ifindex(spec), spec.family()))) {
+                unmeasured.add(adverts.describe() + " on " + spec.interfaceName() + ": no other agent is known there");
+            }
+        }
+        if (!plan.swarmTraffic().stream().allMatch(traffic -> measured.contains(traffic.id()))) {
+            unmeasured.add("the Swarm's ports: no other agent is known in its network");
+        }
+    }
+
+    private List<InetAddress> addresses(ClusterReport.Agent agent) {
+        return agent.addresses().stream()
+                // Drop the IPv6 scope, which refers to an interface of the other host.
+                .flatMap(text -> AdvertiseAddress.parseLiteral(text.replaceFirst("%.*", "")).stream())
+                .filter(plan::isAllowedTarget)
+                .limit(MAX_ADDRESSES)
+                .toList();
+    }
+
+    /** A port is measured once for each host, VRRP once for each interface and family. */
+    private static String deduplicationKey(RequiredTraffic traffic, int ifindex, IpFamily family) {
+        return traffic.isVrrp() ? traffic.id() + " " + ifindex + " " + family : traffic.id();
+    }
+
+    private static String deduplicationKey(RequiredTraffic traffic, ProbePacket packet) {
+        return deduplicationKey(traffic, packet.ifindex(), packet.remote().family());
+    }
+
+    private void measureHost(String name, List<InetAddress> addresses) {
+        if (addresses.isEmpty()) {
+            unmeasured.add("packets to and from " + name + ": it has no known address in this host's networks");
+        }
+        Set<String> tried = new HashSet<>();
+        for (InetAddress remote : addresses) {
+            try {
+                InetAddress local = plan.sourceAddressFor(remote);
+                Map<RequiredTraffic, ProbePacket> packets = plan.packets(local, remote);
+                packets.entrySet().removeIf(entry -> !tried.add(deduplicationKey(entry.getKey(), entry.getValue())));
+                if (!packets.isEmpty()) {
+                    exchange(name, local, remote, packets);
+                }
+            } catch (IOException | SystemCallException e) {
+                unmeasured.add("packets to and from " + name + ": that needs an agent at "
+                        + toIpAddress(remote) + ", port "
+                        + plan.config().peers().listen().getPort() + " (" + e.getMessage() + ")");
+            } catch (InterruptedException e) {
+                Thread.currentThread().interrupt();
+                return;
+            }
+        }
+    }
+
+    /** Runs rounds with one host until every packet has arrived in both directions or the attempts are used up. */
+    private void exchange(String name, InetAddress local, InetAddress remote, Map<RequiredTraffic, ProbePacket> packets)
+            throws IOException, InterruptedException {
+        int token = ThreadLocalRandom.current().nextInt(TOKEN_BOUND);
+        List<String> pendingIds = new ArrayList<>(
+                packets.keySet().stream().map(RequiredTraffic::id).toList());
+        try (ProbeSession session = new ProbeSession(token, packets)) {
+            for (int round = 0; ; round++) {
+                Probed localReport = session.report();
+                List<String> wanted = pendingIds.stream()
+                        .filter(id -> !hasArrived(localReport, id))
+                        .toList();
+                PeerReply reply = peers.ask(
+                        name,
+                        new PeerRequest.Probe(
+                                toIpAddress(local).toString(),
+                                toIpAddress(remote).toString(),
+                                token,
+                                round,
+                                wanted),
+                        REQUEST_TIMEOUT);
+                if (reply.equals(FirewallProbes.OTHER_HOST) && remote.isLinkLocalAddress()) {
+                    return;
+                }
+                if (!(reply instanceof Probed remoteReport)) {
+                    throw new IOException(reply.describeFailure());
+                }
+                // Stop testing traffic that the other host does not use, or that has passed in both directions.
+                pendingIds.removeIf(id -> find(remoteReport, id).isEmpty()
+                        || (hasArrived(localReport, id) && hasArrived(remoteReport, id)));
+                if (pendingIds.isEmpty() || round == ProbeSession.MAX_ATTEMPTS) {
+                    recordResults(name, toIpAddress(remote).toString(), packets, session.report(), remoteReport);
+                    return;
+                }
+                session.send(id -> pendingIds.contains(id) && !hasArrived(remoteReport, id));
+                Thread.sleep(FIRST_WAIT_MILLIS + WAIT_INCREMENT_MILLIS * round);
+            }
+        }
+    }
+
+    /** Records each packet that did not arrive as lost, or as untested if it could not even be sent. */
+    private void recordResults(
+            String remoteName,
+            String address,
+            Map<RequiredTraffic, ProbePacket> packets,
+            Probed localReport,
+            Probed remoteReport) {
+        packets.forEach((traffic, packet) -> {
+            if (find(remoteReport, traffic.id()).isEmpty()) {
+                unmeasured.add(traffic.describe() + ": " + remoteName + " does not expect them at " + address);
+                return;
+            }
+            measured.add(deduplicationKey(traffic, packet));
+            for (boolean inbound : List.of(true, false)) {
+                String from = inbound ? remoteName : plan.config().node();
+                String to = inbound ? plan.config().node() : remoteName;
+                Probed receiver = inbound ? localReport : remoteReport;
+                // The loss of a large packet is worth reporting only if the small one arrived.
+                boolean smallPacketLost = traffic.large()
+                        && !hasArrived(receiver, traffic.withLarge(false).id());
+                if (hasArrived(receiver, traffic.id()) || smallPacketLost) {
+                    continue;
+                }
+                int errno = find(inbound ? remoteReport : localReport, traffic.id())
+                        .map(Probed.Packet::error)
+                        .orElse(0);
+                // Linux fails a send with EPERM if the local firewall drops the packet.
+                if (errno == 0 || Errno.EPERM.is(errno) || Errno.ENOBUFS.is(errno)) {
+                    lost.add(new LostPacket(traffic, from, to, address, inbound, Errno.EPERM.is(errno)));
+                } else {
+                    unmeasured.add(traffic.describe() + ": " + from + " can't send them: " + Errno.describe(errno));
+                }
+            }
+        });
+    }
+
+    private static boolean hasArrived(Probed report, String id) {
+        return find(report, id).filter(Probed.Packet::arrived).isPresent();
+    }
+
+    private static Optional<Probed.Packet> find(Probed report, String id) {
+        return report.packets().stream()
+                .filter(packet -> packet.id().equals(id))
+                .findFirst();
+    }
+}
