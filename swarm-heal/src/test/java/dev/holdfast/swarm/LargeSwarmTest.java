@@ -76,9 +76,9 @@ class LargeSwarmTest {
         ReconcilerFixture fixture = new ReconcilerFixture(StateFolder.in(stateDirectory));
         var docker = new DockerServiceGateway(new DockerClient(
                 URI.create("tcp://127.0.0.1:" + server.getAddress().getPort())));
-        fixture.stubs.put("services", _ -> docker.listServices());
-        fixture.stubs.put("tasks", _ -> docker.listTasks());
-        fixture.stubs.put("containers", _ -> docker.listTaskContainers());
+        fixture.stubs.put("listServices", _ -> docker.listServices());
+        fixture.stubs.put("listTasks", _ -> docker.listTasks());
+        fixture.stubs.put("listTaskContainers", _ -> docker.listTaskContainers());
         World beforeLoss = fixture.restart().runSeconds(1).reconciler.world();
 
         // Without a leader Docker lists no tasks, so the restarted agent must rely on its state files.

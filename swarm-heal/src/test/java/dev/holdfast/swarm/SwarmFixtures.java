@@ -12,9 +12,16 @@ import dev.holdfast.swarm.core.cluster.NodeRole;
 import dev.holdfast.swarm.core.cluster.NodeState;
 import dev.holdfast.swarm.core.cluster.Reachability;
 import dev.holdfast.swarm.core.cluster.SwarmNode;
+import dev.holdfast.swarm.core.cluster.SwarmService;
+import dev.holdfast.swarm.core.cluster.SwarmSnapshot;
+import dev.holdfast.swarm.core.cluster.SwarmState;
+import dev.holdfast.swarm.core.cluster.SwarmTask;
+import dev.holdfast.swarm.core.cluster.TaskState;
 import java.net.InetAddress;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 
@@ -66,8 +73,8 @@ public final class SwarmFixtures {
                         NodeRole.MANAGER,
                         Availability.ACTIVE,
                         NodeState.READY,
-                        "",
-                        10,
+                        /* address= */ "",
+                        /* version= */ 10,
                         Set.of(),
                         Optional.of(manager),
                         SwarmNode.Traits.EMPTY))
@@ -107,5 +114,58 @@ public final class SwarmFixtures {
         return new DockerReplies(
                 new ApiReply.Ok<>(new SwarmInfo("inactive", false, "", "", "", List.of(), Optional.empty())),
                 new ApiReply.NotSent<>());
+    }
+
+    /** Returns m1's view of a Swarm whose leader lists the given nodes. */
+    public static SwarmSnapshot snapshotWithLeader(List<SwarmNode> nodes) {
+        return new SwarmSnapshot(
+                SwarmState.HAS_LEADER,
+                /* detail= */ "",
+                /* connectionFault= */ Optional.empty(),
+                "m1",
+                /* nodeAddress= */ "",
+                /* managers= */ List.of(),
+                nodes,
+                /* cluster= */ Optional.empty(),
+                /* observedNanos= */ 0,
+                /* dockerFault= */ Optional.empty(),
+                SwarmSnapshot.LocalState.OTHER);
+    }
+
+    public static SwarmService statelessService(String name, int replicas, List<SwarmService.PublishedPort> ports) {
+        return service(name, replicas, ports, /* localData= */ false);
+    }
+
+    public static SwarmService serviceWithLocalData(String name) {
+        return service(name, /* replicas= */ 1, List.of(), /* localData= */ true);
+    }
+
+    private static SwarmService service(
+            String name, int replicas, List<SwarmService.PublishedPort> ports, boolean localData) {
+        return new SwarmService(
+                /* id= */ name,
+                name,
+                replicas,
+                /* labels= */ Map.of(),
+                ports,
+                /* version= */ 1,
+                /* updating= */ false,
+                localData,
+                /* oneShot= */ false,
+                SwarmService.Template.of(List.of()));
+    }
+
+    /** Returns the task "t1" of a service, running on the local node. */
+    public static SwarmTask runningTask(String serviceId, boolean onOverlay) {
+        return new SwarmTask(
+                "t1",
+                serviceId,
+                "m1",
+                /* slot= */ 1,
+                TaskState.RUNNING,
+                TaskState.RUNNING,
+                Optional.empty(),
+                Instant.EPOCH,
+                onOverlay);
     }
 }

@@ -68,8 +68,8 @@ public final class Journal {
     }
 
     /**
-     * Reads the operations of earlier runs. If the files are unreadable, returns an empty history; {@link #checkStorage}
-     * then reports the error and retries.
+     * Reads the operations of earlier runs. If the files are unreadable, returns an empty history;
+     * {@link #checkStorage} then reports the error and retries.
      */
     public synchronized ActionHistory load() {
         try {

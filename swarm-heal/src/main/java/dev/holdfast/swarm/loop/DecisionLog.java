@@ -45,16 +45,16 @@ final class DecisionLog {
 
     /** Reports the changes since the previous round. Must be called only from the reconciler's thread. */
     void record(Round round) {
-        Optional<SwarmSnapshot> snapshot = round.world().docker().snapshot();
-        if (snapshot.isEmpty()) {
-            return;
-        }
+        round.world().docker().snapshot().ifPresent(snapshot -> record(round, snapshot));
+    }
+
+    private void record(Round round, SwarmSnapshot snapshot) {
         boolean changed = lastSnapshot == null
-                || lastSnapshot.state() != snapshot.get().state()
-                || !lastSnapshot.connectionFault().equals(snapshot.get().connectionFault());
-        lastSnapshot = snapshot.get();
+                || lastSnapshot.state() != snapshot.state()
+                || !lastSnapshot.connectionFault().equals(snapshot.connectionFault());
+        lastSnapshot = snapshot;
         if (changed) {
-            LOG.info("Swarm: {} ({})", snapshot.get().state(), snapshot.get().detail());
+            LOG.info("Swarm: {} ({})", snapshot.state(), snapshot.detail());
         }
         round.plans().forEach((rule, plan) -> recordPlan(rule, plan, round.world()));
         serviceLog.record(round);

@@ -53,6 +53,7 @@ final class Executor {
     private static final Duration LEADERSHIP_TIMEOUT = Duration.ofSeconds(60);
 
     private static final HostGateway.Watchdog NO_WATCHDOG = _ -> {};
+
     private final HealEnvironment environment;
     private final Gate gate;
     private final CurrentWorld world;
@@ -107,9 +108,10 @@ final class Executor {
                 "Swarm: {}: {} [{}]", (act.kind() + " " + act.subject()).strip(), act.explanation(), act.reasonLabel());
         ApiReply<String> reply;
         try {
-            reply = act.action() == Action.FORCE
-                    ? verifyLeadership(tryExecute(act.operation()))
-                    : tryExecute(act.operation());
+            reply = tryExecute(act.operation());
+            if (act.action() == Action.FORCE) {
+                reply = verifyLeadership(reply);
+            }
         } catch (RuntimeException e) {
             reply = failure(e);
         }
@@ -147,6 +149,7 @@ final class Executor {
                 return plan;
             }
             if (requiredPins(admitted).isEmpty()) {
+                // No watchdog was started, because the admitted action needed no pins.
                 return new Plan.Refuse(Reason.STALE_EVIDENCE, "a service needs a pin now");
             }
             watchdog.arm(requiredPins(plan));
@@ -170,10 +173,11 @@ final class Executor {
 
     private String keepVolumes(TaskContainer task) {
         ApiReply<String> reply = environment.services().keepVolumes(task);
-        return reply instanceof ApiReply.Ok<String>(String removalCommand)
-                ? "the unnamed volumes of %s are kept in a stopped container. To delete them: %s"
-                        .formatted(task.service(), removalCommand)
-                : "the unnamed volumes of " + task.service() + " could not be kept: " + reply.describe();
+        if (reply instanceof ApiReply.Ok<String>(String removalCommand)) {
+            return "the unnamed volumes of %s are kept in a stopped container. To delete them: %s"
+                    .formatted(task.service(), removalCommand);
+        }
+        return "the unnamed volumes of " + task.service() + " could not be kept: " + reply.describe();
     }
 
     /** Returns the journaled action if the rule and the gate still admit it, otherwise the reason to cancel it. */
@@ -264,7 +268,6 @@ final class Executor {
             case Operation.Remove node -> environment.administration().removeNode(node.subject());
 
             // Data.
-
             case Operation.Pin pin ->
                 applyToAll(
                         pin.pins(),

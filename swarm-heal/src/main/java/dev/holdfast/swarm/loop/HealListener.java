@@ -14,8 +14,8 @@ import org.slf4j.LoggerFactory;
 public interface HealListener {
 
     /**
-     * Called in each round with how well this host can serve its virtual addresses. Unlike {@link #onRoundCompleted}, this is
-     * called even before the first poll of Docker, which is slow without a quorum.
+     * Called in each round with how well this host can serve its virtual addresses. Unlike {@link #onRoundCompleted},
+     * this is called even before the first poll of Docker, which is slow without a quorum.
      */
     default void onAddressesAssessed(AddressTracking tracking) {}
 

@@ -155,20 +155,19 @@ public final class HealRequests {
         world.submit(new Observation.OperatorRequested(OperatorRequest.HEAL));
         while (clock.sleepOneSecond()) {
             World current = world.get();
-            ActionHistory.Entry entry = current.history().entries().stream()
+            Optional<ActionHistory.Entry> entry = current.history().entries().stream()
                     .filter(candidate ->
                             candidate.act().reason() == Reason.ORDERED && !earlierEntries.contains(candidate))
-                    .findFirst()
-                    .orElse(null);
-            if (entry == null) {
+                    .findFirst();
+            if (entry.isEmpty()) {
                 Plan plan = submittedAt.isWithin(START_TIMEOUT, current.now())
                         ? decide(current)
                         : new Plan.Refuse(Reason.CHANGE_UNDER_WAY, "");
                 if (!(plan instanceof Plan.Act) && plan.reason() != Reason.STALE_EVIDENCE) {
                     return new Outcome(plan, Optional.empty());
                 }
-            } else if (entry.result() != Result.RUNNING) {
-                return new Outcome(entry.act(), Optional.of(entry));
+            } else if (entry.get().result() != Result.RUNNING) {
+                return new Outcome(entry.get().act(), Optional.of(entry.get()));
             }
         }
         throw new CancellationException("the agent stops");

@@ -38,7 +38,7 @@ public record PinWatchdog(SwarmGateway swarm, ServiceGateway services, HealClock
     /** Longer than the slowest force. */
     private static final Duration TIMEOUT = Duration.ofMinutes(3);
 
-    /** Loads the Docker client's classes in advance. On a small machine that takes longer than Swarm waits. */
+    /** Loads the Docker client's classes in advance, which can take more than five seconds on a small machine. */
     public void warmUp() {
         var _ = poll();
         var _ = services.listServices();
@@ -89,11 +89,11 @@ public record PinWatchdog(SwarmGateway swarm, ServiceGateway services, HealClock
         if (remotePins.isEmpty()) {
             return localSucceeded;
         }
-        return services.listTasks() instanceof ApiReply.Ok<List<SwarmTask>>(var tasks)
-                && apply(remotePins.stream()
-                        .map(pin -> withActualHost(pin, tasks, snapshot))
-                        .toList())
-                && localSucceeded;
+        if (!(services.listTasks() instanceof ApiReply.Ok<List<SwarmTask>>(var tasks))) {
+            return false;
+        }
+        remotePins.replaceAll(pin -> withActualHost(pin, tasks, snapshot));
+        return apply(remotePins) && localSucceeded;
     }
 
     /** Corrects the pin's host if the task moved between the agent's last poll and the loss of the leader. */

@@ -74,25 +74,25 @@ final class QueryScheduler {
     }
 
     private Timestamp dueTime(Query<?> query, Duration interval, World snapshot) {
-        Timed<?> result = snapshot.queryResults().get(query).orElse(null);
+        Optional<? extends Timed<?>> result = snapshot.queryResults().get(query);
         Attempt last = lastAttempts.get(query.key());
-        if (last != null && (result == null || result.requestedAt().isBefore(last.startedAt()))) {
+        if (last != null && (result.isEmpty() || result.get().requestedAt().isBefore(last.startedAt()))) {
             // Either the result has not reached this snapshot of the world yet, or the sensor threw an exception.
             return last.endedAt().plus(interval);
         }
-        if (result == null
-                || snapshot.history().hasChangedSince(result.requestedAt())
-                || !result.receivedAt().isFresh(interval, snapshot.now())) {
+        if (result.isEmpty()
+                || snapshot.history().hasChangedSince(result.get().requestedAt())
+                || !result.get().receivedAt().isFresh(interval, snapshot.now())) {
             return snapshot.now();
         }
-        Timestamp regular = align(result.receivedAt().plus(interval), interval, snapshot);
-        if (!snapshot.queryResults().hasEventSince(query, result.requestedAt())) {
+        Timestamp regular = align(result.get().receivedAt().plus(interval), interval, snapshot);
+        if (!snapshot.queryResults().hasEventSince(query, result.get().requestedAt())) {
             return regular;
         }
         // An event makes the query due early. However many events arrive, it runs at most a third of the time.
-        Duration lastRunTime = result.receivedAt().since(result.requestedAt());
+        Duration lastRunTime = result.get().receivedAt().since(result.get().requestedAt());
         Duration cooldown = lastRunTime.multipliedBy(2).plus(EVENT_DEBOUNCE);
-        return Timestamp.earlier(regular, result.receivedAt().plus(cooldown));
+        return Timestamp.earlier(regular, result.get().receivedAt().plus(cooldown));
     }
 
     /** Rounds the due time down to a common grid, so that queries run together and trigger fewer rounds. */

@@ -151,7 +151,8 @@ public final class Reconciler {
                 requestRound.run();
             }
             if (act.action() == Action.FORCE) {
-                // Services must be pinned to their data at once, and the regular poll may hang on the old node.
+                // After forcing a new cluster, the rules need a poll at once to keep services with their data. The
+                // regular poll may still be blocked in the Swarm node that Docker has just stopped.
                 queries.run(new Query.PollDocker());
             }
         });

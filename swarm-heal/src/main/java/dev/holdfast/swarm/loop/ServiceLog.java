@@ -71,13 +71,14 @@ final class ServiceLog {
     private void logHealthy(ServiceHealth health, World world) {
         loggedHealthy = true;
         health.notChecked().forEach(text -> LOG.info("Swarm: {}", text));
+        String verdict = health.notChecked().isEmpty()
+                ? "are whole as far as tasks and ports show"
+                : "were checked only in part";
+        Timestamp nodesChangedAt =
+                world.transientState().stableSince().readyNodes().unchangedSince();
         LOG.info(
                 "Swarm: the services {}, {} s after the last change of the nodes",
-                health.notChecked().isEmpty()
-                        ? "are whole as far as tasks and ports show"
-                        : "were checked only in part",
-                world.now()
-                        .since(world.transientState().stableSince().readyNodes().unchangedSince())
-                        .toSeconds());
+                verdict,
+                world.now().since(nodesChangedAt).toSeconds());
     }
 }

@@ -80,7 +80,10 @@ record ForceSensors(HealEnvironment environment, World world) {
         return reply.equals(new PeerReply.Reached(true)) ? ProbeOutcome.ANSWERS : ProbeOutcome.SILENT;
     }
 
-    /** Returns true if the Swarm's CA is unknown. Takes ten seconds if the TLS handshake hangs. */
+    /**
+     * Returns whether the endpoint presents a manager certificate of this Swarm, or true if the Swarm's CA is
+     * unknown. Takes ten seconds if the TLS handshake hangs.
+     */
     boolean hasManagerCertificate(Endpoint manager) {
         Optional<SwarmCa> ca = world.cluster().flatMap(SwarmCa::of);
         if (ca.isEmpty()) {

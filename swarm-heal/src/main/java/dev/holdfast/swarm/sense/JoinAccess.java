@@ -9,6 +9,7 @@ import dev.holdfast.swarm.core.plan.Plan;
 import dev.holdfast.swarm.core.reason.Reason;
 import dev.holdfast.swarm.core.world.Query;
 import dev.holdfast.swarm.probe.SwarmCa;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Predicate;
@@ -44,17 +45,18 @@ public sealed interface JoinAccess {
 
     /** Asks the agents in turn until one grants access. If none does, returns the first denial. */
     static JoinAccess request(HealEnvironment environment, OwnNode formerNode, List<String> agents) {
-        JoinAccess firstDenial = null;
+        List<JoinAccess> denials = new ArrayList<>();
         for (String agent : agents) {
             JoinAccess access = requestFrom(environment, formerNode, agent);
             if (access instanceof Granted) {
                 return access;
             }
-            firstDenial = firstDenial == null ? access : firstDenial;
+            denials.add(access);
         }
-        return firstDenial == null
-                ? denied(Reason.NOT_READMITTED, "no other agent sees a leader of this cluster")
-                : firstDenial;
+        if (denials.isEmpty()) {
+            return denied(Reason.NOT_READMITTED, "no other agent sees a leader of this cluster");
+        }
+        return denials.getFirst();
     }
 
     private static JoinAccess requestFrom(HealEnvironment environment, OwnNode formerNode, String agent) {

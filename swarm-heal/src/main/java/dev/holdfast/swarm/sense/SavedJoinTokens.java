@@ -10,8 +10,8 @@ import java.util.Optional;
  * advance because Docker returns them only while the Swarm has a leader.
  */
 final class SavedJoinTokens {
-    /** Like all files in the state folder, it is readable by its owner only. */
-    private static final String FILE = "join-tokens";
+    /** The file in the state folder; only its owner can read it. */
+    static final String FILE = "join-tokens";
 
     private SavedJoinTokens() {}
 

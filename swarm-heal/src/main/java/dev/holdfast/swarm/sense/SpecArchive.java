@@ -43,6 +43,7 @@ public final class SpecArchive {
     private static final Comparator<DroppedChange> REDEPLOY_ORDER = Comparator.comparingInt(SpecArchive::redeployRank)
             .thenComparing(DroppedChange::kind)
             .thenComparing(DroppedChange::name);
+
     /**
      * A change to one object.
      *
@@ -91,9 +92,9 @@ public final class SpecArchive {
             Map<String, Spec> objects,
             boolean managerLost,
             Map<String, Change> changes,
-            Instant forceNoticedAt,
+            Optional<Instant> forceNoticedAt,
             Map<String, Change> dropped) {
-        static final State INITIAL = new State("", Map.of(), false, Map.of(), Instant.EPOCH, Map.of());
+        static final State INITIAL = new State("", Map.of(), false, Map.of(), Optional.empty(), Map.of());
     }
 
     private final HealEnvironment environment;
@@ -162,6 +163,7 @@ public final class SpecArchive {
     /** One pass over the Swarm's specs. To save memory, it retains only the JSON of specs that have changed. */
     private static final class Scan {
         private final State previous;
+
         private final Query.FindDroppedChanges query;
         private final Instant now;
         private final boolean newForce;

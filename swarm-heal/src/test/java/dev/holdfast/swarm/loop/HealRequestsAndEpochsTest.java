@@ -51,13 +51,7 @@ class HealRequestsAndEpochsTest {
         };
         withPolicy(HealMode.GUARDED).loseLeader().runSeconds(60);
         assertThat(epochs).containsExactly(1L);
-        assertThat(fixture.reconciler
-                        .world()
-                        .persistentState()
-                        .raftState()
-                        .version()
-                        .epoch())
-                .isOne();
+        assertThat(fixture.reconciler.world().stateVersion().epoch()).isOne();
     }
 
     @Test
@@ -113,13 +107,7 @@ class HealRequestsAndEpochsTest {
         assertThatThrownBy(() -> fixture.loseLeader().runSeconds(60)).isInstanceOf(InternalError.class);
         fixture.onForce = successfulForce;
         assertThat(fixture.restart().master(true).runSeconds(300).forceRequests).hasSize(expectedForces);
-        assertThat(fixture.reconciler
-                        .world()
-                        .persistentState()
-                        .raftState()
-                        .version()
-                        .epoch())
-                .isEqualTo(expectedForces);
+        assertThat(fixture.reconciler.world().stateVersion().epoch()).isEqualTo(expectedForces);
         assertThat(fixture.reconciler.world().persistentState().foreignForce()).isEmpty();
     }
 
@@ -127,12 +115,8 @@ class HealRequestsAndEpochsTest {
     void journalsManualForceOnlyOnce() throws IOException {
         fixture.loseLeader().master(false).runSeconds(60);
         fixture.dockerReplies = () -> SwarmFixtures.hasLeader(1, 1);
-        assertThat(fixture.runSeconds(10)
-                        .restart()
-                        .runSeconds(10)
-                        .reconciler
-                        .journal()
-                        .tail(50))
+        fixture.runSeconds(10).restart().runSeconds(10);
+        assertThat(fixture.reconciler.journal().tail(50))
                 .filteredOn(line -> line.contains("foreign-force"))
                 .hasSize(1);
     }

@@ -1,5 +1,7 @@
 package dev.holdfast.swarm.loop;
 
+import static org.assertj.core.api.Assertions.assertThat;
+
 import dev.holdfast.swarm.FakeClock;
 import dev.holdfast.swarm.SwarmFixtures;
 import dev.holdfast.swarm.api.HostGateway;
@@ -49,6 +51,8 @@ import java.util.Set;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Supplier;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /**
  * Runs the real {@link Reconciler} of manager m1 against stubbed gateways and a fake clock. Initially the Swarm
@@ -57,6 +61,12 @@ import java.util.function.Supplier;
  * round.
  */
 public final class ReconcilerFixture implements HealListener, Threads {
+
+    private static final Set<String> STUBBABLE_METHODS = Stream.of(
+                    SwarmGateway.class, ServiceGateway.class, SwarmAdministration.class, HostGateway.class, Peers.class)
+            .flatMap(type -> Stream.of(type.getMethods()))
+            .map(method -> method.getName())
+            .collect(Collectors.toSet());
 
     public final FakeClock clock = new FakeClock();
     /** The {@code --force-new-cluster} requests that Docker has received. */
@@ -81,12 +91,10 @@ public final class ReconcilerFixture implements HealListener, Threads {
     };
 
     public Runnable onWitnessProbe = () -> {};
-    public Peers peers = NoPeers.INSTANCE;
     public LocalAddresses addresses = () -> Set.of(SwarmFixtures.ip("10.0.0.1"));
     public Consumer<String> onError = error -> {
         throw new AssertionError(error);
     };
-    public boolean localPortsOpen = true;
 
     public StateFolder folder;
     public Reconciler reconciler;
@@ -103,14 +111,15 @@ public final class ReconcilerFixture implements HealListener, Threads {
             forceRequests.add((ForceRequest) arguments[0]);
             return onForce.apply(forceRequests.getLast());
         });
-        for (String listMethod : List.of("services", "tasks", "containers", "loadBalancers", "standalone")) {
+        for (String listMethod : List.of(
+                "listServices", "listTasks", "listTaskContainers", "listLoadBalancers", "listStandaloneContainers")) {
             stubs.put(listMethod, _ -> new ApiReply.Ok<>(List.of()));
         }
-        stubs.put("gossipPeers", _ -> new ApiReply.Ok<>(Set.of()));
+        stubs.put("listGossipPeers", _ -> new ApiReply.Ok<>(Set.of()));
         stubs.put("readSpecs", _ -> new ApiReply.Ok<>(Set.of()));
-        stubs.put("setup", _ -> new ApiReply.Ok<>(NodeSetup.DEFAULTS));
+        stubs.put("readNodeSetup", _ -> new ApiReply.Ok<>(NodeSetup.DEFAULTS));
         stubs.put("startPinWatchdog", _ -> (HostGateway.Watchdog) watchdogPins::addAll);
-        stubs.put("lastIndex", _ -> 0L);
+        stubs.put("readLastLogIndex", _ -> 0L);
         restart().runSeconds(1);
     }
 
@@ -122,7 +131,6 @@ public final class ReconcilerFixture implements HealListener, Threads {
     /** Simulates a restart of the agent, which keeps only its state folder. */
     public ReconcilerFixture restart() {
         backgroundTasks.clear();
-
         reconciler = new Reconciler(
                 config(HealMode.GUARDED), environment(clock, this), Gate.ALL, this, () -> roundRequested = true);
         return this;
@@ -138,9 +146,8 @@ public final class ReconcilerFixture implements HealListener, Threads {
     }
 
     HealEnvironment environment(HealClock clock, Threads threads) {
-        ManagerProbe probe = endpoint ->
-                (localPortsOpen && endpoint.host().equals("10.0.0.1")) || reachableEndpoints.contains(endpoint);
-        return environment(clock, threads, probe, peers);
+        ManagerProbe probe = endpoint -> endpoint.host().equals("10.0.0.1") || reachableEndpoints.contains(endpoint);
+        return environment(clock, threads, probe, NoPeers.INSTANCE);
     }
 
     private HealEnvironment environment(HealClock clock, Threads threads, ManagerProbe managerProbe, Peers peers) {
@@ -195,6 +202,8 @@ public final class ReconcilerFixture implements HealListener, Threads {
     }
 
     public ReconcilerFixture runSeconds(int seconds) {
+        // A stub for a method that has been renamed would otherwise be ignored silently.
+        assertThat(stubs.keySet()).isSubsetOf(STUBBABLE_METHODS);
         Timestamp end = clock.timestamp().plus(Duration.ofSeconds(seconds));
         while (clock.timestamp().isBefore(end) && !Thread.currentThread().isInterrupted()) {
             roundRequested = false;

@@ -16,7 +16,6 @@ import dev.holdfast.swarm.core.cluster.ForceRequest;
 import dev.holdfast.swarm.core.cluster.SwarmService;
 import dev.holdfast.swarm.core.cluster.SwarmState;
 import dev.holdfast.swarm.core.cluster.SwarmTask;
-import dev.holdfast.swarm.core.cluster.TaskState;
 import dev.holdfast.swarm.core.config.HealMode;
 import dev.holdfast.swarm.core.finding.Finding;
 import dev.holdfast.swarm.core.finding.FindingCode;
@@ -46,11 +45,9 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -237,7 +234,7 @@ class ReconcilerTest {
     @Test
     void retriesFailingSensorAtNormalIntervalAndStillHeals() {
         AtomicInteger queryCount = new AtomicInteger();
-        fixture.runSeconds(120).stubs.put("services", _ -> {
+        fixture.runSeconds(120).stubs.put("listServices", _ -> {
             throw new IllegalStateException("sensor " + queryCount.incrementAndGet());
         });
         fixture.runSeconds(60);
@@ -264,7 +261,7 @@ class ReconcilerTest {
 
     @Test
     void keepsRunningOnRealThreadsDespiteHangingSensorAndFailingListener() {
-        fixture.stubs.put("services", _ -> {
+        fixture.stubs.put("listServices", _ -> {
             while (!Thread.currentThread().isInterrupted()) {
                 LockSupport.park();
             }
@@ -366,10 +363,9 @@ class ReconcilerTest {
                 "active", true, "m1", "10.0.0.99", "", List.of(), Optional.of(SwarmFixtures.CLUSTER));
         fixture.dockerReplies = () -> new DockerReplies(
                 new ApiReply.Ok<>(info), SwarmFixtures.hasLeader(1, 1).nodes());
-        assertThat(Diagnosis.find(fixture.restart().runSeconds(30).reconciler.world())
-                        .orElseThrow()
-                        .reason())
-                .isEqualTo(Reason.ADDRESS_CHANGED);
+        fixture.restart().runSeconds(30);
+        assertThat(Diagnosis.find(fixture.reconciler.world()).map(Diagnosis::reason))
+                .contains(Reason.ADDRESS_CHANGED);
     }
 
     private static List<String> captureWarnings(Class<?> source, Runnable events) {
@@ -404,7 +400,8 @@ class ReconcilerTest {
 
     @Test
     void journalsEndOfHealOnceAndReportsMissingRestartCommand() {
-        fixture.stubs.put("daemon", _ -> new ApiReply.Ok<>(new DaemonInfo(Optional.of("first"), Optional.empty())));
+        fixture.stubs.put(
+                "inspectDaemon", _ -> new ApiReply.Ok<>(new DaemonInfo(Optional.of("first"), Optional.empty())));
 
         fixture.loseLeader().runSeconds(150).restart().runSeconds(10);
         assertThat(journalText()).containsOnlyOnce("quorum healed").contains("cannot-restart");
@@ -414,7 +411,7 @@ class ReconcilerTest {
     @Test
     void doesNotDelayNextQueryAfterOverlappingRuns() {
         AtomicInteger queryCount = new AtomicInteger();
-        fixture.stubs.put("services", _ -> {
+        fixture.stubs.put("listServices", _ -> {
             if (queryCount.incrementAndGet() == 1) {
                 fixture.clock.advance(Duration.ofMillis(1));
                 fixture.reconciler.query(new Query.ListServices());
@@ -431,20 +428,10 @@ class ReconcilerTest {
 
     /** Adds a service with local data, which must be pinned to this host by a constraint after a force. */
     private void deployDatabase() {
-        var db = new SwarmService(
-                "db", "db", 1, Map.of(), List.of(), 1, false, true, false, SwarmService.Template.of(List.of()));
-        var task = new SwarmTask(
-                "t",
-                "db",
-                "m1",
-                1,
-                TaskState.RUNNING,
-                TaskState.RUNNING,
-                Optional.empty(),
-                Instant.EPOCH,
-                /* onOverlay= */ false);
-        fixture.stubs.put("services", _ -> new ApiReply.Ok<>(List.of(db)));
-        fixture.stubs.put("tasks", _ -> new ApiReply.Ok<>(List.of(task)));
+        SwarmService db = SwarmFixtures.serviceWithLocalData("db");
+        SwarmTask task = SwarmFixtures.runningTask("db", /* onOverlay= */ false);
+        fixture.stubs.put("listServices", _ -> new ApiReply.Ok<>(List.of(db)));
+        fixture.stubs.put("listTasks", _ -> new ApiReply.Ok<>(List.of(task)));
     }
 
     @Test
@@ -500,7 +487,7 @@ class ReconcilerTest {
         List<String> errors = new ArrayList<>();
         fixture.onError = errors::add;
         switch (part) {
-            case RULE -> fixture.stubs.put("linksDown", _ -> Collections.singletonMap(1, null));
+            case RULE -> fixture.stubs.put("listDownLinks", _ -> Collections.singletonMap(1, null));
             case ADDRESS_POLICY ->
                 fixture.reconciler.submit(new Observation.RoutersChanged(
                         "a",
@@ -512,13 +499,8 @@ class ReconcilerTest {
             case WORLD_UPDATE ->
                 whenDockerReceivesForce(() -> fixture.reconciler.submit(new Observation.ActionRecorded(null)));
         }
-        assertThat(Findings.of(
-                        fixture.runSeconds(40)
-                                .loseLeader()
-                                .runSeconds(10)
-                                .reconciler
-                                .currentRound(),
-                        "a"))
+        fixture.runSeconds(40).loseLeader().runSeconds(10);
+        assertThat(Findings.of(fixture.reconciler.currentRound(), "a"))
                 .extracting(Finding::code)
                 .contains(FindingCode.SWARM_NO_LEADER);
         assertThat(fixture.runSeconds(30).forceResults()).containsExactly(Result.SUCCESS);

@@ -6,17 +6,11 @@ import dev.holdfast.swarm.InMemoryStateFolder;
 import dev.holdfast.swarm.SwarmFixtures;
 import dev.holdfast.swarm.core.cluster.ApiReply;
 import dev.holdfast.swarm.core.cluster.Endpoint;
-import dev.holdfast.swarm.core.cluster.SwarmService;
-import dev.holdfast.swarm.core.cluster.SwarmTask;
 import dev.holdfast.swarm.core.cluster.TaskContainer;
-import dev.holdfast.swarm.core.cluster.TaskState;
 import dev.holdfast.swarm.core.services.ServiceHealth;
 import dev.holdfast.swarm.core.world.Observation;
 import dev.holdfast.swarm.core.world.Query;
-import java.time.Instant;
 import java.util.List;
-import java.util.Map;
-import java.util.Optional;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
@@ -29,34 +23,11 @@ class ServiceChecksTest {
     @BeforeEach
     void deployServiceOnThisHost() {
         fixture.reachableEndpoints.add(new Endpoint("10.0.0.2", Endpoint.GOSSIP_PORT));
-        stubList(
-                "services",
-                new SwarmService(
-                        "web",
-                        "web",
-                        1,
-                        Map.of(),
-                        List.of(),
-                        1,
-                        false,
-                        false,
-                        false,
-                        SwarmService.Template.of(List.of())));
-        stubList(
-                "tasks",
-                new SwarmTask(
-                        "t1",
-                        "web",
-                        "m1",
-                        1,
-                        TaskState.RUNNING,
-                        TaskState.RUNNING,
-                        Optional.empty(),
-                        Instant.EPOCH,
-                        /* onOverlay= */ true));
+        stubList("listServices", SwarmFixtures.statelessService("web", /* replicas= */ 1, /* ports= */ List.of()));
+        stubList("listTasks", SwarmFixtures.runningTask("web", /* onOverlay= */ true));
         stubContainer(/* paused= */ false);
         // Each service check calls this method exactly once.
-        fixture.stubs.put("checkStandalone", _ -> {
+        fixture.stubs.put("checkStandaloneContainers", _ -> {
             checkCount++;
             return List.of();
         });
@@ -65,7 +36,7 @@ class ServiceChecksTest {
     }
 
     private void stubContainer(boolean paused) {
-        stubList("containers", new TaskContainer("c1", "t1", "web", "web", "m1", paused));
+        stubList("listTaskContainers", new TaskContainer("c1", "t1", "web", "web", "m1", paused));
     }
 
     private void stubList(String method, Object item) {

@@ -7,10 +7,10 @@ import dev.holdfast.swarm.core.world.KnownPeers;
 import java.time.Duration;
 
 /** The {@link Peers} of an agent without a peer channel: no peers are known, and every request fails. */
-public class NoPeers implements Peers {
+public final class NoPeers implements Peers {
     public static final Peers INSTANCE = new NoPeers();
 
-    protected NoPeers() {}
+    private NoPeers() {}
 
     @Override
     public KnownPeers hosts() {

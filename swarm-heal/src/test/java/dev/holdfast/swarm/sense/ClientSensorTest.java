@@ -2,6 +2,7 @@ package dev.holdfast.swarm.sense;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.holdfast.swarm.SwarmFixtures;
 import dev.holdfast.swarm.core.cluster.Availability;
 import dev.holdfast.swarm.core.cluster.CheckResult;
 import dev.holdfast.swarm.core.cluster.NodeRole;
@@ -9,9 +10,7 @@ import dev.holdfast.swarm.core.cluster.NodeState;
 import dev.holdfast.swarm.core.cluster.SwarmNode;
 import dev.holdfast.swarm.core.cluster.SwarmService;
 import dev.holdfast.swarm.core.cluster.SwarmSnapshot;
-import dev.holdfast.swarm.core.cluster.SwarmState;
 import dev.holdfast.swarm.core.cluster.SwarmTask;
-import dev.holdfast.swarm.core.cluster.TaskState;
 import dev.holdfast.swarm.core.cluster.Workload;
 import dev.holdfast.swarm.host.Threads;
 import dev.holdfast.swarm.probe.ManagerProbe;
@@ -19,9 +18,7 @@ import dev.holdfast.swarm.services.FakeServiceGateway;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
-import java.time.Instant;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ForkJoinPool;
@@ -36,61 +33,30 @@ import org.junit.jupiter.api.Test;
  */
 class ClientSensorTest {
 
+    /** Publishes the ports and checks them. The probe decides which endpoints accept a connection. */
     private static List<CheckResult> check(ManagerProbe probe, String protocol, int... portNumbers) {
-        List<SwarmNode> nodes = IntStream.rangeClosed(1, 3)
-                .mapToObj(n -> new SwarmNode(
-                        "m" + n,
-                        "m" + n,
-                        NodeRole.WORKER,
-                        Availability.ACTIVE,
-                        NodeState.READY,
-                        "127.0.0." + n,
-                        1,
-                        Set.of(),
-                        Optional.empty(),
-                        SwarmNode.Traits.EMPTY))
-                .toList();
         var ports = IntStream.of(portNumbers)
-                .mapToObj(port -> new SwarmService.PublishedPort(protocol, port, true))
+                .mapToObj(port -> new SwarmService.PublishedPort(protocol, port, /* ingress= */ true))
                 .toList();
-        var task = new SwarmTask(
-                "t",
-                "web",
-                "m1",
-                1,
-                TaskState.RUNNING,
-                TaskState.RUNNING,
-                Optional.empty(),
-                Instant.EPOCH,
-                /* onOverlay= */ false);
-        return new ClientSensor(new FakeServiceGateway(), probe, Threads.of(ForkJoinPool.commonPool()))
-                .check(
-                        new SwarmSnapshot(
-                                SwarmState.HAS_LEADER,
-                                "",
-                                Optional.empty(),
-                                "m1",
-                                "",
-                                List.of(),
-                                nodes,
-                                Optional.empty(),
-                                0,
-                                Optional.empty(),
-                                SwarmSnapshot.LocalState.OTHER),
-                        new Workload(
-                                List.of(new SwarmService(
-                                        "web",
-                                        "web",
-                                        2,
-                                        Map.of(),
-                                        ports,
-                                        1,
-                                        false,
-                                        false,
-                                        false,
-                                        SwarmService.Template.of(List.of()))),
-                                List.of(task, task),
-                                true));
+        SwarmService service = SwarmFixtures.statelessService("web", /* replicas= */ 2, ports);
+        SwarmTask task = SwarmFixtures.runningTask("web", /* onOverlay= */ false);
+        SwarmSnapshot snapshot = SwarmFixtures.snapshotWithLeader(List.of(worker(1), worker(2), worker(3)));
+        ClientSensor sensor = new ClientSensor(new FakeServiceGateway(), probe, Threads.of(ForkJoinPool.commonPool()));
+        return sensor.check(snapshot, new Workload(List.of(service), List.of(task, task), true));
+    }
+
+    private static SwarmNode worker(int number) {
+        return new SwarmNode(
+                "m" + number,
+                "m" + number,
+                NodeRole.WORKER,
+                Availability.ACTIVE,
+                NodeState.READY,
+                "127.0.0." + number,
+                /* version= */ 1,
+                Set.of(),
+                /* manager= */ Optional.empty(),
+                SwarmNode.Traits.EMPTY);
     }
 
     private static Stream<String> faults(ManagerProbe probe, int... ports) {
@@ -111,8 +77,9 @@ class ClientSensorTest {
     @Test
     void connectsToLocalIngressPortOncePerTask() {
         AtomicInteger localConnections = new AtomicInteger();
-        assertThat(faults(
-                        endpoint -> !endpoint.host().endsWith("1") || localConnections.incrementAndGet() % 3 != 0, 80))
+        ManagerProbe dropsEveryThirdLocalConnection =
+                endpoint -> !endpoint.host().equals("127.0.0.1") || localConnections.incrementAndGet() % 3 != 0;
+        assertThat(faults(dropsEveryThirdLocalConnection, 80))
                 .containsExactly("web at m1, port 80: answers only some connections");
     }
 
@@ -120,7 +87,13 @@ class ClientSensorTest {
     @Test
     void connectsToRemoteIngressPortOnlyOnce() {
         AtomicInteger connections = new AtomicInteger();
-        check(endpoint -> !endpoint.host().endsWith("3") || connections.incrementAndGet() > 0, "tcp", 80);
+        ManagerProbe countsConnectionsToM3 = endpoint -> {
+            if (endpoint.host().equals("127.0.0.3")) {
+                connections.incrementAndGet();
+            }
+            return true;
+        };
+        check(countsConnectionsToM3, "tcp", 80);
         assertThat(connections).hasValue(1);
     }
 

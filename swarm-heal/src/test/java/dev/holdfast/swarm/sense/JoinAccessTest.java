@@ -46,9 +46,9 @@ class JoinAccessTest {
             "m1",
             Optional.of(new ClusterFacts("c1", false, 0, Optional.of("ours"), 0)),
             "10.0.0.1",
-            2377,
-            true,
-            0,
+            Endpoint.SWARM_PORT,
+            /* manager= */ true,
+            /* epoch= */ 0,
             Availability.ACTIVE);
     private static final JoinTokens TOKENS = tokens("W", "M");
     private static final List<Endpoint> MANAGERS = List.of(new Endpoint("10.0.0.9", 2377));
@@ -62,7 +62,7 @@ class JoinAccessTest {
 
     @BeforeEach
     void saveTokens() {
-        fixture.stubs.put("tokens", _ -> new ApiReply.Ok<>(TOKENS));
+        fixture.stubs.put("readJoinTokens", _ -> new ApiReply.Ok<>(TOKENS));
         fixture.runSeconds(10);
     }
 
@@ -127,10 +127,10 @@ class JoinAccessTest {
         assertThat(Readmission.rejoiningNodeIds(fixture.reconciler.world())).isEmpty();
 
         fixture.dockerReplies = () -> SwarmFixtures.hasLeader(2, 2);
-        PeerRequest.Readmit replayed = TOKENS.createRequest("m3");
-        PeerReply toManager = fixture.runSeconds(10).reconciler.handlePeerRequest("host3", replayed);
+        PeerRequest.Readmit request = TOKENS.createRequest("m3");
+        PeerReply toManager = fixture.runSeconds(10).reconciler.handlePeerRequest("host3", request);
         assertThat(toManager).isInstanceOf(PeerReply.Admitted.class);
-        assertThat(StateFolder.JSON.valueToTree(List.of(replayed, toManager)).toString())
+        assertThat(StateFolder.JSON.valueToTree(List.of(request, toManager)).toString())
                 .doesNotContain("SWMTKN");
         assertThat(fixture.reconciler
                         .handlePeerRequest("host2", TOKENS.createRequest("m2"))
@@ -149,7 +149,7 @@ class JoinAccessTest {
     void updatesSavedTokensOnRotationAndDeletesThemOnLeave() {
         JoinTokens rotated = tokens("W", "new");
         PeerReply admitted = rotated.createAdmission("m1", true, MANAGERS);
-        fixture.stubs.put("tokens", _ -> new ApiReply.Ok<>(rotated));
+        fixture.stubs.put("readJoinTokens", _ -> new ApiReply.Ok<>(rotated));
         fixture.runSeconds(61);
         fixture.dockerReplies = () -> SwarmFixtures.noLeader(2);
         fixture.restart().runSeconds(61);

@@ -28,11 +28,11 @@ import org.junit.jupiter.params.provider.MethodSource;
  * returns with its older state. Objects are given by name and version.
  */
 class SpecArchiveTest {
-    private static final Instant FORCE_TIME = Instant.ofEpochSecond(9);
+    private static final Optional<Instant> FORCE_TIME = Optional.of(Instant.ofEpochSecond(9));
     private static final Query.FindDroppedChanges ALL_PRESENT =
-            new Query.FindDroppedChanges("c", List.of(), Instant.EPOCH, false);
+            new Query.FindDroppedChanges("c", List.of(), Optional.empty(), false);
     private static final Query.FindDroppedChanges M3_LOST =
-            new Query.FindDroppedChanges("c", List.of("m3"), Instant.EPOCH, false);
+            new Query.FindDroppedChanges("c", List.of("m3"), Optional.empty(), false);
     private static final Query.FindDroppedChanges FORCED =
             new Query.FindDroppedChanges("c", List.of(), FORCE_TIME, true);
     private static final Query.FindDroppedChanges DISMISSED =
@@ -56,7 +56,7 @@ class SpecArchiveTest {
         }
     }
 
-    /** The Swarm's objects at each stage. A stage that is not set equals the stage before it. */
+    /** The Swarm's objects at each stage. Until the force, a stage that is not set equals the stage before it. */
     static final class Scenario {
         private final List<SwarmObject> initial;
         private List<SwarmObject> justBeforeLoss;

@@ -455,7 +455,7 @@ class EventDetectorTest {
     }
 
     private static Operation force(List<Operation.ServicePin> pins, boolean unnamedVolumes) {
-        return new Operation.Force(null, "m1", 1, "", Set.of(), Set.of(), pins, unnamedVolumes);
+        return new Operation.Force(null, "m1", 1, Optional.empty(), Set.of(), Set.of(), pins, unnamedVolumes);
     }
 
     private void addToJournal(int id, Operation operation, Result result) {

@@ -122,9 +122,8 @@ public final class ForceConditions {
             throw new IllegalStateException("no condition asks for the address");
         }
         ForceRequest request = new ForceRequest(address, ownRaftPort(world), world.cluster());
-        String daemonRunId = world.successfulResult(new Query.InspectDaemon())
-                .flatMap(DaemonInfo::runId)
-                .orElse("");
+        Optional<String> daemonRunId =
+                world.successfulResult(new Query.InspectDaemon()).flatMap(DaemonInfo::runId);
         boolean hasUnnamedVolumes = world.containers().stream().anyMatch(TaskContainer::hasAnonymousVolume);
         Operation.Force force = new Operation.Force(
                 request,

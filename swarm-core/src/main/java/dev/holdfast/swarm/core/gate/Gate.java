@@ -147,17 +147,20 @@ public record Gate(List<Check> checks, BiFunction<Rule, World, Plan> ruleEvaluat
             Duration maxAge = isAnnounced(proposal, world)
                     ? FINAL_CHECK_MAX_AGE
                     : request.interval().plus(SwarmSnapshot.MAX_AGE);
-            Timed<?> result = world.queryResults().get(request.query()).orElse(null);
-            if (result == null
-                    || !result.receivedAt().isFresh(maxAge, world.now())
-                    || world.history().hasChangedSince(result.requestedAt())) {
+            Optional<? extends Timed<?>> result = world.queryResults().get(request.query());
+            if (result.isEmpty()
+                    || !result.get().receivedAt().isFresh(maxAge, world.now())
+                    || world.history().hasChangedSince(result.get().requestedAt())) {
                 stale.add(request.query());
             }
         }
         return stale;
     }
 
-    /** A Docker restart after another host's force starts a new procedure on this host, just as a force does. */
+    /**
+     * A Docker restart normally continues this host's own heal. After another host's heal it starts a new procedure,
+     * so the policy applies to it as it does to forcing a new cluster.
+     */
     private static boolean isObserveOnly(Plan.Act proposal, World world) {
         return isObserveOnly(proposal.reason() == Reason.OVERLAY_SPLIT ? Action.FORCE : proposal.action(), world);
     }
@@ -198,12 +201,13 @@ public record Gate(List<Check> checks, BiFunction<Rule, World, Plan> ruleEvaluat
     }
 
     private static Optional<Plan> checkJournal(World world) {
-        StorageStatus storage = world.result(new Query.CheckStorage()).orElse(null);
-        if (storage == null) {
+        Optional<StorageStatus> storage = world.result(new Query.CheckStorage());
+        if (storage.isEmpty()) {
             return Optional.of(new Plan.Wait(Reason.STALE_EVIDENCE, "the journal is not read yet", world.now()));
         }
-        if (storage.state() == StorageStatus.State.UNUSABLE) {
-            return Optional.of(new Plan.Refuse(Reason.STATE_NOT_SAVED, storage.detail()));
+        if (storage.get().state() == StorageStatus.State.UNUSABLE) {
+            return Optional.of(
+                    new Plan.Refuse(Reason.STATE_NOT_SAVED, storage.get().detail()));
         }
         return Optional.empty();
     }
@@ -258,12 +262,15 @@ public record Gate(List<Check> checks, BiFunction<Rule, World, Plan> ruleEvaluat
      * late, so the manager's own agent must confirm that it sees a leader.
      */
     private static boolean keepsVoting(Manager manager, Plan.Act proposal, World world) {
-        return !manager.id().equals(world.nodeId())
-                && world.clusterReports(KnownPeers.PRESENCE_TIMEOUT).stream()
-                        .flatMap(cached -> isAnnounced(proposal, world)
-                                ? fetchedReport(cached, world).stream()
-                                : Stream.of(cached))
-                        .anyMatch(report -> report.nodeId().equals(manager.id()) && report.seesLeader());
+        if (manager.id().equals(world.nodeId())) {
+            return false;
+        }
+        Stream<AgentReport> reports = world.clusterReports(KnownPeers.PRESENCE_TIMEOUT).stream();
+        if (isAnnounced(proposal, world)) {
+            // The final check accepts only reports that were just fetched.
+            reports = reports.flatMap(cached -> fetchedReport(cached, world).stream());
+        }
+        return reports.anyMatch(report -> report.nodeId().equals(manager.id()) && report.seesLeader());
     }
 
     private static Optional<AgentReport> fetchedReport(AgentReport cached, World world) {
@@ -279,21 +286,18 @@ public record Gate(List<Check> checks, BiFunction<Rule, World, Plan> ruleEvaluat
         if (proposal.action().scope() != Action.Scope.CLUSTER) {
             return Optional.empty();
         }
-        AgentReport contender = contenders(SwarmSnapshot.MAX_AGE, world)
+        return contenders(SwarmSnapshot.MAX_AGE, world)
                 .map(cached -> fetchedReport(cached, world).orElse(cached))
                 .filter(report -> report.healing().intent().isPresent())
                 .min(Comparator.comparing(AgentReport::nodeId))
-                .orElse(null);
-        if (contender == null) {
-            return Optional.empty();
-        }
-        Timestamp until =
-                contender.nodeId().compareTo(world.nodeId()) < 0 ? world.now().plus(FINAL_CHECK_MAX_AGE) : world.now();
-        return Optional.of(new Plan.Wait(
-                Reason.OTHER_HOST_ACTS,
-                contender.agent() + ": "
-                        + contender.healing().intent().orElseThrow().label(),
-                until));
+                .map(contender -> waitFor(contender, world));
+    }
+
+    private static Plan waitFor(AgentReport contender, World world) {
+        boolean contenderHasPriority = contender.nodeId().compareTo(world.nodeId()) < 0;
+        Timestamp until = contenderHasPriority ? world.now().plus(FINAL_CHECK_MAX_AGE) : world.now();
+        Action action = contender.healing().intent().orElseThrow();
+        return new Plan.Wait(Reason.OTHER_HOST_ACTS, contender.agent() + ": " + action.label(), until);
     }
 
     /** Returns the peers that might act on this cluster. A stopped node has no id and may belong to any cluster. */

@@ -48,21 +48,12 @@ public sealed interface RejoinAdmission {
         if (!Readmission.mayRejoin(world, nodeId)) {
             return new Refused(Reason.NOT_READMITTED, "that node has not dropped out");
         }
-        Plan blocker = RemoveOldNodeRule.findLeaveBlocker(world, nodeId).orElse(null);
-        if (blocker != null) {
-            return new Refused(
-                    blocker instanceof Plan.Refuse ? blocker.reason() : Reason.CHANGE_UNDER_WAY,
-                    blocker instanceof Plan.Act ? blocker.explanation() : blocker.detail());
+        Optional<Plan> blocker = RemoveOldNodeRule.findLeaveBlocker(world, nodeId);
+        if (blocker.isPresent()) {
+            return refusalFor(blocker.get());
         }
         if (Readmission.mustDemoteFirst(world, nodeId)) {
-            Plan demotionPlan = Gate.ALL.decide(Rules.OLD_ENTRIES, world);
-            boolean demoted = Readmission.nodeStatus(world, nodeId).kind() == PeerReply.NodeStatus.Kind.LIMBO;
-            return demoted || demotionPlan instanceof Plan.Act || demotionPlan instanceof Plan.Wait
-                    ? new Refused(Reason.CHANGE_UNDER_WAY, "the former entry leaves raft first")
-                    : new Refused(
-                            Reason.WOULD_LOSE_QUORUM,
-                            Quorum.ofReachable(world.managers()).describe() + "; docker node demote " + nodeId
-                                    + " first");
+            return refusalUntilDemoted(world, nodeId);
         }
         return new Granted(
                 !Readmission.nodeStatus(world, nodeId).demoted(),
@@ -72,5 +63,24 @@ public sealed interface RejoinAdmission {
                         .map(Manager::endpoint)
                         .flatMap(Optional::stream)
                         .toList());
+    }
+
+    private static Refused refusalFor(Plan blocker) {
+        return switch (blocker) {
+            case Plan.Refuse refusal -> new Refused(refusal.reason(), refusal.detail());
+            case Plan.Act preparation -> new Refused(Reason.CHANGE_UNDER_WAY, preparation.explanation());
+            default -> new Refused(Reason.CHANGE_UNDER_WAY, blocker.detail());
+        };
+    }
+
+    /** The host should retry if its former node is being demoted; otherwise an operator must demote that node. */
+    private static Refused refusalUntilDemoted(World world, String nodeId) {
+        Plan demotionPlan = Gate.ALL.decide(Rules.OLD_ENTRIES, world);
+        boolean leavingRaft = Readmission.nodeStatus(world, nodeId).kind() == PeerReply.NodeStatus.Kind.LIMBO;
+        if (leavingRaft || demotionPlan instanceof Plan.Act || demotionPlan instanceof Plan.Wait) {
+            return new Refused(Reason.CHANGE_UNDER_WAY, "the former entry leaves raft first");
+        }
+        String quorum = Quorum.ofReachable(world.managers()).describe();
+        return new Refused(Reason.WOULD_LOSE_QUORUM, quorum + "; docker node demote " + nodeId + " first");
     }
 }

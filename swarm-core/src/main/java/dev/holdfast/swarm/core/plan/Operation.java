@@ -10,6 +10,7 @@ import dev.holdfast.swarm.core.cluster.OwnNode;
 import dev.holdfast.swarm.core.cluster.StandaloneContainer;
 import java.net.InetAddress;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 
 /**
@@ -59,7 +60,7 @@ public sealed interface Operation {
             ForceRequest request,
             String nodeId,
             long epoch,
-            String daemonRunId,
+            Optional<String> daemonRunId,
             Set<String> lostNodes,
             Set<String> tasks,
             List<ServicePin> pins,

@@ -44,7 +44,10 @@ public enum Reason implements LabelledEnum {
 
     // Healing: why a MASTER does not force although the Swarm is unhealthy.
 
-    /** {@link ConnectionFault#NOT_RUNNING}, {@link ConnectionFault#NO_ANSWER} or {@link ConnectionFault#NOT_UNDERSTOOD}. */
+    /**
+     * {@link ConnectionFault#NOT_RUNNING}, {@link ConnectionFault#NO_ANSWER} or
+     * {@link ConnectionFault#NOT_UNDERSTOOD}.
+     */
     ENGINE_DOWN("the engine does not answer"),
     SOCKET_NOT_PERMITTED("this process may not use the engine's socket"),
     NOT_IN_SWARM("the node is in no swarm; a force would make a new, empty one"),

@@ -201,7 +201,7 @@ public record Recovery(World world, ActionHistory.Entry forceEntry, Operation.Fo
     }
 
     private boolean awaitsRestart() {
-        return !force.daemonRunId().isEmpty()
+        return force.daemonRunId().isPresent()
                 && !hasDaemonRestarted()
                 && steps.lastExecuted(Action.RESTART_ENGINE)
                         .filter(restart -> restart.result() != Result.FAILURE
@@ -226,9 +226,9 @@ public record Recovery(World world, ActionHistory.Entry forceEntry, Operation.Fo
     }
 
     private boolean hasDaemonRestarted() {
-        return !force.daemonRunId().isEmpty()
+        return force.daemonRunId().isPresent()
                 && world.successfulResult(new Query.InspectDaemon())
-                        .filter(daemon -> !daemon.runId().equals(Optional.of(force.daemonRunId())))
+                        .filter(daemon -> !daemon.runId().equals(force.daemonRunId()))
                         .isPresent();
     }
 

@@ -117,7 +117,9 @@ public record ActionHistory(List<Entry> entries) {
         return lastExecuted(Action.FORCE).map(entry -> (Operation.Force) entry.operation());
     }
 
-    /** Returns the {@linkplain RaftState epoch} that the latest force started if it ran on the given node, otherwise 0. */
+    /**
+     * Returns the {@linkplain RaftState epoch} that the latest force started if it ran on the given node, otherwise 0.
+     */
     long forcedEpoch(String nodeId) {
         return lastForce()
                 .filter(force -> force.nodeId().equals(nodeId))

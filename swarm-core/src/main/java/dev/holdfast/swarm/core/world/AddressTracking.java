@@ -47,8 +47,8 @@ public record AddressTracking(
      *
      * @param explanation the reason for the fitness, for display only
      * @param lastHandOver when this host last decided to hand the address over
-     * @param owner the {@linkplain AddressReport.Claim#competitorKey claimant} that owns the address, and when it was last
-     *     observed
+     * @param owner the {@linkplain AddressReport.Claim#competitorKey claimant} that owns the address, and when it was
+     *     last observed
      */
     public record Assessment(
             Fitness fitness,

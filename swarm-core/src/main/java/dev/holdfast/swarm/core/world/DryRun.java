@@ -41,14 +41,9 @@ public record DryRun(World realWorld, HypotheticalLoss loss, World world) {
                 .filter(report -> !loss.agents().contains(report.agent()))
                 .map(report -> KnownPeers.Peer.of(withoutLeader(report), now))
                 .toList();
-        return update(new Observation.Tick(
-                        now,
-                        new KnownPeers(
-                                peers.channelDisabled(),
-                                peers.memberCount(),
-                                survivors,
-                                peers.memberNames(),
-                                peers.byAddress())))
+        KnownPeers remaining = new KnownPeers(
+                peers.channelDisabled(), peers.memberCount(), survivors, peers.memberNames(), peers.byAddress());
+        return update(new Observation.Tick(now, remaining))
                 .simulateQuery(new Query.CheckStorage())
                 .simulateQuery(new Query.PollDocker());
     }
@@ -95,7 +90,7 @@ public record DryRun(World realWorld, HypotheticalLoss loss, World world) {
                 && !loss.cutOff().contains(realWorld.nodeId());
     }
 
-    /** A valid witness is reached over the Swarm's network, so a host that is cut off loses the witness too. */
+    /** A {@link Witness} is probed over the Swarm's network, so a host that is cut off loses the witness too. */
     private Witness.ProbeResult predictWitness(Witness.ProbeResult actual) {
         String name = actual.witness().toString();
         boolean lost = loss.witnesses().contains(name)
@@ -112,15 +107,15 @@ public record DryRun(World realWorld, HypotheticalLoss loss, World world) {
         return new DockerState.PollResult(
                 new SwarmSnapshot(
                         SwarmState.NO_LEADER,
-                        "",
-                        Optional.empty(),
+                        /* detail= */ "",
+                        /* connectionFault= */ Optional.empty(),
                         snapshot.nodeId(),
                         snapshot.nodeAddress(),
                         snapshot.managers(),
-                        List.of(),
-                        Optional.empty(),
+                        /* nodes= */ List.of(),
+                        /* cluster= */ Optional.empty(),
                         snapshot.observedNanos(),
-                        Optional.empty(),
+                        /* dockerFault= */ Optional.empty(),
                         SwarmSnapshot.LocalState.OTHER),
                 actual.dataFolder(),
                 actual.liveRestore());

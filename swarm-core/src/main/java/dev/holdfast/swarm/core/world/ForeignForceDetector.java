@@ -75,8 +75,9 @@ final class ForeignForceDetector {
     }
 
     private static boolean mayBeOwnForce(World world) {
-        return world.history().forcedEpoch(world.nodeId())
-                        > world.stateVersion().epoch()
+        boolean ownForceNotYetObserved = world.history().forcedEpoch(world.nodeId())
+                > world.stateVersion().epoch();
+        return ownForceNotYetObserved
                 || world.history().entries().stream()
                         .anyMatch(entry -> entry.action() == Action.FORCE
                                 && entry.result() != Result.CANCELLED
@@ -89,12 +90,11 @@ final class ForeignForceDetector {
      */
     static boolean wasJustified(SwarmSnapshot snapshot, World world) {
         LeaderWait leaderWait = world.transientState().leaderWait();
-        return leaderWait.leaderLost()
-                && leaderWait.cutOffSince().isEmpty()
-                && leaderWait.newerState().isEmpty()
-                && snapshot.raftIndex() >= world.stateVersion().index()
-                && world.clusterReports(SwarmSnapshot.MAX_AGE).stream()
-                        .noneMatch(report ->
-                                report.seesLeader() || report.stateVersion().compareTo(world.stateVersion()) > 0);
+        boolean peerIsAhead = world.clusterReports(SwarmSnapshot.MAX_AGE).stream()
+                .anyMatch(report -> report.seesLeader() || report.stateVersion().compareTo(world.stateVersion()) > 0);
+        boolean newerStateExists = peerIsAhead
+                || leaderWait.newerState().isPresent()
+                || snapshot.raftIndex() < world.stateVersion().index();
+        return leaderWait.leaderLost() && leaderWait.cutOffSince().isEmpty() && !newerStateExists;
     }
 }

@@ -9,8 +9,9 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * The managers and cluster settings from the last poll that showed a leader. They are kept in the {@link PersistentState}
- * because Docker reports little of them once the leader is lost, which is when healing needs them.
+ * The managers and cluster settings from the last poll that showed a leader. They are kept in the
+ * {@link PersistentState} because Docker reports little of them once the leader is lost, which is when healing needs
+ * them.
  *
  * @param nodeId this node's id at that time; the other components are valid only while the node has this id
  * @param cluster the cluster's id and settings, if Docker reported them

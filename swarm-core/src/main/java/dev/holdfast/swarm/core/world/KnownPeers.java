@@ -151,8 +151,7 @@ public record KnownPeers(
         if (agent.isPresent()) {
             return agent;
         }
-        // Agents may use another network than the Swarm. A reported address is then trusted if only one member reports
-        // it.
+        // Agents may use another network than the Swarm, so fall back to an address that only one member reports.
         List<Peer> candidates = all.stream()
                 .filter(peer -> peer.report().swarm().nodeAddress().equals(node.host()) && isMember(peer.name()))
                 .toList();

@@ -62,10 +62,10 @@ public record LeaderWait(
     public record Startup(boolean stopped, Optional<Timestamp> pendingSince) {
         private static final Startup INITIAL = new Startup(false, Optional.empty());
 
-        /** After this time a slow router no longer explains a missing address. */
+        /** After this time, a slow DHCP server no longer explains a missing address. */
         private static final Duration MAX_ADDRESS_WAIT = Duration.ofMinutes(30);
 
-        private Startup after(SwarmSnapshot snapshot, World world) {
+        private Startup update(SwarmSnapshot snapshot, World world) {
             if (snapshot.state() == SwarmState.DOCKER_DOWN) {
                 return snapshot.hasFault(ConnectionFault.NOT_RUNNING) ? new Startup(true, Optional.empty()) : this;
             }
@@ -80,7 +80,10 @@ public record LeaderWait(
             return new Startup(false, restartTimer ? Optional.of(world.now()) : pendingSince);
         }
 
-        /** After a power cut the DHCP server may boot last. While this host has no address, nor do the others. */
+        /**
+         * Returns whether this host is still waiting for its IP address. After a power cut the DHCP server may boot
+         * last, and until then the other managers have no address either.
+         */
         private static boolean lacksAddress(SwarmSnapshot snapshot, World world) {
             Optional<InetAddress> ownAddress = AdvertiseAddress.parseLiteral(snapshot.nodeAddress());
             return ownAddress.isPresent()
@@ -93,7 +96,12 @@ public record LeaderWait(
     }
 
     static LeaderWait initial(Timestamp now) {
-        return new LeaderWait(now, false, false, Startup.INITIAL, Optional.empty(), Optional.empty());
+        return startingAt(now, /* hadLeader= */ false);
+    }
+
+    private static LeaderWait startingAt(Timestamp since, boolean hadLeader) {
+        return new LeaderWait(
+                since, hadLeader, /* leaderLost= */ false, Startup.INITIAL, Optional.empty(), Optional.empty());
     }
 
     LeaderWait update(Observation observation, World world) {
@@ -102,23 +110,24 @@ public record LeaderWait(
         }
         return switch (completed.value()) {
             case DockerState.PollResult poll -> withPoll(poll.snapshot(), world);
-            case Witness.ProbeResult _
-            when world.docker().is(SwarmState.NO_LEADER)
-                    || world.docker().is(SwarmState.ELECTING)
-                    || SuspectedQuorumLoss.detect(world).isPresent() ->
-                withWitnessResult(completed.requestedAt(), world);
+            case Witness.ProbeResult _ when mayLackLeader(world) -> withWitnessResult(completed.requestedAt(), world);
             default -> this;
         };
     }
 
+    private static boolean mayLackLeader(World world) {
+        return world.docker().is(SwarmState.NO_LEADER)
+                || world.docker().is(SwarmState.ELECTING)
+                || SuspectedQuorumLoss.detect(world).isPresent();
+    }
+
     private LeaderWait withPoll(SwarmSnapshot snapshot, World world) {
         if (snapshot.state() == SwarmState.HAS_LEADER) {
-            return new LeaderWait(
-                    world.docker().leaderSeenAt(), true, false, Startup.INITIAL, Optional.empty(), Optional.empty());
+            return startingAt(world.docker().leaderSeenAt(), /* hadLeader= */ true);
         }
         if (snapshot.state() != SwarmState.NO_LEADER) {
             return new LeaderWait(
-                    since, hadLeader, leaderLost, startup.after(snapshot, world), cutOffSince, newerState);
+                    since, hadLeader, leaderLost, startup.update(snapshot, world), cutOffSince, newerState);
         }
         // A peer that sees a leader restarts the wait, since that leader may outlive the peer. Right after the loss,
         // though, the peer may just not have noticed yet.
@@ -127,8 +136,8 @@ public record LeaderWait(
         return new LeaderWait(
                 leaderElsewhere ? world.now() : since,
                 hadLeader,
-                true,
-                startup.after(snapshot, world),
+                /* leaderLost= */ true,
+                startup.update(snapshot, world),
                 cutOffSince,
                 findNewerState(world).or(() -> newerState));
     }
@@ -136,10 +145,10 @@ public record LeaderWait(
     private LeaderWait withWitnessResult(Timestamp at, World world) {
         boolean allReachable = world.config().heal().effectiveWitnesses().stream()
                 .allMatch(witness -> world.result(new Query.ProbeWitness(witness))
-                        .map(answer -> answer.outcome() == Witness.Outcome.ANSWERED)
+                        .map(result -> result.outcome() == Witness.Outcome.ANSWERED)
                         .orElse(cutOffSince.isEmpty()));
-        // The wait restarts when this host's isolation ends: another manager may be in mid-force, with its port
-        // closed.
+        // The wait restarts when this host's isolation ends, because another manager may be in the middle of a force,
+        // during which its port is closed.
         boolean wasCutOff =
                 allReachable && cutOffSince.isPresent() && !cutOffSince.get().isWithin(ProbeHistory.MIN_OUTAGE, at);
         return new LeaderWait(
@@ -152,9 +161,10 @@ public record LeaderWait(
     }
 
     private static Optional<NewerStateEvidence> findNewerState(World world) {
+        // The epoch counts the forces in the history of a Raft state.
+        long ownEpoch = world.stateVersion().epoch();
         Stream<NewerStateEvidence> healers = world.peers().all().stream()
-                .filter(peer -> peer.report().stateVersion().epoch()
-                                > world.stateVersion().epoch()
+                .filter(peer -> peer.report().stateVersion().epoch() > ownEpoch
                         && hasDivergedState(peer, world.docker())
                         && world.isSameCluster(peer.report()))
                 .map(peer -> new NewerStateEvidence(peer.name(), true));

@@ -10,6 +10,7 @@ import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 
 /**
@@ -29,6 +30,7 @@ public record LoadBalancerGossip(Map<String, String> gossipNames, Set<String> st
     static final LoadBalancerGossip EMPTY = new LoadBalancerGossip(Map.of(), Set.of());
 
     private static final Duration MAX_FORCE_AGE = Duration.ofHours(1);
+
     /** Returns the stale load balancers that at least one service uses. */
     public List<LoadBalancer> findStale(Overlay overlay) {
         return overlay.balancers().stream()
@@ -38,13 +40,14 @@ public record LoadBalancerGossip(Map<String, String> gossipNames, Set<String> st
     }
 
     LoadBalancerGossip update(Observation observation, World world) {
-        Overlay overlay = observation
+        return observation
                 .asResultOf(new Query.InspectOverlay())
                 .flatMap(completed -> world.successfulResult(completed.query()))
-                .orElse(null);
-        if (overlay == null) {
-            return this;
-        }
+                .map(overlay -> withOverlay(overlay, world))
+                .orElse(this);
+    }
+
+    private LoadBalancerGossip withOverlay(Overlay overlay, World world) {
         Map<String, String> names = new HashMap<>();
         Set<String> staleIds = new HashSet<>();
         for (LoadBalancer balancer : overlay.balancers()) {
@@ -66,20 +69,22 @@ public record LoadBalancerGossip(Map<String, String> gossipNames, Set<String> st
 
     /** Returns whether this agent forced after the load balancer was created, and has not restarted Docker since. */
     private boolean isOlderThanOwnForce(LoadBalancer balancer, World world) {
-        ActionHistory.Entry force = world.history().lastExecuted(Action.FORCE).orElse(null);
-        if (force == null || !force.endedAt().isFresh(MAX_FORCE_AGE, world.now())) {
+        Optional<ActionHistory.Entry> force = world.history().lastExecuted(Action.FORCE);
+        if (force.isEmpty() || !force.get().endedAt().isFresh(MAX_FORCE_AGE, world.now())) {
             return false;
         }
-        Instant forcedAt = force.startedAt().wall();
+        Instant forcedAt = force.get().startedAt().wall();
         // After a boot without a real-time clock, a new load balancer has an old creation time.
         boolean clockWasSetBack = world.now().wall().isBefore(forcedAt);
-        boolean dockerRestarted =
-                world.history().after(force).lastExecuted(Action.RESTART_ENGINE).isPresent();
+        boolean dockerRestarted = world.history()
+                .after(force.get())
+                .lastExecuted(Action.RESTART_ENGINE)
+                .isPresent();
         if (clockWasSetBack || dockerRestarted || !balancer.created().isBefore(forcedAt)) {
             return false;
         }
-        // Leadership alone is no proof: after a failed force, this node may have won an ordinary election.
-        return world.docker().isSoleManager()
-                || (force.result() == Result.SUCCESS && !gossipNames.containsKey(balancer.endpointId()));
+        // Being the leader does not prove that the force took effect: the node may have won an ordinary election.
+        boolean notTrackedByName = !gossipNames.containsKey(balancer.endpointId());
+        return world.docker().isSoleManager() || (force.get().result() == Result.SUCCESS && notTrackedByName);
     }
 }

@@ -41,10 +41,10 @@ public record LostManagers(
         List<LostManager> lost,
         Instant hadLeaderUntil,
         boolean evicted,
-        Instant forceNoticedAt,
+        Optional<Instant> forceNoticedAt,
         Optional<Superseded> superseded) {
     static final LostManagers INITIAL =
-            new LostManagers("", List.of(), Instant.EPOCH, false, Instant.EPOCH, Optional.empty());
+            new LostManagers("", List.of(), Instant.EPOCH, false, Optional.empty(), Optional.empty());
 
     /** How long a manager must be healthy again to count as returned. By then its agent has reported any force. */
     private static final Duration RETURN_GRACE = Duration.ofSeconds(30);
@@ -70,9 +70,8 @@ public record LostManagers(
 
     /** Requests the query that archives spec changes and finds the dropped ones, if this cluster needs it. */
     public List<PollRequest> pollRequests(World world) {
-        boolean nothingToTrack = world.managers().size() < MIN_FAULT_TOLERANT_MANAGERS
-                && lost.isEmpty()
-                && forceNoticedAt.equals(Instant.EPOCH);
+        boolean nothingToTrack =
+                world.managers().size() < MIN_FAULT_TOLERANT_MANAGERS && lost.isEmpty() && forceNoticedAt.isEmpty();
         if (!world.hasLeader() || nothingToTrack) {
             return List.of();
         }
@@ -145,7 +144,8 @@ public record LostManagers(
     }
 
     private LostManagers withDroppedChanges(Superseded previous, List<DroppedChange> dropped) {
-        // A force over a working quorum that never dropped anything stays on record until an operator dismisses it.
+        // The notice ends when nothing is missing any more. However, if the force superseded a working quorum and no
+        // dropped change was ever found, the notice stays until an operator dismisses it.
         boolean resolved = dropped.isEmpty()
                 && (!previous.quorumHadLeader() || !previous.dropped().isEmpty());
         if (resolved) {
@@ -178,7 +178,7 @@ public record LostManagers(
                 || force.at().isBefore(hadLeaderUntil)
                 || (superseded.isPresent() && superseded.get().quorumHadLeader());
         Superseded notice = new Superseded(force.manager().host(), quorumWasAlive, Optional.empty(), List.of());
-        return new LostManagers(cluster, List.of(), hadLeaderUntil, false, now, Optional.of(notice));
+        return new LostManagers(cluster, List.of(), hadLeaderUntil, false, Optional.of(now), Optional.of(notice));
     }
 
     private List<LostManager> findLostManagers(SwarmSnapshot snapshot, World world) {
@@ -220,7 +220,7 @@ public record LostManagers(
 
     private static long highestEpoch(World world) {
         return world.peers().all().stream()
-                .mapToLong(host -> host.report().stateVersion().epoch())
+                .mapToLong(peer -> peer.report().stateVersion().epoch())
                 .reduce(world.stateVersion().epoch(), Math::max);
     }
 
@@ -239,15 +239,12 @@ public record LostManagers(
                 secondsAgo = reportedSeconds.get();
             }
         }
+        // This node has the forced state only if it follows the same leader as the manager that forced.
+        if (lastForcer == null || !hasSameLeader(lastForcer, snapshot)) {
+            return Optional.empty();
+        }
         for (LostManager manager : returned) {
-            // This node has the forced state only if it follows the same leader as the manager that forced.
-            if (lastForcer != null
-                    && manager.id().equals(lastForcer.nodeId())
-                    && lastForcer
-                            .swarm()
-                            .leaderId()
-                            .filter(id -> isLeader(id, snapshot))
-                            .isPresent()) {
+            if (manager.id().equals(lastForcer.nodeId())) {
                 Instant at = world.now().wall().minusSeconds(secondsAgo);
                 boolean forcedWhileLost =
                         at.isAfter(manager.since()) || lastForcer.stateVersion().epoch() > manager.epoch();
@@ -267,6 +264,10 @@ public record LostManagers(
                         evicted && (isLeader(manager.id(), snapshot) || highestEpoch(world) > manager.epoch()))
                 .max(Comparator.comparing(manager -> isLeader(manager.id(), snapshot)))
                 .map(manager -> new DetectedForce(manager, manager.since()));
+    }
+
+    private static boolean hasSameLeader(AgentReport report, SwarmSnapshot snapshot) {
+        return report.swarm().leaderId().filter(id -> isLeader(id, snapshot)).isPresent();
     }
 
     private static boolean isLeader(String nodeId, SwarmSnapshot snapshot) {

@@ -15,10 +15,10 @@ public sealed interface Observation {
 
     /** Returns this observation if it is the result of the given query. */
     @SuppressWarnings("unchecked")
-    default <T> Optional<QueryCompleted<T>> asResultOf(Query<T> question) {
+    default <T> Optional<QueryCompleted<T>> asResultOf(Query<T> query) {
         boolean matches = this instanceof QueryCompleted<?> completed
-                && completed.query().getClass() == question.getClass()
-                && completed.query().equals(question);
+                && completed.query().getClass() == query.getClass()
+                && completed.query().equals(query);
         return matches ? Optional.of((QueryCompleted<T>) this) : Optional.empty();
     }
 

@@ -22,14 +22,14 @@ import java.util.stream.Collectors;
 /**
  * Detects that this manager may be on the wrong side of a network partition.
  *
- * <p>A <em>witness</em> is a third party, such as the default gateway, that a manager must reach before it
- * forces a new cluster under the {@code guarded} policy. A manager that reaches the witnesses but no other
- * manager does force, and then each side of the partition has a leader. So a manager that has lost both the
- * witnesses and another manager must not trust its own leader. That other manager is called a <em>rival</em>.
+ * <p>A <em>witness</em> is a third party, such as the default gateway, that a manager must reach before it forces a
+ * new cluster under the {@code guarded} policy. A manager that reaches the witnesses but no other manager does force,
+ * and then each side of the partition has a leader. So a manager that has lost both the witnesses and another manager
+ * must not trust its own leader. That other manager is called a <em>rival</em>.
  *
  * @param clusterId the cluster in which this node is a manager, if any
- * @param provenWitnesses the configured witnesses, once one of them has responded. Witnesses that never respond allow no
- *     force
+ * @param provenWitnesses the configured witnesses, once one of them has responded. Witnesses that never respond allow
+ *     no force
  * @param rivals the rivals, each with the time at which it is presumed powered off if it stays unreachable
  * @param witnessDeadline the time from which the witnesses count as lost; absent while one of them responds
  */
@@ -114,9 +114,8 @@ public record PartitionDetector(
                 return evaluateProbes(world);
             }
         }
-        return witnessDeadline.isEmpty() || isActive(world)
-                ? this
-                : new PartitionDetector(clusterId, provenWitnesses, rivals, Optional.empty());
+        boolean keepDeadline = witnessDeadline.isEmpty() || isActive(world);
+        return keepDeadline ? this : new PartitionDetector(clusterId, provenWitnesses, rivals, Optional.empty());
     }
 
     /** Drops rivals that are no longer managers: an operator has resolved the conflict by a force or a demotion. */
@@ -151,6 +150,7 @@ public record PartitionDetector(
             return this;
         }
         if (rivals.isEmpty() && !provenWitnesses.equals(configured)) {
+            // These witnesses have never responded, so their failure is no sign of a partition.
             return new PartitionDetector(clusterId, provenWitnesses, rivals, Optional.empty());
         }
         Timestamp deadline = witnessDeadline.orElse(world.now().plus(WITNESS_TIMEOUT));
@@ -162,12 +162,13 @@ public record PartitionDetector(
         boolean witnessesLost = !world.now().isBefore(deadline);
         Map<Endpoint, Timestamp> next = new HashMap<>(rivals);
         for (Endpoint manager : otherManagers(world)) {
-            ProbeOutcome port =
-                    world.result(new Query.ProbeManagerDirectly(manager)).orElse(null);
+            Optional<ProbeOutcome> probe = world.result(new Query.ProbeManagerDirectly(manager));
+            boolean reachable = probe.equals(Optional.of(ProbeOutcome.ANSWERS));
+            boolean unreachable = probe.isPresent() && !reachable;
             // The port is checked too, because right after a partition the leader still lists a manager as reachable.
-            if (port == ProbeOutcome.ANSWERS && followsOwnLeader(world, manager)) {
+            if (reachable && followsOwnLeader(world, manager)) {
                 next.remove(manager);
-            } else if (rivals.containsKey(manager) || (witnessesLost && port != null && port != ProbeOutcome.ANSWERS)) {
+            } else if (rivals.containsKey(manager) || (witnessesLost && unreachable)) {
                 next.merge(manager, world.now().plus(RIVAL_TIMEOUT), Timestamp::later);
             }
         }
@@ -178,16 +179,14 @@ public record PartitionDetector(
     private Map<Endpoint, Timestamp> withoutHarmlessRivals(World world) {
         Map<Endpoint, Timestamp> next = new HashMap<>(rivals);
         rivals.forEach((rival, deadline) -> {
-            Timed<ProbeOutcome> port = world.queryResults()
-                    .get(new Query.ProbeManagerDirectly(rival))
-                    .orElse(null);
-            boolean presumedOff = port != null
-                    && port.value() == ProbeOutcome.SILENT
-                    && !port.receivedAt().isBefore(deadline);
+            Optional<Timed<ProbeOutcome>> probe = world.queryResults().get(new Query.ProbeManagerDirectly(rival));
+            boolean presumedOff = probe.isPresent()
+                    && probe.get().value() == ProbeOutcome.SILENT
+                    && !probe.get().receivedAt().isBefore(deadline);
             if (presumedOff || followsOwnLeader(world, rival)) {
                 next.remove(rival);
-            } else if (port != null && port.value() != ProbeOutcome.SILENT) {
-                next.put(rival, port.receivedAt().plus(RESPONSIVE_RIVAL_TIMEOUT));
+            } else if (probe.isPresent() && probe.get().value() != ProbeOutcome.SILENT) {
+                next.put(rival, probe.get().receivedAt().plus(RESPONSIVE_RIVAL_TIMEOUT));
             }
         });
         return Map.copyOf(next);

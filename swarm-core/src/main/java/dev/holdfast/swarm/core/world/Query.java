@@ -158,8 +158,8 @@ public sealed interface Query<T> {
     record ListGossipPeers() implements Query<ApiReply<Set<String>>> {}
 
     /**
-     * Asks the agent that forced to drain this node. The result is the reason why Docker must not restart yet, or
-     * empty if it may.
+     * Asks the healer, the agent that ran the force, to drain this node before its Docker restarts. The result is
+     * the reason why Docker must not restart yet, or empty if it may.
      */
     record RequestDrain(String healer) implements Query<Optional<Plan>> {}
 
@@ -177,7 +177,9 @@ public sealed interface Query<T> {
 
     // Manager membership and rejoining.
 
-    /** Checks whether this host can connect to a manager. Unlike {@link ProbeManager}, this is no evidence for a force. */
+    /**
+     * Checks whether this host can connect to a manager. Unlike {@link ProbeManager}, this is no evidence for a force.
+     */
     record ProbeManagerDirectly(Endpoint manager) implements Query<ProbeOutcome> {}
 
     /**
@@ -188,7 +190,8 @@ public sealed interface Query<T> {
      * @param forceNoticedAt when the latest force was detected, which identifies that force
      * @param unresolved false once the dropped changes have been redeployed or dismissed
      */
-    record FindDroppedChanges(String clusterId, List<String> lostManagerIds, Instant forceNoticedAt, boolean unresolved)
+    record FindDroppedChanges(
+            String clusterId, List<String> lostManagerIds, Optional<Instant> forceNoticedAt, boolean unresolved)
             implements Query<ApiReply<List<DroppedChange>>> {}
 
     /** Lists the objects that users have created in the Swarm. Requires a leader. */

@@ -7,6 +7,7 @@ import dev.holdfast.swarm.core.cluster.SwarmSnapshot;
 import dev.holdfast.swarm.core.peer.StateVersion;
 import dev.holdfast.swarm.core.time.Timed;
 import java.time.Duration;
+import java.util.Optional;
 
 /**
  * Identifies the Raft state on this node's disk and records how recent it is. Agents compare their state
@@ -18,7 +19,7 @@ import java.time.Duration;
  * whereas one that is too high could let both sides of a partition force.
  *
  * @param nodeId the node that has the state, or had it last
- * @param clusterId the cluster that the state belongs to
+ * @param clusterId the cluster that the state belongs to; blank, like the node id, until Docker has reported it
  * @param version the epoch and the Raft index
  * @param lastLogIndex the last index in the Raft log on disk when this node last had a leader; 0 until the log is
  *     first read
@@ -26,9 +27,13 @@ import java.time.Duration;
 public record RaftState(String nodeId, String clusterId, StateVersion version, long lastLogIndex) {
     static final RaftState INITIAL = new RaftState("", "", StateVersion.INITIAL, 0);
 
-    /** How long Docker must report "inactive" to be believed. A stopping daemon also reports that briefly. */
+    /**
+     * The state is forgotten only after this time outside a Swarm, because a stopping daemon briefly reports that
+     * too.
+     */
     private static final Duration INACTIVE_DEBOUNCE = Duration.ofMinutes(1);
 
+    /** A crash can lose this many entries that were not yet on disk. */
     private static final int MAX_ENTRIES_IN_FLIGHT = 20;
 
     /**
@@ -97,18 +102,18 @@ public record RaftState(String nodeId, String clusterId, StateVersion version, l
     /** Returns the epoch that the leader's agent reported before the poll, or 0 without a trustworthy report. */
     private static long epochOfLeader(Timed<DockerState.PollResult> poll, String cluster, KnownPeers peers) {
         SwarmSnapshot snapshot = poll.value().snapshot();
-        Manager leader = snapshot.leader().orElse(null);
+        Optional<Manager> leader = snapshot.leader();
         boolean isRaftMember = snapshot.self()
                 .flatMap(SwarmNode::manager)
                 .filter(Manager::isReachable)
                 .isPresent();
-        if (leader == null || !isRaftMember) {
+        if (leader.isEmpty() || !isRaftMember) {
             return 0;
         }
-        return peers.findByManager(leader)
+        return peers.findByManager(leader.get())
                 .filter(peer -> !poll.requestedAt().isBefore(peer.reportedAt()))
                 .map(KnownPeers.Peer::report)
-                .filter(report -> report.nodeId().equals(leader.id())
+                .filter(report -> report.nodeId().equals(leader.get().id())
                         && report.swarm().clusterId().equals(cluster)
                         && report.seesLeader())
                 .map(report -> report.stateVersion().epoch())

@@ -51,17 +51,17 @@ public final class Readmission {
     /** Returns the node's status in the leader's node list, and whether it was demoted on purpose. */
     public static NodeStatus nodeStatus(World world, String nodeId) {
         NodeRoles roles = world.persistentState().nodeRoles();
-        SwarmNode node = world.node(nodeId).orElse(null);
-        if (node == null) {
+        Optional<SwarmNode> node = world.node(nodeId);
+        if (node.isEmpty()) {
             return new NodeStatus(NodeStatus.Kind.ABSENT, roles.byNodeId().get(nodeId) == NodeRoles.ListedRole.WORKER);
         }
-        if (roles.roleOf(node, world) == NodeRoles.ListedRole.WORKER) {
+        if (roles.roleOf(node.get(), world) == NodeRoles.ListedRole.WORKER) {
             return new NodeStatus(NodeStatus.Kind.WORKER, true);
         }
-        if (node.membership() != SwarmNode.Membership.MANAGER) {
+        if (node.get().membership() != SwarmNode.Membership.MANAGER) {
             return new NodeStatus(NodeStatus.Kind.LIMBO, false);
         }
-        return new NodeStatus(node.isHealthy() ? NodeStatus.Kind.REACHABLE : NodeStatus.Kind.UNREACHABLE, false);
+        return new NodeStatus(node.get().isHealthy() ? NodeStatus.Kind.REACHABLE : NodeStatus.Kind.UNREACHABLE, false);
     }
 
     /**

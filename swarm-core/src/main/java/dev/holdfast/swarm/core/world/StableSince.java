@@ -34,13 +34,14 @@ public record StableSince(
                     .orElse(Set.of());
             return new StableSince(advance(readyNodes, ready, now), replicaCounts, runningServices);
         }
-        Workload workload = observation
+        return observation
                 .asResultOf(new Query.ListServices())
                 .flatMap(completed -> world.successfulResult(completed.query()))
-                .orElse(null);
-        if (workload == null) {
-            return this;
-        }
+                .map(workload -> withWorkload(workload, now))
+                .orElse(this);
+    }
+
+    private StableSince withWorkload(Workload workload, Timestamp now) {
         Set<String> counts = workload.services().stream()
                 .map(service -> service.id() + " " + service.replicas())
                 .collect(Collectors.toSet());

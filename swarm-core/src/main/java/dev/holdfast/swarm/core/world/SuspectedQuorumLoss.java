@@ -12,10 +12,11 @@ import java.util.Optional;
 
 /**
  * An early sign that the Swarm has lost its quorum: the agents of too many managers have just stopped reporting.
- * Docker needs up to half a minute to notice the loss, and the agent uses that time to start the checks that
- * precede a heal.
+ * Docker needs up to half a minute to notice the loss, and the agent uses that time to start the checks that precede a
+ * heal.
  *
- * @param unreachableManagers the managers whose agents have stopped reporting, or that have no agent and are unreachable
+ * @param unreachableManagers the managers whose agents have stopped reporting, or that have no agent and are
+ *     unreachable
  * @param since when the last of those agents last reported
  */
 public record SuspectedQuorumLoss(List<Manager> unreachableManagers, Timestamp since) {

@@ -26,7 +26,6 @@ import java.util.TreeMap;
 import java.util.function.BinaryOperator;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
-import java.util.stream.Stream;
 
 /**
  * Records which services ran on which nodes when the Swarm last had a leader. Docker lists no tasks without a
@@ -89,14 +88,14 @@ public record TaskMap(
             if (!host.equalsIgnoreCase(other.host) || address.equals(other.address)) {
                 return false;
             }
-            Instant overlapDeadline = firstListedAt.equals(other.firstListedAt)
-                    ? firstListedAt
-                    : Collections.max(List.of(firstListedAt, other.firstListedAt))
-                            .plus(STALE_READY_TIME);
-            return !now.isBefore(overlapDeadline)
-                    && Stream.of(downSince, other.downSince)
-                            .flatMap(Optional::stream)
-                            .allMatch(at -> at.isAfter(overlapDeadline));
+            Instant bothListedAt = Collections.max(List.of(firstListedAt, other.firstListedAt));
+            boolean listedTogether = firstListedAt.equals(other.firstListedAt);
+            Instant checkTime = listedTogether ? bothListedAt : bothListedAt.plus(STALE_READY_TIME);
+            return !now.isBefore(checkTime) && wasReadyAt(checkTime) && other.wasReadyAt(checkTime);
+        }
+
+        private boolean wasReadyAt(Instant time) {
+            return downSince.isEmpty() || downSince.get().isAfter(time);
         }
 
         private Node namedById() {
@@ -120,8 +119,8 @@ public record TaskMap(
             DataLocation dataLocation) {
 
         /**
-         * Returns whether the placement constraints allow the node. If the service already runs on a node that they seem
-         * to exclude, Holdfast has misread a constraint and treats every node as allowed.
+         * Returns whether the placement constraints allow the node. If the service already runs on a node that they
+         * seem to exclude, Holdfast has misread a constraint and treats every node as allowed.
          */
         public boolean isAllowedOn(String node) {
             return eligibleNodes.isEmpty()
@@ -178,7 +177,6 @@ public record TaskMap(
     }
 
     private Map<String, Node> buildNodes(List<SwarmNode> listed, Instant now) {
-
         Map<String, Node> result = new TreeMap<>();
         for (SwarmNode node : listed) {
             Optional<Node> previous = Optional.ofNullable(nodes.get(node.id()));
@@ -211,9 +209,10 @@ public record TaskMap(
     /** Keeps the known address of a node that is down: forcing a new cluster erases other managers' Raft addresses. */
     private String addressOf(SwarmNode node) {
         Node previous = nodes.get(node.id());
-        return previous == null || previous.address().isEmpty() || node.isReady()
-                ? node.hostAddress()
-                : previous.address();
+        if (previous == null || previous.address().isEmpty() || node.isReady()) {
+            return node.hostAddress();
+        }
+        return previous.address();
     }
 
     private List<Service> buildServices(Workload workload, SwarmSnapshot snapshot, World world) {
@@ -317,11 +316,7 @@ public record TaskMap(
         Map<String, Boolean> hasLocalDataById = new HashMap<>();
         activeServices.forEach(service ->
                 hasLocalDataById.put(service.spec().id(), service.spec().localData()));
-        Map<String, String> newHostNames = new HashMap<>();
-        nodes.values().stream()
-                .filter(node -> next.nodes.containsKey(node.id()))
-                .sorted(Comparator.comparing(Node::firstListedAt))
-                .forEach(node -> newHostNames.putIfAbsent(node.host(), next.hostOf(node.id())));
+        Map<String, String> newHostNames = mapHostNamesTo(next);
         var tasksOf = SwarmTask.byService(workload.tasks().stream()
                 .filter(task -> next.nodes.containsKey(task.nodeId()))
                 .toList());
@@ -339,5 +334,15 @@ public record TaskMap(
                 .limit(MAX_REMOVED_SERVICES)
                 .forEach(entry -> result.put(entry.getKey(), entry.getValue()));
         return result;
+    }
+
+    /** Maps each host name in this map to the name that the same node has in {@code next}. */
+    private Map<String, String> mapHostNamesTo(TaskMap next) {
+        Map<String, String> newNames = new HashMap<>();
+        nodes.values().stream()
+                .filter(node -> next.nodes.containsKey(node.id()))
+                .sorted(Comparator.comparing(Node::firstListedAt))
+                .forEach(node -> newNames.putIfAbsent(node.host(), next.hostOf(node.id())));
+        return newNames;
     }
 }

@@ -68,10 +68,8 @@ public record TransientState(
                 leaderWait.update(observation, world),
                 probeHistory.update(observation, world),
                 operatorRequest.update(observation),
-                observation instanceof Observation.RoundCompleted round
-                        ? updatePendingActions(round, world.now())
-                        : pendingActions,
-                observation instanceof Observation.RoundCompleted round ? updateRefusals(round, world.now()) : refusals,
+                updatePendingActions(observation, world.now()),
+                updateRefusals(observation, world.now()),
                 addressTracking.update(observation),
                 signsOfLife.update(observation, world),
                 nodeTimers.update(observation),
@@ -79,7 +77,10 @@ public record TransientState(
                 partition.update(observation, world));
     }
 
-    private List<Timed<Plan.Act>> updatePendingActions(Observation.RoundCompleted round, Timestamp now) {
+    private List<Timed<Plan.Act>> updatePendingActions(Observation observation, Timestamp now) {
+        if (!(observation instanceof Observation.RoundCompleted round)) {
+            return pendingActions;
+        }
         if (round.pendingActions().isEmpty()) {
             return List.of();
         }
@@ -88,8 +89,9 @@ public record TransientState(
                 .toList();
     }
 
-    private Map<Reason, Timestamp> updateRefusals(Observation.RoundCompleted round, Timestamp now) {
-        if (round.refusals().equals(refusals.keySet())) {
+    private Map<Reason, Timestamp> updateRefusals(Observation observation, Timestamp now) {
+        if (!(observation instanceof Observation.RoundCompleted round)
+                || round.refusals().equals(refusals.keySet())) {
             return refusals;
         }
         return round.refusals().stream()

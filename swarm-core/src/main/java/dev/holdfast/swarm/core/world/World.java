@@ -48,7 +48,7 @@ public record World(
         TransientState transientState) {
 
     /** Returns the world of an agent that has just started. */
-    public static World initial(Timestamp now, SwarmConfig config, PersistentState memory) {
+    public static World initial(Timestamp now, SwarmConfig config, PersistentState saved) {
         return new World(
                 now,
                 config,
@@ -57,8 +57,8 @@ public record World(
                 QueryResults.EMPTY,
                 ActionHistory.EMPTY,
                 new DockerState(Optional.empty(), now, Optional.empty()),
-                memory,
-                TransientState.initial(now, memory));
+                saved,
+                TransientState.initial(now, saved));
     }
 
     /** Returns the world after an observation. All state changes, including the start of timers, happen here. */
@@ -73,9 +73,7 @@ public record World(
                 responsibilities.update(observation, time),
                 observation instanceof Observation.Tick tick ? tick.peers() : peers,
                 queryResults.update(observation),
-                observation instanceof Observation.ActionRecorded(ActionHistory.Entry entry)
-                        ? history.with(entry)
-                        : history,
+                observation instanceof Observation.ActionRecorded recorded ? history.with(recorded.entry()) : history,
                 docker.update(observation),
                 persistentState,
                 transientState);
@@ -147,38 +145,37 @@ public record World(
         return history.checkRateLimit(operation, now).isPresent();
     }
 
-    /** Returns this node's id, if it has one. While Docker is down or broken, returns the last known id. */
+    /**
+     * Returns this node's id, which is blank outside a Swarm, as in Docker's API. While Docker is down or broken,
+     * returns the last known id.
+     */
     public String nodeId() {
-        Optional<SwarmSnapshot> snapshot = docker.snapshot();
-        if (snapshot.isEmpty()) {
-            return "";
-        }
-        boolean idUnavailable =
-                snapshot.get().nodeId().isEmpty() && snapshot.get().state().isOutOfOrder();
-        return idUnavailable
-                ? persistentState.knownManagers().nodeId()
-                : snapshot.get().nodeId();
+        return docker.snapshot().map(this::currentOrLastNodeId).orElse("");
+    }
+
+    private String currentOrLastNodeId(SwarmSnapshot snapshot) {
+        boolean idUnavailable = snapshot.nodeId().isEmpty() && snapshot.state().isOutOfOrder();
+        return idUnavailable ? persistentState.knownManagers().nodeId() : snapshot.nodeId();
     }
 
     /** Returns the cluster's id and settings from when this node last had a leader, if it ever had one. */
     public Optional<ClusterFacts> cluster() {
-        return persistentState.knownManagers().nodeId().equals(nodeId())
-                ? persistentState.knownManagers().cluster()
-                : Optional.empty();
+        KnownManagers known = persistentState.knownManagers();
+        return known.nodeId().equals(nodeId()) ? known.cluster() : Optional.empty();
     }
 
-    /** Returns the id of the {@link #cluster}, if known. */
+    /** Returns the id of the {@link #cluster}, which is blank until Docker has reported it. */
     public String clusterId() {
         return cluster().map(ClusterFacts::id).orElse("");
     }
 
     /** Returns the managers as listed by the current leader, else by the last leader, else by the local daemon. */
     public List<Manager> managers() {
-        Optional<SwarmSnapshot> snapshot = docker.snapshot();
         List<Manager> known = persistentState.knownManagers().managersFor(nodeId());
-        return snapshot.isPresent() && (snapshot.get().state() == SwarmState.HAS_LEADER || known.isEmpty())
-                ? snapshot.get().managers()
-                : known;
+        if (hasLeader() || known.isEmpty()) {
+            return docker.snapshot().map(SwarmSnapshot::managers).orElse(known);
+        }
+        return known;
     }
 
     /** Returns this node's entry in {@link #managers}. */
@@ -218,16 +215,16 @@ public record World(
     /** Returns whether {@link #membership} contains the node, without the cost of building it. */
     private boolean isOtherManager(String id) {
         Optional<SwarmSnapshot> snapshot = docker.snapshot();
-        return snapshot.isPresent()
-                && !snapshot.get().nodeId().isEmpty()
-                && !snapshot.get().nodeId().equals(id)
-                && Stream.concat(
-                                persistentState
-                                        .knownManagers()
-                                        .managersFor(snapshot.get().nodeId())
-                                        .stream(),
-                                snapshot.get().managers().stream())
-                        .anyMatch(manager -> manager.id().equals(id));
+        if (snapshot.isEmpty()) {
+            return false;
+        }
+        String ownId = snapshot.get().nodeId();
+        if (ownId.isEmpty() || ownId.equals(id)) {
+            return false;
+        }
+        List<Manager> known = persistentState.knownManagers().managersFor(ownId);
+        return Stream.concat(known.stream(), snapshot.get().managers().stream())
+                .anyMatch(manager -> manager.id().equals(id));
     }
 
     /** Returns the reports younger than {@code maxAge} from all peers, including peers outside this cluster. */

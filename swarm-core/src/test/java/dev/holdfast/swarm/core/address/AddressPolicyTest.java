@@ -261,7 +261,7 @@ class AddressPolicyTest {
         a.openPorts = NO_PORTS;
         a.builder.recordAction(
                 new Plan.Act(
-                        new Operation.Force(null, "m1", 1, "", Set.of(), Set.of(), List.of(), false),
+                        new Operation.Force(null, "m1", 1, Optional.empty(), Set.of(), Set.of(), List.of(), false),
                         Reason.QUORUM_LOST,
                         ""),
                 Result.SUCCESS);

@@ -250,7 +250,7 @@ final class DataFixture {
                                         new ForceRequest(InetAddress.ofLiteral("10.0.0.1"), 0, Optional.empty()),
                                         "m1",
                                         1,
-                                        "first",
+                                        Optional.of("first"),
                                         Set.of("m2", "m3"),
                                         Set.of(),
                                         DataSafety.pinsForForce(builder.world()),

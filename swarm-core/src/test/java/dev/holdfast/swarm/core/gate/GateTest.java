@@ -1,6 +1,9 @@
 package dev.holdfast.swarm.core.gate;
 
-import static dev.holdfast.swarm.core.WorldBuilder.manager;
+import static dev.holdfast.swarm.core.NodeBuilder.leader;
+import static dev.holdfast.swarm.core.NodeBuilder.manager;
+import static dev.holdfast.swarm.core.NodeBuilder.unreachable;
+import static dev.holdfast.swarm.core.NodeBuilder.worker;
 import static dev.holdfast.swarm.core.WorldBuilder.report;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -45,6 +48,7 @@ class GateTest {
     private static final Plan.Act WITH_GRACE_PERIOD = propose(new Operation.Remove("after a minute"));
 
     private static final Plan.Act NEEDS_CONSENT = propose(new Operation.Remove("with consent"));
+    private static final Query<Optional<Plan>> CONSENT_QUERY = new Query.RequestDrain("a2");
 
     /**
      * A situation in which {@code check} blocks the proposal.
@@ -62,9 +66,7 @@ class GateTest {
     private record FixedRule(Plan.Act proposal) implements Rule {
         @Override
         public Optional<Query<Optional<Plan>>> consentQuery(Plan.Act act, World world) {
-            return act.equals(NEEDS_CONSENT)
-                    ? Optional.of(new Query.RequestReadmission(null, List.of(), List.of()))
-                    : Optional.empty();
+            return act.equals(NEEDS_CONSENT) ? Optional.of(CONSENT_QUERY) : Optional.empty();
         }
 
         @Override
@@ -84,18 +86,18 @@ class GateTest {
 
     private static WorldBuilder healthy() {
         return new WorldBuilder()
-                .withLeader(manager(1, true), manager(2, true), manager(3, true))
+                .withLeader(leader(1), manager(2), manager(3))
                 .stub(new Query.ListServices(), new ApiReply.Ok<>(new Workload(List.of(), List.of(), true)))
-                .receiveReports(report(2, SwarmState.HAS_LEADER, null))
-                .receiveReports(report(3, SwarmState.HAS_LEADER, null))
+                .receiveReports(report(2, SwarmState.HAS_LEADER))
+                .receiveReports(report(3, SwarmState.HAS_LEADER))
                 .runSeconds(1);
     }
 
     /** Sets up the executor's final check of a restart, in which m3's agent has replied with the given report. */
-    private static WorldBuilder atFinalCheck(WorldBuilder builder, AgentReport reportOfM3) {
+    private static WorldBuilder atFinalCheck(WorldBuilder builder, Optional<AgentReport> reportOfM3) {
         return builder.recordAction(RESTART, Result.RUNNING)
-                .stub(new Query.GetPeerReport("a2"), Optional.of(report(2, SwarmState.HAS_LEADER, null)))
-                .stub(new Query.GetPeerReport("a3"), Optional.ofNullable(reportOfM3));
+                .stub(new Query.GetPeerReport("a2"), Optional.of(report(2, SwarmState.HAS_LEADER)))
+                .stub(new Query.GetPeerReport("a3"), reportOfM3);
     }
 
     static Stream<Row> rows() {
@@ -186,19 +188,19 @@ class GateTest {
                         Check.QUORUM,
                         RESTART,
                         "refuse would-lose-quorum",
-                        builder -> builder.withLeader(manager(1, true), manager(2, true), manager(3, false))),
+                        builder -> builder.withLeader(leader(1), manager(2), unreachable(3))),
                 new Row(
                         "refuses a restart with only two managers",
                         Check.QUORUM,
                         RESTART,
                         "refuse would-lose-quorum",
-                        builder -> builder.withLeader(manager(1, true), manager(2, true))),
+                        builder -> builder.withLeader(leader(1), manager(2))),
                 new Row(
                         "refuses a restart when only a peer reports its Docker down",
                         Check.QUORUM,
                         RESTART,
                         "refuse would-lose-quorum",
-                        builder -> builder.receiveReports(report(3, SwarmState.DOCKER_DOWN, null))),
+                        builder -> builder.receiveReports(report(3, SwarmState.DOCKER_DOWN))),
                 new Row(
                         "refuses a restart when a peer has stopped reporting",
                         Check.QUORUM,
@@ -210,13 +212,13 @@ class GateTest {
                         Check.QUORUM,
                         RESTART,
                         "refuse would-lose-quorum",
-                        builder -> atFinalCheck(builder, null)),
+                        builder -> atFinalCheck(builder, Optional.empty())),
                 new Row(
                         "refuses to demote a manager that the quorum needs",
                         Check.QUORUM,
                         DEMOTE,
                         "refuse would-lose-quorum",
-                        builder -> builder.withLeader(manager(1, true), manager(2, false), manager(3, true))),
+                        builder -> builder.withLeader(leader(1), unreachable(2), manager(3))),
                 new Row(
                         "refuses to demote during an election",
                         Check.QUORUM,
@@ -233,7 +235,7 @@ class GateTest {
                         RESTART,
                         "refuse data-unknown",
                         _ -> new WorldBuilder()
-                                .withLeader(manager(1, true), WorldBuilder.worker(2, true))
+                                .withLeader(leader(1), worker(2))
                                 .stub(new Query.ListServices(), new ApiReply.Refused<>(500, ""))
                                 .runSeconds(1)),
                 new Row(
@@ -247,7 +249,8 @@ class GateTest {
                         Check.TURN,
                         RESTART,
                         "wait other-host-acts",
-                        builder -> atFinalCheck(builder, report(3, SwarmState.HAS_LEADER, Action.RESTART_ENGINE))),
+                        builder -> atFinalCheck(
+                                builder, Optional.of(report(3, SwarmState.HAS_LEADER, Action.RESTART_ENGINE)))),
                 new Row(
                         "only reports the action under the observe policy",
                         Check.OBSERVE,
@@ -259,9 +262,8 @@ class GateTest {
                         Check.CONSENT,
                         NEEDS_CONSENT,
                         "refuse not-readmitted",
-                        builder -> builder.stub(
-                                new Query.RequestReadmission(null, List.of(), List.of()),
-                                Optional.of(new Plan.Refuse(Reason.NOT_READMITTED, "")))));
+                        builder ->
+                                builder.stub(CONSENT_QUERY, Optional.of(new Plan.Refuse(Reason.NOT_READMITTED, "")))));
     }
 
     @ParameterizedTest

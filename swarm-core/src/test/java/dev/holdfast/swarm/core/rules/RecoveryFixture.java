@@ -158,7 +158,7 @@ final class RecoveryFixture {
         Set<String> lostNodes = Set.of("m2", "m3");
         Set<String> stoppedTasks = Set.of("t1");
         long epoch = 1;
-        String daemonRunId = "first";
+        Optional<String> daemonRunId = Optional.of("first");
         Operation.Force force =
                 new Operation.Force(REQUEST, "m1", epoch, daemonRunId, lostNodes, stoppedTasks, List.of(), false);
         Plan.Act act = new Plan.Act(force, Reason.QUORUM_LOST, "");

@@ -2,14 +2,13 @@ package dev.holdfast.swarm.core.world;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.holdfast.swarm.core.SnapshotBuilder;
 import dev.holdfast.swarm.core.WorldBuilder;
-import dev.holdfast.swarm.core.cluster.SwarmSnapshot;
 import dev.holdfast.swarm.core.cluster.SwarmState;
 import dev.holdfast.swarm.core.peer.AgentReport;
 import dev.holdfast.swarm.core.time.Timestamp;
 import java.time.Duration;
 import java.time.Instant;
-import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
@@ -26,7 +25,7 @@ class WorldTest {
     private static final AgentReport STATELESS_REPORT = report(null);
 
     private static AgentReport report(SwarmState state) {
-        return WorldBuilder.report(2, state, null);
+        return WorldBuilder.report(2, state);
     }
 
     /** Returns the peer's planned outage, assuming that the Swarm has just lost its leader. */
@@ -36,20 +35,7 @@ class WorldTest {
 
     private static DockerState.PollResult pollResult(SwarmState state, String nodeId, Optional<String> folder) {
         return new DockerState.PollResult(
-                new SwarmSnapshot(
-                        state,
-                        "",
-                        Optional.empty(),
-                        nodeId,
-                        "",
-                        List.of(),
-                        List.of(),
-                        Optional.empty(),
-                        0,
-                        Optional.empty(),
-                        SwarmSnapshot.LocalState.OTHER),
-                folder,
-                false);
+                new SnapshotBuilder(state).nodeId(nodeId).build(), folder, /* liveRestore= */ false);
     }
 
     @ParameterizedTest
