@@ -59,7 +59,6 @@ public record Diagnosis(Reason reason, String detail, List<String> steps) {
     }
 
     private static Optional<Diagnosis> diagnoseBrokenNode(SwarmSnapshot snapshot, NodeFacts facts) {
-
         if (snapshot.hasFault(DockerFault.CERTIFICATE_EXPIRED)) {
             return Optional.of(new Diagnosis(Reason.CERTIFICATE_EXPIRED, "", renewCertificateSteps(facts)));
         }
@@ -220,10 +219,8 @@ public record Diagnosis(Reason reason, String detail, List<String> steps) {
     private static List<String> rejoinSteps(NodeFacts facts, List<String> leaveSteps) {
         String onManager = "   # on " + facts.agentWithLeader().orElse("a manager where docker node ls answers");
         List<String> steps = new ArrayList<>();
-        steps.add("docker node demote " + idOrPlaceholder(facts) + onManager + "; if this fails after a force, continue"
-                + (facts.self().isEmpty()
-                        ? ". If there is no other manager, skip all steps and restore a backup"
-                        : ""));
+        String ifAlone = facts.self().isEmpty() ? ". If there is no other manager, skip all steps and restore a backup" : "";
+        steps.add("docker node demote " + idOrPlaceholder(facts) + onManager + "; if this fails after a force, continue" + ifAlone);
         steps.addAll(leaveSteps);
         steps.addAll(List.of(
                 "docker swarm join-token manager" + onManager,

@@ -76,13 +76,8 @@ public final class ForceEvidence {
         if (hasLeader) {
             // Test the routes over other interfaces now. A failed probe over such a route later counts only if the
             // route is known to have worked.
-            LocalFacts.of(world).detours().stream()
-                    .filter(route -> !world.transientState()
-                            .probeHistory()
-                            .provenDetours()
-                            .contains(route))
-                    .forEach(route ->
-                            requests.add(new PollRequest(new Query.ProbeManager(route.manager()), IDLE_POLL_INTERVAL)));
+            Set<ProbeHistory.Route> provenRoutes = world.transientState().probeHistory().provenDetours();
+            for (ProbeHistory.Route route : LocalFacts.of(world).detours()) { if (!provenRoutes.contains(route)) { requests.add(new PollRequest(new Query.ProbeManager(route.manager()), IDLE_POLL_INTERVAL)); } }
         }
         return List.copyOf(requests);
     }

@@ -54,9 +54,8 @@ public final class HealBlockers {
         if (new LeaderLost().findObjection(world).orElse(null) instanceof Plan.Refuse refusal) {
             boolean isTransient =
                     world.docker().is(SwarmState.ELECTING) || world.docker().is(SwarmState.STARTING);
-            return isTransient && !poll.get().wasUnchangedFor(STUCK_TIMEOUT)
-                    ? Optional.empty()
-                    : Optional.of(refusal.reason());
+            boolean mayStillEnd = isTransient && !poll.get().wasUnchangedFor(STUCK_TIMEOUT);
+            return mayStillEnd ? Optional.empty() : Optional.of(refusal.reason());
         }
         for (Plan blocker : findForRunningManager(world)) {
             // An unreachable witness (by default the gateway) means that no host on this side of the network may heal.

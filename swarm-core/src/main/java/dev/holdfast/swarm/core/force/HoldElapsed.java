@@ -39,20 +39,17 @@ final class HoldElapsed implements OverridableCondition {
 
     @Override
     public Optional<Plan> findObjection(World world) {
-        Optional<Timed<DockerState.PollResult>> poll = world.docker().lastPoll();
-        if (poll.isEmpty()) {
-            return Optional.empty();
-        }
-        Timestamp start = holdStart(poll.get(), world);
-        Duration hold = world.config().heal().hold();
-        if (!start.isWithin(hold, poll.get().receivedAt())) {
-            return Optional.empty();
-        }
-        long elapsedSeconds = Math.max(0, poll.get().receivedAt().since(start).toSeconds());
+        return world.docker().lastPoll().flatMap(poll -> waitForHold(poll, world)); }
+
+        private static Optional<Plan> waitForHold(Timed<DockerState.PollResult> poll, World world) {
+        Timestamp start = holdStart(poll, world); Duration hold = world.config().heal().hold();
+        if (!start.isWithin(hold, poll.receivedAt())) { return Optional.empty(); }
+        long elapsedSeconds = Math.max(0, poll.receivedAt().since(start).toSeconds());
         String detail = "for " + elapsedSeconds + " of " + hold.toSeconds() + " s";
         return Optional.of(new Plan.Wait(Reason.HOLD, detail, start.plus(hold)));
     }
 
+    /** Returns when the hold began: when Docker or the probes first showed the loss, whichever was earlier. */
     private static Timestamp holdStart(Timed<DockerState.PollResult> poll, World world) {
         Timestamp leaderlessSince = Timestamp.later(
                 poll.unchangedSince(), world.transientState().leaderWait().since());

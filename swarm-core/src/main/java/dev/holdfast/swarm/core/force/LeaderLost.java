@@ -25,20 +25,22 @@ final class LeaderLost implements ForceCondition {
         if (snapshot.isEmpty()) {
             return Optional.of(new Plan.Wait(Reason.FIRST_LOOK, "", world.now()));
         }
-        return switch (snapshot.get().state()) {
+        return checkState(snapshot.get()); }
+
+private static Optional<Plan> checkState(SwarmSnapshot snapshot) { return switch (snapshot.state()) {
             case NO_LEADER -> Optional.empty();
             case HAS_LEADER ->
-                Optional.of(new Plan.Nothing(Reason.HAS_LEADER, snapshot.get().detail()));
+                Optional.of(new Plan.Nothing(Reason.HAS_LEADER, snapshot.detail()));
             case DOCKER_DOWN -> {
-                boolean permissionDenied = snapshot.get().hasFault(ConnectionFault.PERMISSION_DENIED);
-                yield refuse(permissionDenied ? Reason.SOCKET_NOT_PERMITTED : Reason.ENGINE_DOWN, snapshot.get());
+                boolean permissionDenied = snapshot.hasFault(ConnectionFault.PERMISSION_DENIED);
+                yield refuse(permissionDenied ? Reason.SOCKET_NOT_PERMITTED : Reason.ENGINE_DOWN, snapshot);
             }
-            case INACTIVE -> refuse(Reason.NOT_IN_SWARM, snapshot.get());
-            case LOCKED -> refuse(Reason.SWARM_LOCKED, snapshot.get());
-            case WORKER -> refuse(Reason.NOT_A_MANAGER, snapshot.get());
-            case STARTING -> refuse(Reason.MANAGER_STARTING, snapshot.get());
-            case ELECTING -> refuse(Reason.ELECTION_RUNNING, snapshot.get());
-            case BROKEN -> refuse(Reason.NODE_BROKEN, snapshot.get());
+            case INACTIVE -> refuse(Reason.NOT_IN_SWARM, snapshot);
+            case LOCKED -> refuse(Reason.SWARM_LOCKED, snapshot);
+            case WORKER -> refuse(Reason.NOT_A_MANAGER, snapshot);
+            case STARTING -> refuse(Reason.MANAGER_STARTING, snapshot);
+            case ELECTING -> refuse(Reason.ELECTION_RUNNING, snapshot);
+            case BROKEN -> refuse(Reason.NODE_BROKEN, snapshot);
         };
     }
 

@@ -3,7 +3,7 @@ package dev.holdfast.swarm.core.force;
 import dev.holdfast.swarm.core.plan.Plan;
 import dev.holdfast.swarm.core.reason.Reason;
 import dev.holdfast.swarm.core.time.Timestamp;
-import dev.holdfast.swarm.core.world.ProbeHistory;
+import dev.holdfast.swarm.core.world.ProbeHistory.ManagerHistory;
 import dev.holdfast.swarm.core.world.World;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -27,9 +27,9 @@ final class ManagersAreStable implements OverridableCondition {
     @Override
     public Optional<Plan> findObjection(World world) {
         Duration hold = world.config().heal().hold();
-        List<ProbeHistory.ManagerHistory> reachable = new ArrayList<>();
-        List<ProbeHistory.ManagerHistory> unreachable = new ArrayList<>();
-        for (ProbeHistory.ManagerHistory manager :
+        List<ManagerHistory> reachable = new ArrayList<>();
+        List<ManagerHistory> unreachable = new ArrayList<>();
+        for (ManagerHistory manager :
                 world.transientState().probeHistory().managers().values()) {
             if (manager.wasReachedWithin(hold, world.now())) {
                 reachable.add(manager);
@@ -42,22 +42,22 @@ final class ManagersAreStable implements OverridableCondition {
         }
         // A manager that has just returned may have joined a cluster that was forced elsewhere.
         Optional<Plan> afterReturn =
-                waitAfterLatest(reachable, manager -> manager.returnedAt(), Reason.RETURN_GRACE, world);
+                waitAfterLatest(reachable, ManagerHistory::returnedAt, Reason.RETURN_GRACE, world);
         if (afterReturn.isPresent()) {
             return afterReturn;
         }
         // After a force elsewhere, the old managers close their ports for most of a minute before they rejoin.
-        return waitAfterLatest(unreachable, manager -> manager.reachedAt(), Reason.GONE_GRACE, world);
+        return waitAfterLatest(unreachable, ManagerHistory::reachedAt, Reason.GONE_GRACE, world);
     }
 
     /** Returns a wait until {@code boot-grace} after the latest event of any manager, or empty if that has passed. */
     private static Optional<Plan> waitAfterLatest(
-            List<ProbeHistory.ManagerHistory> managers,
-            Function<ProbeHistory.ManagerHistory, Optional<Timestamp>> eventTime,
+            List<ManagerHistory> managers,
+            Function<ManagerHistory, Optional<Timestamp>> eventTime,
             Reason reason,
             World world) {
         List<Plan.Wait> waits = new ArrayList<>();
-        for (ProbeHistory.ManagerHistory manager : managers) {
+        for (ManagerHistory manager : managers) {
             String source =
                     manager.reachedBy().map(agent -> ", as " + agent + " says").orElse("");
             eventTime

@@ -34,7 +34,7 @@ final class NoManagerHidden implements OverridableCondition {
                     otherManagers,
                     manager -> hidden.contains(manager)
                             || ForceEvidence.livenessOf(manager, world) != ForceEvidence.Liveness.SILENT);
-            Quorum includingThisNode = possiblyAlive.withExtraMember(true);
+            Quorum includingThisNode = possiblyAlive.withExtraMember(/* voting= */ true);
             if (!hidden.isEmpty() && includingThisNode.hasMajority()) {
                 return Optional.of(new Plan.Refuse(Reason.MANAGER_HIDDEN, Manager.displayNames(hidden)));
             }

@@ -20,12 +20,9 @@ final class NotAutolocked implements ForceCondition {
 
     @Override
     public Optional<Plan> findObjection(World world) {
-        Optional<ClusterFacts> cluster = world.cluster();
         // Docker reports the setting only while there is a leader. An agent that has never seen a leader checks
         // whether the node's key is encrypted instead.
-        boolean autolocked = cluster.isEmpty()
-                ? LocalFacts.of(world).keyEncrypted()
-                : cluster.get().autolock();
+        boolean autolocked = world.cluster().map(ClusterFacts::autolock).orElseGet(() -> LocalFacts.of(world).keyEncrypted());
         return autolocked ? Optional.of(new Plan.Refuse(Reason.AUTOLOCK, "")) : Optional.empty();
     }
 }

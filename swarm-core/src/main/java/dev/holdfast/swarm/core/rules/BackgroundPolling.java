@@ -112,11 +112,8 @@ public final class BackgroundPolling {
 
     private static boolean hasRecentTrouble(World world) {
         Timestamp now = world.now();
-        Optional<Timed<DockerState.PollResult>> poll = world.docker().lastPoll();
-        Optional<Timestamp> masterSince = world.responsibilities().masterSince();
-        boolean dockerStateChanged =
-                poll.isPresent() && poll.get().unchangedSince().isWithin(TROUBLE_WINDOW, now);
-        boolean becameMaster = masterSince.isPresent() && masterSince.get().isWithin(TROUBLE_WINDOW, now);
+        boolean dockerStateChanged = isRecent(world.docker().lastPoll().map(Timed::unchangedSince), now);
+        boolean becameMaster = isRecent(world.responsibilities().masterSince(), now);
         boolean acted = world.history().hasChangedSince(now.minus(TROUBLE_WINDOW));
         return dockerStateChanged
                 || becameMaster
@@ -128,7 +125,7 @@ public final class BackgroundPolling {
     private static boolean isInTrouble(KnownPeers.Peer host, Timestamp now) {
         return !host.reportedAt().isWithin(KnownPeers.PRESENCE_TIMEOUT, now)
                 || host.report().runsWithoutLeader()
-                || (host.dockerDownSince().isPresent()
-                        && host.dockerDownSince().get().isWithin(TROUBLE_WINDOW, now));
-    }
+                || isRecent(host.dockerDownSince(), now); }
+
+                private static boolean isRecent(Optional<Timestamp> event, Timestamp now) { return event.filter(time -> time.isWithin(TROUBLE_WINDOW, now)).isPresent(); }
 }

@@ -57,24 +57,24 @@ record DropoutDetector(
         }
     }
 
-    static DropoutDetector of(World world, SwarmSnapshot seen) {
-        OwnNode own = world.persistentState().nodeRoles().ownNode();
-        boolean mayHaveDroppedOut = switch (seen.state()) {
-            case WORKER, BROKEN -> own.manager();
+    static DropoutDetector of(World world, SwarmSnapshot snapshot) {
+        OwnNode ownNode = world.persistentState().nodeRoles().ownNode();
+        boolean mayHaveDroppedOut = switch (snapshot.state()) {
+            case WORKER, BROKEN -> ownNode.manager();
             case HAS_LEADER, NO_LEADER, ELECTING -> true;
             case DOCKER_DOWN, STARTING, LOCKED, INACTIVE -> false;
         };
         LeaderReports leaders = mayHaveDroppedOut && isOtherLeaderReported(world)
-                ? LeaderReports.of(world, own)
+                ? LeaderReports.of(world, ownNode)
                 : new LeaderReports(List.of());
         if (leaders.reports().isEmpty()) {
-            return new DropoutDetector(world, seen, own, leaders, List.of());
+            return new DropoutDetector(world, snapshot, ownNode, leaders, List.of());
         }
         Optional<String> ownLeaderId = world.docker()
                 .snapshotWithLeader()
                 .flatMap(SwarmSnapshot::leader)
                 .map(Manager::id);
-        return new DropoutDetector(world, seen, own, leaders, leaders.representatives(ownLeaderId));
+        return new DropoutDetector(world, snapshot, ownNode, leaders, leaders.representatives(ownLeaderId));
     }
 
     private static boolean isOtherLeaderReported(World world) {
@@ -167,6 +167,7 @@ record DropoutDetector(
         return switch (status.kind()) {
             case REACHABLE -> nothingToDo(Reason.LEADER_REACHES_IT, describeSource(peer));
             case WORKER -> nothingToDo(Reason.ON_PURPOSE, describeSource(peer));
+            // The node has the manager role, but is no longer a Raft member.
             case LIMBO -> new MustRejoin(broken ? Reason.ERROR : Reason.LIMBO, peer.agent());
             case ABSENT -> {
                 boolean forcedSince = peer.stateVersion().epoch() > ownNode.epoch();

@@ -34,12 +34,10 @@ public record ForceNewClusterRule(List<ForceCondition> conditions) implements Ru
 
     @Override
     public List<PollRequest> pollRequests(World world) {
-        Optional<AgentReport> delegate = world.transientState().operatorRequest() == OperatorRequest.HEAL
-                ? Optional.empty()
-                : HealerSelection.findDelegate(world);
         List<PollRequest> requests = new ArrayList<>(ForceEvidence.healerPollRequests(world));
-        delegate.ifPresent(other ->
-                requests.add(new PollRequest(HealerSelection.healRequestTo(other), ForceEvidence.PROBE_INTERVAL)));
+        if (world.transientState().operatorRequest() != OperatorRequest.HEAL) {
+        // A heal request expires at the delegate, so it is repeated like a poll.
+        HealerSelection.findDelegate(world).map(HealerSelection::healRequestTo).ifPresent(query -> requests.add(new PollRequest(query, ForceEvidence.PROBE_INTERVAL))); }
         return requests;
     }
 }

@@ -28,9 +28,10 @@ import java.util.Set;
  * Pins services to the hosts that have their data. A pin is a temporary placement constraint; without it, Swarm
  * would restart a stopped task on any node, with an empty volume. {@link UnpinRule} removes the pins.
  *
- * <p>This rule pins after a force ({@code docker swarm init --force-new-cluster}), because services cannot be
- * updated before it, and before another node leaves to rejoin. For all other actions that stop tasks, the gate
- * inserts the pins beforehand.
+ * <p>Normally the pins are added automatically before an action that stops tasks. This rule covers the two other
+ * cases. A force ({@code docker swarm init --force-new-cluster}) gets its pins afterwards, because services
+ * cannot be updated without a leader. And a node that is about to leave and rejoin needs another manager to pin
+ * its services.
  */
 final class PinRule implements Rule {
 
@@ -88,7 +89,7 @@ final class PinRule implements Rule {
      * Returns this host's last force if this node is still the only manager, or if the force is recent and has not
      * failed.
      */
-    static Optional<ActionHistory.Entry> findUnsettledForce(World world) {
+    private static Optional<ActionHistory.Entry> findUnsettledForce(World world) {
         return world.history()
                 .lastExecuted(Action.FORCE)
                 .filter(force -> world.docker().isSoleManager()

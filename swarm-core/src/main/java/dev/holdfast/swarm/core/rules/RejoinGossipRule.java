@@ -281,15 +281,10 @@ public final class RejoinGossipRule implements Rule {
         if (reply instanceof PeerReply.Done) {
             return Optional.empty();
         }
-        Reason reason = reply instanceof PeerReply.Refused refused
-                ? LabelledEnum.parse(Reason.class, refused.reason()).orElse(null)
-                : null;
-        return Optional.of(
-                switch (reason) {
-                    case null -> new Plan.Wait(Reason.OVERLAY_SPLIT, reply.describeFailure(), now);
-                    case AS_IT_SHOULD_BE -> Plan.nothingToDo();
-                    case OLD_TASKS_RUN -> new Plan.Wait(reason, "", now);
-                    default -> new Plan.Refuse(Reason.CANNOT_RESTART, reply.describeFailure());
-                });
+        Optional<Reason> reason = Optional.empty();
+        if (reply instanceof PeerReply.Refused refused) { reason = LabelledEnum.parse(Reason.class, refused.reason()); }
+        if (reason.isEmpty()) { return Optional.of(new Plan.Wait(Reason.OVERLAY_SPLIT, reply.describeFailure(), now)); }
+        Plan objection = switch (reason.get()) { case AS_IT_SHOULD_BE -> Plan.nothingToDo(); case OLD_TASKS_RUN -> new Plan.Wait(Reason.OLD_TASKS_RUN, "", now); default -> new Plan.Refuse(Reason.CANNOT_RESTART, reply.describeFailure()); };
+        return Optional.of(objection);
     }
 }

@@ -45,11 +45,11 @@ record RejoinProcedure(World world, ActionHistory.Entry leaveEntry, Operation.Le
     static Optional<RejoinProcedure> findInProgress(World world) {
         return world.history()
                 .lastExecuted(Action.LEAVE)
-                .map(left -> new RejoinProcedure(
+                .map(entry -> new RejoinProcedure(
                         world,
-                        left,
-                        (Operation.Leave) left.operation(),
-                        world.history().after(left)))
+                        entry,
+                        (Operation.Leave) entry.operation(),
+                        world.history().after(entry)))
                 .filter(procedure ->
                         procedure.steps.lastExecuted(Action.END_REJOIN).isEmpty());
     }

@@ -44,9 +44,7 @@ public final class RemoveOldNodeRule implements Rule {
 
     @Override
     public List<PollRequest> pollRequests(World world) {
-        return Readmission.rejoiningNodeIds(world).isEmpty()
-                ? List.of()
-                : List.of(new PollRequest(new Query.ListServices(), SETTLE_TIME));
+        if (Readmission.rejoiningNodeIds(world).isEmpty()) { return List.of(); } return List.of(new PollRequest(new Query.ListServices(), SETTLE_TIME));
     }
 
     @Override

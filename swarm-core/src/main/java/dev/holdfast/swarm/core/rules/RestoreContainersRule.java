@@ -58,9 +58,7 @@ final class RestoreContainersRule implements Rule {
 
     @Override
     public List<PollRequest> pollRequests(World world) {
-        return statesBeforeRestart(world).isEmpty()
-                ? List.of()
-                : List.of(new PollRequest(new Query.ListStandaloneContainers(), POLL_INTERVAL));
+        if (statesBeforeRestart(world).isEmpty()) { return List.of(); } return List.of(new PollRequest(new Query.ListStandaloneContainers(), POLL_INTERVAL));
     }
 
     /** Returns the state that the containers had before a recent restart, by id. Restored containers are left out. */
@@ -82,10 +80,8 @@ final class RestoreContainersRule implements Rule {
      */
     private static boolean mayHaveRestarted(ActionHistory.Entry restart, World world) {
         Optional<Timed<DockerState.PollResult>> poll = world.docker().lastPoll();
-        return restart.wasExecuted()
-                && poll.isPresent()
-                && restart.endedAt().isWithin(RESTORE_WINDOW, world.now())
-                && (restart.result() != Result.FAILURE
-                        || restart.startedAt().isBefore(poll.get().unchangedSince()));
+        if (poll.isEmpty() || !restart.wasExecuted() || !restart.endedAt().isWithin(RESTORE_WINDOW, world.now())) { return false; }
+        boolean dockerStateChanged = restart.startedAt().isBefore(poll.get().unchangedSince());
+        return restart.result() != Result.FAILURE || dockerStateChanged;
     }
 }

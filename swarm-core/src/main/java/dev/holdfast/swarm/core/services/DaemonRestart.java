@@ -37,8 +37,7 @@ public final class DaemonRestart {
         if (world.config().heal().restartCommand().isEmpty()) {
             return Optional.of("swarm.heal.restart-engine names no command");
         }
-        Optional<ClusterFacts> cluster = world.cluster();
-        if (cluster.isPresent() && cluster.get().autolock()) {
+        if (world.cluster().filter(ClusterFacts::autolock).isPresent()) {
             return Optional.of("it would start locked");
         }
         return world.successfulResult(new Query.InspectDaemon()).flatMap(DaemonInfo::startError);

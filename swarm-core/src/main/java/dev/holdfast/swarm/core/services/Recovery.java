@@ -125,8 +125,7 @@ public record Recovery(World world, ActionHistory.Entry forceEntry, Operation.Fo
 
     /** Returns whether the force stopped the Swarm node without starting a new one, which only a restart repairs. */
     public boolean isStuck() {
-        Optional<SwarmSnapshot> snapshot = world.docker().snapshot();
-        return snapshot.isPresent() && snapshot.get().isStuck();
+        return world.docker().snapshot().filter(SwarmSnapshot::isStuck).isPresent();
     }
 
     public Phase phase() {
@@ -192,12 +191,8 @@ public record Recovery(World world, ActionHistory.Entry forceEntry, Operation.Fo
         if (attempts.isEmpty()) {
             return world.docker().isSoleManager() && willRestart();
         }
-        return world.hasLeader()
-                && attempts.getLast().result() != Result.SUCCESS
-                && attempts.stream()
-                                .filter(attempt -> attempt.result() == Result.FAILURE)
-                                .count()
-                        < MAX_ATTEMPTS;
+        long failures = attempts.stream().filter(attempt -> attempt.result() == Result.FAILURE).count();
+        return world.hasLeader() && attempts.getLast().result() != Result.SUCCESS && failures < MAX_ATTEMPTS;
     }
 
     private boolean awaitsRestart() {

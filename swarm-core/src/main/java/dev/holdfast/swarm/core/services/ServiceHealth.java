@@ -47,30 +47,15 @@ public record ServiceHealth(
      * services, so it has a result only if its own overlay network is dead.
      */
     public static Optional<ServiceHealth> of(World world) {
-        Optional<SwarmSnapshot> snapshot = world.docker().snapshot();
-        if (snapshot.isPresent() && snapshot.get().state() == SwarmState.WORKER) {
-            return world.queryResults()
-                    .get(new Query.CheckGossipPort())
-                    .filter(open -> !open.value() && open.wasUnchangedFor(GOSSIP_PORT_TIMEOUT))
-                    .map(_ -> withSingleFault(NetworkCheck.checkOwnGossipPort(snapshot.get(), false)));
-        }
-        if (snapshot.isEmpty() || snapshot.get().state() != SwarmState.HAS_LEADER) {
-            return Optional.empty();
-        }
+        return world.docker().snapshot().flatMap(snapshot -> switch (snapshot.state()) { case WORKER -> ofWorker(world, snapshot); case HAS_LEADER -> ofManager(world, snapshot); default -> Optional.empty(); }); }
+
+        private static Optional<ServiceHealth> ofWorker(World world, SwarmSnapshot snapshot) {
+        return world.queryResults().get(new Query.CheckGossipPort()).filter(open -> !open.value() && open.wasUnchangedFor(GOSSIP_PORT_TIMEOUT)).map(_ -> withSingleFault(NetworkCheck.checkOwnGossipPort(snapshot, /* open= */ false))); }
+
+        private static Optional<ServiceHealth> ofManager(World world, SwarmSnapshot snapshot) {
         Workload workload = world.successfulResult(new Query.ListServices()).orElse(null);
-        if (workload == null) {
-            StableSince stableSince = world.transientState().stableSince();
-            String text = "the engine does not list the services or their tasks, so nothing is checked";
-            Timestamp unlistedSince = Timestamp.later(
-                    stableSince.replicaCounts().receivedAt(),
-                    stableSince.readyNodes().unchangedSince());
-            if (unlistedSince.isWithin(SERVICE_LIST_TIMEOUT, world.now())) {
-                return Optional.empty();
-            }
-            return Optional.of(
-                    withSingleFault(CheckResult.ofNode(Kind.LIST, snapshot.get().nodeId(), false, text)));
-        }
-        List<CheckResult> checks = collectResults(world, snapshot.get(), workload);
+        if (workload == null) { return withoutServiceList(world, snapshot); }
+        List<CheckResult> checks = collectResults(world, snapshot, workload);
         int serviceCount = (int)
                 workload.services().stream().filter(SwarmService::wantsTasks).count();
         List<CheckResult> faults =
@@ -83,6 +68,14 @@ public record ServiceHealth(
         return Optional.of(new ServiceHealth(serviceCount, faults, notChecked, lastCheckTime(world)));
     }
 
+    private static Optional<ServiceHealth> withoutServiceList(World world, SwarmSnapshot snapshot) {
+    StableSince stableSince = world.transientState().stableSince();
+    Timestamp lastListed = stableSince.replicaCounts().receivedAt();
+    Timestamp nodesChanged = stableSince.readyNodes().unchangedSince();
+    if (Timestamp.later(lastListed, nodesChanged).isWithin(SERVICE_LIST_TIMEOUT, world.now())) { return Optional.empty(); }
+    String text = "the engine does not list the services or their tasks, so nothing is checked";
+    return Optional.of(withSingleFault(CheckResult.ofNode(Kind.LIST, snapshot.nodeId(), false, text))); }
+     
     private static ServiceHealth withSingleFault(CheckResult fault) {
         return new ServiceHealth(0, List.of(fault), List.of(), Optional.empty());
     }
@@ -98,9 +91,8 @@ public record ServiceHealth(
                     .get(query)
                     .ifPresent(result -> startTimes.add(result.requestedAt().wall()));
         }
-        return startTimes.size() < ServiceCheckSchedule.QUERIES.size()
-                ? Optional.empty()
-                : Optional.of(Collections.min(startTimes));
+        boolean complete = startTimes.size() == ServiceCheckSchedule.QUERIES.size();
+        return complete ? Optional.of(Collections.min(startTimes)) : Optional.empty();
     }
 
     /** Returns the results of all checks, including those that pass. */

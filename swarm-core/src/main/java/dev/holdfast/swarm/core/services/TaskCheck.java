@@ -284,15 +284,9 @@ public record TaskCheck(Map<String, SwarmNode> unreadyNodes, Set<SwarmTask> stop
      * has given up: tasks that Holdfast stopped and, if none is scheduled, tasks on lost hosts.
      */
     private long countDesiredGlobalTasks(List<SwarmTask> tasks, long scheduled) {
-        return scheduled
-                + tasks.stream()
-                        .filter(task -> stoppedByHealing.contains(task)
-                                || (scheduled == 0
-                                        && Set.of(TaskState.RUNNING, TaskState.ORPHANED)
-                                                .contains(task.state())))
-                        .map(SwarmTask::slotKey)
-                        .distinct()
-                        .count();
+        Set<TaskState> lostStates = Set.of(TaskState.RUNNING, TaskState.ORPHANED);
+        long abandoned = tasks.stream().filter(task -> stoppedByHealing.contains(task) || (scheduled == 0 && lostStates.contains(task.state()))).map(SwarmTask::slotKey).distinct().count();
+        return scheduled + abandoned;
     }
 
     private boolean isBetweenRuns(SwarmTask next, List<SwarmTask> slot) {

@@ -36,15 +36,14 @@ public final class Forecaster {
     public static Forecast forecast(World realWorld, PeerRequest.WhatIf request, Gate gate) {
         DryRun dryRun =
                 realWorld.simulateLoss(request.loss()).update(new Observation.MastershipChanged(request.master()));
-        Reason delayReason = null;
+        Optional<Reason> delayReason = Optional.empty();
         for (int step = 0; ; step++) {
             dryRun = simulatePolls(dryRun, request);
             World world = dryRun.world();
             Plan plan = gate.decide(Rules.FORCE, world);
-            String delegate =
-                    HealerSelection.findDelegate(world).map(AgentReport::agent).orElse(null);
-            if (!(plan instanceof Plan.Wait wait)
-                    || delegate != null
+            Optional<String> delegate = HealerSelection.findDelegate(world).map(AgentReport::agent);
+            // The forecast is final once more simulated time cannot change the plan, or another host takes over.
+            if (!(plan instanceof Plan.Wait wait) || delegate.isPresent()
                     || step == MAX_STEPS
                     || !world.now().isBefore(wait.until())) {
                 return new Forecast(
@@ -52,11 +51,10 @@ public final class Forecaster {
                         plan.reason(),
                         plan.explanation(),
                         world.now().since(realWorld.now()).toSeconds(),
-                        Optional.ofNullable(delayReason),
-                        Optional.ofNullable(delegate));
+                        delayReason, delegate);
             }
             if (wait.reason() != Reason.HOLD) {
-                delayReason = wait.reason();
+                delayReason = Optional.of(wait.reason());
             }
             // Skip most of a long wait. Only the hold time at its end needs uninterrupted polls.
             Timestamp next = Timestamp.later(

@@ -256,11 +256,8 @@ final class FakeCluster {
         }
 
         private LocalFacts localFacts() {
-            List<ProbeHistory.Route> detours = routedOverVpn
-                    ? Manager.endpoints(listedManagers)
-                            .map(FakeCluster::vpnRoute)
-                            .toList()
-                    : List.of();
+            List<ProbeHistory.Route> detours = List.of();
+            if (routedOverVpn) { detours = Manager.endpoints(listedManagers).map(FakeCluster::vpnRoute).toList(); }
             Duration currentUptime = uptime.plus(world().now().since(booted));
             return new LocalFacts(currentUptime, lastLogIndex, freeBytes, keyEncrypted, addressChange, detours);
         }

@@ -15,16 +15,18 @@ import org.junit.jupiter.params.provider.CsvSource;
  */
 class ForceNewClusterRuleTest {
     @ParameterizedTest
-    @CsvSource({"12, 11, a2", "11, 12, a3", "11, 11, a3"})
+    @CsvSource(textBlock = """
+            # last log index of agent a2, of agent a3, expected delegate (the greater name breaks a tie)
+            12, 11, a2
+            11, 12, a3
+            11, 11, a3
+            """)
     void delegatesToLongerRaftLogIfStateVersionsAreEqual(long logEndOfA2, long logEndOfA3, String expectedDelegate) {
         WorldBuilder builder = new WorldBuilder()
                 .becomeMaster()
                 .withDocker(SwarmState.DOCKER_DOWN)
-                .receiveReports(RuleFixtures.withSwarm(
-                        WorldBuilder.report(2, SwarmState.NO_LEADER), "lastLogIndex", logEndOfA2))
-                .receiveReports(RuleFixtures.withSwarm(
-                        WorldBuilder.report(3, SwarmState.NO_LEADER), "lastLogIndex", logEndOfA3));
-        assertThat(HealerSelection.findDelegate(builder.runSeconds(2).world()).map(AgentReport::agent))
-                .contains(expectedDelegate);
-    }
+                .receiveReports(leaderlessManager(2, logEndOfA2)).receiveReports(leaderlessManager(3, logEndOfA3)).runSeconds(2);
+                assertThat(HealerSelection.findDelegate(builder.world())).map(AgentReport::agent).contains(expectedDelegate); }
+
+                private static AgentReport leaderlessManager(int hostNumber, long lastLogIndex) { AgentReport report = WorldBuilder.report(hostNumber, SwarmState.NO_LEADER); return RuleFixtures.withSwarm(report, "lastLogIndex", lastLogIndex); }
 }

@@ -140,7 +140,7 @@ final class RecoveryFixture {
         IntStream.rangeClosed(1, total).forEach(n -> nodes.add(WorldBuilder.manager(n, n <= reachable)));
         builder.stopReports("a2").stopReports("a3").withLeader(nodes.toArray(SwarmNode[]::new));
         IntStream.rangeClosed(2, reachable)
-                .forEach(n -> builder.receiveReports(WorldBuilder.report(n, SwarmState.HAS_LEADER, null)));
+                .forEach(n -> builder.receiveReports(WorldBuilder.report(n, SwarmState.HAS_LEADER)));
         return this;
     }
 

@@ -230,14 +230,11 @@ class RecoveryTest {
         host.builder
                 .receiveReports(WorldBuilder.report(4, SwarmState.WORKER))
                 .apply(new Observation.PeerRequested("a4", new PeerRequest.Drain()));
-        assertThat(RejoinGossipRule.replyToDrainRequest(
-                        "a4", host.builder.runRound().world()))
-                .isInstanceOf(PeerReply.Refused.class);
-        assertThat(
-                        RejoinGossipRule.replyToDrainRequest(
-                                        "a4", host.runSeconds(10).builder.world())
-                                instanceof PeerReply.Done)
-                .isEqualTo(drains);
+        PeerReply firstReply = RejoinGossipRule.replyToDrainRequest("a4", host.builder.runRound().world());
+        assertThat(firstReply).isInstanceOf(PeerReply.Refused.class);
+        host.runSeconds(10);
+        PeerReply laterReply = RejoinGossipRule.replyToDrainRequest("a4", host.builder.world());
+        assertThat(laterReply).isInstanceOf(drains ? PeerReply.Done.class : PeerReply.Refused.class);
         assertThat(host.runSeconds(30).actionLog()).doesNotContain("activate host4");
         host.gossipPeers = Set.of("10.0.0.1", "10.0.0.4");
         assertThat(host.runSeconds(10).actionLog())
@@ -257,7 +254,8 @@ class RecoveryTest {
         host.builder
                 .receiveReports(WorldBuilder.report(4, SwarmState.WORKER))
                 .apply(new Observation.PeerRequested("a4", new PeerRequest.Drain()));
-        if (host.runSeconds(1).count(Action.DRAIN) == 2) {
+        boolean workerDrained = host.runSeconds(1).count(Action.DRAIN) == 2;
+        if (workerDrained) {
             // The drain has used up the task's max_attempts, so Swarm does not replace the task.
             host.tasks.set(
                     0,

@@ -188,7 +188,7 @@ class RejoinRuleTest {
     @ParameterizedTest
     @CsvSource({"WORKER, 1", "BROKEN, 1", "NO_LEADER, 0"})
     void staysOutAfterDemotionAndRemoval(SwarmState state, long peerEpoch) {
-        givenNode(state, null, 0, peerEpoch);
+        givenNode(state, /* status= */ null, /* ownEpoch= */ 0, peerEpoch);
         stubReply("a2", new PeerReply.Standing("cluster", new NodeStatus(Kind.ABSENT, /* demoted= */ true)));
         assertThat(planAfterSeconds(121)).startsWith("nothing-to-do");
     }
@@ -277,14 +277,15 @@ class RejoinRuleTest {
     }
 
     @ParameterizedTest
-    @CsvSource({
-        "1, m0, false, LIMBO, true",
-        "1, m0, false, ABSENT, true",
-        "1, m2, true, LIMBO, true",
-        "1, m2, false, LIMBO, false",
-        "1, m0, true, UNREACHABLE, false",
-        "0, m0, true, LIMBO, false"
-    })
+    @CsvSource(textBlock = """
+            # epoch of both forks, leader of the other fork, it has several managers, status of m1 there, m1 leaves
+            1, m0, false, LIMBO,       true
+            1, m0, false, ABSENT,      true
+            1, m2, true,  LIMBO,       true
+            1, m2, false, LIMBO,       false
+            1, m0, true,  UNREACHABLE, false
+            0, m0, true,  LIMBO,       false
+            """)
     void breaksTieBetweenForksWithEqualEpoch(
             long epoch, String otherLeaderId, boolean otherHasSeveralManagers, Kind status, boolean leaves) {
         givenNode(SwarmState.HAS_LEADER, status, epoch, epoch);
@@ -293,6 +294,8 @@ class RejoinRuleTest {
             builder.receiveReports(RuleFixtures.reportWithLeader("a4", 4, otherLeaderId, epoch));
         }
         assertThat(planAfterSeconds(120)).isEqualTo(leaves ? "leave second-fork" : "refuse forks-of-equal-age");
+
+        // A fork never leaves if it has objects of its own, or a second manager.
         builder.withRejoinMode(RejoinMode.FORCE);
         builder.stub(new Query.ListSwarmObjects(), new ApiReply.Ok<>(WEB_SERVICE));
         assertThat(planAfterSeconds(120)).isEqualTo("refuse forks-of-equal-age");
@@ -339,17 +342,7 @@ class RejoinRuleTest {
             case STATE_NOT_SAVED ->
                 builder.stub(new Query.CheckStorage(), new StorageStatus(StorageStatus.State.UNUSABLE, ""));
             case ADVERTISE_ADDRESS_UNKNOWN -> builder.stub(new Query.ListLocalAddresses(), Set.of());
-            case LIVE_RESTORE ->
-                builder.stub(
-                        new Query.PollDocker(),
-                        RuleFixtures.with(
-                                builder.world()
-                                        .docker()
-                                        .lastPoll()
-                                        .orElseThrow()
-                                        .value(),
-                                "liveRestore",
-                                true));
+            case LIVE_RESTORE -> { var poll = builder.world().docker().lastPoll().orElseThrow().value(); builder.stub(new Query.PollDocker(), RuleFixtures.with(poll, "liveRestore", true)); }
             case AUTHORITY_UNKNOWN -> {
                 builder.withLeader(manager(1), leader(2));
                 ClusterFacts withoutCa = RuleFixtures.with(WorldBuilder.CLUSTER, "trustRoot", Optional.empty());
