@@ -8,7 +8,6 @@ import dev.holdfast.swarm.core.cluster.NodeState;
 import dev.holdfast.swarm.core.cluster.Placements;
 import dev.holdfast.swarm.core.cluster.Reachability;
 import dev.holdfast.swarm.core.cluster.SwarmNode;
-import dev.holdfast.swarm.core.reason.LabelledEnum;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
@@ -21,9 +20,9 @@ public final class NodeBuilder {
     private String id;
     private String hostname;
     private String address;
-    private String role = "worker";
-    private String availability = "active";
-    private String state = "ready";
+    private NodeRole role = NodeRole.WORKER;
+    private Availability availability = Availability.ACTIVE;
+    private NodeState state = NodeState.READY;
     private long version = 10;
     private Set<String> labels = Set.of();
     private Manager raftMember;
@@ -36,29 +35,36 @@ public final class NodeBuilder {
     }
 
     public static SwarmNode leader(int number) {
-        return new NodeBuilder(number).inRaft("reachable", true).build();
+        return new NodeBuilder(number)
+                .inRaft(Reachability.REACHABLE, /* isLeader= */ true)
+                .build();
     }
 
     /** Returns a reachable manager that is not the leader. */
     public static SwarmNode manager(int number) {
-        return new NodeBuilder(number).inRaft("reachable", false).build();
+        return new NodeBuilder(number)
+                .inRaft(Reachability.REACHABLE, /* isLeader= */ false)
+                .build();
     }
 
     /** Returns a manager that is down but still a Raft member. */
     public static SwarmNode unreachable(int number) {
         return new NodeBuilder(number)
-                .inRaft("unreachable", false)
-                .state("down")
+                .inRaft(Reachability.UNREACHABLE, /* isLeader= */ false)
+                .state(NodeState.DOWN)
                 .build();
     }
 
     /** Returns a ready node that has the manager role but is not a Raft member. */
     public static SwarmNode outsideRaft(int number) {
-        return new NodeBuilder(number).role("manager").build();
+        return new NodeBuilder(number).role(NodeRole.MANAGER).build();
     }
 
     public static SwarmNode downOutsideRaft(int number) {
-        return new NodeBuilder(number).role("manager").state("down").build();
+        return new NodeBuilder(number)
+                .role(NodeRole.MANAGER)
+                .state(NodeState.DOWN)
+                .build();
     }
 
     public static SwarmNode worker(int number) {
@@ -66,19 +72,14 @@ public final class NodeBuilder {
     }
 
     public static SwarmNode downWorker(int number) {
-        return new NodeBuilder(number).state("down").build();
+        return new NodeBuilder(number).state(NodeState.DOWN).build();
     }
 
     /** Makes the node a manager and a Raft member. */
-    public NodeBuilder inRaft(String reachability, boolean isLeader) {
+    public NodeBuilder inRaft(Reachability reachability, boolean isLeader) {
         Endpoint endpoint = new Endpoint(address, Endpoint.SWARM_PORT);
-        return role("manager")
-                .raftMember(new Manager(
-                        id,
-                        hostname,
-                        Optional.of(endpoint),
-                        LabelledEnum.parse(Reachability.class, reachability),
-                        isLeader));
+        return role(NodeRole.MANAGER)
+                .raftMember(new Manager(id, hostname, Optional.of(endpoint), Optional.of(reachability), isLeader));
     }
 
     public NodeBuilder drainedByHoldfast() {
@@ -106,17 +107,17 @@ public final class NodeBuilder {
         return this;
     }
 
-    public NodeBuilder role(String role) {
+    public NodeBuilder role(NodeRole role) {
         this.role = role;
         return this;
     }
 
-    public NodeBuilder availability(String availability) {
+    public NodeBuilder availability(Availability availability) {
         this.availability = availability;
         return this;
     }
 
-    public NodeBuilder state(String state) {
+    public NodeBuilder state(NodeState state) {
         this.state = state;
         return this;
     }
@@ -135,9 +136,9 @@ public final class NodeBuilder {
         return new SwarmNode(
                 id,
                 hostname,
-                LabelledEnum.parse(NodeRole.class, role).orElseThrow(),
-                LabelledEnum.parse(Availability.class, availability).orElseThrow(),
-                LabelledEnum.parse(NodeState.class, state).orElseThrow(),
+                role,
+                availability,
+                state,
                 address,
                 version,
                 labels,

@@ -2,7 +2,6 @@ package dev.holdfast.swarm.core;
 
 import dev.holdfast.swarm.core.cluster.SwarmTask;
 import dev.holdfast.swarm.core.cluster.TaskState;
-import dev.holdfast.swarm.core.reason.LabelledEnum;
 import java.time.Instant;
 import java.util.Optional;
 
@@ -12,8 +11,8 @@ public final class TaskBuilder {
     private final String serviceId;
     private String nodeId = "m1";
     private int slot = 1;
-    private String desired = "running";
-    private String state = "running";
+    private TaskState desired = TaskState.RUNNING;
+    private TaskState state = TaskState.RUNNING;
     private String error = "";
     private Instant updatedAt = Instant.EPOCH;
 
@@ -32,12 +31,12 @@ public final class TaskBuilder {
         return this;
     }
 
-    public TaskBuilder desired(String desired) {
+    public TaskBuilder desired(TaskState desired) {
         this.desired = desired;
         return this;
     }
 
-    public TaskBuilder state(String state) {
+    public TaskBuilder state(TaskState state) {
         this.state = state;
         return this;
     }
@@ -58,8 +57,8 @@ public final class TaskBuilder {
                 serviceId,
                 nodeId,
                 slot,
-                LabelledEnum.parse(TaskState.class, desired).orElseThrow(),
-                LabelledEnum.parse(TaskState.class, state).orElseThrow(),
+                desired,
+                state,
                 Optional.of(error).filter(text -> !text.isEmpty()),
                 updatedAt,
                 /* onOverlay= */ false);

@@ -3,6 +3,8 @@ package dev.holdfast.swarm.core;
 import dev.holdfast.swarm.core.cluster.ApiReply;
 import dev.holdfast.swarm.core.cluster.ClusterFacts;
 import dev.holdfast.swarm.core.cluster.DaemonInfo;
+import dev.holdfast.swarm.core.cluster.NodeState;
+import dev.holdfast.swarm.core.cluster.Reachability;
 import dev.holdfast.swarm.core.cluster.SwarmNode;
 import dev.holdfast.swarm.core.cluster.SwarmSnapshot;
 import dev.holdfast.swarm.core.cluster.SwarmState;
@@ -86,8 +88,8 @@ public final class WorldBuilder {
      */
     public static SwarmNode manager(int n, boolean reached) {
         return new NodeBuilder(n)
-                .inRaft(reached ? "reachable" : "unreachable", n == 1)
-                .state(reached ? "ready" : "down")
+                .inRaft(reached ? Reachability.REACHABLE : Reachability.UNREACHABLE, n == 1)
+                .state(reached ? NodeState.READY : NodeState.DOWN)
                 .build();
     }
 

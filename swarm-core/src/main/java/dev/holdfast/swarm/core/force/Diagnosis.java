@@ -219,8 +219,10 @@ public record Diagnosis(Reason reason, String detail, List<String> steps) {
     private static List<String> rejoinSteps(NodeFacts facts, List<String> leaveSteps) {
         String onManager = "   # on " + facts.agentWithLeader().orElse("a manager where docker node ls answers");
         List<String> steps = new ArrayList<>();
-        String ifAlone = facts.self().isEmpty() ? ". If there is no other manager, skip all steps and restore a backup" : "";
-        steps.add("docker node demote " + idOrPlaceholder(facts) + onManager + "; if this fails after a force, continue" + ifAlone);
+        String ifAlone =
+                facts.self().isEmpty() ? ". If there is no other manager, skip all steps and restore a backup" : "";
+        steps.add("docker node demote " + idOrPlaceholder(facts) + onManager + "; if this fails after a force, continue"
+                + ifAlone);
         steps.addAll(leaveSteps);
         steps.addAll(List.of(
                 "docker swarm join-token manager" + onManager,

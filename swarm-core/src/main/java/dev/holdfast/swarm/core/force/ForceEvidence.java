@@ -20,6 +20,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.stream.Stream;
 
 /**
@@ -76,8 +77,13 @@ public final class ForceEvidence {
         if (hasLeader) {
             // Test the routes over other interfaces now. A failed probe over such a route later counts only if the
             // route is known to have worked.
-            Set<ProbeHistory.Route> provenRoutes = world.transientState().probeHistory().provenDetours();
-            for (ProbeHistory.Route route : LocalFacts.of(world).detours()) { if (!provenRoutes.contains(route)) { requests.add(new PollRequest(new Query.ProbeManager(route.manager()), IDLE_POLL_INTERVAL)); } }
+            Set<ProbeHistory.Route> provenRoutes =
+                    world.transientState().probeHistory().provenDetours();
+            for (ProbeHistory.Route route : LocalFacts.of(world).detours()) {
+                if (!provenRoutes.contains(route)) {
+                    requests.add(new PollRequest(new Query.ProbeManager(route.manager()), IDLE_POLL_INTERVAL));
+                }
+            }
         }
         return List.copyOf(requests);
     }

@@ -39,11 +39,15 @@ final class HoldElapsed implements OverridableCondition {
 
     @Override
     public Optional<Plan> findObjection(World world) {
-        return world.docker().lastPoll().flatMap(poll -> waitForHold(poll, world)); }
+        return world.docker().lastPoll().flatMap(poll -> waitForHold(poll, world));
+    }
 
-        private static Optional<Plan> waitForHold(Timed<DockerState.PollResult> poll, World world) {
-        Timestamp start = holdStart(poll, world); Duration hold = world.config().heal().hold();
-        if (!start.isWithin(hold, poll.receivedAt())) { return Optional.empty(); }
+    private static Optional<Plan> waitForHold(Timed<DockerState.PollResult> poll, World world) {
+        Timestamp start = holdStart(poll, world);
+        Duration hold = world.config().heal().hold();
+        if (!start.isWithin(hold, poll.receivedAt())) {
+            return Optional.empty();
+        }
         long elapsedSeconds = Math.max(0, poll.receivedAt().since(start).toSeconds());
         String detail = "for " + elapsedSeconds + " of " + hold.toSeconds() + " s";
         return Optional.of(new Plan.Wait(Reason.HOLD, detail, start.plus(hold)));

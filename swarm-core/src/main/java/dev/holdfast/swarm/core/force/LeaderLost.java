@@ -25,12 +25,13 @@ final class LeaderLost implements ForceCondition {
         if (snapshot.isEmpty()) {
             return Optional.of(new Plan.Wait(Reason.FIRST_LOOK, "", world.now()));
         }
-        return checkState(snapshot.get()); }
+        return checkState(snapshot.get());
+    }
 
-private static Optional<Plan> checkState(SwarmSnapshot snapshot) { return switch (snapshot.state()) {
+    private static Optional<Plan> checkState(SwarmSnapshot snapshot) {
+        return switch (snapshot.state()) {
             case NO_LEADER -> Optional.empty();
-            case HAS_LEADER ->
-                Optional.of(new Plan.Nothing(Reason.HAS_LEADER, snapshot.detail()));
+            case HAS_LEADER -> Optional.of(new Plan.Nothing(Reason.HAS_LEADER, snapshot.detail()));
             case DOCKER_DOWN -> {
                 boolean permissionDenied = snapshot.hasFault(ConnectionFault.PERMISSION_DENIED);
                 yield refuse(permissionDenied ? Reason.SOCKET_NOT_PERMITTED : Reason.ENGINE_DOWN, snapshot);

@@ -41,8 +41,7 @@ final class ManagersAreStable implements OverridableCondition {
             return Optional.empty();
         }
         // A manager that has just returned may have joined a cluster that was forced elsewhere.
-        Optional<Plan> afterReturn =
-                waitAfterLatest(reachable, ManagerHistory::returnedAt, Reason.RETURN_GRACE, world);
+        Optional<Plan> afterReturn = waitAfterLatest(reachable, ManagerHistory::returnedAt, Reason.RETURN_GRACE, world);
         if (afterReturn.isPresent()) {
             return afterReturn;
         }

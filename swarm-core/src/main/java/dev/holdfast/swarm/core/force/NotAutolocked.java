@@ -22,7 +22,9 @@ final class NotAutolocked implements ForceCondition {
     public Optional<Plan> findObjection(World world) {
         // Docker reports the setting only while there is a leader. An agent that has never seen a leader checks
         // whether the node's key is encrypted instead.
-        boolean autolocked = world.cluster().map(ClusterFacts::autolock).orElseGet(() -> LocalFacts.of(world).keyEncrypted());
+        boolean autolocked = world.cluster()
+                .map(ClusterFacts::autolock)
+                .orElseGet(() -> LocalFacts.of(world).keyEncrypted());
         return autolocked ? Optional.of(new Plan.Refuse(Reason.AUTOLOCK, "")) : Optional.empty();
     }
 }

@@ -128,11 +128,15 @@ final class ActivateNodeRule implements Rule {
         // the node's agent reports those.
         boolean taskListPending = false;
         for (AgentReport report : world.peerReports(KnownPeers.PRESENCE_TIMEOUT)) {
-            if (!report.nodeId().equals(node.id())) { continue; }
+            if (!report.nodeId().equals(node.id())) {
+                continue;
+            }
             Optional<Set<String>> reportedServices = report.containers().runningServices();
-            if (reportedServices.isPresent()) { runningServices.addAll(reportedServices.get()); } else if (followsOtherLeader(report, world)) {
-            // The agent lists its tasks only after it has noticed that its old leader is gone.
-            taskListPending = true;
+            if (reportedServices.isPresent()) {
+                runningServices.addAll(reportedServices.get());
+            } else if (followsOtherLeader(report, world)) {
+                // The agent lists its tasks only after it has noticed that its old leader is gone.
+                taskListPending = true;
             }
         }
         if (runningServices.isEmpty() && !taskListPending) {
@@ -149,11 +153,17 @@ final class ActivateNodeRule implements Rule {
         return writesLocalData ? MAX_WAIT_FOR_WRITERS : MAX_WAIT_FOR_TASKS;
     }
 
-    private static boolean followsOtherLeader(AgentReport report, World world) { Optional<String> ownLeaderId = world.docker().lastLeaderId(); return report.seesLeader() && !report.swarm().leaderId().equals(ownLeaderId); }
-     
+    private static boolean followsOtherLeader(AgentReport report, World world) {
+        Optional<String> ownLeaderId = world.docker().lastLeaderId();
+        return report.seesLeader() && !report.swarm().leaderId().equals(ownLeaderId);
+    }
+
     @Override
     public List<PollRequest> pollRequests(World world) {
-        if (readyDrainedNodes(world).isEmpty()) { return List.of(); } return List.of(new PollRequest(new Query.ListServices(), POLL_INTERVAL));
+        if (readyDrainedNodes(world).isEmpty()) {
+            return List.of();
+        }
+        return List.of(new PollRequest(new Query.ListServices(), POLL_INTERVAL));
     }
 
     @Override

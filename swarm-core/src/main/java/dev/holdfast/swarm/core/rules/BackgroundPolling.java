@@ -5,7 +5,6 @@ import dev.holdfast.swarm.core.force.ForceEvidence;
 import dev.holdfast.swarm.core.services.ServiceCheckSchedule;
 import dev.holdfast.swarm.core.time.Timed;
 import dev.holdfast.swarm.core.time.Timestamp;
-import dev.holdfast.swarm.core.world.DockerState;
 import dev.holdfast.swarm.core.world.KnownPeers;
 import dev.holdfast.swarm.core.world.PollRequest;
 import dev.holdfast.swarm.core.world.Query;
@@ -125,7 +124,10 @@ public final class BackgroundPolling {
     private static boolean isInTrouble(KnownPeers.Peer host, Timestamp now) {
         return !host.reportedAt().isWithin(KnownPeers.PRESENCE_TIMEOUT, now)
                 || host.report().runsWithoutLeader()
-                || isRecent(host.dockerDownSince(), now); }
+                || isRecent(host.dockerDownSince(), now);
+    }
 
-                private static boolean isRecent(Optional<Timestamp> event, Timestamp now) { return event.filter(time -> time.isWithin(TROUBLE_WINDOW, now)).isPresent(); }
+    private static boolean isRecent(Optional<Timestamp> event, Timestamp now) {
+        return event.filter(time -> time.isWithin(TROUBLE_WINDOW, now)).isPresent();
+    }
 }

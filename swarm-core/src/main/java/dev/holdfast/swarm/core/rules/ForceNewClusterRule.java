@@ -4,7 +4,6 @@ import dev.holdfast.swarm.core.force.ForceCondition;
 import dev.holdfast.swarm.core.force.ForceConditions;
 import dev.holdfast.swarm.core.force.ForceEvidence;
 import dev.holdfast.swarm.core.force.HealerSelection;
-import dev.holdfast.swarm.core.peer.AgentReport;
 import dev.holdfast.swarm.core.plan.Plan;
 import dev.holdfast.swarm.core.reason.Reason;
 import dev.holdfast.swarm.core.world.OperatorRequest;
@@ -12,7 +11,6 @@ import dev.holdfast.swarm.core.world.PollRequest;
 import dev.holdfast.swarm.core.world.World;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Optional;
 
 /**
  * Heals a lost quorum with {@code docker swarm init --force-new-cluster}, which makes this node the only
@@ -36,8 +34,11 @@ public record ForceNewClusterRule(List<ForceCondition> conditions) implements Ru
     public List<PollRequest> pollRequests(World world) {
         List<PollRequest> requests = new ArrayList<>(ForceEvidence.healerPollRequests(world));
         if (world.transientState().operatorRequest() != OperatorRequest.HEAL) {
-        // A heal request expires at the delegate, so it is repeated like a poll.
-        HealerSelection.findDelegate(world).map(HealerSelection::healRequestTo).ifPresent(query -> requests.add(new PollRequest(query, ForceEvidence.PROBE_INTERVAL))); }
+            // A heal request expires at the delegate, so it is repeated like a poll.
+            HealerSelection.findDelegate(world)
+                    .map(HealerSelection::healRequestTo)
+                    .ifPresent(query -> requests.add(new PollRequest(query, ForceEvidence.PROBE_INTERVAL)));
+        }
         return requests;
     }
 }

@@ -282,9 +282,17 @@ public final class RejoinGossipRule implements Rule {
             return Optional.empty();
         }
         Optional<Reason> reason = Optional.empty();
-        if (reply instanceof PeerReply.Refused refused) { reason = LabelledEnum.parse(Reason.class, refused.reason()); }
-        if (reason.isEmpty()) { return Optional.of(new Plan.Wait(Reason.OVERLAY_SPLIT, reply.describeFailure(), now)); }
-        Plan objection = switch (reason.get()) { case AS_IT_SHOULD_BE -> Plan.nothingToDo(); case OLD_TASKS_RUN -> new Plan.Wait(Reason.OLD_TASKS_RUN, "", now); default -> new Plan.Refuse(Reason.CANNOT_RESTART, reply.describeFailure()); };
+        if (reply instanceof PeerReply.Refused refused) {
+            reason = LabelledEnum.parse(Reason.class, refused.reason());
+        }
+        if (reason.isEmpty()) {
+            return Optional.of(new Plan.Wait(Reason.OVERLAY_SPLIT, reply.describeFailure(), now));
+        }
+        Plan objection = switch (reason.get()) {
+            case AS_IT_SHOULD_BE -> Plan.nothingToDo();
+            case OLD_TASKS_RUN -> new Plan.Wait(Reason.OLD_TASKS_RUN, "", now);
+            default -> new Plan.Refuse(Reason.CANNOT_RESTART, reply.describeFailure());
+        };
         return Optional.of(objection);
     }
 }

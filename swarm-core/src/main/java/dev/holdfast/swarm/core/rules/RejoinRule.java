@@ -231,7 +231,8 @@ final class RejoinRule implements Rule {
 
     /**
      * Returns the managers of which one must be reachable before a host with a new address asks for readmission.
-     * Perhaps only the Swarm's VPN is down while the agents communicate over the LAN; then the node must not be demoted.
+     * Perhaps only the Swarm's VPN is down while the agents communicate over the LAN; then the node must not be
+     * demoted.
      */
     private static List<Endpoint> managersToReachFirst(World world, OwnNode ownNode, List<AgentReport> leaders) {
         if (findNewAddress(world, ownNode).isEmpty()) {

@@ -44,7 +44,10 @@ public final class RemoveOldNodeRule implements Rule {
 
     @Override
     public List<PollRequest> pollRequests(World world) {
-        if (Readmission.rejoiningNodeIds(world).isEmpty()) { return List.of(); } return List.of(new PollRequest(new Query.ListServices(), SETTLE_TIME));
+        if (Readmission.rejoiningNodeIds(world).isEmpty()) {
+            return List.of();
+        }
+        return List.of(new PollRequest(new Query.ListServices(), SETTLE_TIME));
     }
 
     @Override

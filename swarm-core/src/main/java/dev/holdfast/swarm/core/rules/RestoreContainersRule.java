@@ -58,7 +58,10 @@ final class RestoreContainersRule implements Rule {
 
     @Override
     public List<PollRequest> pollRequests(World world) {
-        if (statesBeforeRestart(world).isEmpty()) { return List.of(); } return List.of(new PollRequest(new Query.ListStandaloneContainers(), POLL_INTERVAL));
+        if (statesBeforeRestart(world).isEmpty()) {
+            return List.of();
+        }
+        return List.of(new PollRequest(new Query.ListStandaloneContainers(), POLL_INTERVAL));
     }
 
     /** Returns the state that the containers had before a recent restart, by id. Restored containers are left out. */
@@ -80,7 +83,9 @@ final class RestoreContainersRule implements Rule {
      */
     private static boolean mayHaveRestarted(ActionHistory.Entry restart, World world) {
         Optional<Timed<DockerState.PollResult>> poll = world.docker().lastPoll();
-        if (poll.isEmpty() || !restart.wasExecuted() || !restart.endedAt().isWithin(RESTORE_WINDOW, world.now())) { return false; }
+        if (poll.isEmpty() || !restart.wasExecuted() || !restart.endedAt().isWithin(RESTORE_WINDOW, world.now())) {
+            return false;
+        }
         boolean dockerStateChanged = restart.startedAt().isBefore(poll.get().unchangedSince());
         return restart.result() != Result.FAILURE || dockerStateChanged;
     }

@@ -34,7 +34,8 @@ public final class NetworkCheck {
         Overlay overlay = world.successfulResult(new Query.InspectOverlay()).orElse(null);
         Workload workload = world.successfulResult(new Query.ListServices()).orElse(null);
         if (overlay != null && workload != null) {
-            List<LoadBalancer> stale = world.persistentState().loadBalancerGossip().findStale(overlay);
+            List<LoadBalancer> stale =
+                    world.persistentState().loadBalancerGossip().findStale(overlay);
             checkLoadBalancers(snapshot, workload, stale).ifPresent(checks::add);
             if (usesOverlay(workload)) {
                 checks.addAll(checkGossipPeers(snapshot, overlay, reachableNodeIds.orElse(Set.of())));

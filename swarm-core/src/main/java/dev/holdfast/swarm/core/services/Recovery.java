@@ -191,7 +191,9 @@ public record Recovery(World world, ActionHistory.Entry forceEntry, Operation.Fo
         if (attempts.isEmpty()) {
             return world.docker().isSoleManager() && willRestart();
         }
-        long failures = attempts.stream().filter(attempt -> attempt.result() == Result.FAILURE).count();
+        long failures = attempts.stream()
+                .filter(attempt -> attempt.result() == Result.FAILURE)
+                .count();
         return world.hasLeader() && attempts.getLast().result() != Result.SUCCESS && failures < MAX_ATTEMPTS;
     }
 

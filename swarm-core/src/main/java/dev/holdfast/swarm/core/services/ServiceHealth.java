@@ -7,7 +7,6 @@ import dev.holdfast.swarm.core.cluster.Excerpt;
 import dev.holdfast.swarm.core.cluster.SwarmNode;
 import dev.holdfast.swarm.core.cluster.SwarmService;
 import dev.holdfast.swarm.core.cluster.SwarmSnapshot;
-import dev.holdfast.swarm.core.cluster.SwarmState;
 import dev.holdfast.swarm.core.cluster.TaskContainer;
 import dev.holdfast.swarm.core.cluster.Workload;
 import dev.holdfast.swarm.core.time.Timestamp;
@@ -47,14 +46,25 @@ public record ServiceHealth(
      * services, so it has a result only if its own overlay network is dead.
      */
     public static Optional<ServiceHealth> of(World world) {
-        return world.docker().snapshot().flatMap(snapshot -> switch (snapshot.state()) { case WORKER -> ofWorker(world, snapshot); case HAS_LEADER -> ofManager(world, snapshot); default -> Optional.empty(); }); }
+        return world.docker().snapshot().flatMap(snapshot -> switch (snapshot.state()) {
+            case WORKER -> ofWorker(world, snapshot);
+            case HAS_LEADER -> ofManager(world, snapshot);
+            default -> Optional.empty();
+        });
+    }
 
-        private static Optional<ServiceHealth> ofWorker(World world, SwarmSnapshot snapshot) {
-        return world.queryResults().get(new Query.CheckGossipPort()).filter(open -> !open.value() && open.wasUnchangedFor(GOSSIP_PORT_TIMEOUT)).map(_ -> withSingleFault(NetworkCheck.checkOwnGossipPort(snapshot, /* open= */ false))); }
+    private static Optional<ServiceHealth> ofWorker(World world, SwarmSnapshot snapshot) {
+        return world.queryResults()
+                .get(new Query.CheckGossipPort())
+                .filter(open -> !open.value() && open.wasUnchangedFor(GOSSIP_PORT_TIMEOUT))
+                .map(_ -> withSingleFault(NetworkCheck.checkOwnGossipPort(snapshot, /* open= */ false)));
+    }
 
-        private static Optional<ServiceHealth> ofManager(World world, SwarmSnapshot snapshot) {
+    private static Optional<ServiceHealth> ofManager(World world, SwarmSnapshot snapshot) {
         Workload workload = world.successfulResult(new Query.ListServices()).orElse(null);
-        if (workload == null) { return withoutServiceList(world, snapshot); }
+        if (workload == null) {
+            return withoutServiceList(world, snapshot);
+        }
         List<CheckResult> checks = collectResults(world, snapshot, workload);
         int serviceCount = (int)
                 workload.services().stream().filter(SwarmService::wantsTasks).count();
@@ -69,13 +79,16 @@ public record ServiceHealth(
     }
 
     private static Optional<ServiceHealth> withoutServiceList(World world, SwarmSnapshot snapshot) {
-    StableSince stableSince = world.transientState().stableSince();
-    Timestamp lastListed = stableSince.replicaCounts().receivedAt();
-    Timestamp nodesChanged = stableSince.readyNodes().unchangedSince();
-    if (Timestamp.later(lastListed, nodesChanged).isWithin(SERVICE_LIST_TIMEOUT, world.now())) { return Optional.empty(); }
-    String text = "the engine does not list the services or their tasks, so nothing is checked";
-    return Optional.of(withSingleFault(CheckResult.ofNode(Kind.LIST, snapshot.nodeId(), false, text))); }
-     
+        StableSince stableSince = world.transientState().stableSince();
+        Timestamp lastListed = stableSince.replicaCounts().receivedAt();
+        Timestamp nodesChanged = stableSince.readyNodes().unchangedSince();
+        if (Timestamp.later(lastListed, nodesChanged).isWithin(SERVICE_LIST_TIMEOUT, world.now())) {
+            return Optional.empty();
+        }
+        String text = "the engine does not list the services or their tasks, so nothing is checked";
+        return Optional.of(withSingleFault(CheckResult.ofNode(Kind.LIST, snapshot.nodeId(), false, text)));
+    }
+
     private static ServiceHealth withSingleFault(CheckResult fault) {
         return new ServiceHealth(0, List.of(fault), List.of(), Optional.empty());
     }

@@ -285,7 +285,12 @@ public record TaskCheck(Map<String, SwarmNode> unreadyNodes, Set<SwarmTask> stop
      */
     private long countDesiredGlobalTasks(List<SwarmTask> tasks, long scheduled) {
         Set<TaskState> lostStates = Set.of(TaskState.RUNNING, TaskState.ORPHANED);
-        long abandoned = tasks.stream().filter(task -> stoppedByHealing.contains(task) || (scheduled == 0 && lostStates.contains(task.state()))).map(SwarmTask::slotKey).distinct().count();
+        long abandoned = tasks.stream()
+                .filter(task ->
+                        stoppedByHealing.contains(task) || (scheduled == 0 && lostStates.contains(task.state())))
+                .map(SwarmTask::slotKey)
+                .distinct()
+                .count();
         return scheduled + abandoned;
     }
 

@@ -43,7 +43,8 @@ public final class Forecaster {
             Plan plan = gate.decide(Rules.FORCE, world);
             Optional<String> delegate = HealerSelection.findDelegate(world).map(AgentReport::agent);
             // The forecast is final once more simulated time cannot change the plan, or another host takes over.
-            if (!(plan instanceof Plan.Wait wait) || delegate.isPresent()
+            if (!(plan instanceof Plan.Wait wait)
+                    || delegate.isPresent()
                     || step == MAX_STEPS
                     || !world.now().isBefore(wait.until())) {
                 return new Forecast(
@@ -51,7 +52,8 @@ public final class Forecaster {
                         plan.reason(),
                         plan.explanation(),
                         world.now().since(realWorld.now()).toSeconds(),
-                        delayReason, delegate);
+                        delayReason,
+                        delegate);
             }
             if (wait.reason() != Reason.HOLD) {
                 delayReason = Optional.of(wait.reason());

@@ -11,8 +11,8 @@ import org.junit.jupiter.api.extension.ParameterContext;
 import org.junit.jupiter.api.extension.ParameterResolver;
 
 /**
- * Marks a test method that takes a healthy {@link FakeCluster} as its parameter. {@link ForceCoverageTest} also finds the
- * tests by this annotation.
+ * Marks a test method that takes a healthy {@link FakeCluster} as its parameter. {@link ForceCoverageTest} also finds
+ * the tests by this annotation.
  */
 @Target(ElementType.METHOD)
 @Retention(RetentionPolicy.RUNTIME)

@@ -21,6 +21,8 @@ import dev.holdfast.swarm.core.cluster.ConnectionFault;
 import dev.holdfast.swarm.core.cluster.DockerFault;
 import dev.holdfast.swarm.core.cluster.Endpoint;
 import dev.holdfast.swarm.core.cluster.Manager;
+import dev.holdfast.swarm.core.cluster.NodeRole;
+import dev.holdfast.swarm.core.cluster.NodeState;
 import dev.holdfast.swarm.core.cluster.ProbeOutcome;
 import dev.holdfast.swarm.core.cluster.Reachability;
 import dev.holdfast.swarm.core.cluster.SwarmNode;
@@ -108,7 +110,7 @@ final class FakeCluster {
 
         String address;
         /** The role with which Docker lists the nodes that are not Raft members. */
-        String roleOfNonMembers = "worker";
+        NodeRole roleOfNonMembers = NodeRole.WORKER;
 
         Duration uptime = Duration.ofDays(9);
         Optional<LocalFacts.AddressChange> addressChange = Optional.empty();
@@ -203,7 +205,7 @@ final class FakeCluster {
         void becomeOnlyManager() {
             state = HAS_LEADER;
             listedManagers = List.of(manager(number, true));
-            roleOfNonMembers = "manager";
+            roleOfNonMembers = NodeRole.MANAGER;
             stateIndex += 10;
         }
 
@@ -257,7 +259,11 @@ final class FakeCluster {
 
         private LocalFacts localFacts() {
             List<ProbeHistory.Route> detours = List.of();
-            if (routedOverVpn) { detours = Manager.endpoints(listedManagers).map(FakeCluster::vpnRoute).toList(); }
+            if (routedOverVpn) {
+                detours = Manager.endpoints(listedManagers)
+                        .map(FakeCluster::vpnRoute)
+                        .toList();
+            }
             Duration currentUptime = uptime.plus(world().now().since(booted));
             return new LocalFacts(currentUptime, lastLogIndex, freeBytes, keyEncrypted, addressChange, detours);
         }
@@ -299,13 +305,13 @@ final class FakeCluster {
         private SwarmNode listEntry(Host other) {
             NodeBuilder entry = new NodeBuilder(other.number)
                     .role(roleOfNonMembers)
-                    .state(other.state == DOCKER_DOWN ? "down" : "ready")
+                    .state(other.state == DOCKER_DOWN ? NodeState.DOWN : NodeState.READY)
                     .address(other.address)
                     .version(stateIndex);
             listedManagers.stream()
                     .filter(manager -> manager.id().equals("m" + other.number))
                     .findFirst()
-                    .ifPresent(manager -> entry.role("manager").raftMember(manager));
+                    .ifPresent(manager -> entry.role(NodeRole.MANAGER).raftMember(manager));
             return entry.build();
         }
 

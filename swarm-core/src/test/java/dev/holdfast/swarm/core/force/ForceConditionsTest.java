@@ -43,9 +43,9 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
- * Tests the preconditions of a force ({@code docker swarm init --force-new-cluster}). Each test takes a {@link FakeCluster}
- * in which host 1 is VRRP MASTER and would force after losing the quorum, and changes one circumstance. The
- * cluster's assertions check the plan of host 1.
+ * Tests the preconditions of a force ({@code docker swarm init --force-new-cluster}). Each test takes a
+ * {@link FakeCluster} in which host 1 is VRRP MASTER and would force after losing the quorum, and changes one
+ * circumstance. The cluster's assertions check the plan of host 1.
  *
  * <p>The times follow from the default settings: the quorum must be lost for 30 s (the hold), for 300 s after a boot
  * (the boot grace), and for 600 s while all services still run (the patience). The witness, whose reply shows that a

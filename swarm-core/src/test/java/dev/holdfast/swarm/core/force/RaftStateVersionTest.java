@@ -7,6 +7,7 @@ import static dev.holdfast.swarm.core.cluster.SwarmState.NO_LEADER;
 import static java.time.Duration.ofSeconds;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.holdfast.swarm.core.cluster.NodeRole;
 import dev.holdfast.swarm.core.config.HealMode;
 import dev.holdfast.swarm.core.config.Witness;
 import dev.holdfast.swarm.core.finding.ForceFindings;
@@ -117,7 +118,7 @@ class RaftStateVersionTest {
         cluster.loseHosts(2);
         cluster.runSeconds(40);
         cluster.host1.becomeOnlyManager();
-        cluster.host1.roleOfNonMembers = "worker";
+        cluster.host1.roleOfNonMembers = NodeRole.WORKER;
         cluster.runSeconds(2);
         assertReportsManualForce(cluster.host1, /* epoch= */ 1);
     }
@@ -167,7 +168,7 @@ class RaftStateVersionTest {
         cluster.loseHosts(2);
         cluster.runSeconds(3);
         cluster.host1.becomeOnlyManager();
-        cluster.host1.roleOfNonMembers = "worker";
+        cluster.host1.roleOfNonMembers = NodeRole.WORKER;
         cluster.runSeconds(2);
         assertThat(ForceFindings.of(cluster.host1.world())).isEmpty();
     }

@@ -25,8 +25,16 @@ class ForceNewClusterRuleTest {
         WorldBuilder builder = new WorldBuilder()
                 .becomeMaster()
                 .withDocker(SwarmState.DOCKER_DOWN)
-                .receiveReports(leaderlessManager(2, logEndOfA2)).receiveReports(leaderlessManager(3, logEndOfA3)).runSeconds(2);
-                assertThat(HealerSelection.findDelegate(builder.world())).map(AgentReport::agent).contains(expectedDelegate); }
+                .receiveReports(leaderlessManager(2, logEndOfA2))
+                .receiveReports(leaderlessManager(3, logEndOfA3))
+                .runSeconds(2);
+        assertThat(HealerSelection.findDelegate(builder.world()))
+                .map(AgentReport::agent)
+                .contains(expectedDelegate);
+    }
 
-                private static AgentReport leaderlessManager(int hostNumber, long lastLogIndex) { AgentReport report = WorldBuilder.report(hostNumber, SwarmState.NO_LEADER); return RuleFixtures.withSwarm(report, "lastLogIndex", lastLogIndex); }
+    private static AgentReport leaderlessManager(int hostNumber, long lastLogIndex) {
+        AgentReport report = WorldBuilder.report(hostNumber, SwarmState.NO_LEADER);
+        return RuleFixtures.withSwarm(report, "lastLogIndex", lastLogIndex);
+    }
 }

@@ -15,9 +15,9 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /**
- * Tests the two rules that repair the kernel's network state: {@link RemoveLinkRule} deletes VXLAN links that Docker has
- * leaked, and {@link ReconnectRule} resets stalled TCP connections to other managers. The agent runs on m1, one of three
- * managers.
+ * Tests the two rules that repair the kernel's network state: {@link RemoveLinkRule} deletes VXLAN links that Docker
+ * has leaked, and {@link ReconnectRule} resets stalled TCP connections to other managers. The agent runs on m1, one
+ * of three managers.
  */
 class KernelRulesTest {
 

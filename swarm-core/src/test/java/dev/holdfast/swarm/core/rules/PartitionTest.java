@@ -34,9 +34,9 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /**
- * Tests how {@link PartitionDetector} detects a <em>rival</em>: an unreachable manager that may have forced a new cluster on
- * the other side of a network split. A manager forces only if it reaches all witnesses (outside hosts, by default
- * the gateway), so it becomes a rival when it disappears together with the witnesses.
+ * Tests how {@link PartitionDetector} detects a <em>rival</em>: an unreachable manager that may have forced a new
+ * cluster on the other side of a network split. A manager forces only if it reaches all witnesses (outside hosts, by
+ * default the gateway), so it becomes a rival when it disappears together with the witnesses.
  *
  * <p>The agent under test runs on m1, which keeps its leader m3. Manager m2 is the potential rival. The fields
  * describe the network as m1 observes it.

@@ -5,16 +5,21 @@ import dev.holdfast.swarm.core.ServiceBuilder;
 import dev.holdfast.swarm.core.TaskBuilder;
 import dev.holdfast.swarm.core.WorldBuilder;
 import dev.holdfast.swarm.core.cluster.ApiReply;
+import dev.holdfast.swarm.core.cluster.Availability;
 import dev.holdfast.swarm.core.cluster.DaemonInfo;
 import dev.holdfast.swarm.core.cluster.ForceRequest;
 import dev.holdfast.swarm.core.cluster.LoadBalancer;
+import dev.holdfast.swarm.core.cluster.NodeRole;
+import dev.holdfast.swarm.core.cluster.NodeState;
 import dev.holdfast.swarm.core.cluster.Overlay;
 import dev.holdfast.swarm.core.cluster.ProbeOutcome;
+import dev.holdfast.swarm.core.cluster.Reachability;
 import dev.holdfast.swarm.core.cluster.StandaloneContainer;
 import dev.holdfast.swarm.core.cluster.SwarmNode;
 import dev.holdfast.swarm.core.cluster.SwarmService;
 import dev.holdfast.swarm.core.cluster.SwarmState;
 import dev.holdfast.swarm.core.cluster.SwarmTask;
+import dev.holdfast.swarm.core.cluster.TaskState;
 import dev.holdfast.swarm.core.cluster.Workload;
 import dev.holdfast.swarm.core.config.HealConfig;
 import dev.holdfast.swarm.core.config.HealMode;
@@ -168,16 +173,16 @@ final class RecoveryFixture {
         builder.apply(new Observation.ActionRecorded(
                 entry.end(forceResult, "", builder.world().now())));
         gossipName = "forced";
-        tasks.set(0, webTask("t1").state("pending").updatedAt(now()).build());
-        return withReachableManagers(1).withNode(2, "unknown").withNode(3, "unknown");
+        tasks.set(0, webTask("t1").state(TaskState.PENDING).updatedAt(now()).build());
+        return withReachableManagers(1).withNode(2, NodeState.UNKNOWN).withNode(3, NodeState.UNKNOWN);
     }
 
-    RecoveryFixture withNode(int number, String state) {
-        return withNode(number, state, "active");
+    RecoveryFixture withNode(int number, NodeState state) {
+        return withNode(number, state, Availability.ACTIVE);
     }
 
     /** Adds or replaces a node in the leader's list. */
-    RecoveryFixture withNode(int number, String state, String availability) {
+    RecoveryFixture withNode(int number, NodeState state, Availability availability) {
         return putNode(
                 nodeAfterForce(number).state(state).availability(availability).build());
     }
@@ -189,8 +194,8 @@ final class RecoveryFixture {
 
     /** Starts a node with the manager role. After the force, only m1 is a Raft member. */
     private static NodeBuilder nodeAfterForce(int number) {
-        NodeBuilder node = new NodeBuilder(number).role("manager");
-        return number == 1 ? node.inRaft("reachable", true) : node;
+        NodeBuilder node = new NodeBuilder(number).role(NodeRole.MANAGER);
+        return number == 1 ? node.inRaft(Reachability.REACHABLE, /* isLeader= */ true) : node;
     }
 
     private RecoveryFixture putNode(SwarmNode node) {
@@ -203,8 +208,8 @@ final class RecoveryFixture {
     private void setDrained(String id, boolean drained) {
         SwarmNode node = builder.world().node(id).orElseThrow();
         NodeBuilder updated = nodeAfterForce(Integer.parseInt(id.substring(1)))
-                .state(node.state().label())
-                .availability(node.availability().label());
+                .state(node.state())
+                .availability(node.availability());
         if (drained) {
             updated.drainedByHoldfast();
         }

@@ -5,10 +5,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.holdfast.swarm.core.SnapshotBuilder;
 import dev.holdfast.swarm.core.WorldBuilder;
 import dev.holdfast.swarm.core.cluster.ApiReply;
+import dev.holdfast.swarm.core.cluster.Availability;
 import dev.holdfast.swarm.core.cluster.DaemonInfo;
 import dev.holdfast.swarm.core.cluster.DockerFault;
+import dev.holdfast.swarm.core.cluster.NodeState;
 import dev.holdfast.swarm.core.cluster.SwarmState;
 import dev.holdfast.swarm.core.cluster.TaskContainer;
+import dev.holdfast.swarm.core.cluster.TaskState;
 import dev.holdfast.swarm.core.finding.Finding;
 import dev.holdfast.swarm.core.finding.FindingCode;
 import dev.holdfast.swarm.core.finding.Findings;
@@ -29,12 +32,11 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
-import org.junit.jupiter.params.provider.ValueSource;
 
 /**
  * Tests the {@link Recovery} that follows a force ({@code docker swarm init --force-new-cluster}): drain the nodes,
- * write a Raft snapshot, restart Docker and activate the node again. In the {@link RecoveryFixture}, host 1 forces after
- * losing hosts 2 and 3, and executes at most one action per second.
+ * write a Raft snapshot, restart Docker and activate the node again. In the {@link RecoveryFixture}, host 1 forces
+ * after losing hosts 2 and 3, and executes at most one action per second.
  */
 class RecoveryTest {
     private static final String FULL_RECOVERY = "drain host1, host2, host3; snapshot; restart-engine; activate host1";
@@ -104,21 +106,23 @@ class RecoveryTest {
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {"drain", "pause"})
-    void leavesTheAvailabilityThatAnOperatorChose(String availability) {
+    @EnumSource(names = {"DRAIN", "PAUSE"})
+    void leavesTheAvailabilityThatAnOperatorChose(Availability availability) {
         host.force()
-                .withNode(1, "ready", availability)
-                .withNode(2, "unknown", availability)
+                .withNode(1, NodeState.READY, availability)
+                .withNode(2, NodeState.UNKNOWN, availability)
                 .runSeconds(10);
-        assertThat(host.withNode(2, "ready", availability).runSeconds(100).actionLog())
+        assertThat(host.withNode(2, NodeState.READY, availability)
+                        .runSeconds(100)
+                        .actionLog())
                 .isEqualTo("drain host3; snapshot; restart-engine");
     }
 
     @Test
     void drainsSurvivingNodeOnlyIfItGoesDown() {
-        assertThat(host.force().withNode(4, "unknown").runSeconds(30).actionLog())
+        assertThat(host.force().withNode(4, NodeState.UNKNOWN).runSeconds(30).actionLog())
                 .isEqualTo(FULL_RECOVERY);
-        assertThat(host.withNode(4, "down").runSeconds(1).actionLog()).endsWith("drain host4");
+        assertThat(host.withNode(4, NodeState.DOWN).runSeconds(1).actionLog()).endsWith("drain host4");
     }
 
     @Test
@@ -126,7 +130,7 @@ class RecoveryTest {
         host.force().runSeconds(100);
         host.tasks.add(RecoveryFixture.webTask("old")
                 .nodeId("m2")
-                .desired("shutdown")
+                .desired(TaskState.SHUTDOWN)
                 .updatedAt(host.now())
                 .build());
         assertThat(host.withReturnedNode(2).runSeconds(20).actionLog()).isEqualTo(FULL_RECOVERY);
@@ -225,12 +229,13 @@ class RecoveryTest {
     @ParameterizedTest
     @CsvSource({"10.0.0.2, true", "10.0.0.4, false"})
     void drainsWorkerOnRequestOnlyIfItIsMissingFromGossip(String peer, boolean drains) {
-        host.force().withNode(4, "ready").runSeconds(60);
+        host.force().withNode(4, NodeState.READY).runSeconds(60);
         host.gossipPeers = Set.of("10.0.0.1", peer);
         host.builder
                 .receiveReports(WorldBuilder.report(4, SwarmState.WORKER))
                 .apply(new Observation.PeerRequested("a4", new PeerRequest.Drain()));
-        PeerReply firstReply = RejoinGossipRule.replyToDrainRequest("a4", host.builder.runRound().world());
+        PeerReply firstReply = RejoinGossipRule.replyToDrainRequest(
+                "a4", host.builder.runRound().world());
         assertThat(firstReply).isInstanceOf(PeerReply.Refused.class);
         host.runSeconds(10);
         PeerReply laterReply = RejoinGossipRule.replyToDrainRequest("a4", host.builder.world());
@@ -247,7 +252,7 @@ class RecoveryTest {
         if (restartPolicyNone) {
             host.web = RecoveryFixture.webService().withRestartPolicyNone().build();
         }
-        host.force().withNode(4, "ready").runSeconds(60);
+        host.force().withNode(4, NodeState.READY).runSeconds(60);
         host.tasks.set(
                 0,
                 RecoveryFixture.webTask("t4").nodeId("m4").updatedAt(host.now()).build());
@@ -261,8 +266,8 @@ class RecoveryTest {
                     0,
                     RecoveryFixture.webTask("t4")
                             .nodeId("m4")
-                            .desired("shutdown")
-                            .state("shutdown")
+                            .desired(TaskState.SHUTDOWN)
+                            .state(TaskState.SHUTDOWN)
                             .updatedAt(host.now())
                             .build());
         }

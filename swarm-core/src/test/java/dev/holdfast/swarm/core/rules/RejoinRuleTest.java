@@ -48,9 +48,9 @@ import org.junit.jupiter.params.provider.EnumSource;
  * agent under test runs on m1. Agent a2 has a leader and reports how that leader lists m1; {@code LIMBO} means a
  * manager by role that is not a Raft member.
  *
- * <p>An epoch counts the runs of {@code docker swarm init --force-new-cluster}, and a fork is a Raft state that
- * lives on beside the forced one. Expected plans are written as kind, optional target and reason, for example {@code
- * wait grace}.
+ * <p>An epoch counts the runs of {@code docker swarm init --force-new-cluster}, and a fork is a Raft state that lives
+ * on beside the forced one. Expected plans are written as kind, optional target and reason, for example
+ * {@code wait grace}.
  */
 class RejoinRuleTest {
     private static final SwarmInventory NO_OBJECTS = new SwarmInventory(List.of());
@@ -342,7 +342,10 @@ class RejoinRuleTest {
             case STATE_NOT_SAVED ->
                 builder.stub(new Query.CheckStorage(), new StorageStatus(StorageStatus.State.UNUSABLE, ""));
             case ADVERTISE_ADDRESS_UNKNOWN -> builder.stub(new Query.ListLocalAddresses(), Set.of());
-            case LIVE_RESTORE -> { var poll = builder.world().docker().lastPoll().orElseThrow().value(); builder.stub(new Query.PollDocker(), RuleFixtures.with(poll, "liveRestore", true)); }
+            case LIVE_RESTORE -> {
+                var poll = builder.world().docker().lastPoll().orElseThrow().value();
+                builder.stub(new Query.PollDocker(), RuleFixtures.with(poll, "liveRestore", true));
+            }
             case AUTHORITY_UNKNOWN -> {
                 builder.withLeader(manager(1), leader(2));
                 ClusterFacts withoutCa = RuleFixtures.with(WorldBuilder.CLUSTER, "trustRoot", Optional.empty());

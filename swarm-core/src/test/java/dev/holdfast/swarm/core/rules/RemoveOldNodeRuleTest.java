@@ -13,6 +13,8 @@ import static org.junit.jupiter.params.provider.Arguments.arguments;
 import dev.holdfast.swarm.core.NodeBuilder;
 import dev.holdfast.swarm.core.ServiceBuilder;
 import dev.holdfast.swarm.core.WorldBuilder;
+import dev.holdfast.swarm.core.cluster.NodeRole;
+import dev.holdfast.swarm.core.cluster.NodeState;
 import dev.holdfast.swarm.core.cluster.SwarmNode;
 import dev.holdfast.swarm.core.cluster.SwarmState;
 import dev.holdfast.swarm.core.config.HealConfig.RejoinMode;
@@ -199,7 +201,8 @@ class RemoveOldNodeRuleTest {
 
     @Test
     void keepsOldEntryUntilSuccessorHasItsLabels() {
-        SwarmNode old = new NodeBuilder(3).state("down").labels("db", "ssd").build();
+        SwarmNode old =
+                new NodeBuilder(3).state(NodeState.DOWN).labels("db", "ssd").build();
         WorldBuilder builder = listNodesAsMaster(cluster(leader(1)), leader(1), old, successor("ssd"))
                 .runSeconds(600);
         assertThat(plan(builder)).isEqualTo("refuse labels-would-be-lost");
@@ -210,22 +213,22 @@ class RemoveOldNodeRuleTest {
 
     @ParameterizedTest
     @CsvSource({
-        "'', '', unknown, 600, true",
-        "'', '', unknown, 599, false",
-        "host9, '', unknown, 700, false",
-        "'', 10.0.0.9, unknown, 700, false",
-        "'', '', down, 700, false",
-        "'', '', ready, 700, false"
+        "'', '', UNKNOWN, 600, true",
+        "'', '', UNKNOWN, 599, false",
+        "host9, '', UNKNOWN, 700, false",
+        "'', 10.0.0.9, UNKNOWN, 700, false",
+        "'', '', DOWN, 700, false",
+        "'', '', READY, 700, false"
     })
     void removesBlankEntryOfIncompleteJoinAfterTenMinutes(
-            String host, String address, String state, int seconds, boolean removed) {
+            String host, String address, NodeState state, int seconds, boolean removed) {
         WorldBuilder builder = listNodesAsMaster(
                 cluster(leader(1)),
                 leader(1),
                 new NodeBuilder(9)
                         .hostname(host)
                         .address(address)
-                        .role("manager")
+                        .role(NodeRole.MANAGER)
                         .state(state)
                         .version(12)
                         .build());

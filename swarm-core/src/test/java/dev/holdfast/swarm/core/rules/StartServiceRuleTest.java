@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.holdfast.swarm.core.TaskBuilder;
 import dev.holdfast.swarm.core.cluster.SwarmTask;
+import dev.holdfast.swarm.core.cluster.TaskState;
 import dev.holdfast.swarm.core.plan.Action;
 import dev.holdfast.swarm.core.plan.Result;
 import org.junit.jupiter.api.Test;
@@ -21,8 +22,8 @@ class StartServiceRuleTest {
         host.tasks.set(
                 0,
                 RecoveryFixture.webTask("t1")
-                        .desired("shutdown")
-                        .state("complete")
+                        .desired(TaskState.SHUTDOWN)
+                        .state(TaskState.COMPLETE)
                         .updatedAt(host.now())
                         .build());
     }
@@ -54,8 +55,8 @@ class StartServiceRuleTest {
     void startsServiceWhoseReplacementLostItsContainer() {
         host.force();
         host.tasks.add(replacement()
-                .desired("shutdown")
-                .state("failed")
+                .desired(TaskState.SHUTDOWN)
+                .state(TaskState.FAILED)
                 .error(SwarmTask.NO_CONTAINER)
                 .build());
         completeTask();
@@ -66,7 +67,8 @@ class StartServiceRuleTest {
     @Test
     void startsServiceWithLongRestartDelay() {
         host.force();
-        host.tasks.add(replacement().desired("ready").state("waiting").build());
+        host.tasks.add(
+                replacement().desired(TaskState.READY).state(TaskState.WAITING).build());
         completeTask();
         assertThat(countStartsAfterAgentRestart()).isEqualTo(1);
         assertThat(missingTasks()).isEmpty();
@@ -84,7 +86,10 @@ class StartServiceRuleTest {
     @Test
     void startsServiceWhoseReplacementWasDrained() {
         host.force();
-        host.tasks.add(replacement().desired("shutdown").state("shutdown").build());
+        host.tasks.add(replacement()
+                .desired(TaskState.SHUTDOWN)
+                .state(TaskState.SHUTDOWN)
+                .build());
         completeTask();
         assertThat(countStartsAfterAgentRestart()).isEqualTo(1);
         assertThat(missingTasks()).isEmpty();
@@ -105,8 +110,8 @@ class StartServiceRuleTest {
         host.force();
         host.tasks.add(RecoveryFixture.webTask("other")
                 .slot(2)
-                .desired("shutdown")
-                .state("complete")
+                .desired(TaskState.SHUTDOWN)
+                .state(TaskState.COMPLETE)
                 .build());
         host.web = RecoveryFixture.webService().replicas(2).build();
         completeTask();

@@ -33,14 +33,16 @@ import org.junit.jupiter.params.provider.CsvSource;
  * counts the forces in the history of its Raft state.
  */
 class SupersededQuorumTest {
-    private static final long OLD_EPOCH = 0; private static final long NEW_EPOCH = 1;
+    private static final long OLD_EPOCH = 0;
+    private static final long NEW_EPOCH = 1;
     private static final List<DroppedChange> DROPPED_SECRET =
             List.of(new DroppedChange(DroppedChange.Kind.SECRET, "key", DroppedChange.ChangeType.CREATED));
 
     /** The start of the warning, as a regular expression. */
     private static final String SUPERSEDED = "A living quorum was overruled";
+
     private static final String NO_WARNING = "";
-     
+
     private List<DroppedChange> dropped = List.of();
     private final WorldBuilder builder = new WorldBuilder()
             .addSensor(query -> query instanceof Query.FindDroppedChanges ? new ApiReply.Ok<>(dropped) : null)
@@ -49,10 +51,12 @@ class SupersededQuorumTest {
             .withLeader(leader(1), manager(2), unreachable(3));
 
     /** Returns the report of an agent that follows m3 and has never forced. */
-    private static AgentReport report(int hostNumber, long epoch) { return RuleFixtures.reportWithLeader("a" + hostNumber, hostNumber, "m3", epoch); }
+    private static AgentReport report(int hostNumber, long epoch) {
+        return RuleFixtures.reportWithLeader("a" + hostNumber, hostNumber, "m3", epoch);
+    }
 
     private static AgentReport forcedSecondsAgo(int seconds, AgentReport report) {
-    ForceReport forces = new ForceReport(Optional.of(seconds), Optional.empty());
+        ForceReport forces = new ForceReport(Optional.of(seconds), Optional.empty());
         return RuleFixtures.with(report, "healing", RuleFixtures.with(report.healing(), "forces", forces));
     }
 
@@ -63,12 +67,18 @@ class SupersededQuorumTest {
     }
 
     /** Keeps the quorum of m1 and m2 working for the first period, and powered off for the second. */
-    private void workThenPowerOff(int workingSeconds, int offSeconds) { builder.runSeconds(workingSeconds).advanceClock(Duration.ofSeconds(offSeconds)); }
+    private void workThenPowerOff(int workingSeconds, int offSeconds) {
+        builder.runSeconds(workingSeconds).advanceClock(Duration.ofSeconds(offSeconds));
+    }
 
     /** Restarts the agent, which then finds all three managers reunited under the leader m3. */
-    private void reunite(AgentReport m3, AgentReport m2) { builder.restartAgent().receiveReports(m3).receiveReports(m2).withLeader(manager(1), manager(2), leader(3)); }
+    private void reunite(AgentReport m3, AgentReport m2) {
+        builder.restartAgent().receiveReports(m3).receiveReports(m2).withLeader(manager(1), manager(2), leader(3));
+    }
 
-    private void reuniteAfterForceByM3(int secondsAgo) { reunite(forcedSecondsAgo(secondsAgo, report(3, NEW_EPOCH)), report(2, NEW_EPOCH)); }
+    private void reuniteAfterForceByM3(int secondsAgo) {
+        reunite(forcedSecondsAgo(secondsAgo, report(3, NEW_EPOCH)), report(2, NEW_EPOCH));
+    }
 
     /** Asserts the warning on this host, again after a restart of the agent, and on a worker that gets its report. */
     private void assertWarningEverywhere(String expectedPattern) {
@@ -81,25 +91,72 @@ class SupersededQuorumTest {
         assertThat(findingsText(worker)).matches(expectedPattern);
     }
 
-    @Test void warnsEvenIfNoChangeWasDropped() { builder.runSeconds(100); reuniteAfterForceByM3(/* secondsAgo= */ 40); assertWarningEverywhere(SUPERSEDED + ": host3 .* No change of theirs is missing."); }
+    @Test
+    void warnsEvenIfNoChangeWasDropped() {
+        builder.runSeconds(100);
+        reuniteAfterForceByM3(/* secondsAgo= */ 40);
+        assertWarningEverywhere(SUPERSEDED + ": host3 .* No change of theirs is missing.");
+    }
 
-    @Test void namesDroppedChanges() { dropped = DROPPED_SECRET; builder.runSeconds(100); reuniteAfterForceByM3(/* secondsAgo= */ 40); assertWarningEverywhere(SUPERSEDED + ".* dropped: secret key \\(created\\)."); }
+    @Test
+    void namesDroppedChanges() {
+        dropped = DROPPED_SECRET;
+        builder.runSeconds(100);
+        reuniteAfterForceByM3(/* secondsAgo= */ 40);
+        assertWarningEverywhere(SUPERSEDED + ".* dropped: secret key \\(created\\).");
+    }
 
-    @Test void warnsIfQuorumWasPoweredOffOnlyAfterForce() { workThenPowerOff(100, 900); reuniteAfterForceByM3(/* secondsAgo= */ 940); assertWarningEverywhere(SUPERSEDED + ".*"); }
+    @Test
+    void warnsIfQuorumWasPoweredOffOnlyAfterForce() {
+        workThenPowerOff(100, 900);
+        reuniteAfterForceByM3(/* secondsAgo= */ 940);
+        assertWarningEverywhere(SUPERSEDED + ".*");
+    }
 
-    @Test void warnsIfAgentFirstStartedAfterForce() { builder.runSeconds(100); reuniteAfterForceByM3(/* secondsAgo= */ 200); assertWarningEverywhere(SUPERSEDED + ".*"); }
+    @Test
+    void warnsIfAgentFirstStartedAfterForce() {
+        builder.runSeconds(100);
+        reuniteAfterForceByM3(/* secondsAgo= */ 200);
+        assertWarningEverywhere(SUPERSEDED + ".*");
+    }
 
-    @ParameterizedTest @CsvSource({"100, 900, 500", "2, 100, 65"})
-    void doesNotWarnIfQuorumWasPoweredOffBeforeForce(int workingSeconds, int offSeconds, int secondsSinceForce) { workThenPowerOff(workingSeconds, offSeconds); reuniteAfterForceByM3(secondsSinceForce); assertWarningEverywhere(NO_WARNING); }
+    @ParameterizedTest
+    @CsvSource({"100, 900, 500", "2, 100, 65"})
+    void doesNotWarnIfQuorumWasPoweredOffBeforeForce(int workingSeconds, int offSeconds, int secondsSinceForce) {
+        workThenPowerOff(workingSeconds, offSeconds);
+        reuniteAfterForceByM3(secondsSinceForce);
+        assertWarningEverywhere(NO_WARNING);
+    }
 
-    @Test void namesDroppedChangesEvenIfQuorumWasPoweredOffBeforeForce() { dropped = DROPPED_SECRET; workThenPowerOff(100, 900); reuniteAfterForceByM3(/* secondsAgo= */ 500); assertWarningEverywhere("host3 forced with an older copy.* secret key.*"); }
+    @Test
+    void namesDroppedChangesEvenIfQuorumWasPoweredOffBeforeForce() {
+        dropped = DROPPED_SECRET;
+        workThenPowerOff(100, 900);
+        reuniteAfterForceByM3(/* secondsAgo= */ 500);
+        assertWarningEverywhere("host3 forced with an older copy.* secret key.*");
+    }
 
-    @Test void doesNotWarnIfLostManagerNeverForced() { builder.runSeconds(100); reunite(report(3, OLD_EPOCH), report(2, OLD_EPOCH)); assertWarningEverywhere(NO_WARNING); }
+    @Test
+    void doesNotWarnIfLostManagerNeverForced() {
+        builder.runSeconds(100);
+        reunite(report(3, OLD_EPOCH), report(2, OLD_EPOCH));
+        assertWarningEverywhere(NO_WARNING);
+    }
 
-    @Test void doesNotWarnAboutForceLongBeforeLoss() { builder.runSeconds(100); reunite(forcedSecondsAgo(9000, report(3, OLD_EPOCH)), report(2, OLD_EPOCH)); assertWarningEverywhere(NO_WARNING); }
+    @Test
+    void doesNotWarnAboutForceLongBeforeLoss() {
+        builder.runSeconds(100);
+        reunite(forcedSecondsAgo(9000, report(3, OLD_EPOCH)), report(2, OLD_EPOCH));
+        assertWarningEverywhere(NO_WARNING);
+    }
 
-    @Test void doesNotWarnIfMemberOfOwnQuorumForcedLast() { workThenPowerOff(100, 900); reunite(forcedSecondsAgo(9000, report(3, NEW_EPOCH)), forcedSecondsAgo(50, report(2, NEW_EPOCH))); assertWarningEverywhere(NO_WARNING); }
-     
+    @Test
+    void doesNotWarnIfMemberOfOwnQuorumForcedLast() {
+        workThenPowerOff(100, 900);
+        reunite(forcedSecondsAgo(9000, report(3, NEW_EPOCH)), forcedSecondsAgo(50, report(2, NEW_EPOCH)));
+        assertWarningEverywhere(NO_WARNING);
+    }
+
     @Test
     void detectsForceWithoutAgentReportAndWarnsUntilDismissed() {
         builder.runSeconds(100)
@@ -127,7 +184,9 @@ class SupersededQuorumTest {
 
     @Test
     void warnsOnlyAfterAdoptingForcedStateEvenIfForcingHostIsLostAgain() {
-        builder.runSeconds(100).receiveReports(forcedSecondsAgo(40, report(3, NEW_EPOCH))).withLeader(leader(1), manager(2), manager(3));
+        builder.runSeconds(100)
+                .receiveReports(forcedSecondsAgo(40, report(3, NEW_EPOCH)))
+                .withLeader(leader(1), manager(2), manager(3));
         assertThat(findingsText(builder)).isEmpty();
         builder.withDocker(SwarmState.WORKER)
                 .stopReports("a3")

@@ -1,13 +1,24 @@
 package dev.holdfast.swarm.core.services;
 
+import static dev.holdfast.swarm.core.cluster.TaskState.COMPLETE;
+import static dev.holdfast.swarm.core.cluster.TaskState.FAILED;
+import static dev.holdfast.swarm.core.cluster.TaskState.PENDING;
+import static dev.holdfast.swarm.core.cluster.TaskState.PREPARING;
+import static dev.holdfast.swarm.core.cluster.TaskState.READY;
+import static dev.holdfast.swarm.core.cluster.TaskState.REJECTED;
+import static dev.holdfast.swarm.core.cluster.TaskState.RUNNING;
+import static dev.holdfast.swarm.core.cluster.TaskState.SHUTDOWN;
+import static dev.holdfast.swarm.core.cluster.TaskState.WAITING;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.holdfast.swarm.core.NodeBuilder;
 import dev.holdfast.swarm.core.ServiceBuilder;
 import dev.holdfast.swarm.core.TaskBuilder;
+import dev.holdfast.swarm.core.cluster.NodeState;
 import dev.holdfast.swarm.core.cluster.SwarmNode;
 import dev.holdfast.swarm.core.cluster.SwarmService;
 import dev.holdfast.swarm.core.cluster.SwarmTask;
+import dev.holdfast.swarm.core.cluster.TaskState;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
@@ -36,12 +47,12 @@ class TaskCheckTest {
         return NOW.minusSeconds(seconds);
     }
 
-    private void addTask(String desired, String state, Instant updatedAt) {
+    private void addTask(TaskState desired, TaskState state, Instant updatedAt) {
         addTask(desired, state, updatedAt, "");
     }
 
     /** Adds a task with the given desired and current state to the current {@link #slot}. */
-    private void addTask(String desired, String state, Instant updatedAt, String error) {
+    private void addTask(TaskState desired, TaskState state, Instant updatedAt, String error) {
         tasks.add(new TaskBuilder("t" + tasks.size(), "web")
                 .slot(slot)
                 .desired(desired)
@@ -62,99 +73,95 @@ class TaskCheckTest {
 
     @Test
     void passesOnlyWithDesiredNumberOfRunningTasks() {
-        addTask("running", "running", secondsAgo(100));
-        addTask("shutdown", "failed", secondsAgo(10), "exit 1");
+        addTask(RUNNING, RUNNING, secondsAgo(100));
+        addTask(SHUTDOWN, FAILED, secondsAgo(10), "exit 1");
         assertThat(checkWithReplicas(1)).containsExactly("good: web 1/1");
         assertThat(checkWithReplicas(2)).containsExactly("bad: web 1/2 (last error: exit 1)");
     }
 
     @Test
     void reportsUnknownWhileNodeHasNotContactedNewLeader() {
-        addTask("running", "running", secondsAgo(100));
+        addTask(RUNNING, RUNNING, secondsAgo(100));
 
-        setNodeState("unknown");
+        setNodeState(NodeState.UNKNOWN);
         assertThat(checkWithReplicas(1)).containsExactly("bad: web, not known yet: the leader has not heard h1");
         assertThat(checkWithReplicas(2)).singleElement().asString().startsWith("bad: web 0/2");
-        setNodeState("down");
+        setNodeState(NodeState.DOWN);
         assertThat(checkWithReplicas(1)).containsExactly("bad: web 0/1 (last error: h1 is down)");
     }
 
     @ParameterizedTest
     @CsvSource({"5, 'bad: web 0/1, starting'", "31, bad: web 0/1"})
     void reportsTaskAsStartingForThirtySeconds(int seconds, String text) {
-        addTask("running", "preparing", secondsAgo(seconds));
+        addTask(RUNNING, PREPARING, secondsAgo(seconds));
         assertThat(checkWithReplicas(1)).containsExactly(text);
     }
 
-    private void setNodeState(String state) {
+    private void setNodeState(NodeState state) {
         SwarmNode node = new NodeBuilder(1).hostname("h1").state(state).build();
         unready = Map.of("m1", node);
     }
 
     @Test
     void reportsCrashLoopEvenWhileTaskRuns() {
-        addTask("shutdown", "failed", secondsAgo(20), "exit 1");
-        addTask("shutdown", "failed", secondsAgo(10), "exit 2");
-        addTask("running", "running", secondsAgo(1));
+        addTask(SHUTDOWN, FAILED, secondsAgo(20), "exit 1");
+        addTask(SHUTDOWN, FAILED, secondsAgo(10), "exit 2");
+        addTask(RUNNING, RUNNING, secondsAgo(1));
         assertThat(checkWithReplicas(1)).containsExactly("bad: web 1/1, fails again and again (last error: exit 2)");
     }
 
     @Test
     void doesNotMistakeBootErrorsForCrashLoop() {
-        addTask("shutdown", "failed", secondsAgo(30), "task: non-zero exit (255)");
-        addTask("shutdown", "failed", secondsAgo(25), "No such container: web.1.x");
-        addTask(
-                "shutdown",
-                "rejected",
-                secondsAgo(20),
-                "cannot create a swarm scoped network when swarm is not active");
-        addTask("running", "running", secondsAgo(1));
+        addTask(SHUTDOWN, FAILED, secondsAgo(30), "task: non-zero exit (255)");
+        addTask(SHUTDOWN, FAILED, secondsAgo(25), "No such container: web.1.x");
+        addTask(SHUTDOWN, REJECTED, secondsAgo(20), "cannot create a swarm scoped network when swarm is not active");
+        addTask(RUNNING, RUNNING, secondsAgo(1));
         assertThat(checkWithReplicas(1)).containsExactly("good: web 1/1");
     }
 
     @Test
     void doesNotMistakeFailuresInDifferentSlotsForCrashLoop() {
-        addTask("shutdown", "failed", secondsAgo(20));
-        addTask("running", "running", secondsAgo(1));
+        addTask(SHUTDOWN, FAILED, secondsAgo(20));
+        addTask(RUNNING, RUNNING, secondsAgo(1));
         slot = 2;
-        addTask("shutdown", "failed", secondsAgo(20));
-        addTask("running", "running", secondsAgo(1));
+        addTask(SHUTDOWN, FAILED, secondsAgo(20));
+        addTask(RUNNING, RUNNING, secondsAgo(1));
         assertThat(checkWithReplicas(2)).containsExactly("good: web 2/2");
     }
 
     @Test
     void acceptsWaitingPeriodicTaskUnlessLastRunFailed() {
-        addTask("ready", "waiting", secondsAgo(600));
-        addTask("shutdown", "complete", secondsAgo(601));
+        addTask(READY, WAITING, secondsAgo(600));
+        addTask(SHUTDOWN, COMPLETE, secondsAgo(601));
         assertThat(checkWithReplicas(SwarmService.GLOBAL)).containsExactly("good: web 0/1, waits for its next run");
-        addTask("shutdown", "failed", secondsAgo(500), "exit 1");
+        addTask(SHUTDOWN, FAILED, secondsAgo(500), "exit 1");
         assertThat(checkWithReplicas(1)).containsExactly("bad: web 0/1 (last error, 8 min ago: exit 1)");
     }
 
     @Test
     void omitsErrorOnceLaterTaskHasRun() {
-        addTask("shutdown", "failed", secondsAgo(400), "No such container");
-        addTask("shutdown", "running", secondsAgo(390));
-        addTask("running", "pending", secondsAgo(5));
+        addTask(SHUTDOWN, FAILED, secondsAgo(400), "No such container");
+        addTask(SHUTDOWN, RUNNING, secondsAgo(390));
+        addTask(RUNNING, PENDING, secondsAgo(5));
         assertThat(checkWithReplicas(1)).containsExactly("bad: web 0/1, starting");
     }
 
     @Test
     void suggestsCommandIfSwarmHasGivenUp() {
-        addTask("shutdown", "shutdown", secondsAgo(100));
+        addTask(SHUTDOWN, SHUTDOWN, secondsAgo(100));
         assertThat(checkWithReplicas(1)).containsExactly("bad: web 0/1" + GIVEN_UP);
     }
 
     @Test
     void showsAgeOfOldError() {
-        addTask("shutdown", "failed", secondsAgo(400), "exit 1");
+        addTask(SHUTDOWN, FAILED, secondsAgo(400), "exit 1");
         assertThat(checkWithReplicas(1)).containsExactly("bad: web 0/1 (last error, 6 min ago: exit 1)" + GIVEN_UP);
     }
 
     @Test
     void countsRestartingGlobalTaskAsMissing() {
-        addTask("ready", "ready", secondsAgo(1));
-        addTask("shutdown", "failed", secondsAgo(2), "exit 1");
+        addTask(READY, READY, secondsAgo(1));
+        addTask(SHUTDOWN, FAILED, secondsAgo(2), "exit 1");
         assertThat(checkWithReplicas(SwarmService.GLOBAL)).containsExactly("bad: web 0/1 (last error: exit 1)");
     }
 
@@ -166,11 +173,11 @@ class TaskCheckTest {
                 .slot(0)
                 .updatedAt(secondsAgo(900))
                 .build());
-        addTask("shutdown", "failed", secondsAgo(500), "exit 1");
+        addTask(SHUTDOWN, FAILED, secondsAgo(500), "exit 1");
         assertThat(checkWithReplicas(SwarmService.GLOBAL))
                 .as("the failed task's node may no longer be eligible")
                 .containsExactly("good: web 1/1");
-        addTask("shutdown", "complete", secondsAgo(100));
+        addTask(SHUTDOWN, COMPLETE, secondsAgo(100));
         stopped = Set.of(tasks.getLast());
         assertThat(checkWithReplicas(SwarmService.GLOBAL))
                 .singleElement()
@@ -181,16 +188,16 @@ class TaskCheckTest {
 
     @Test
     void countsGlobalTaskOnOnlyLostHostAsMissing() {
-        addTask("shutdown", "running", secondsAgo(500));
+        addTask(SHUTDOWN, RUNNING, secondsAgo(500));
         assertThat(checkWithReplicas(SwarmService.GLOBAL)).containsExactly("bad: web 0/1");
     }
 
     @Test
     void reportsJobOnlyWhileItFails() {
-        addTask("complete", "running", secondsAgo(1));
+        addTask(COMPLETE, RUNNING, secondsAgo(1));
         assertThat(checkWithReplicas(SwarmService.JOB)).isEmpty();
-        addTask("shutdown", "failed", secondsAgo(7), "exit 1");
-        addTask("shutdown", "failed", secondsAgo(14), "exit 1");
+        addTask(SHUTDOWN, FAILED, secondsAgo(7), "exit 1");
+        addTask(SHUTDOWN, FAILED, secondsAgo(14), "exit 1");
         assertThat(checkWithReplicas(SwarmService.JOB))
                 .containsExactly("bad: web, fails again and again (last error: exit 1)");
         tasks.removeFirst();
@@ -199,14 +206,14 @@ class TaskCheckTest {
 
     @Test
     void ignoresServiceScaledToZero() {
-        addTask("shutdown", "failed", secondsAgo(7), "exit 1");
-        addTask("shutdown", "failed", secondsAgo(14), "exit 1");
+        addTask(SHUTDOWN, FAILED, secondsAgo(7), "exit 1");
+        addTask(SHUTDOWN, FAILED, secondsAgo(14), "exit 1");
         assertThat(checkWithReplicas(0)).isEmpty();
     }
 
     @Test
     void acceptsCompletedService() {
-        addTask("shutdown", "complete", secondsAgo(7));
+        addTask(SHUTDOWN, COMPLETE, secondsAgo(7));
         assertThat(checkWithReplicas(1)).containsExactly("good: web 0/1, done");
     }
 
@@ -215,7 +222,7 @@ class TaskCheckTest {
         ports = List.of(new SwarmService.PublishedPort("tcp", 80, true));
         assertThat(checkWithReplicas(SwarmService.GLOBAL))
                 .containsExactly("bad: web, no node takes a task, so its port is dead");
-        addTask("shutdown", "complete", secondsAgo(7));
+        addTask(SHUTDOWN, COMPLETE, secondsAgo(7));
         assertThat(checkWithReplicas(1)).containsExactly("bad: web 0/1, done, so its port is dead");
         assertThat(checkWithReplicas(0)).isEmpty();
     }
@@ -227,12 +234,12 @@ class TaskCheckTest {
 
     @Test
     void reportsDoneOnlyIfNewestTaskOfEverySlotCompleted() {
-        addTask("shutdown", "complete", secondsAgo(50));
-        addTask("shutdown", "failed", secondsAgo(7), "exit 1");
+        addTask(SHUTDOWN, COMPLETE, secondsAgo(50));
+        addTask(SHUTDOWN, FAILED, secondsAgo(7), "exit 1");
         assertThat(checkWithReplicas(1)).containsExactly("bad: web 0/1 (last error: exit 1)" + GIVEN_UP);
         assertThat(checkWithReplicas(SwarmService.GLOBAL)).containsExactly("bad: web, failed (last error: exit 1)");
         slot = 2;
-        addTask("shutdown", "complete", secondsAgo(1));
+        addTask(SHUTDOWN, COMPLETE, secondsAgo(1));
         assertThat(checkWithReplicas(2)).containsExactly("bad: web 0/2 (last error: exit 1)" + GIVEN_UP);
     }
 }
