@@ -90,6 +90,7 @@ public interface SwarmAdministration {
      */
     @Mutating
     ApiReply<String> triggerRaftSnapshot();
+
     /**
      * Passes the spec of each Swarm object to the consumer.
      *

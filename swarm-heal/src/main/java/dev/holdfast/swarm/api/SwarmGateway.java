@@ -3,6 +3,7 @@ package dev.holdfast.swarm.api;
 import dev.holdfast.swarm.core.cluster.ApiReply;
 import dev.holdfast.swarm.core.cluster.DockerReplies;
 import dev.holdfast.swarm.core.cluster.ForceRequest;
+import java.util.Optional;
 
 /**
  * The Docker operations with which healing detects a lost quorum and forces a new cluster. Methods may block,
@@ -23,8 +24,8 @@ public interface SwarmGateway {
     ApiReply<String> forceNewCluster(ForceRequest request);
 
     /** Returns Docker's data root directory, or empty until a poll has reported it. */
-    default String dataRoot() {
-        return "";
+    default Optional<String> dataRoot() {
+        return Optional.empty();
     }
 
     /** Returns the free space in Docker's data root in bytes, or {@link Long#MAX_VALUE} if no limit is known. */

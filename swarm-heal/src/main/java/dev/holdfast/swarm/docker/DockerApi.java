@@ -27,10 +27,10 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.TreeMap;
 import java.util.function.Consumer;
 import java.util.function.Function;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Typed JSON requests to the Docker HTTP API, with one timeout for all of them. The gateways in this package
@@ -50,13 +50,13 @@ record DockerApi(DockerClient client, Duration timeout) {
 
     /** Reads one object. The type is {@link JsonNode} where docker-java's model lacks the fields. */
     <M> ApiReply<M> get(String path, Class<M> type) {
-        return read("GET", path, null, type);
+        return read("GET", path, Optional.empty(), type);
     }
 
     /** Streams a JSON array and converts each element at once, so that only the converted values stay in memory. */
     <M, T> ApiReply<List<T>> list(String path, Class<M> type, Function<M, T> convert) {
         ObjectReader reader = DockerJson.JSON.readerFor(type);
-        return client.send("GET", path, null, timeout, response -> {
+        return client.send("GET", path, Optional.empty(), timeout, response -> {
             try (BoundedParser parser = parser(response, type)) {
                 if (parser.nextToken() != JsonToken.START_ARRAY) {
                     throw new IOException("the engine's answer is not a list");
@@ -91,7 +91,7 @@ record DockerApi(DockerClient client, Duration timeout) {
         long since = now.minus(span).getEpochSecond();
         BigDecimal until = BigDecimal.valueOf(ChronoUnit.MICROS.between(Instant.EPOCH, now), /* scale= */ 6);
         String path = "/events" + filter + "&since=" + since + "&until=" + until;
-        return client.send("GET", path, null, timeout, response -> {
+        return client.send("GET", path, Optional.empty(), timeout, response -> {
             try (BoundedParser parser = parser(response, JsonNode.class)) {
                 while (parser.nextToken() != null) {
                     consumer.accept(DockerJson.JSON.readTree(parser));
@@ -103,10 +103,10 @@ record DockerApi(DockerClient client, Duration timeout) {
 
     /** Posts a JSON body and parses the response. */
     ApiReply<JsonNode> post(String path, JsonNode body) {
-        return read("POST", path, body, JsonNode.class);
+        return read("POST", path, Optional.of(body), JsonNode.class);
     }
 
-    private <M> ApiReply<M> read(String method, String path, @Nullable JsonNode body, Class<M> type) {
+    private <M> ApiReply<M> read(String method, String path, Optional<JsonNode> body, Class<M> type) {
         ObjectReader reader = DockerJson.JSON.readerFor(type);
         return client.send(method, path, body, timeout, response -> {
             try (BoundedParser parser = parser(response, type)) {
@@ -122,18 +122,30 @@ record DockerApi(DockerClient client, Duration timeout) {
                 /* truncate= */ type != RawObject.class);
     }
 
-    /** Sends a request and ignores the body of a successful response. */
-    ApiReply<String> command(String method, String path, @Nullable JsonNode body) {
-        return client.send(method, path, body, timeout, _ -> "done");
+    /** Sends a request without a body, and ignores the body of a successful response. */
+    ApiReply<String> command(String method, String path) {
+        return client.send(method, path, Optional.empty(), timeout, _ -> "done");
+    }
+
+    /** Sends a request with a JSON body, and ignores the body of a successful response. */
+    ApiReply<String> command(String method, String path, JsonNode body) {
+        return client.send(method, path, Optional.of(body), timeout, _ -> "done");
     }
 
     /**
      * Reads the spec of a Swarm object, modifies it and writes it back with optimistic locking, so a concurrent
      * change makes the update fail. An unmodified spec is not written.
-     *
-     * @param options additional query parameters, each starting with {@code &}
      */
-    ApiReply<String> update(String path, String options, Consumer<ObjectNode> change) {
+    ApiReply<String> update(String path, Consumer<ObjectNode> change) {
+        return updateWithOptions(path, "", change);
+    }
+
+    /** Like {@link #update} for a service, which keeps its registry credentials for private images. */
+    ApiReply<String> updateService(String serviceId, Consumer<ObjectNode> change) {
+        return updateWithOptions("/services/" + serviceId, "&registryAuthFrom=spec", change);
+    }
+
+    private ApiReply<String> updateWithOptions(String path, String options, Consumer<ObjectNode> change) {
         return get(path, RawObject.class).flatMap(item -> {
             ObjectNode spec = item.spec();
             if (spec == null || item.version() == null) {
@@ -151,8 +163,7 @@ record DockerApi(DockerClient client, Duration timeout) {
 
     /** Replaces the tasks of a service, at the service's own pace, as {@code docker service update --force} does. */
     ApiReply<String> replaceTasks(String serviceId) {
-        // Keep the service's registry credentials for private images.
-        return update("/services/" + serviceId, "&registryAuthFrom=spec", spec -> {
+        return updateService(serviceId, spec -> {
             ObjectNode template = spec.withObject("/TaskTemplate");
             template.put("ForceUpdate", template.path("ForceUpdate").asLong() + 1);
         });

@@ -5,13 +5,13 @@ import static dev.holdfast.swarm.docker.DockerJson.orZero;
 import static dev.holdfast.swarm.docker.DockerJson.text;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import com.github.dockerjava.api.model.Container;
 import com.github.dockerjava.api.model.ContainerNetwork;
 import com.github.dockerjava.api.model.ContainerNetworkSettings;
 import com.github.dockerjava.api.model.ContainerPort;
 import dev.holdfast.swarm.core.cluster.AdvertiseAddress;
 import dev.holdfast.swarm.core.cluster.ApiReply;
 import dev.holdfast.swarm.core.cluster.Claimant;
+import dev.holdfast.swarm.docker.DockerJson.LabelledContainer;
 import java.net.InetAddress;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -45,13 +45,12 @@ final class DockerClaimants {
 
     static ApiReply<List<Claimant>> read(DockerApi api) {
         String path = "/containers/json" + DockerApi.filter("label", Claimant.LABEL);
-        return api.list(path, DockerJson.LabelledContainer.class, container -> container)
-                .map(containers -> {
-                    Map<String, String> signals = containers.isEmpty() ? Map.of() : readLastSignals(api);
-                    return containers.stream()
-                            .map(container -> toClaimant(api, container, signals))
-                            .toList();
-                });
+        return api.list(path, LabelledContainer.class, container -> container).map(containers -> {
+            Map<String, String> signals = containers.isEmpty() ? Map.of() : readLastSignals(api);
+            return containers.stream()
+                    .map(container -> toClaimant(api, container, signals))
+                    .toList();
+        });
     }
 
     /**
@@ -83,7 +82,7 @@ final class DockerClaimants {
         return signal.equals(AMBIGUOUS_SIGNALS.getOrDefault(configured, configured));
     }
 
-    private static Claimant toClaimant(DockerApi api, Container container, Map<String, String> signals) {
+    private static Claimant toClaimant(DockerApi api, LabelledContainer container, Map<String, String> signals) {
         Map<String, String> labels = orEmpty(container.getLabels());
         // Strip the registry, the namespace, and the tag or digest.
         String image = text(container.getImage()).replaceFirst("^.*/", "").replaceFirst("[:@].*", "");
@@ -101,7 +100,7 @@ final class DockerClaimants {
                 bindings);
     }
 
-    private static Claimant.State readState(DockerApi api, Container container, Map<String, String> signals) {
+    private static Claimant.State readState(DockerApi api, LabelledContainer container, Map<String, String> signals) {
         if (!"running".equals(container.getState())) {
             return Claimant.State.DOWN;
         }
@@ -121,7 +120,7 @@ final class DockerClaimants {
      * Returns whether the label comes from the image. Docker merges image labels into the container's, so this
      * inspects the image.
      */
-    private static boolean isInherited(DockerApi api, Container container, String label) {
+    private static boolean isInherited(DockerApi api, LabelledContainer container, String label) {
         ApiReply<JsonNode> reply = api.get("/images/" + text(container.getImageId()) + "/json", JsonNode.class);
         if (label.isEmpty() || !(reply instanceof ApiReply.Ok<JsonNode>(JsonNode image))) {
             return false;
@@ -129,7 +128,7 @@ final class DockerClaimants {
         return label.equals(text(image.at("/Config/Labels").path(Claimant.LABEL).asText()));
     }
 
-    private static boolean isIsolated(DockerApi api, Container container) {
+    private static boolean isIsolated(DockerApi api, LabelledContainer container) {
         ContainerNetworkSettings settings = container.getNetworkSettings();
         Map<String, ContainerNetwork> networks = settings == null ? Map.of() : orEmpty(settings.getNetworks());
         // A container without networks shares those of another container, which may publish its ports.
@@ -146,7 +145,7 @@ final class DockerClaimants {
                 && found.ingress();
     }
 
-    private static List<Claimant.Binding> bindings(Container container) {
+    private static List<Claimant.Binding> bindings(LabelledContainer container) {
         List<Claimant.Binding> bindings = new ArrayList<>();
         for (ContainerPort port : orEmpty(container.getPorts())) {
             Optional<InetAddress> host = AdvertiseAddress.parseLiteral(text(port.getIp()));

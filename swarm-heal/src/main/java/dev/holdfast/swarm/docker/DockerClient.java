@@ -21,6 +21,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Locale;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
@@ -94,7 +95,7 @@ public final class DockerClient {
      * Sends a request and waits for the response. The transport's own timeout does not apply to Unix sockets, so the
      * exchange runs on a separate thread, and interrupting that thread closes the socket.
      */
-    <T> ApiReply<T> send(String method, String path, @Nullable JsonNode body, Duration timeout, BodyReader<T> reader) {
+    <T> ApiReply<T> send(String method, String path, Optional<JsonNode> body, Duration timeout, BodyReader<T> reader) {
         if (Thread.currentThread().isInterrupted()) {
             return new ApiReply.NotSent<>();
         }
@@ -118,14 +119,14 @@ public final class DockerClient {
     }
 
     private <T> ApiReply<T> exchangeWithTimeout(
-            String method, String path, @Nullable JsonNode body, Duration timeout, BodyReader<T> reader) {
+            String method, String path, Optional<JsonNode> body, Duration timeout, BodyReader<T> reader) {
         AtomicBoolean responseStarted = new AtomicBoolean();
         FutureTask<ApiReply<T>> task = new FutureTask<>(() -> exchange(method, path, body, stream -> {
             responseStarted.set(true);
             return reader.read(stream);
         }));
         // Use a platform thread, because a hanging file system can block all carriers of virtual threads.
-        Thread.ofPlatform().daemon().name("engine").start(task);
+        Thread.ofPlatform().daemon().name("docker-request").start(task);
         try {
             return task.get(timeout.plus(TIMEOUT_MARGIN).toMillis(), TimeUnit.MILLISECONDS);
         } catch (TimeoutException e) {
@@ -145,25 +146,26 @@ public final class DockerClient {
         }
     }
 
-    private <T> ApiReply<T> exchange(String method, String path, @Nullable JsonNode body, BodyReader<T> reader) {
+    private <T> ApiReply<T> exchange(String method, String path, Optional<JsonNode> body, BodyReader<T> reader) {
         // Do not reuse connections: a restart of Docker breaks them, and a mutating request is never retried.
         var request =
                 DockerHttpClient.Request.builder().method(method).path(path).putHeader("Connection", "close");
-        if (body != null) {
+        if (body.isPresent()) {
             request.putHeader("Content-Type", "application/json");
         }
         // A streamed body, even an empty one, stops the HTTP client from retrying after a 503. Only the request that
         // starts a container rejects a streamed body, and that request is idempotent.
         if (!method.equals("GET") && !path.matches("/containers/[^/]+/start")) {
-            String text = body == null ? "" : body.toString();
+            String text = body.map(JsonNode::toString).orElse("");
             request.body(new ByteArrayInputStream(text.getBytes(StandardCharsets.UTF_8)));
         }
         try (DockerHttpClient.Response response = transport().execute(request.build())) {
             int status = response.getStatusCode();
-            return status >= 200 && status < 300
-                    ? new ApiReply.Ok<>(reader.read(response.getBody()))
-                    : new ApiReply.Refused<>(
-                            status, parseErrorMessage(response.getBody().readNBytes(MAX_ERROR_BYTES)));
+            if (status >= 200 && status < 300) {
+                return new ApiReply.Ok<>(reader.read(response.getBody()));
+            }
+            byte[] error = response.getBody().readNBytes(MAX_ERROR_BYTES);
+            return new ApiReply.Refused<>(status, parseErrorMessage(error));
         } catch (JacksonException e) {
             // Jackson's messages may quote the response, except for those about exceeded limits.
             if (Objects.requireNonNullElse(e.getCause(), e) instanceof StreamConstraintsException limit) {

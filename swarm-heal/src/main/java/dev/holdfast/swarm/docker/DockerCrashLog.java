@@ -57,7 +57,7 @@ final class DockerCrashLog {
      */
     Optional<String> crashCause() {
         if (System.nanoTime() - lastReadNanos >= READ_INTERVAL.toNanos() && reading.compareAndSet(false, true)) {
-            Thread.ofVirtual().name("engine-log").start(() -> {
+            Thread.ofVirtual().name("docker-log").start(() -> {
                 try {
                     cause = findCrashLine(read());
                 } finally {

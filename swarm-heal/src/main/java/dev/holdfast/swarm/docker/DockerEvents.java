@@ -11,6 +11,7 @@ import java.time.Duration;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
 
@@ -47,12 +48,13 @@ public record DockerEvents(DockerClient client) implements DockerEventSource {
         try {
             while (true) {
                 AtomicBoolean opened = new AtomicBoolean();
-                ApiReply<String> _ = client.send("GET", "/events" + FILTER, null, MAX_STREAM_DURATION, stream -> {
-                    opened.set(true);
-                    listener.accept(Query.EventType.DAEMON);
-                    read(stream, listener);
-                    return "ended";
-                });
+                ApiReply<String> _ =
+                        client.send("GET", "/events" + FILTER, Optional.empty(), MAX_STREAM_DURATION, stream -> {
+                            opened.set(true);
+                            listener.accept(Query.EventType.DAEMON);
+                            read(stream, listener);
+                            return "ended";
+                        });
                 if (opened.get()) {
                     listener.accept(Query.EventType.DAEMON);
                     retryDelay = MIN_RETRY_DELAY;

@@ -58,9 +58,9 @@ final class DockerJson {
     /**
      * The JSON fields that are bound for each of these types. <b>The getters of all other fields return null.</b>
      * Skipping fields saves memory and avoids errors in docker-java's model: a service with {@code --group} or a
-     * task with a GPU would make a whole list fail to parse.
+     * task with a GPU would make a whole list fail to parse. A test checks that the code calls no other getter.
      */
-    private static final Map<Class<?>, Set<String>> FIELDS = Map.ofEntries(
+    static final Map<Class<?>, Set<String>> FIELDS = Map.ofEntries(
             entry(
                     TaskModel.class,
                     Set.of(

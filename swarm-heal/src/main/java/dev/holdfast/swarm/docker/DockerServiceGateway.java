@@ -106,8 +106,7 @@ public final class DockerServiceGateway implements ServiceGateway {
 
     @Override
     public ApiReply<String> pin(String serviceId, String host) {
-        Supplier<ApiReply<String>> pin =
-                () -> api.update("/services/" + serviceId, "&registryAuthFrom=spec", spec -> addPin(spec, host));
+        Supplier<ApiReply<String>> pin = () -> api.updateService(serviceId, spec -> addPin(spec, host));
         ApiReply<String> reply = pin.get();
         // The agent and its watchdog process may race for the same pin. After a conflict, the retry finds it in place.
         return reply instanceof ApiReply.Refused<String> ? pin.get() : reply;
@@ -127,7 +126,7 @@ public final class DockerServiceGateway implements ServiceGateway {
 
     @Override
     public ApiReply<String> unpin(String serviceId) {
-        return api.update("/services/" + serviceId, "&registryAuthFrom=spec", DockerServiceGateway::removePin);
+        return api.updateService(serviceId, DockerServiceGateway::removePin);
     }
 
     /**
@@ -259,12 +258,12 @@ public final class DockerServiceGateway implements ServiceGateway {
 
     @Override
     public ApiReply<String> stop(String containerId) {
-        return api.command("POST", "/containers/" + containerId + "/stop", null);
+        return api.command("POST", "/containers/" + containerId + "/stop");
     }
 
     @Override
     public ApiReply<String> start(String containerId) {
-        return api.command("POST", "/containers/" + containerId + "/start", null);
+        return api.command("POST", "/containers/" + containerId + "/start");
     }
 
     @Override
@@ -319,8 +318,6 @@ public final class DockerServiceGateway implements ServiceGateway {
                         port.getPublishedPort(),
                         port.getPublishMode() != PortConfig.PublishMode.host))
                 .toList();
-        Optional<ServiceUpdateState> update =
-                Optional.ofNullable(service.getUpdateStatus()).map(ServiceUpdateStatus::getState);
         return new SwarmService(
                 text(service.getId()),
                 text(service.spec().getName()),
@@ -328,10 +325,17 @@ public final class DockerServiceGateway implements ServiceGateway {
                 holdfastLabels(service),
                 ports,
                 service.getVersion() == null ? 0 : orZero(service.getVersion().getIndex()),
-                update.isPresent() && !name(update).endsWith("completed") && !service.lastUpdateWasPin(),
+                isUpdating(service),
                 data == DataLocation.LOCAL,
                 service.restartPolicy().getCondition() == ServiceRestartCondition.NONE,
                 DockerPlacements.toTemplate(service, data));
+    }
+
+    private static boolean isUpdating(ServiceModel service) {
+        Optional<ServiceUpdateState> state =
+                Optional.ofNullable(service.getUpdateStatus()).map(ServiceUpdateStatus::getState);
+        // The final states are "completed" and "rollback_completed".
+        return state.isPresent() && !name(state).endsWith("completed") && !service.lastUpdateWasPin();
     }
 
     /** Returns the service's Holdfast labels. Some of them may be set on its containers instead. */

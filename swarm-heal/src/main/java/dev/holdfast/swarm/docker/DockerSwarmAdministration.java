@@ -21,13 +21,13 @@ import dev.holdfast.swarm.core.cluster.SwarmInventory;
 import dev.holdfast.swarm.core.cluster.SwarmNode;
 import dev.holdfast.swarm.docker.DockerJson.RawObject;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Consumer;
-import java.util.stream.Stream;
 
 /** Implements {@link SwarmAdministration} with the Docker HTTP API. */
 public final class DockerSwarmAdministration implements SwarmAdministration {
@@ -77,7 +77,7 @@ public final class DockerSwarmAdministration implements SwarmAdministration {
 
     @Override
     public ApiReply<String> leave() {
-        return api.command("POST", "/swarm/leave?force=true", null);
+        return api.command("POST", "/swarm/leave?force=true");
     }
 
     @Override
@@ -106,26 +106,25 @@ public final class DockerSwarmAdministration implements SwarmAdministration {
 
     @Override
     public ApiReply<SwarmInventory> readInventory() {
-        ApiReply<List<SwarmInventory.Item>> reply = new ApiReply.Ok<>(List.of());
+        List<SwarmInventory.Item> items = new ArrayList<>();
+        ApiReply<Boolean> reply = new ApiReply.Ok<>(true);
         for (String kind : List.of("service", "secret", "config", "network", "node")) {
-            String path = "/" + kind + "s" + (kind.equals("network") ? filter("scope", "swarm") : "");
-            // Stops at the first failure.
-            reply = reply.flatMap(earlierItems -> api.list(path, RawObject.class, item -> toItem(kind, item))
-                    .map(list ->
-                            Stream.concat(earlierItems.stream(), sorted(list)).toList()));
+            // After a failure, flatMap skips the remaining requests.
+            reply = reply.flatMap(_ -> listItems(kind)).map(items::addAll);
         }
-        return reply.flatMap(items -> api.get("/swarm", ObjectNode.class).map(swarm -> {
-            String settings = DockerSpecs.fingerprint(swarm.deepCopy().retain("Spec", "JoinTokens"));
-            var swarmItem = new SwarmInventory.Item("swarm", text(swarm, "ID"), "settings or join tokens", settings);
-            return new SwarmInventory(
-                    Stream.concat(items.stream(), Stream.of(swarmItem)).toList());
-        }));
+        return reply.flatMap(_ -> api.get("/swarm", ObjectNode.class)).map(swarm -> {
+            String fingerprint = DockerSpecs.fingerprint(swarm.deepCopy().retain("Spec", "JoinTokens"));
+            items.add(new SwarmInventory.Item("swarm", text(swarm, "ID"), "settings or join tokens", fingerprint));
+            return new SwarmInventory(items);
+        });
     }
 
-    private static Stream<SwarmInventory.Item> sorted(List<Optional<SwarmInventory.Item>> items) {
-        return items.stream()
-                .flatMap(Optional::stream)
-                .sorted(Comparator.comparing(SwarmInventory.Item::name).thenComparing(SwarmInventory.Item::id));
+    private ApiReply<List<SwarmInventory.Item>> listItems(String kind) {
+        String path = "/" + kind + "s" + (kind.equals("network") ? filter("scope", "swarm") : "");
+        var byName = Comparator.comparing(SwarmInventory.Item::name).thenComparing(SwarmInventory.Item::id);
+        return api.list(path, RawObject.class, object -> toItem(kind, object))
+                .map(items ->
+                        items.stream().flatMap(Optional::stream).sorted(byName).toList());
     }
 
     /**
@@ -157,14 +156,14 @@ public final class DockerSwarmAdministration implements SwarmAdministration {
 
     @Override
     public ApiReply<String> demote(String nodeId) {
-        return api.update("/nodes/" + nodeId, "", spec -> spec.put("Role", "worker"));
+        return api.update("/nodes/" + nodeId, spec -> spec.put("Role", "worker"));
     }
 
     @Override
     public ApiReply<String> copyNodeSettings(String sourceNodeId, String targetNodeId) {
         return api.get("/nodes/" + sourceNodeId, RawObject.class)
                 .map(node -> Objects.requireNonNullElseGet(node.spec(), DockerJson.JSON::createObjectNode))
-                .flatMap(source -> api.update("/nodes/" + targetNodeId, "", target -> {
+                .flatMap(source -> api.update("/nodes/" + targetNodeId, target -> {
                     target.set(
                             "Labels", source.path("Labels").isObject() ? source.path("Labels") : target.objectNode());
                     target.put("Availability", text(source, "Availability"));
@@ -174,7 +173,7 @@ public final class DockerSwarmAdministration implements SwarmAdministration {
 
     @Override
     public ApiReply<String> setDrained(String nodeId, boolean drained) {
-        return api.update("/nodes/" + nodeId, "", spec -> setDrain(spec, drained));
+        return api.update("/nodes/" + nodeId, spec -> setDrain(spec, drained));
     }
 
     /**
@@ -192,7 +191,7 @@ public final class DockerSwarmAdministration implements SwarmAdministration {
     }
 
     private ApiReply<String> updateSwarm(Consumer<ObjectNode> change) {
-        return api.update("/swarm", "", change);
+        return api.update("/swarm", change);
     }
 
     private static void lowerSnapshotInterval(ObjectNode spec) {
@@ -224,7 +223,7 @@ public final class DockerSwarmAdministration implements SwarmAdministration {
 
     @Override
     public ApiReply<String> removeNode(String nodeId) {
-        return api.command("DELETE", "/nodes/" + nodeId + "?force=false", null);
+        return api.command("DELETE", "/nodes/" + nodeId + "?force=false");
     }
 
     /** Masks the secret in a failure, because Docker's error message could quote the request. */

@@ -119,8 +119,8 @@ public final class DockerSwarmGateway implements SwarmGateway {
     }
 
     @Override
-    public String dataRoot() {
-        return dataRoot;
+    public Optional<String> dataRoot() {
+        return nonEmpty(dataRoot);
     }
 
     @Override
@@ -130,7 +130,7 @@ public final class DockerSwarmGateway implements SwarmGateway {
 
     @Override
     public long freeBytes() {
-        // In a container the folder is usually missing, and both numbers are 0.
+        // If the agent runs in a container, the folder is usually missing and its total space is 0.
         File folder = new File(dataRoot);
         return !dataRoot.isEmpty() && folder.getTotalSpace() > 0 ? folder.getFreeSpace() : Long.MAX_VALUE;
     }
@@ -184,10 +184,10 @@ public final class DockerSwarmGateway implements SwarmGateway {
                 .valueStream()
                 .map(peer -> new Manager(
                         text(peer, "NodeID"),
-                        "",
+                        /* hostname= */ "",
                         Endpoint.parse(text(peer, "Addr"), Endpoint.SWARM_PORT),
-                        Optional.empty(),
-                        false))
+                        /* reachability= */ Optional.empty(),
+                        /* leader= */ false))
                 .toList();
         return new ApiReply.Ok<>(new SwarmInfo(
                 text(swarm, "LocalNodeState"),
@@ -200,7 +200,6 @@ public final class DockerSwarmGateway implements SwarmGateway {
     }
 
     private static Optional<ClusterFacts> parseCluster(JsonNode cluster) {
-
         boolean autolock = cluster.at("/Spec/EncryptionConfig/AutoLockManagers").asBoolean(false);
         int port = cluster.path("DataPathPort").asInt(0);
         Optional<String> trustRoot = nonEmpty(text(cluster.path("TLSInfo"), "TrustRoot"));

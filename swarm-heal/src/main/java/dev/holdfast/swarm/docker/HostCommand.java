@@ -71,12 +71,12 @@ public final class HostCommand {
                 .put("AutoRemove", true);
         return api.post("/containers/create", container)
                 .map(created -> "/containers/" + created.path("Id").asText())
-                .flatMap(
-                        path -> api.command("POST", path + "/start", null).flatMap(_ -> awaitExit(api, path, command)));
+                .flatMap(path -> api.command("POST", path + "/start").flatMap(_ -> awaitExit(api, path, command)));
     }
 
     private static ApiReply<String> awaitExit(DockerApi api, String path, List<String> command) {
         ApiReply<JsonNode> exit = api.post(path + "/wait", DockerJson.JSON.createObjectNode());
+        // The restart itself breaks this connection, so any failure other than a timeout means that the command ran.
         if (exit instanceof ApiReply.Failed<JsonNode> failed && failed.fault() != ConnectionFault.NO_ANSWER) {
             return new ApiReply.Ok<>(command + " has stopped Docker");
         }

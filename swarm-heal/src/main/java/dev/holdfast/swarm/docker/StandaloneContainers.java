@@ -60,6 +60,7 @@ final class StandaloneContainers {
                         // Skip a container that was just removed, or that is stopped and corrupt.
                     }
                     default -> {
+                        // Any other failure fails the whole list.
                         return reply.map(List::of);
                     }
                 }

@@ -132,7 +132,6 @@ public interface ManagerProbe {
 
         @Override
         public ProbeOutcome probe(Endpoint manager) {
-
             // Probe the host in parallel, so that a dead host takes no longer than a slow one.
             CompletableFuture<Boolean> hostReachable = CompletableFuture.supplyAsync(
                     () -> manager.address().filter(hostProbe).isPresent(),

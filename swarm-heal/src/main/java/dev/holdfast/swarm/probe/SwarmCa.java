@@ -18,11 +18,9 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
-import javax.net.ssl.KeyManager;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLSocket;
 import javax.net.ssl.TrustManagerFactory;
-import org.jspecify.annotations.Nullable;
 
 /**
  * A Swarm's certificate authority, which is used to verify that an endpoint really is a manager of that Swarm.
@@ -55,9 +53,8 @@ public record SwarmCa(String clusterId, String trustRoot) {
             // A total deadline also stops a slow sender.
             CompletableFuture.delayedExecutor(millis, TimeUnit.MILLISECONDS).execute(() -> close(raw));
             raw.connect(new InetSocketAddress(manager.host(), manager.port()), millis);
-            try (SSLSocket tls = (SSLSocket) tlsContext(trustRoot, null)
-                    .getSocketFactory()
-                    .createSocket(raw, manager.host(), manager.port(), true)) {
+            try (SSLSocket tls = (SSLSocket)
+                    createTlsContext().getSocketFactory().createSocket(raw, manager.host(), manager.port(), true)) {
                 tls.startHandshake();
                 Certificate[] chain = tls.getSession().getPeerCertificates();
                 Matcher subject = MANAGER_SUBJECT.matcher(
@@ -79,19 +76,18 @@ public record SwarmCa(String clusterId, String trustRoot) {
         }
     }
 
-    /** Creates a TLS context that trusts only the certificates in the PEM text. */
-    public static SSLContext tlsContext(String pem, KeyManager @Nullable [] keys)
-            throws GeneralSecurityException, IOException {
+    /** Creates a TLS context that trusts only this CA. */
+    private SSLContext createTlsContext() throws GeneralSecurityException, IOException {
         KeyStore roots = KeyStore.getInstance(KeyStore.getDefaultType());
         roots.load(null, null);
         for (Certificate root : CertificateFactory.getInstance("X.509")
-                .generateCertificates(new ByteArrayInputStream(pem.getBytes(StandardCharsets.UTF_8)))) {
+                .generateCertificates(new ByteArrayInputStream(trustRoot.getBytes(StandardCharsets.UTF_8)))) {
             roots.setCertificateEntry("root" + roots.size(), root);
         }
         TrustManagerFactory trust = TrustManagerFactory.getInstance(TrustManagerFactory.getDefaultAlgorithm());
         trust.init(roots);
         SSLContext context = SSLContext.getInstance("TLS");
-        context.init(keys, trust.getTrustManagers(), null);
+        context.init(null, trust.getTrustManagers(), null);
         return context;
     }
 }

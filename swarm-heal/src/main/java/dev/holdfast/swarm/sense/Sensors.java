@@ -137,7 +137,7 @@ public final class Sensors {
         SwarmGateway docker = environment.swarm();
         return new DockerState.PollResult(
                 SwarmClassifier.classify(docker.observe(), environment.clock().nanos()),
-                Optional.of(docker.dataRoot()).filter(folder -> !folder.isEmpty()),
+                docker.dataRoot(),
                 docker.hasLiveRestore());
     }
 

@@ -6,6 +6,7 @@ import java.net.URI;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -43,6 +44,6 @@ class DockerRequestListenerTest {
     }
 
     private void get(String path) {
-        var _ = client.send("GET", path, null, Duration.ofSeconds(30), _ -> "ignored");
+        var _ = client.send("GET", path, Optional.empty(), Duration.ofSeconds(30), _ -> "ignored");
     }
 }

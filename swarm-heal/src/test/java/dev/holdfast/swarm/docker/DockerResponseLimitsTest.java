@@ -124,9 +124,8 @@ class DockerResponseLimitsTest {
         serve(200, """
                 [{"Labels":{%s"com.docker.swarm.task.id":"t1"},"Id":"c1"},{"Id":"c2"}]""".formatted(labels));
         assertThat(api.listTaskContainers())
-                .isEqualTo(new ApiReply.Ok<>(List.of(
-                        new TaskContainer("c1", "t1", "", "", "", false),
-                        new TaskContainer("c2", "", "", "", "", false))));
+                .isEqualTo(new ApiReply.Ok<>(
+                        List.of(containerWithIds("c1", "t1"), containerWithIds("c2", /* taskId= */ ""))));
     }
 
     @Test
@@ -141,9 +140,9 @@ class DockerResponseLimitsTest {
                 exchange.sendResponseHeaders(200, -1);
             }
         });
-        api.update("/nodes/n1", "", _ -> {});
+        api.update("/nodes/n1", _ -> {});
         assertThat(sent).as("without a change").hasNullValue();
-        api.update("/nodes/n1", "", changed -> changed.withObject("/Labels").put("z", "1"));
+        api.update("/nodes/n1", changed -> changed.withObject("/Labels").put("z", "1"));
         assertThat(sent).hasValue(spec.replace("\"\"}", "\"1\"}"));
     }
 
@@ -221,5 +220,10 @@ class DockerResponseLimitsTest {
                 .isInstanceOfSatisfying(
                         ApiReply.Refused.class,
                         refused -> assertThat(refused.message()).hasSizeLessThan(600));
+    }
+
+    private static TaskContainer containerWithIds(String containerId, String taskId) {
+        return new TaskContainer(
+                containerId, taskId, /* serviceId= */ "", /* service= */ "", /* nodeId= */ "", /* paused= */ false);
     }
 }

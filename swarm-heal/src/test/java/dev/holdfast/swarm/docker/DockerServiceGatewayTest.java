@@ -168,4 +168,22 @@ class DockerServiceGatewayTest {
         assertThat(spec.at("/TaskTemplate/Placement/Constraints")).hasSize(remainingConstraints);
         assertThat(spec.toString()).doesNotContain("holdfast");
     }
+
+    @ParameterizedTest
+    @CsvSource(textBlock = """
+            # driver, ingress, addresses,       on overlay
+            overlay,  false,   ["10.0.1.3/24"], true
+            overlay,  true,    ["10.0.0.3/24"], false
+            overlay,  false,   [],              false
+            macvlan,  false,   ["10.0.1.3/24"], false
+            """)
+    void detectsTaskAddressOnOverlayOtherThanIngress(
+            String driver, boolean ingress, String addresses, boolean onOverlay) throws Exception {
+        String json = """
+                {"NetworksAttachments":[{"Network":{"DriverState":{"Name":"%s"},"Spec":{"Ingress":%s}},"Addresses":%s}]}
+                """.formatted(driver, ingress, addresses);
+        SwarmTask task = DockerServiceGateway.toListedTask(DockerJson.JSON.readValue(json, TaskModel.class))
+                .task();
+        assertThat(task.onOverlay()).isEqualTo(onOverlay);
+    }
 }

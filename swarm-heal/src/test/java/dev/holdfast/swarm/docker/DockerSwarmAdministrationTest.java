@@ -176,7 +176,7 @@ class DockerSwarmAdministrationTest {
             exchange.close();
         });
         var api = new DockerApi(docker.client(), DockerApi.READ_TIMEOUT);
-        api.command("POST", "/containers/c1/start", null);
+        api.command("POST", "/containers/c1/start");
         api.command("POST", "/containers/c1/update", DockerJson.JSON.createObjectNode());
         assertThat(chunked).containsExactly(false, true);
     }

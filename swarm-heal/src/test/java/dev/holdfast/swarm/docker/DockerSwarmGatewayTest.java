@@ -203,7 +203,12 @@ class DockerSwarmGatewayTest {
         ApiReply<String> reply = gateway.forceNewCluster(new ForceRequest(
                 InetAddress.ofLiteral("10.0.0.1"),
                 4377,
-                Optional.of(new ClusterFacts("c1", false, 4790, Optional.empty(), 2))));
+                Optional.of(new ClusterFacts(
+                        "c1",
+                        /* autolock= */ false,
+                        /* dataPathPort= */ 4790,
+                        /* trustRoot= */ Optional.empty(),
+                        /* forceRotate= */ 2))));
         assertThat(reply).isEqualTo(new ApiReply.Ok<>("the engine answered 200, node m1"));
         assertThat(docker.requests())
                 .containsExactly(

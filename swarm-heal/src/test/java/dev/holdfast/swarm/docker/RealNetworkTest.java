@@ -15,8 +15,9 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 /**
- * Tests the manager and witness probes against real routes and firewall rules. Each test runs a shell script in
- * temporary network namespaces, which requires root.
+ * Tests {@link TcpManagerProbe} and {@link NetworkWitnessProbe} against real routes and firewall rules. A witness is
+ * an outside host whose response shows that this host is connected. A manager is HIDDEN if a firewall blocks it, and
+ * SILENT if it is down. Each test runs a shell script in temporary network namespaces, which requires root.
  */
 @Timeout(60)
 class RealNetworkTest {
@@ -30,21 +31,22 @@ class RealNetworkTest {
         ip netns add other
         remote() { ip netns exec other "$@"; }
         ip link add eth0 type veth peer name eth0 netns other
-        host() {
-          $2 ip link set lo up
-          $2 ip link set eth0 addrgenmode none
-          $2 ip link set eth0 up
-          $2 ip addr add 10.97.0.$1/24 dev eth0
-          $2 ip addr add fd97::$1/64 dev eth0 nodad
-          $2 ip addr add fe80::$1/64 dev eth0 nodad
-          $2 nft add table inet t
-          $2 nft 'add chain inet t in { type filter hook input priority 0; }'
-          $2 nft 'add chain inet t out { type filter hook output priority 0; }'
+        configure() {
+                number=$1 on_host=$2
+          $on_host ip link set lo up
+          $on_host ip link set eth0 addrgenmode none
+          $on_host ip link set eth0 up
+          $on_host ip addr add 10.97.0.$number/24 dev eth0
+          $on_host ip addr add fd97::$number/64 dev eth0 nodad
+          $on_host ip addr add fe80::$number/64 dev eth0 nodad
+          $on_host nft add table inet t
+          $on_host nft 'add chain inet t in { type filter hook input priority 0; }'
+          $on_host nft 'add chain inet t out { type filter hook output priority 0; }'
         }
-        host 1 remote
-        host 2
-        classes=$1 main=$2
-        probe() { "$0" -XX:TieredStopAtLevel=1 -cp "$classes" "$main" "$@"; }
+        configure 1 remote
+        configure 2
+        java=$0 classes=$1 main=$2
+        probe() { "$java" -XX:TieredStopAtLevel=1 -cp "$classes" "$main" "$@"; }
         """;
 
     @Test

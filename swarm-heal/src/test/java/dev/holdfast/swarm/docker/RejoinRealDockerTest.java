@@ -149,7 +149,7 @@ class RejoinRealDockerTest {
         ExecutorService threads = Executors.newCachedThreadPool();
         // The probes are fakes, because the hosts are unreachable from the test's namespace. They report all managers
         // as alive, so that the agent never forces by itself.
-        HealEnvironment ports = new HealEnvironment(
+        HealEnvironment environment = new HealEnvironment(
                 gateway,
                 new DockerServiceGateway(client),
                 new DockerSwarmAdministration(client, gateway),
@@ -163,7 +163,7 @@ class RejoinRealDockerTest {
                 clock,
                 new Random(),
                 Threads.of(threads));
-        Reconciler loop = new Reconciler(CONFIG, ports, Gate.ALL, new HealListener() {}, () -> {});
+        Reconciler loop = new Reconciler(CONFIG, environment, Gate.ALL, new HealListener() {}, () -> {});
         loop.submit(new Observation.MastershipChanged(true));
         AtomicReference<World> latest = new AtomicReference<>();
         threads.execute(() -> {
@@ -213,7 +213,7 @@ class RejoinRealDockerTest {
             }
 
             @Override
-            public Optional<AgentReport> report(String agent, Duration within) {
+            public Optional<AgentReport> report(String agent, Duration timeout) {
                 // The test forces through the CLI, which increments no epoch, so it must supply the version itself.
                 return Optional.ofNullable(other.get())
                         .map(peerAgent -> peerAgent.latest().get())
@@ -225,7 +225,7 @@ class RejoinRealDockerTest {
             }
 
             @Override
-            public PeerReply ask(String agent, PeerRequest request, Duration within) {
+            public PeerReply ask(String agent, PeerRequest request, Duration timeout) {
                 return other.get().loop().handlePeerRequest(name.equals("one") ? "two" : "one", request);
             }
         };

@@ -37,7 +37,7 @@ public sealed interface ApiReply<T> {
             case Ok<T>(T value) -> next.apply(value);
             case Refused<T>(int status, String message) -> new Refused<>(status, message);
             case Failed<T>(ConnectionFault fault, String detail) -> new Failed<>(fault, detail);
-            case NotSent<T>(String why) -> new NotSent<>(why);
+            case NotSent<T>(String reason) -> new NotSent<>(reason);
         };
     }
 
@@ -52,7 +52,7 @@ public sealed interface ApiReply<T> {
             case Ok<T>(T value) -> String.valueOf(value);
             case Refused<T>(int status, String message) -> "the engine answered " + status + ": " + message;
             case Failed<T>(ConnectionFault fault, String detail) -> fault.label() + ": " + detail;
-            case NotSent<T>(String why) -> why;
+            case NotSent<T>(String reason) -> reason;
         };
     }
 }

@@ -36,7 +36,7 @@ public record CheckResult(Kind kind, Optional<String> service, Optional<String> 
     public enum State {
         GOOD,
         FAILED,
-        /** A newly elected leader has not yet received a heartbeat from a node. */
+        /** The outcome is still open, for example because tasks are starting or a leader was just elected. */
         NOT_KNOWN_YET,
         /** The check could not be run, which does not count as a failure. */
         NOT_CHECKED;

@@ -24,7 +24,14 @@ public record OwnNode(
     public static final OwnNode INITIAL = unlisted("", "");
 
     private static OwnNode unlisted(String id, String address) {
-        return new OwnNode(id, Optional.empty(), address, Endpoint.SWARM_PORT, false, 0, Availability.ACTIVE);
+        return new OwnNode(
+                id,
+                Optional.empty(),
+                address,
+                Endpoint.SWARM_PORT,
+                /* manager= */ false,
+                /* epoch= */ 0,
+                Availability.ACTIVE);
     }
 
     /** Returns the id of the node's cluster, which is blank until a leader has listed the node. */
@@ -51,6 +58,6 @@ public record OwnNode(
     }
 
     public OwnNode asWorker() {
-        return new OwnNode(id, cluster, address, port, false, epoch, availability);
+        return new OwnNode(id, cluster, address, port, /* manager= */ false, epoch, availability);
     }
 }

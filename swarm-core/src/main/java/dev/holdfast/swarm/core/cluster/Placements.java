@@ -139,6 +139,7 @@ public record Placements(List<Node> nodes, List<Service> services) {
     }
 
     private Optional<String> findShortage(Service service, Node node) {
+        // The list has one element for each task that runs on the node.
         List<Service> tasks = services.stream()
                 .flatMap(other ->
                         other.nodeIds().stream().filter(node.id()::equals).map(_ -> other))

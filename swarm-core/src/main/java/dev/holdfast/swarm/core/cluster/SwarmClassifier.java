@@ -136,7 +136,7 @@ public final class SwarmClassifier {
         return new SwarmSnapshot(
                 state,
                 detail,
-                Optional.empty(),
+                /* connectionFault= */ Optional.empty(),
                 info.nodeId(),
                 info.nodeAddress(),
                 managers,
@@ -144,11 +144,15 @@ public final class SwarmClassifier {
                 info.cluster(),
                 observedNanos,
                 state == SwarmState.BROKEN ? findFault(detail) : Optional.empty(),
-                switch (info.localNodeState().toLowerCase(Locale.ROOT)) {
-                    case "pending" -> SwarmSnapshot.LocalState.PENDING;
-                    case "error" -> SwarmSnapshot.LocalState.ERROR;
-                    default -> SwarmSnapshot.LocalState.OTHER;
-                });
+                localState());
+    }
+
+    private SwarmSnapshot.LocalState localState() {
+        return switch (info.localNodeState().toLowerCase(Locale.ROOT)) {
+            case "pending" -> SwarmSnapshot.LocalState.PENDING;
+            case "error" -> SwarmSnapshot.LocalState.ERROR;
+            default -> SwarmSnapshot.LocalState.OTHER;
+        };
     }
 
     private Optional<DockerFault> findFault(String message) {

@@ -66,6 +66,7 @@ public record SwarmSnapshot(
     public boolean hasFault(ConnectionFault fault) {
         return connectionFault.equals(Optional.of(fault));
     }
+
     /** Returns this node's entry in the leader's list, or empty if there is no leader or no such entry. */
     public Optional<SwarmNode> self() {
         return node(nodeId);

@@ -47,8 +47,15 @@ public record AgentReport(
             StateVersion stateVersion,
             long lastLogIndex) {
         /** The status before the first poll of Docker. */
-        public static final SwarmStatus INITIAL =
-                new SwarmStatus(Optional.empty(), 0, "", "", "", Optional.empty(), StateVersion.INITIAL, 0);
+        public static final SwarmStatus INITIAL = new SwarmStatus(
+                /* state= */ Optional.empty(),
+                /* stateMillis= */ 0,
+                /* nodeId= */ "",
+                /* nodeAddress= */ "",
+                /* clusterId= */ "",
+                /* leaderId= */ Optional.empty(),
+                StateVersion.INITIAL,
+                /* lastLogIndex= */ 0);
     }
 
     /**
@@ -93,8 +100,12 @@ public record AgentReport(
             Optional<Reason> blocker,
             Optional<ForeignForce> foreignForce,
             ForceReport forces) {
-        public static final Healing INITIAL =
-                new Healing(false, Optional.empty(), Optional.empty(), Optional.empty(), ForceReport.EMPTY);
+        public static final Healing INITIAL = new Healing(
+                /* observeOnly= */ false,
+                /* intent= */ Optional.empty(),
+                /* blocker= */ Optional.empty(),
+                /* foreignForce= */ Optional.empty(),
+                ForceReport.EMPTY);
     }
 
     public String nodeId() {

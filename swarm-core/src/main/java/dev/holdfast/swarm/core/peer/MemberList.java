@@ -142,7 +142,7 @@ public record MemberList(
 
     /** Returns a copy in which the address is revoked. */
     public MemberList disallow(InetAddress address) {
-        return allows(address) ? toggle(address, 1) : this;
+        return allows(address) ? toggle(address, /* routerId= */ 1) : this;
     }
 
     /** Increments the address's generation, which switches it between allowed and revoked. */
@@ -218,10 +218,10 @@ public record MemberList(
 
     /** Returns a copy with the current details of a running agent. An unknown or forgotten host becomes a member. */
     public MemberList withDetails(String name, Member.Details details) {
-        Member old = entry(name).orElse(null);
-        if (old == null) {
+        if (entry(name).isEmpty()) {
             return join(name, details);
         }
+        Member old = entry(name).orElseThrow();
         if (!old.isMember()) {
             return admit(name, details);
         }
