@@ -8,6 +8,7 @@ import java.util.Map;
 public final class ServiceBuilder {
     private final String name;
     private int replicas = 1;
+    private Map<String, String> labels = Map.of();
     private List<SwarmService.PublishedPort> ports = List.of();
     private List<String> constraints = List.of();
     private boolean localData;
@@ -19,6 +20,11 @@ public final class ServiceBuilder {
 
     public ServiceBuilder replicas(int replicas) {
         this.replicas = replicas;
+        return this;
+    }
+
+    public ServiceBuilder labels(Map<String, String> labels) {
+        this.labels = labels;
         return this;
     }
 
@@ -44,7 +50,6 @@ public final class ServiceBuilder {
     }
 
     public SwarmService build() {
-        Map<String, String> labels = Map.of();
         long version = 1;
         boolean updating = false;
         return new SwarmService(

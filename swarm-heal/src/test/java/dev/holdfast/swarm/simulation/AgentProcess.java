@@ -36,6 +36,7 @@ final class AgentProcess extends VirtualTime.VirtualProcess implements Threads, 
     final SimulatedHost host;
     AgentUnderTest agent;
     private final VirtualTime time;
+
     /** A random offset that keeps the rounds of different hosts from being aligned. */
     private final long phase;
 

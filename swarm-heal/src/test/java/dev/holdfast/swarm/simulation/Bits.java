@@ -8,6 +8,8 @@ import java.util.stream.IntStream;
  */
 public final class Bits {
 
+    static final int EMPTY = 0;
+
     private Bits() {}
 
     static int of(int host) {
@@ -16,6 +18,10 @@ public final class Bits {
 
     static boolean contains(int set, int host) {
         return (set >> host & 1) != 0;
+    }
+
+    static int without(int set, int host) {
+        return set & ~of(host);
     }
 
     static int count(int set) {

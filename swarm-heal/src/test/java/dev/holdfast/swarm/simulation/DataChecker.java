@@ -8,11 +8,13 @@ import java.util.Set;
 
 /**
  * Checks two invariants of the simulation: no agent causes a task to start on a host without its data, and no
- * two tasks write to the same volume.
+ * two tasks write to the same volume. Agents prevent the first with pins (placement constraints), and the second
+ * by draining nodes.
  *
  * <p>Swarm also moves tasks on its own, so an agent is responsible for a task only from an operation that
- * endangers the task until the task runs again. A force endangers all tasks; other operations endanger the tasks
- * that they stop. The "healer" of a {@link RaftBranch} is the host whose force created that branch.
+ * endangers the task until the task runs again. A force ({@code docker swarm init --force-new-cluster})
+ * endangers all tasks; other operations endanger the tasks that they stop. The "healer" of a {@link RaftBranch}
+ * is the host whose force created that branch.
  */
 final class DataChecker {
 
@@ -28,7 +30,10 @@ final class DataChecker {
     /** The time after a force in which the first replacement tasks start: Swarm's restart delay plus a margin. */
     private static final long FIRST_TASK_START_MILLIS = 8000;
 
+    /** How long a healer must have been able to act before a missing pin counts as its fault. */
     private static final int SECONDS_TO_PIN = 3;
+
+    /** How long a healer must have been able to act before a missing drain counts as its fault. */
     private static final int SECONDS_TO_DRAIN = 15;
 
     private final Simulation simulation;
@@ -82,12 +87,10 @@ final class DataChecker {
     }
 
     void onForce(SimulatedDocker docker, boolean byAgent) {
-        for (RaftStore.Task task : docker.branch.store.tasks()) {
+        RaftBranch branch = docker.branch;
+        for (RaftStore.Task task : branch.store.tasks()) {
             if (byAgent && task.hasRun()) {
-                docker.branch
-                        .store
-                        .findNodeOf(task)
-                        .ifPresent(node -> markEndangered(docker.branch, task, node.host()));
+                branch.store.findNodeOf(task).ifPresent(node -> markEndangered(branch, task, node.host()));
             }
         }
     }

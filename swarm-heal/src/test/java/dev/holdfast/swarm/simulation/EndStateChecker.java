@@ -1,5 +1,6 @@
 package dev.holdfast.swarm.simulation;
 
+import dev.holdfast.swarm.core.cluster.TaskState;
 import dev.holdfast.swarm.core.reason.Reason;
 import java.util.ArrayList;
 import java.util.HashSet;
@@ -10,8 +11,10 @@ import java.util.Set;
 /**
  * Checks the invariants that must hold once a simulated cluster has settled. While faults are active, each Swarm
  * whose agents can act must run its services. After all faults have ended, there must be a single Swarm with a
- * leader and all its managers, no pin, drain or other leftover of a repair, and a report of every dropped
- * change.
+ * leader and all its managers, and no leftover of a repair, such as a drain or a pin (a temporary placement
+ * constraint). Any change that {@code --force-new-cluster} has dropped must have been reported.
+ *
+ * <p>Each {@link Violation} is reported with the first {@link Exemption} that applies, if any.
  */
 final class EndStateChecker {
     /** How long a connection between two managers may stay stalled after the network has recovered. */
@@ -23,10 +26,13 @@ final class EndStateChecker {
     private final Simulation simulation;
     private final Scenario scenario;
     private final List<Violation> violations = new ArrayList<>();
+
     /** For how long each host's connection to the leader has been stalled, indexed by host number. */
     private final int[] stalledSeconds;
+
     /** For how long each host's agent could see the operator's config while a manager was lost. */
     private final int[] configVisibleSeconds;
+
     /** Whether any agent has had time to record the config, and must therefore report its loss. */
     private boolean configSeen;
 
@@ -47,23 +53,33 @@ final class EndStateChecker {
             if (docker.forced == SimulatedDocker.Forced.BY_AGENT && host.isRefusing(Reason.WOULD_LOSE_QUORUM)) {
                 refusedRestart.add(host);
             }
-            SimulatedDocker leader = docker.branch.leader;
-            boolean stalled = leader != null
-                    && host.canStartRepair()
-                    && host.reaches(leader.host)
-                    && simulation.raft.isStalled(host, leader.host);
-            stalledSeconds[host.id] = stalled ? stalledSeconds[host.id] + 1 : 0;
-            if (stalledSeconds[host.id] > MAX_STALL_SECONDS) {
-                simulation.reportViolation(Violation.Kind.MANAGER_OUT, host + " waits for a stalled connection");
-            }
-            boolean configVisible = docker.hasLeader()
-                    && docker.replica.hasConfig()
-                    && host.canAct()
-                    && !host.has(Fault.Kind.DISK_FULL)
-                    && Bits.count(docker.branch.reachableMembers) < docker.replica.memberCount();
-            configVisibleSeconds[host.id] = configVisible ? configVisibleSeconds[host.id] + 1 : 0;
-            configSeen |= configVisibleSeconds[host.id] >= SECONDS_TO_RECORD_CHANGE;
+            checkStalledConnection(host);
+            trackConfigVisibility(host);
         }
+    }
+
+    private void checkStalledConnection(SimulatedHost host) {
+        SimulatedDocker docker = host.docker;
+        SimulatedDocker leader = docker.branch.leader;
+        boolean stalled = leader != null
+                && host.canStartRepair()
+                && host.reaches(leader.host)
+                && simulation.raft.isStalled(host, leader.host);
+        stalledSeconds[host.id] = stalled ? stalledSeconds[host.id] + 1 : 0;
+        if (stalledSeconds[host.id] > MAX_STALL_SECONDS) {
+            simulation.reportViolation(Violation.Kind.MANAGER_OUT, host + " waits for a stalled connection");
+        }
+    }
+
+    private void trackConfigVisibility(SimulatedHost host) {
+        SimulatedDocker docker = host.docker;
+        boolean configVisible = docker.hasLeader()
+                && docker.replica.hasConfig()
+                && host.canAct()
+                && !host.has(Fault.Kind.DISK_FULL)
+                && Bits.count(docker.branch.reachableMembers) < docker.replica.memberCount();
+        configVisibleSeconds[host.id] = configVisible ? configVisibleSeconds[host.id] + 1 : 0;
+        configSeen |= configVisibleSeconds[host.id] >= SECONDS_TO_RECORD_CHANGE;
     }
 
     /** Returns the violations in the current state, including exempt ones. */
@@ -93,6 +109,7 @@ final class EndStateChecker {
 
     private void checkSwarm(List<RaftBranch> branchesWithLeader) {
         if (branchesWithLeader.isEmpty()) {
+            // The exemption of a host that did not heal also covers the missing leader.
             addViolation(
                     Violation.Kind.UNHEALED,
                     "there is no leader",
@@ -243,25 +260,30 @@ final class EndStateChecker {
         if (running > replicas) {
             addViolation(Violation.Kind.TWO_WRITERS, service.id() + " has too many tasks");
         } else if (running < replicas && !eligible.isEmpty()) {
-            List<String> completed = branch.store.tasks().stream()
-                    .filter(task ->
-                            task.service() == service.number() && task.state().equals("complete"))
-                    .map(RaftStore.Task::id)
-                    .toList();
             addViolation(
                     Violation.Kind.SERVICE_DOWN,
                     service.id() + " does not run",
-                    Exemption.FORCED_BY_HAND.when(
-                            completed.stream().anyMatch(simulation.tasksStoppedByOperator::contains)),
-                    Exemption.STOPPED_BY_RIVAL.when(completed.stream()
-                            .anyMatch(id -> simulation.scheduler.stoppedBy.getOrDefault(id, branch) != branch)),
-                    branch.forcedDaemon.flatMap(
-                            forced -> exemptionForGivingUp(forced.host, OperationChecker.Change.REFRESH)),
-                    eligible.stream()
-                            .filter(docker -> docker.networkDead)
-                            .findFirst()
-                            .flatMap(this::exemptionForMissingRestart));
+                    exemptionForStoppedService(branch, service, eligible));
         }
+    }
+
+    private Optional<Exemption> exemptionForStoppedService(
+            RaftBranch branch, RaftStore.Service service, List<SimulatedDocker> eligible) {
+        List<String> completedTaskIds = branch.store.tasks().stream()
+                .filter(task -> task.service() == service.number() && task.state() == TaskState.COMPLETE)
+                .map(RaftStore.Task::id)
+                .toList();
+        boolean stoppedByOperator = completedTaskIds.stream().anyMatch(simulation.tasksStoppedByOperator::contains);
+        boolean stoppedByOtherBranch = completedTaskIds.stream()
+                .anyMatch(id -> simulation.scheduler.stoppedBy.getOrDefault(id, branch) != branch);
+        Optional<SimulatedDocker> nodeWithoutOverlay =
+                eligible.stream().filter(docker -> docker.networkDead).findFirst();
+        return Exemption.firstOf(
+                Exemption.FORCED_BY_HAND.when(stoppedByOperator),
+                Exemption.STOPPED_BY_RIVAL.when(stoppedByOtherBranch),
+                branch.forcedDaemon.flatMap(
+                        forced -> exemptionForGivingUp(forced.host, OperationChecker.Change.REFRESH)),
+                nodeWithoutOverlay.flatMap(this::exemptionForMissingRestart));
     }
 
     private long countRunningTasks(RaftBranch branch, RaftStore.Service service) {
@@ -273,12 +295,12 @@ final class EndStateChecker {
     }
 
     private Optional<Exemption> exemptionForMissingRestart(SimulatedDocker docker) {
+        boolean voteStillNeeded =
+                docker.branch.store.memberCount() == 2 || docker.host.isRefusing(Reason.WOULD_LOSE_QUORUM);
         return Exemption.firstOf(
                 exemptionForGivingUp(docker.host, OperationChecker.Change.RESTART),
                 Exemption.FORCED_BY_HAND.when(docker.forced == SimulatedDocker.Forced.BY_HAND),
-                Exemption.RESTART_COSTS_QUORUM.when(refusedRestart.contains(docker.host)
-                        && (docker.branch.store.memberCount() == 2
-                                || docker.host.isRefusing(Reason.WOULD_LOSE_QUORUM))));
+                Exemption.RESTART_COSTS_QUORUM.when(refusedRestart.contains(docker.host) && voteStillNeeded));
     }
 
     private Optional<Exemption> exemptionForGivingUp(SimulatedHost host, OperationChecker.Change change) {

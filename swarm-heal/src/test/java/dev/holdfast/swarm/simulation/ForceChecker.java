@@ -74,6 +74,7 @@ final class ForceChecker {
 
     private final Simulation simulation;
     private final Scenario scenario;
+
     /** How long an agent must wait for the lost managers while every service is running. */
     private final int patienceSeconds;
 
@@ -116,14 +117,15 @@ final class ForceChecker {
     }
 
     private boolean hasAnyQuorum() {
-        return simulation.raft.branches.stream().anyMatch(branch -> simulation.raft.largestQuorum(branch) != 0);
+        return simulation.raft.branches.stream()
+                .anyMatch(branch -> simulation.raft.largestQuorum(branch) != Bits.EMPTY);
     }
 
     /** Returns whether a quorum exists that the host can detect or, lacking a witness, cannot rule out. */
     private boolean mustSuspectQuorum(SimulatedHost host) {
         for (RaftBranch branch : simulation.raft.branches) {
             int quorum = simulation.raft.largestQuorum(branch);
-            if (quorum != 0 && (lacksWitness(host) || canDetectQuorum(host, branch, quorum))) {
+            if (quorum != Bits.EMPTY && (lacksWitness(host) || canDetectQuorum(host, branch, quorum))) {
                 return true;
             }
         }
@@ -132,7 +134,8 @@ final class ForceChecker {
 
     /** Returns whether the host can detect the quorum, a {@link Bits} set, by itself or through its peers. */
     private boolean canDetectQuorum(SimulatedHost host, RaftBranch branch, int quorum) {
-        int reached = quorum & simulation.networks.reachableFrom(scenario.swarmNetwork(), host.id) & ~Bits.of(host.id);
+        int otherVoters = Bits.without(quorum, host.id);
+        int reached = otherVoters & simulation.networks.reachableFrom(scenario.swarmNetwork(), host.id);
         for (SimulatedHost other : simulation.hosts) {
             if (host.reachesAgentOf(other)) {
                 if (other.docker.branch == branch
@@ -140,9 +143,7 @@ final class ForceChecker {
                     return true;
                 }
                 // Peers probe the managers on this host's behalf.
-                reached |= quorum
-                        & simulation.networks.reachableFrom(scenario.swarmNetwork(), other.id)
-                        & ~Bits.of(host.id);
+                reached |= otherVoters & simulation.networks.reachableFrom(scenario.swarmNetwork(), other.id);
             }
         }
 
@@ -154,7 +155,7 @@ final class ForceChecker {
         if (branch == host.docker.branch) {
             return Bits.count(reached) + 1 >= branch.store.quorum();
         }
-        return reached != 0 || Bits.contains(quorum, host.id);
+        return reached != Bits.EMPTY || Bits.contains(quorum, host.id);
     }
 
     private boolean canContact(SimulatedHost host, SimulatedHost other) {
@@ -236,12 +237,13 @@ final class ForceChecker {
 
     private boolean needsForce(SimulatedHost host) {
         SimulatedDocker docker = host.docker;
-        return docker.isActiveManager()
-                && docker.perceivedLeader().isEmpty()
-                && host.canStartRepair()
-                && isResponsible(host)
-                && !hasAnyQuorum()
-                && reachableManagers(host).filter(RaftStore.Node::member).count() + 1 < docker.replica.quorum();
+        boolean lacksLeader =
+                docker.isActiveManager() && docker.perceivedLeader().isEmpty();
+        if (!lacksLeader || !host.canStartRepair() || !isResponsible(host) || hasAnyQuorum()) {
+            return false;
+        }
+        long votes = 1 + reachableManagers(host).filter(RaftStore.Node::member).count();
+        return votes < docker.replica.quorum();
     }
 
     private static Stream<RaftStore.Node> reachableManagers(SimulatedHost host) {
@@ -273,11 +275,11 @@ final class ForceChecker {
 
     /** Returns whether a task with data was moving when the leader was lost. A move lasts until the old task ends. */
     private boolean isDataMoving(SimulatedDocker docker) {
-        return Math.abs(simulation.scheduler.lastDataMoveAt - docker.branch.lastQuorumAt) <= TASK_MOVE_DETECTION_MILLIS
-                || simulation.daemons.stream()
-                        .flatMap(other -> other.containers.stream())
-                        .anyMatch(task ->
-                                scenario.services().get(task.service()).hasData() && !docker.replica.isDesired(task));
+        long gap = Math.abs(simulation.scheduler.lastDataMoveAt - docker.branch.lastQuorumAt);
+        boolean oldTaskStillRuns = simulation.daemons.stream()
+                .flatMap(other -> other.containers.stream())
+                .anyMatch(task -> scenario.services().get(task.service()).hasData() && !docker.replica.isDesired(task));
+        return gap <= TASK_MOVE_DETECTION_MILLIS || oldTaskStillRuns;
     }
 
     /** Returns whether the host is a MASTER, or reaches a MASTER that could delegate the heal to it. */

@@ -59,6 +59,8 @@ final class OperationChecker {
     private static final long FORCE_COOLDOWN = 600_000;
 
     private static final int MAX_FORCES_PER_COOLDOWN = 3;
+    private static final int REFUSALS_BEFORE_GIVING_UP = 2;
+
     /** How long an evicted or joining manager may need to return without help, as measured with real Docker. */
     private static final long MANAGER_RETURN_TIME = 40_000;
 
@@ -141,19 +143,27 @@ final class OperationChecker {
                 new RecordedCall(
                         host, change, subject, simulation.time.now(), host.process, host.has(Fault.Kind.REFUSALS)),
                 description);
+        checkQuorum(host, change, subject, description);
+    }
+
+    private void checkQuorum(SimulatedHost host, Change change, String subject, String description) {
         if (costsQuorum(host.docker, change, subject)) {
+            boolean faultJustBegan =
+                    simulation.time.now() - simulation.lastFaultStartAt < ForceChecker.DETECTION_MILLIS;
+            boolean othersSeemedSufficient = change == Change.RESTART && reachesQuorumOfOthers(host.docker);
             simulation.report(new Violation(
                     Violation.Kind.QUORUM_COST,
                     description,
                     Exemption.firstOf(
-                            Exemption.VOTE_LOST_UNSEEN.when(simulation.time.now() - simulation.lastFaultStartAt
-                                    < ForceChecker.DETECTION_MILLIS),
-                            Exemption.OTHERS_CUT_APART.when(
-                                    change == Change.RESTART && reachesQuorumOfOthers(host.docker)))));
+                            Exemption.VOTE_LOST_UNSEEN.when(faultJustBegan),
+                            Exemption.OTHERS_CUT_APART.when(othersSeemedSufficient))));
         }
     }
 
-    /** Returns whether the change continues a procedure or undoes an agent's change, which {@code observe} allows. */
+    /**
+     * Returns whether the change finishes a repair or undoes an agent's own change. Such changes are allowed even
+     * under the healing policy {@code observe}.
+     */
     private boolean isFollowUp(SimulatedHost host, Change change) {
         Set<String> journal = journals.get(host);
         boolean forced = journal.contains(Change.FORCE.action);
@@ -201,11 +211,10 @@ final class OperationChecker {
                         && earlier.subject().equals(call.subject())
                         && call.at() - earlier.at() < HOUR)
                 .toList();
-        boolean skipsCooldown = call.change() == Change.FORCE
-                && callsInLastHour.stream()
-                                .filter(earlier -> call.at() - earlier.at() < FORCE_COOLDOWN)
-                                .count()
-                        > MAX_FORCES_PER_COOLDOWN;
+        long callsInCooldown = callsInLastHour.stream()
+                .filter(earlier -> call.at() - earlier.at() < FORCE_COOLDOWN)
+                .count();
+        boolean skipsCooldown = call.change() == Change.FORCE && callsInCooldown > MAX_FORCES_PER_COOLDOWN;
         if (skipsCooldown || callsInLastHour.size() > action.limit().perHour()) {
             boolean clockJumpedAcrossRestart = callsInLastHour.getFirst().process() != call.process()
                     && simulation.scenario.faults().stream()
@@ -222,23 +231,22 @@ final class OperationChecker {
         int voters = simulation.raft.voters(branch);
         for (SimulatedDocker docker : simulation.daemons) {
             if (docker.shuttingDown) {
-                voters &= ~Bits.of(docker.host.id);
+                voters = Bits.without(voters, docker.host.id);
             }
         }
         return voters;
     }
 
     private boolean reachesQuorumOfOthers(SimulatedDocker docker) {
-        int others =
-                remainingVoters(docker.branch) & simulation.raft.connectedHosts(docker.host) & ~Bits.of(docker.host.id);
-        return Bits.count(others) >= docker.branch.store.quorum();
+        int connectedVoters = remainingVoters(docker.branch) & simulation.raft.connectedHosts(docker.host);
+        return Bits.count(Bits.without(connectedVoters, docker.host.id)) >= docker.branch.store.quorum();
     }
 
     private boolean costsQuorum(SimulatedDocker docker, Change change, String subject) {
         RaftStore store = docker.branch.store;
         int voters = remainingVoters(docker.branch);
         // A single manager regains its quorum by itself, and a quorum that is already lost cannot be lost again.
-        if (store.memberCount() == 1 || simulation.raft.largestQuorum(docker.branch) == 0) {
+        if (store.memberCount() == 1 || simulation.raft.largestQuorum(docker.branch) == Bits.EMPTY) {
             return false;
         }
         int quorumAfterDemotion = (store.memberCount() - 1) / 2 + 1;
@@ -254,14 +262,15 @@ final class OperationChecker {
     }
 
     private boolean lacksQuorumWithout(SimulatedHost host, int voters, int quorumSize) {
-        return simulation.raft.largestQuorum(voters & ~Bits.of(host.id), quorumSize) == 0;
+        return simulation.raft.largestQuorum(Bits.without(voters, host.id), quorumSize) == Bits.EMPTY;
     }
+
     /** Returns whether Docker has rejected the change often enough for the agent to give up. */
     boolean wasRefusedRepeatedly(SimulatedHost host, Change change) {
-        return calls.stream()
-                        .filter(call -> call.host() == host && call.change() == change && call.refused())
-                        .count()
-                >= 2;
+        long refusals = calls.stream()
+                .filter(call -> call.host() == host && call.change() == change && call.refused())
+                .count();
+        return refusals >= REFUSALS_BEFORE_GIVING_UP;
     }
 
     boolean hasDrained(String nodeId) {

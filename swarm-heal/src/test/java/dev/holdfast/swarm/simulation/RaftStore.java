@@ -1,6 +1,8 @@
 package dev.holdfast.swarm.simulation;
 
+import dev.holdfast.swarm.core.cluster.NodeState;
 import dev.holdfast.swarm.core.cluster.SwarmNode;
+import dev.holdfast.swarm.core.cluster.TaskState;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.HashSet;
@@ -18,6 +20,7 @@ import java.util.function.Function;
  * @param hasConfig whether the operator's config from {@link Fault.Kind#CONFIG} exists
  */
 record RaftStore(long index, List<Node> nodes, List<Service> services, List<Task> tasks, boolean hasConfig) {
+    private static final int ENTRIES_PER_DEPLOYMENT = 30;
 
     /**
      * An entry in the node list. A host that has left and rejoined has two entries.
@@ -31,7 +34,7 @@ record RaftStore(long index, List<Node> nodes, List<Service> services, List<Task
             SimulatedHost host,
             boolean manager,
             boolean member,
-            String state,
+            NodeState state,
             Set<String> labels,
             long version) {
         /** A user-defined label that every node starts with, and that must survive a rejoin. */
@@ -42,7 +45,7 @@ record RaftStore(long index, List<Node> nodes, List<Service> services, List<Task
 
         /** Creates the entry of a host that has just joined. */
         static Node ready(SimulatedHost host, boolean manager, Set<String> labels, long version) {
-            return new Node(host.docker.nodeId(), host, manager, manager, "ready", labels, version);
+            return new Node(host.docker.nodeId(), host, manager, manager, NodeState.READY, labels, version);
         }
 
         /** Returns whether the host still has this node ID, which is no longer so after it has left the Swarm. */
@@ -80,16 +83,16 @@ record RaftStore(long index, List<Node> nodes, List<Service> services, List<Task
             return new Node(id, host, manager, isMember, state, labels, version);
         }
 
-        Node withState(String newState) {
+        Node withState(NodeState newState) {
             return new Node(id, host, manager, member, newState, labels, version);
         }
 
         boolean isReady() {
-            return state.equals("ready");
+            return state == NodeState.READY;
         }
 
         boolean isDown() {
-            return state.equals("down");
+            return state == NodeState.DOWN;
         }
     }
 
@@ -137,25 +140,35 @@ record RaftStore(long index, List<Node> nodes, List<Service> services, List<Task
             int slot,
             Optional<String> node,
             boolean desired,
-            String state,
+            TaskState state,
             Instant created,
             Instant updated,
             long startsAt,
             boolean hasRun) {
         static Task pending(String id, int service, int slot, Instant created, long startsAt) {
-            return new Task(id, service, slot, Optional.empty(), true, "pending", created, created, startsAt, false);
+            return new Task(
+                    id, service, slot, Optional.empty(), true, TaskState.PENDING, created, created, startsAt, false);
         }
 
         Task assignedTo(String nodeId) {
             return new Task(
-                    id, service, slot, Optional.of(nodeId), desired, "ready", created, updated, startsAt, hasRun);
+                    id,
+                    service,
+                    slot,
+                    Optional.of(nodeId),
+                    desired,
+                    TaskState.READY,
+                    created,
+                    updated,
+                    startsAt,
+                    hasRun);
         }
 
         Task markedForShutdown() {
             return new Task(id, service, slot, node, false, state, created, updated, startsAt, hasRun);
         }
 
-        Task withState(String newState, Instant now) {
+        Task withState(TaskState newState, Instant now) {
             return new Task(
                     id,
                     service,
@@ -166,7 +179,7 @@ record RaftStore(long index, List<Node> nodes, List<Service> services, List<Task
                     created,
                     now,
                     startsAt,
-                    hasRun || newState.equals("running"));
+                    hasRun || newState == TaskState.RUNNING);
         }
 
         boolean sharesSlotWith(Task other) {
@@ -174,7 +187,7 @@ record RaftStore(long index, List<Node> nodes, List<Service> services, List<Task
         }
 
         boolean isRunning() {
-            return state.equals("running");
+            return state == TaskState.RUNNING;
         }
     }
 
@@ -242,7 +255,7 @@ record RaftStore(long index, List<Node> nodes, List<Service> services, List<Task
 
     /** Adds the config as part of a deployment, which writes many Raft entries. */
     RaftStore withConfig() {
-        return new RaftStore(index + 30, nodes, services, tasks, true);
+        return new RaftStore(index + ENTRIES_PER_DEPLOYMENT, nodes, services, tasks, true);
     }
 
     RaftStore with(Task task) {

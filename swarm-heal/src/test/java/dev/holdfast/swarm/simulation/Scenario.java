@@ -35,6 +35,7 @@ public record Scenario(
         List<Fault> faults) {
 
     static final int NO_NETWORK = 0;
+
     /** A property of the environment that applies to all hosts for the whole run. */
     enum Trait {
         /** Agents crash at random, most often in the middle of a repair. */
@@ -103,6 +104,7 @@ public record Scenario(
     boolean hasConfiguredWitness() {
         return witnessNetwork != NO_NETWORK;
     }
+
     /** Returns the network of the configured witness, or else of the gateway. */
     int effectiveWitnessNetwork() {
         return hasConfiguredWitness() ? witnessNetwork : gatewayNetwork;
@@ -163,7 +165,7 @@ public record Scenario(
         return hasPeerChannel() ? this : copy(seed, swarmNetwork, addresses, services, faults);
     }
 
-    Scenario withoutChannel() {
+    Scenario withoutPeerChannel() {
         return copy(seed, NO_NETWORK, addresses, services, faults);
     }
 

@@ -99,6 +99,7 @@ final class ScenarioFormat {
     private static List<Fault> parseFaults(Fault.Kind kind, Map<String, Long> values) {
         values.putIfAbsent("lasts", (long) Fault.PERMANENT);
         values.putIfAbsent("network", kind.isOnNetwork() ? 1L : 0L);
+        // "hosts=23" yields one partition around hosts 2 and 3, whereas "host=23" yields one fault for each host.
         List<Integer> hosts = List.of(parseHosts(value(values, "hosts")));
         if (values.containsKey("host")) {
             hosts = Bits.stream(parseHosts(value(values, "host"))).boxed().toList();

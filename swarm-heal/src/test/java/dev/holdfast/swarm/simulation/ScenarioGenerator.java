@@ -44,12 +44,13 @@ public final class ScenarioGenerator {
      */
     private Scenario smallClusterNeedingHeal(long seed) {
         managers = pick(List.of(2, 3, 3, 3, 5));
-        hosts = managers + random.nextInt(3) % 2;
+        int workers = pick(List.of(0, 1, 0));
+        hosts = managers + workers;
         networks = 1;
         List<Fault> faults = new ArrayList<>();
         for (int host = managers / 2 + 1; host <= managers; host++) {
             Kind kind = pick(List.of(Kind.POWER, Kind.POWER, Kind.CARD, Kind.CARD, Kind.ENGINE));
-            int start = 20 + random.nextInt(10);
+            int start = between(20, 30);
             int minDuration = kind == Kind.ENGINE ? 200 : 35;
             int duration = minDuration + random.nextInt(random.nextBoolean() ? 50 : 150);
             Fault fault = Fault.onHost(kind, start, duration, host);
@@ -59,8 +60,8 @@ public final class ScenarioGenerator {
             // Use a partition instead: the majority accepts a change, but the gateway is on the minority's side.
             int majority = Bits.upTo(managers) & ~Bits.upTo(managers / 2);
             faults.clear();
-            faults.add(Fault.onNetwork(Kind.SPLIT, 20, 40 + random.nextInt(160), majority, LAN));
-            faults.add(Fault.onHost(Kind.CONFIG, 40 + random.nextInt(60), 1, managers));
+            faults.add(Fault.onNetwork(Kind.SPLIT, 20, between(40, 200), majority, LAN));
+            faults.add(Fault.onHost(Kind.CONFIG, between(40, 100), 1, managers));
         }
         for (int i = random.nextInt(3); i > 0; i--) {
             Fault fault = randomFault(pick(HOST_FAULTS), 50 + random.nextInt(random.nextBoolean() ? 50 : 250));
@@ -69,7 +70,7 @@ public final class ScenarioGenerator {
         return new Scenario(
                 seed,
                 managers,
-                hosts - managers,
+                workers,
                 networks,
                 LAN,
                 LAN,
@@ -85,6 +86,7 @@ public final class ScenarioGenerator {
     private Scenario addComplications(Scenario base) {
         List<Scenario.Trait> traits = Stream.of(Scenario.Trait.values())
                 .filter(trait -> trait != Scenario.Trait.AUTOLOCK)
+                // Each trait has a chance of 40%, except for NO_REJOIN with 20%.
                 .filter(trait -> random.nextInt(trait == Scenario.Trait.NO_REJOIN ? 10 : 5) < 2)
                 .toList();
         List<Scenario.Service> services = new ArrayList<>(base.services());
@@ -96,10 +98,10 @@ public final class ScenarioGenerator {
         boolean allReturn = oneIn(3);
         for (Fault fault : base.faults()) {
             boolean shorten = allReturn && fault.startSecond() > 0 && fault.durationSeconds() == Fault.PERMANENT;
-            faults.add(shorten ? fault.withDuration(100 + random.nextInt(200)) : fault);
+            faults.add(shorten ? fault.withDuration(between(100, 300)) : fault);
         }
         for (int i = random.nextInt(4); i > 0; i--) {
-            faults.add(randomFault(pick(SOFTWARE_FAULTS), 30 + random.nextInt(180)));
+            faults.add(randomFault(pick(SOFTWARE_FAULTS), between(30, 210)));
         }
         faults.sort(Comparator.comparingInt(Fault::startSecond));
         return (random.nextBoolean() ? base : base.withRecommendedSetup())
@@ -121,9 +123,9 @@ public final class ScenarioGenerator {
     private Scenario arbitraryCluster(long seed) {
         // Three and five managers are the most common in practice.
         managers = pick(List.of(2, 3, 3, 3, 4, 5, 5, 5, 6, 7));
-        int workers = Math.max(0, random.nextInt(5) - 2);
+        int workers = pick(List.of(0, 0, 0, 1, 2));
         hosts = managers + workers;
-        networks = 1 + random.nextInt(3);
+        networks = between(1, 4);
         int swarmNetwork = randomNetwork();
         int gatewayNetwork = randomNetwork();
         int witnessNetwork = oneIn(3) ? Scenario.NO_NETWORK : swarmNetwork;
@@ -164,7 +166,7 @@ public final class ScenarioGenerator {
                 faults.add(Fault.onNetwork(Kind.CARD, 0, Fault.PERMANENT, host, network));
             }
         }
-        int quorumLostAt = 30 + random.nextInt(30);
+        int quorumLostAt = between(30, 60);
         if (!oneIn(5)) {
             loseQuorum(faults, quorumLostAt);
         }
@@ -188,7 +190,7 @@ public final class ScenarioGenerator {
             int duration = switch (random.nextInt(4)) {
                 case 0 -> randomDuration();
                 // The manager returns just when the other agents are about to act.
-                case 1 -> 50 + random.nextInt(50);
+                case 1 -> between(50, 100);
                 default -> Fault.PERMANENT;
             };
             Kind kind = oneIn(3) ? Kind.ENGINE : Kind.POWER;
@@ -198,6 +200,7 @@ public final class ScenarioGenerator {
 
     private Fault randomFault(Kind kind, int start) {
         int host = randomHost();
+        // Faults between two hosts need a second, different host.
         int other = 1 + (host + random.nextInt(hosts - 1)) % hosts;
         return switch (kind) {
             case POWER, ENGINE, AGENT, PAUSE, SUSPEND, SLOW_DISK, SLOW_ENGINE ->
@@ -232,7 +235,12 @@ public final class ScenarioGenerator {
     }
 
     private int randomClockJumpHours() {
-        return random.nextInt(99) - 49;
+        return between(-49, 50);
+    }
+
+    /** Returns a random number from {@code min}, inclusive, to {@code max}, exclusive. */
+    private int between(int min, int max) {
+        return min + random.nextInt(max - min);
     }
 
     private boolean oneIn(int n) {

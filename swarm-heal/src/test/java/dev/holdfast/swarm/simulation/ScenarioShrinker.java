@@ -5,6 +5,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.function.Function;
 import java.util.function.Predicate;
+import java.util.stream.LongStream;
 import java.util.stream.Stream;
 
 /**
@@ -15,6 +16,8 @@ public final class ScenarioShrinker {
 
     /** A smaller scenario draws different random numbers, so a single seed would often miss the failure. */
     private static final int SEEDS_PER_CANDIDATE = 8;
+
+    private static final int MIN_MANAGERS = 2;
 
     private ScenarioShrinker() {}
 
@@ -27,17 +30,22 @@ public final class ScenarioShrinker {
 
     private static Optional<Scenario> findSmaller(Scenario scenario, Predicate<Scenario> fails) {
         return candidates(scenario)
-                .flatMap(candidate -> Stream.iterate(0L, i -> i < SEEDS_PER_CANDIDATE, i -> i + 1)
-                        .map(i -> candidate.withSeed(i == 0 ? scenario.seed() : i)))
+                .flatMap(ScenarioShrinker::withSeveralSeeds)
                 .filter(fails)
                 .findFirst();
+    }
+
+    private static Stream<Scenario> withSeveralSeeds(Scenario candidate) {
+        return Stream.concat(
+                Stream.of(candidate), LongStream.range(1, SEEDS_PER_CANDIDATE).mapToObj(candidate::withSeed));
     }
 
     /** Returns the variants that are one step simpler, starting with the largest reductions. */
     private static Stream<Scenario> candidates(Scenario scenario) {
         List<Scenario> candidates = new ArrayList<>();
-        for (int host = scenario.hosts(); host > 0 && scenario.hosts() > 2; host--) {
-            if (host > scenario.managers() || scenario.managers() > 2) {
+        for (int host = scenario.hosts(); host > 0 && scenario.hosts() > MIN_MANAGERS; host--) {
+            boolean isWorker = host > scenario.managers();
+            if (isWorker || scenario.managers() > MIN_MANAGERS) {
                 candidates.add(scenario.withoutHost(host));
             }
         }
@@ -49,7 +57,7 @@ public final class ScenarioShrinker {
             }
         }
         if (scenario.hasPeerChannel()) {
-            candidates.add(scenario.withoutChannel());
+            candidates.add(scenario.withoutPeerChannel());
         }
         addRemovals(scenario.faults(), scenario::withFaults, candidates);
         addRemovals(scenario.traits().stream().sorted().toList(), scenario::withTraits, candidates);

@@ -13,7 +13,6 @@ import dev.holdfast.swarm.core.gate.AgentReportFactory;
 import dev.holdfast.swarm.core.gate.Gate;
 import dev.holdfast.swarm.core.gate.Round;
 import dev.holdfast.swarm.core.peer.AgentReport;
-import dev.holdfast.swarm.core.peer.ForceReport;
 import dev.holdfast.swarm.core.peer.PeerReply;
 import dev.holdfast.swarm.core.peer.PeerRequest;
 import dev.holdfast.swarm.core.plan.Plan;
@@ -118,10 +117,11 @@ final class SimulatedAgent implements AgentUnderTest, Peers, ManagerProbe, HealL
     private final Scenario scenario;
 
     private final Reconciler reconciler;
+
     /** The latest report of each peer, by host number. */
     private final SortedMap<Integer, KnownPeers.Peer> peerReports = new TreeMap<>();
 
-    private KnownPeers hosts;
+    private KnownPeers knownPeers;
     private boolean hasNewReports;
     private @Nullable Round latestRound;
 
@@ -137,31 +137,31 @@ final class SimulatedAgent implements AgentUnderTest, Peers, ManagerProbe, HealL
         Map<InetAddress, String> names = simulation.hosts.stream()
                 .filter(other -> other != host)
                 .collect(Collectors.toMap(other -> SwarmFixtures.ip(other.address), other -> other.name));
-        this.hosts = KnownPeers.DISABLED;
+        this.knownPeers = KnownPeers.DISABLED;
         if (scenario.hasPeerChannel()) {
-            this.hosts = new KnownPeers(false, scenario.hosts(), List.of(), Set.copyOf(names.values()), names);
+            this.knownPeers = new KnownPeers(false, scenario.hosts(), List.of(), Set.copyOf(names.values()), names);
         }
+        this.reconciler = new Reconciler(swarmConfig(), environment(setup), setup.gate(), this, process::wake);
+    }
+
+    /** Connects the reconciler to the simulation. One {@link SimulatedDockerApi} implements all four gateways. */
+    private HealEnvironment environment(Setup setup) {
         SimulatedDockerApi api = new SimulatedDockerApi(process);
         Set<InetAddress> localAddresses = localAddresses(setup);
-        this.reconciler = new Reconciler(
-                settings(),
-                new HealEnvironment(
-                        api,
-                        api,
-                        api,
-                        api,
-                        this,
-                        (witness, _) -> new Witness.ProbeResult(witness, probeWitness(), "asked"),
-                        () -> localAddresses,
-                        host::uptime,
-                        this,
-                        new SimulatedDisk(process),
-                        process,
-                        host.random,
-                        process),
-                setup.gate(),
+        return new HealEnvironment(
+                api,
+                api,
+                api,
+                api,
                 this,
-                process::wake);
+                (witness, _) -> new Witness.ProbeResult(witness, probeWitness(), "asked"),
+                () -> localAddresses,
+                host::uptime,
+                this,
+                new SimulatedDisk(process),
+                process,
+                host.random,
+                process);
     }
 
     private Set<InetAddress> localAddresses(Setup setup) {
@@ -172,7 +172,7 @@ final class SimulatedAgent implements AgentUnderTest, Peers, ManagerProbe, HealL
         return Set.of(SwarmFixtures.ip(host.address));
     }
 
-    private SwarmConfig settings() {
+    private SwarmConfig swarmConfig() {
         HealConfig defaults = HealConfig.defaults();
         Witness witness = scenario.hasConfiguredWitness() ? new Witness.Host(WITNESS_ADDRESS) : new Witness.Gateway();
         HealConfig heal = new HealConfig(
@@ -239,17 +239,12 @@ final class SimulatedAgent implements AgentUnderTest, Peers, ManagerProbe, HealL
 
     @Override
     public boolean reportsDroppedConfig() {
-        ForceReport.Superseded overruled = latestRound == null
-                ? null
-                : latestRound
-                        .world()
-                        .persistentState()
-                        .lostManagers()
-                        .superseded()
-                        .orElse(null);
-        return overruled != null
-                && overruled.dropped().stream()
-                        .anyMatch(change -> change.name().equals(SimulatedDockerApi.CONFIG.name()));
+        if (latestRound == null) {
+            return false;
+        }
+        return latestRound.world().persistentState().lostManagers().superseded().stream()
+                .flatMap(superseded -> superseded.dropped().stream())
+                .anyMatch(change -> change.name().equals(SimulatedDockerApi.CONFIG.name()));
     }
 
     @Override
@@ -305,6 +300,7 @@ final class SimulatedAgent implements AgentUnderTest, Peers, ManagerProbe, HealL
         return target.docker.isActive() && !target.docker.networkDead;
     }
 
+    /** Probes the witness, the device whose reachability shows that this host is not isolated. */
     private Witness.Outcome probeWitness() {
         process.delayBriefly();
         if (!simulation.networks.canConnect(scenario.effectiveWitnessNetwork(), host.id, SimulatedNetworks.WITNESS)) {
@@ -354,14 +350,14 @@ final class SimulatedAgent implements AgentUnderTest, Peers, ManagerProbe, HealL
         process.applyDeferredDelay();
         if (hasNewReports) {
             hasNewReports = false;
-            hosts = new KnownPeers(
+            knownPeers = new KnownPeers(
                     false,
-                    hosts.memberCount(),
+                    knownPeers.memberCount(),
                     List.copyOf(peerReports.values()),
-                    hosts.memberNames(),
-                    hosts.byAddress());
+                    knownPeers.memberNames(),
+                    knownPeers.byAddress());
         }
-        return hosts;
+        return knownPeers;
     }
 
     @Override

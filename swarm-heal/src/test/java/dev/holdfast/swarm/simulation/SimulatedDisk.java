@@ -13,6 +13,7 @@ final class SimulatedDisk implements StateFolder {
     private static final int MAX_SLOW_WRITE_MILLIS = 4000;
     private final AgentProcess process;
     private final SimulatedHost host;
+
     /** Whether the current write uses the space that was set aside for a full disk. */
     private boolean usingReserve;
 

@@ -97,7 +97,9 @@ final class SimulatedDocker {
     /** When the API starts to return "no leader" errors instead of timing out. */
     long reportsNoLeaderAt;
 
+    /** Whether a force has broken this node's overlay network, which only a restart repairs. */
     boolean networkDead;
+
     boolean gossipLost;
 
     /** Incremented whenever the overlay gossip restarts. */
@@ -116,7 +118,9 @@ final class SimulatedDocker {
     /** Whether the {@code restart=always} container that its owner had stopped is running again. */
     boolean stoppedContainerRunning;
 
+    /** Whether the standalone container from {@link Scenario.Trait#STANDALONE} is running. */
     boolean standaloneRunning = true;
+
     boolean standaloneAttached = true;
     Instant standaloneStarted;
 

@@ -22,7 +22,6 @@ import dev.holdfast.swarm.core.cluster.NetworkAttachment;
 import dev.holdfast.swarm.core.cluster.NodeAddresses;
 import dev.holdfast.swarm.core.cluster.NodeRole;
 import dev.holdfast.swarm.core.cluster.NodeSetup;
-import dev.holdfast.swarm.core.cluster.NodeState;
 import dev.holdfast.swarm.core.cluster.Placements;
 import dev.holdfast.swarm.core.cluster.Reachability;
 import dev.holdfast.swarm.core.cluster.Secret;
@@ -34,7 +33,6 @@ import dev.holdfast.swarm.core.cluster.SwarmTask;
 import dev.holdfast.swarm.core.cluster.TaskContainer;
 import dev.holdfast.swarm.core.cluster.TaskState;
 import dev.holdfast.swarm.core.plan.Operation;
-import dev.holdfast.swarm.core.reason.LabelledEnum;
 import dev.holdfast.swarm.docker.TaskTimestamps;
 import dev.holdfast.swarm.loop.PinWatchdog;
 import dev.holdfast.swarm.simulation.OperationChecker.Change;
@@ -59,14 +57,25 @@ import java.util.stream.Stream;
 final class SimulatedDockerApi implements SwarmGateway, ServiceGateway, SwarmAdministration, HostGateway {
 
     private static final JoinTokens TOKENS = new JoinTokens(new Secret("worker"), new Secret("manager"));
+
     /** The Swarm config that the operator creates in {@link Fault.Kind#CONFIG}. */
     static final Spec CONFIG = new Spec(DroppedChange.Kind.CONFIG, "settings", "1", Optional.of(new Secret("{}")));
+
     /** The ID of the standalone container that runs on an overlay network. */
     private static final String STANDALONE = "standalone";
+
     /** The ID of the {@code restart=always} container that its owner has stopped. */
     private static final String STOPPED_BY_OWNER = "retired";
 
     private static final ApiReply<String> DONE = new ApiReply.Ok<>("done");
+
+    /** The subject of an operation that concerns this host as a whole. */
+    private static final String THIS_HOST = "";
+
+    private static final long WATCHDOG_START_TIME = 1000;
+    private static final long SLOW_WATCHDOG_START_TIME = 12_000;
+    private static final int MIN_FORCE_TIME = 500;
+    private static final int MAX_FORCE_TIME = 22_000;
     private static final int LEADER_WAIT_SECONDS = 20;
     private static final long OVERLOAD_TIMEOUT = 5000;
     private static final long JOIN_TIMEOUT = 20_000;
@@ -99,7 +108,7 @@ final class SimulatedDockerApi implements SwarmGateway, ServiceGateway, SwarmAdm
         return docker.isRunning() ? new ApiReply.Ok<>(handler.get()) : dockerDown();
     }
 
-    /** Simulates a request that needs a leader. During an election, the request blocks until it times out. */
+    /** Simulates a request that needs a leader. During an election, the request waits for a limited time. */
     private <T> ApiReply<T> callLeader(Function<RaftStore, T> handler) {
         process.delayBriefly();
         if (host.has(Fault.Kind.OVERLOAD)) {
@@ -127,6 +136,7 @@ final class SimulatedDockerApi implements SwarmGateway, ServiceGateway, SwarmAdm
 
     /** Has the change checked, and applies its effect unless Docker is rejecting changes. */
     private ApiReply<String> applyChange(Change change, String subject, Supplier<ApiReply<String>> effect) {
+        // Sleep for the latency of the journal write that preceded this request.
         process.delay(0);
         if (host.watchdogs.contains(process)) {
             host.trace("has its watchdog " + change + " " + subject);
@@ -174,6 +184,7 @@ final class SimulatedDockerApi implements SwarmGateway, ServiceGateway, SwarmAdm
         }
         if (docker.joinHangs) {
             return new DockerReplies(
+                    // A node that is stuck in a join has no ID, address or managers yet.
                     new ApiReply.Ok<>(
                             new DockerReplies.SwarmInfo("pending", false, "", "", "", List.of(), Optional.empty())),
                     nodes);
@@ -224,7 +235,7 @@ final class SimulatedDockerApi implements SwarmGateway, ServiceGateway, SwarmAdm
                 nodeHost.name,
                 node.manager() ? NodeRole.MANAGER : NodeRole.WORKER,
                 node.isDrainedByOperator() ? Availability.DRAIN : Availability.ACTIVE,
-                LabelledEnum.parse(NodeState.class, node.state()).orElseThrow(),
+                node.state(),
                 nodeHost.address,
                 node.version(),
                 node.labels().contains(RaftStore.Node.USER_LABEL) ? Set.of(RaftStore.Node.USER_LABEL) : Set.of(),
@@ -236,7 +247,7 @@ final class SimulatedDockerApi implements SwarmGateway, ServiceGateway, SwarmAdm
 
     @Override
     public ApiReply<String> forceNewCluster(ForceRequest request) {
-        return applyChange(Change.FORCE, "", () -> {
+        return applyChange(Change.FORCE, THIS_HOST, () -> {
             simulation.forceChecker.onAgentForce(host);
             if (hasLiveRestore()
                     || simulation.scenario.has(Scenario.Trait.AUTOLOCK)
@@ -252,7 +263,8 @@ final class SimulatedDockerApi implements SwarmGateway, ServiceGateway, SwarmAdm
 
     @Override
     public Watchdog startPinWatchdog() {
-        long readyAt = simulation.time.now() + (host.has(Fault.Kind.SLOW_DISK) ? 12_000 : 1000);
+        long readyAt = simulation.time.now()
+                + (host.has(Fault.Kind.SLOW_DISK) ? SLOW_WATCHDOG_START_TIME : WATCHDOG_START_TIME);
         return new Watchdog() {
             @Override
             public void awaitReady() {
@@ -280,11 +292,16 @@ final class SimulatedDockerApi implements SwarmGateway, ServiceGateway, SwarmAdm
         if (!docker.isRunning()) {
             return dockerDown();
         }
-        long duration =
-                host.has(Fault.Kind.SLOW_ENGINE) ? simulation.randomDelay(10, 40) : 500 + host.random.nextInt(21_500);
+        long duration;
+        if (host.has(Fault.Kind.SLOW_ENGINE)) {
+            duration = simulation.randomDelay(10, 40);
+        } else {
+            duration = MIN_FORCE_TIME + host.random.nextInt(MAX_FORCE_TIME - MIN_FORCE_TIME);
+        }
+        // One force in ten fails.
         boolean succeeds = host.random.nextInt(10) > 0 && !host.has(Fault.Kind.FORCE_FAILS);
         // Docker replies shortly after the new node is ready.
-        docker.force(duration - host.random.nextInt(500), succeeds, true);
+        docker.force(duration - host.random.nextInt(MIN_FORCE_TIME), succeeds, /* byAgent= */ true);
         process.delay(duration);
         if (!docker.isRunning()) {
             return dockerDown();
@@ -322,9 +339,9 @@ final class SimulatedDockerApi implements SwarmGateway, ServiceGateway, SwarmAdm
                 service.labels(),
                 List.of(),
                 service.version(),
-                false,
+                /* updating= */ false,
                 service.spec().hasData(),
-                false,
+                /* oneShot= */ false,
                 SwarmService.Template.of(service.constraints()));
     }
 
@@ -334,12 +351,12 @@ final class SimulatedDockerApi implements SwarmGateway, ServiceGateway, SwarmAdm
                 store.tasks().reversed(), RaftStore.Task::created, task -> toSwarmTask(task, store)));
     }
 
-    private String desiredState(RaftStore.Task task) {
+    private TaskState desiredState(RaftStore.Task task) {
         if (!task.desired()) {
-            return "shutdown";
+            return TaskState.SHUTDOWN;
         }
         boolean inRestartDelay = docker.branch.lastQuorumAt < task.startsAt();
-        return inRestartDelay ? "ready" : "running";
+        return inRestartDelay ? TaskState.READY : TaskState.RUNNING;
     }
 
     private SwarmTask toSwarmTask(RaftStore.Task task, RaftStore store) {
@@ -348,8 +365,8 @@ final class SimulatedDockerApi implements SwarmGateway, ServiceGateway, SwarmAdm
                 store.services().get(task.service()).id(),
                 task.node().orElse(""),
                 task.slot(),
-                LabelledEnum.parse(TaskState.class, desiredState(task)).orElseThrow(),
-                LabelledEnum.parse(TaskState.class, task.state()).orElseThrow(),
+                desiredState(task),
+                task.state(),
                 Optional.empty(),
                 task.updated(),
                 simulation.scenario.has(Scenario.Trait.INGRESS));
@@ -477,16 +494,16 @@ final class SimulatedDockerApi implements SwarmGateway, ServiceGateway, SwarmAdm
 
     @Override
     public ApiReply<NodeSetup> readNodeSetup() {
-        return callDaemon(() -> new NodeSetup(
-                NodeAddresses.DEFAULTS,
-                simulation.scenario.has(Scenario.Trait.STANDALONE) && docker.standaloneAttached
-                        ? List.of(new NetworkAttachment(STANDALONE, "overlay", List.of()))
-                        : List.of()));
+        return callDaemon(() -> {
+            boolean attached = simulation.scenario.has(Scenario.Trait.STANDALONE) && docker.standaloneAttached;
+            NetworkAttachment attachment = new NetworkAttachment(STANDALONE, "overlay", List.of());
+            return new NodeSetup(NodeAddresses.DEFAULTS, attached ? List.of(attachment) : List.of());
+        });
     }
 
     @Override
     public ApiReply<String> attach(NetworkAttachment attachment) {
-        return applyChange(Change.ATTACH, "", () -> {
+        return applyChange(Change.ATTACH, THIS_HOST, () -> {
             docker.standaloneAttached |= docker.hasSession;
             return docker.hasSession ? DONE : timeout();
         });
@@ -494,7 +511,7 @@ final class SimulatedDockerApi implements SwarmGateway, ServiceGateway, SwarmAdm
 
     @Override
     public ApiReply<String> leave() {
-        return applyChange(docker.joinHangs ? Change.ABORT_JOIN : Change.LEAVE, "", () -> {
+        return applyChange(docker.joinHangs ? Change.ABORT_JOIN : Change.LEAVE, THIS_HOST, () -> {
             if (!docker.isRunning()) {
                 return dockerDown();
             }
@@ -507,7 +524,7 @@ final class SimulatedDockerApi implements SwarmGateway, ServiceGateway, SwarmAdm
 
     @Override
     public ApiReply<String> join(JoinRequest request) {
-        return applyChange(Change.JOIN, "", () -> {
+        return applyChange(Change.JOIN, THIS_HOST, () -> {
             for (Endpoint manager : request.managers()) {
                 SimulatedHost managerHost = simulation.host(manager);
                 if (docker.isRunning()
@@ -599,7 +616,7 @@ final class SimulatedDockerApi implements SwarmGateway, ServiceGateway, SwarmAdm
 
     @Override
     public ApiReply<String> triggerRaftSnapshot() {
-        return commit(Change.SNAPSHOT, "", store -> {
+        return commit(Change.SNAPSHOT, THIS_HOST, store -> {
             docker.hasSnapshot = true;
             return store;
         });
@@ -639,7 +656,7 @@ final class SimulatedDockerApi implements SwarmGateway, ServiceGateway, SwarmAdm
 
     @Override
     public ApiReply<String> restartDocker(List<String> command) {
-        return applyChange(Change.RESTART, "", () -> {
+        return applyChange(Change.RESTART, THIS_HOST, () -> {
             long duration = host.random.nextBoolean() ? simulation.randomDelay(3, 6) : simulation.randomDelay(6, 25);
             simulation.dataChecker.onTasksStopped(docker);
             docker.restart(duration);

@@ -42,7 +42,8 @@ final class SimulatedHost {
     AgentProcess process;
 
     /**
-     * The processes that pin services to their data if the agent dies during a force. Only a power loss kills them.
+     * The helper processes that add the placement constraints which keep services with their data, in case the agent
+     * dies while it forces a new cluster. Only a power loss kills them.
      */
     final List<AgentProcess> watchdogs = new ArrayList<>();
 
@@ -74,13 +75,13 @@ final class SimulatedHost {
     /** The total time for which the monotonic clock was suspended. */
     private long suspendedTime;
 
-    SimulatedHost(Simulation world, int id, RandomGenerator random) {
-        this.simulation = world;
+    SimulatedHost(Simulation simulation, int id, RandomGenerator random) {
+        this.simulation = simulation;
         this.id = id;
         this.name = "host" + id;
         this.address = "10.0.0." + id;
         this.random = random;
-        this.lastAdvertAt = new long[world.scenario.addresses().size()];
+        this.lastAdvertAt = new long[simulation.scenario.addresses().size()];
         // The monotonic clock starts near Long.MAX_VALUE, so that it overflows in many scenarios.
         this.originNanos =
                 Long.MAX_VALUE - random.nextLong(Duration.ofMinutes(50).toNanos());
@@ -141,7 +142,7 @@ final class SimulatedHost {
         faults.clear();
         wallJump = 0;
         for (Fault fault : activeFaults) {
-            if (fault.host() == id && fault.network() == 0) {
+            if (fault.host() == id && fault.network() == Scenario.NO_NETWORK) {
                 faults.add(fault.kind());
                 if (fault.kind() == Fault.Kind.CLOCK) {
                     wallJump += fault.other() * HOUR;
@@ -216,9 +217,9 @@ final class SimulatedHost {
         }
     }
 
-    void emitDockerEvent(Query.EventType change) {
+    void emitDockerEvent(Query.EventType type) {
         if (isAgentRunning()) {
-            process.agent.onDockerEvent(change);
+            process.agent.onDockerEvent(type);
         }
     }
 

@@ -13,8 +13,10 @@ final class SimulatedNetworks {
     static final int WITNESS = 0;
 
     private final int stationCount;
+
     /** The stations that receive a station's packets, indexed by network and sender. */
     private final int[][] receivers;
+
     /** The stations with which a station can exchange packets in both directions, indexed by network and station. */
     private final int[][] connections;
 

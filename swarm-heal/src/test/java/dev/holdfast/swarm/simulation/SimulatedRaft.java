@@ -1,5 +1,6 @@
 package dev.holdfast.swarm.simulation;
 
+import dev.holdfast.swarm.core.cluster.NodeState;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -145,7 +146,7 @@ final class SimulatedRaft {
         branch.reachableMembers = voters(branch) & connectedHosts(leader.host);
         for (RaftStore.Node node : branch.store.nodes()) {
             if (!node.isDown()) {
-                branch.store = branch.store.with(node.withState("unknown"));
+                branch.store = branch.store.with(node.withState(NodeState.UNKNOWN));
                 branch.heartbeatDeadlines.put(node.id(), simulation.time.now() + simulation.randomDelay(27, 32));
             }
         }
@@ -214,17 +215,18 @@ final class SimulatedRaft {
         return Optional.empty();
     }
 
-    /** Returns the largest set of voters that one voter reaches, or the empty set (0) if that is not a quorum. */
+    /** Returns the largest set of voters that one voter reaches, or {@link Bits#EMPTY} if that is not a quorum. */
     int largestQuorum(RaftBranch branch) {
         return largestQuorum(voters(branch), branch.store.quorum());
     }
 
     int largestQuorum(int voters, int needed) {
-        int best = 0;
+        int best = Bits.EMPTY;
         for (int id = 1; id <= simulation.hosts.size(); id++) {
-            int group = Bits.contains(voters, id)
-                    ? voters & simulation.networks.reachableFrom(simulation.scenario.swarmNetwork(), id)
-                    : 0;
+            if (!Bits.contains(voters, id)) {
+                continue;
+            }
+            int group = voters & simulation.networks.reachableFrom(simulation.scenario.swarmNetwork(), id);
             if (Bits.count(group) >= needed && Bits.count(group) > Bits.count(best)) {
                 best = group;
             }
@@ -295,14 +297,15 @@ final class SimulatedRaft {
         if (hasSession(branch, node)) {
             branch.heartbeatDeadlines.remove(node.id());
             if (!node.isReady()) {
-                branch.store = branch.store.with(node.withState("ready"));
+                branch.store = branch.store.with(node.withState(NodeState.READY));
             }
-        } else if (!node.isDown()
-                && now
-                        >= branch.heartbeatDeadlines.computeIfAbsent(
-                                node.id(), _ -> now + simulation.randomDelay(11, 16))) {
-            branch.store = branch.store.with(node.withState("down"));
-            branch.leader.host.trace("gives up " + node.id());
+        } else if (!node.isDown()) {
+            long deadline =
+                    branch.heartbeatDeadlines.computeIfAbsent(node.id(), _ -> now + simulation.randomDelay(11, 16));
+            if (now >= deadline) {
+                branch.store = branch.store.with(node.withState(NodeState.DOWN));
+                branch.leader.host.trace("gives up " + node.id());
+            }
         }
     }
 

@@ -1,5 +1,6 @@
 package dev.holdfast.swarm.simulation;
 
+import dev.holdfast.swarm.core.cluster.TaskState;
 import dev.holdfast.swarm.core.world.Query;
 import java.time.Duration;
 import java.time.Instant;
@@ -49,7 +50,7 @@ final class SimulatedScheduler {
                 RaftStore.Task task = RaftStore.Task.pending(
                                 simulation.newId("t"), number, slot, started, /* startsAt= */ 0)
                         .assignedTo(host.docker.nodeId())
-                        .withState("running", started);
+                        .withState(TaskState.RUNNING, started);
                 store = store.with(task);
                 host.docker.containers.add(task);
             }
@@ -101,7 +102,7 @@ final class SimulatedScheduler {
     private static void confirmShutdown(RaftBranch branch, RaftStore.Task task, SimulatedHost host) {
         if (host.docker.containers.stream()
                 .noneMatch(container -> container.id().equals(task.id()))) {
-            branch.store = branch.store.with(task.withState("shutdown", host.wallClock()));
+            branch.store = branch.store.with(task.withState(TaskState.SHUTDOWN, host.wallClock()));
         }
     }
 
@@ -109,7 +110,7 @@ final class SimulatedScheduler {
         if (simulation.time.now() < task.startsAt() || awaitsOldTask(branch, task) || !host.docker.canStartTasks()) {
             return;
         }
-        RaftStore.Task started = task.withState("running", host.wallClock());
+        RaftStore.Task started = task.withState(TaskState.RUNNING, host.wallClock());
         branch.store = branch.store.with(started);
         // Two branches can start the same task, but the task has only one container.
         host.docker.containers.removeIf(container -> container.id().equals(task.id()));
@@ -139,11 +140,12 @@ final class SimulatedScheduler {
         } else if (service.spec().kind() == Scenario.Service.Kind.ON_FAILURE
                 && host.docker.stopSignalTimes.containsKey(task.id())) {
             // The container exited with 0 after SIGTERM, so the on-failure policy does not restart it.
-            branch.store = branch.store.with(task.withState("complete", host.docker.stopSignalTimes.get(task.id()))
-                    .markedForShutdown());
+            branch.store =
+                    branch.store.with(task.withState(TaskState.COMPLETE, host.docker.stopSignalTimes.get(task.id()))
+                            .markedForShutdown());
             host.trace("leaves " + service.id() + " stopped");
         } else {
-            replace(branch, task.withState("failed", host.wallClock()));
+            replace(branch, task.withState(TaskState.FAILED, host.wallClock()));
         }
     }
 
@@ -166,7 +168,7 @@ final class SimulatedScheduler {
         if (node.isPresent() && !node.get().isDown()) {
             branch.taskPredecessors.put(id, old.id());
         }
-        RaftStore.Task replaced = old.hasRun() ? old : old.withState("shutdown", now);
+        RaftStore.Task replaced = old.hasRun() ? old : old.withState(TaskState.SHUTDOWN, now);
         RaftStore.Task replacement =
                 RaftStore.Task.pending(id, old.service(), old.slot(), now, simulation.time.now() + delay);
         branch.store = branch.store.with(replaced.markedForShutdown()).with(replacement);

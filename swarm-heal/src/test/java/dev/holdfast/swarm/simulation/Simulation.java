@@ -42,6 +42,7 @@ final class Simulation implements AutoCloseable {
 
     private static final long SETTLE_CHECK_INTERVAL = 5000;
     private static final long MIN_RUN_TIME = 30_000;
+
     /** A time long before the start of the run, as the initial value of timestamps. */
     static final long LONG_AGO = -Duration.ofDays(9).toMillis();
 
@@ -58,6 +59,7 @@ final class Simulation implements AutoCloseable {
     final OperationChecker operationChecker;
     final DataChecker dataChecker;
     final EndStateChecker endStateChecker;
+
     /** The number of reconciliation rounds that all agents have run. */
     long rounds;
 
@@ -71,7 +73,10 @@ final class Simulation implements AutoCloseable {
     private final StringBuilder traceText = new StringBuilder();
     private final Set<Exemption> exemptions = EnumSet.noneOf(Exemption.class);
     private final Set<Violation.Kind> violationKinds = EnumSet.noneOf(Violation.Kind.class);
+
+    /** The initial Raft state, which {@link Fault.Kind#RESTORED} restores. */
     private final RaftStore backup;
+
     private @Nullable Violation failure;
 
     /** When the last fault of the current phase begins or ends. */
@@ -87,9 +92,9 @@ final class Simulation implements AutoCloseable {
      * @param patienceSeconds how long agents must wait before forcing a new cluster while every service is running
      * @param tracing whether to record a trace
      */
-    Simulation(Scenario scenario, AgentUnderTest.Factory starter, int patienceSeconds, boolean tracing) {
+    Simulation(Scenario scenario, AgentUnderTest.Factory agentFactory, int patienceSeconds, boolean tracing) {
         this.scenario = scenario;
-        this.agentFactory = starter;
+        this.agentFactory = agentFactory;
         this.networks = new SimulatedNetworks(scenario.networks(), scenario.hosts());
         this.random = new SplittableRandom(scenario.seed());
         this.tracing = tracing;
@@ -331,11 +336,11 @@ final class Simulation implements AutoCloseable {
     }
 
     private void forceByHand(SimulatedDocker docker) {
-        if (docker.isActiveManager()
-                && networks.canConnect(scenario.swarmNetwork(), docker.host.id, SimulatedNetworks.WITNESS)
-                && daemons.stream()
-                        .noneMatch(other ->
-                                other.forcing || other.perceivedLeader().isPresent())) {
+        boolean reachesWitness =
+                networks.canConnect(scenario.swarmNetwork(), docker.host.id, SimulatedNetworks.WITNESS);
+        boolean quorumLost = daemons.stream()
+                .noneMatch(other -> other.forcing || other.perceivedLeader().isPresent());
+        if (docker.isActiveManager() && reachesWitness && quorumLost) {
             forceChecker.onOperatorForce(docker.host);
             docker.containers.forEach(task -> tasksStoppedByOperator.add(task.id()));
             docker.force(randomDelay(1, 9), /* succeeds= */ true, /* byAgent= */ false);

@@ -162,6 +162,7 @@ class SwarmSimulationTest {
     private static Scenario readScenario(String file) {
         return ScenarioFormat.parse(readParagraphs(file).findFirst().orElseThrow());
     }
+
     /**
      * Returns the paragraphs of a scenario file, without comments. Scenarios are stored as text rather than as
      * seeds, because any change to the generator changes the meaning of a seed.

@@ -102,8 +102,10 @@ final class VirtualTime implements AutoCloseable {
     }
 
     private final PriorityQueue<Event> events = new PriorityQueue<>();
+
     /** Owns the simulation's own events, and is never paused or killed. */
     private final VirtualProcess simulationProcess = new VirtualProcess();
+
     /** The threads that are available to run the event loop. */
     private final Deque<ParkedThread> idleThreads = new ArrayDeque<>();
 
@@ -143,8 +145,7 @@ final class VirtualTime implements AutoCloseable {
         Thread.ofVirtual().start(this::runEventLoop);
         for (long lastProgress = -1; !testThread.awaitWithin(DEADLOCK_TIMEOUT); lastProgress = now) {
             if (now == lastProgress) {
-                throw new AssertionError(
-                        "no host goes on at %d ms: does one wait with a lock that another one needs?".formatted(now));
+                throw new AssertionError("deadlock at %d ms: is a task sleeping while it holds a lock?".formatted(now));
             }
         }
         if (failure != null) {

@@ -29,7 +29,6 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Works out, for one round of {@link AddressPolicy}, which local containers claim a virtual address and how
@@ -37,11 +36,15 @@ import org.jspecify.annotations.Nullable;
  * claim the same address, one of them is chosen as the owner, and only the owner's containers count.
  */
 final class AddressClaims {
+    /** The owner name that all containers outside a Swarm share; see {@link Claim#competitorKey}. */
+    private static final String STANDALONE_OWNER = "";
+
     /**
      * How long an owner without containers keeps its address, so that another service cannot take it during a
      * restart.
      */
     private static final Duration OWNER_GRACE_PERIOD = Duration.ofSeconds(30);
+
     /** Docker's events trigger a poll on every change, so this interval only covers missed events. */
     private static final Duration IDLE_POLL_INTERVAL = Duration.ofSeconds(40);
 
@@ -49,13 +52,16 @@ final class AddressClaims {
     private static final Duration RESPONSE_TIMEOUT = Duration.ofMillis(1500);
 
     private static final Duration RETRY_INTERVAL = Duration.ofSeconds(5);
+
     /**
      * Poll interval while tasks are changing. A task on an overlay network gets its stop signal two seconds after
      * the leader has decided to stop it, and Docker emits no event for that decision.
      */
     private static final Duration FAST_POLL_INTERVAL = Duration.ofMillis(400);
+
     /** How long fast polling lasts after an event, which may arrive before the API shows the change. */
     private static final Duration FAST_POLL_WINDOW = Duration.ofSeconds(3);
+
     /** Limits fast polling during a service update, because an update that is stuck never ends. */
     private static final Duration MAX_UPDATE_DURATION = Duration.ofMinutes(15);
 
@@ -148,8 +154,8 @@ final class AddressClaims {
         return requests;
     }
 
-    static boolean hasRecentEvent(World world, Query.EventType change, Duration within) {
-        Timestamp eventTime = world.queryResults().lastEvents().get(change);
+    static boolean hasRecentEvent(World world, Query.EventType type, Duration within) {
+        Timestamp eventTime = world.queryResults().lastEvents().get(type);
         return eventTime != null && eventTime.isWithin(within, world.now());
     }
 
@@ -182,7 +188,7 @@ final class AddressClaims {
     }
 
     /** Returns the claims of this host's containers on the router's address. */
-    List<Claim> localClaims(Router router, @Nullable Timed<String> owner) {
+    List<Claim> localClaims(Router router, Optional<Timed<String>> owner) {
         return claimingContainers(router)
                 .map(container -> new Claim(
                         router.address(),
@@ -196,9 +202,8 @@ final class AddressClaims {
     }
 
     private Claimant.State effectiveState(Claimant container, Router router) {
-        if (container
-                .findUnreachableMainPort(InetAddress.ofLiteral(router.address()))
-                .isPresent()) {
+        InetAddress address = InetAddress.ofLiteral(router.address());
+        if (container.findUnreachableMainPort(address).isPresent()) {
             return Claimant.State.MISBOUND;
         }
         boolean stopping = !dockerResponds
@@ -208,6 +213,7 @@ final class AddressClaims {
 
     private Stream<Claimant> claimingContainers(Router router) {
         if (router.kind() == Kind.CONFIGURED) {
+            // Containers may not claim an address that only comes from the configuration file.
             return Stream.empty();
         }
         return containers.stream()
@@ -216,42 +222,43 @@ final class AddressClaims {
                 .filter(container -> container.isReachableAt(InetAddress.ofLiteral(router.address())));
     }
 
-    private static boolean belongsToOwner(Claimant container, @Nullable Timed<String> owner) {
-        return owner != null && owner.value().equals(container.taskId().isEmpty() ? "" : container.service());
+    private static boolean belongsToOwner(Claimant container, Optional<Timed<String>> owner) {
+        String name = container.taskId().isPresent() ? container.service() : STANDALONE_OWNER;
+        return owner.isPresent() && owner.get().value().equals(name);
     }
 
     /**
      * Chooses the service that owns the router's address. In order of preference, the owner is the service that
      * another host already serves as MASTER, the previous owner, or the service with the oldest container.
      */
-    @Nullable
-    Timed<String> chooseOwner(Router router, @Nullable Timed<String> previousOwner) {
+    Optional<Timed<String>> chooseOwner(Router router, Optional<Timed<String>> previousOwner) {
         if (router.kind() == Kind.CONFIGURED) {
-            return null;
+            return Optional.empty();
         }
         List<Claim> claims = new ArrayList<>(localClaims(router, previousOwner));
         for (AddressReport peer : peers.values()) {
+            boolean peerIsMaster =
+                    peer.roleFor(router.address()) == ElectionRole.HOLDER && router.role() != ElectionRole.HOLDER;
             for (Claim claim : peer.claims()) {
                 if (claim.address().equals(router.address())) {
-                    if (claim.owns()
-                            && peer.roleFor(router.address()) == ElectionRole.HOLDER
-                            && router.role() != ElectionRole.HOLDER) {
-                        return Timed.at(world.now(), claim.competitorKey());
+                    if (claim.owns() && peerIsMaster) {
+                        return Optional.of(Timed.at(world.now(), claim.competitorKey()));
                     }
                     claims.add(claim);
                 }
             }
         }
-        if (previousOwner != null
-                && claims.stream().anyMatch(claim -> claim.competitorKey().equals(previousOwner.value()))) {
-            return Timed.at(world.now(), previousOwner.value());
-        }
-        if (previousOwner != null && previousOwner.receivedAt().isWithin(OWNER_GRACE_PERIOD, world.now())) {
-            return previousOwner;
+        if (previousOwner.isPresent()) {
+            Timed<String> owner = previousOwner.get();
+            if (claims.stream().anyMatch(claim -> claim.competitorKey().equals(owner.value()))) {
+                return Optional.of(Timed.at(world.now(), owner.value()));
+            }
+            if (owner.receivedAt().isWithin(OWNER_GRACE_PERIOD, world.now())) {
+                return previousOwner;
+            }
         }
         return claims.stream()
                 .min(Comparator.comparingLong(Claim::created).thenComparing(Claim::competitorKey))
-                .map(claim -> Timed.at(world.now(), claim.competitorKey()))
-                .orElse(null);
+                .map(claim -> Timed.at(world.now(), claim.competitorKey()));
     }
 }

@@ -24,12 +24,10 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Rates how well this host can serve each virtual address, so that VRRP moves an address to a host where clients
@@ -45,6 +43,7 @@ public final class AddressPolicy {
      * the address would add three seconds for a new election.
      */
     private static final Duration REPLACEMENT_TIMEOUT = Duration.ofSeconds(5);
+
     /** Minimum time between hand-overs, long enough for a hand-over to show up in the peers' reports. */
     private static final Duration HAND_OVER_INTERVAL = Duration.ofSeconds(5);
 
@@ -67,14 +66,17 @@ public final class AddressPolicy {
 
     /** Returns this host's rating for each address, and the report to send to its peers. */
     public static AddressTracking evaluate(World world) {
-        return world.addressTracking().agentName().isEmpty()
-                ? world.addressTracking()
-                : new AddressPolicy(world).evaluate();
+        return areRoutersKnown(world) ? new AddressPolicy(world).evaluate() : world.addressTracking();
+    }
+
+    /** Returns whether the agent has registered its name and its VRRP routers, which it does shortly after it starts. */
+    private static boolean areRoutersKnown(World world) {
+        return !world.addressTracking().agentName().isEmpty();
     }
 
     /** Returns the queries whose results {@link #evaluate} depends on. */
     public static List<PollRequest> pollRequests(World world) {
-        if (world.addressTracking().agentName().isEmpty()) {
+        if (!areRoutersKnown(world)) {
             return List.of();
         }
         List<PollRequest> requests = new ArrayList<>(AddressClaims.pollRequests(world));
@@ -102,17 +104,8 @@ public final class AddressPolicy {
         Map<String, Assessment> ratings = new HashMap<>();
         List<Claim> localClaims = new ArrayList<>();
         for (Router router : previous.routers()) {
-            Assessment previousRating = previous.assessments()
-                    .getOrDefault(
-                            router.address(),
-                            new Assessment(
-                                    Fitness.UNPROVEN,
-                                    "",
-                                    Optional.empty(),
-                                    Optional.empty(),
-                                    PortRanking.initialState(world.now())));
-            Timed<String> owner =
-                    claims.chooseOwner(router, previousRating.owner().orElse(null));
+            Assessment previousRating = previous.assessments().getOrDefault(router.address(), initialRating());
+            Optional<Timed<String>> owner = claims.chooseOwner(router, previousRating.owner());
             localClaims.addAll(claims.localClaims(router, owner));
             ratings.put(router.address(), rate(router, owner, previousRating));
         }
@@ -120,13 +113,22 @@ public final class AddressPolicy {
                 previous.agentName(),
                 previous.routers(),
                 claims.containers(),
-                Optional.ofNullable(ports.clusterPorts()),
+                ports.clusterPorts(),
                 Map.copyOf(ratings),
                 new AddressReport(
                         previous.routers(),
                         localClaims,
-                        Optional.ofNullable(PortRanking.clusterPortsFromLeader(world)),
+                        PortRanking.clusterPortsFromLeader(world),
                         ports.localProbeResults()));
+    }
+
+    private Assessment initialRating() {
+        return new Assessment(
+                Fitness.UNPROVEN,
+                /* explanation= */ "",
+                /* lastHandOver= */ Optional.empty(),
+                /* owner= */ Optional.empty(),
+                PortRanking.initialState(world.now()));
     }
 
     /**
@@ -137,17 +139,17 @@ public final class AddressPolicy {
      */
     private record Verdict(Fitness fitness, String explanation, boolean handOver) {}
 
-    private Assessment rate(Router router, @Nullable Timed<String> owner, Assessment previousRating) {
+    private Assessment rate(Router router, Optional<Timed<String>> owner, Assessment previousRating) {
         List<Claim> ownerClaims =
                 claims.localClaims(router, owner).stream().filter(Claim::owns).toList();
         State state = AddressReport.bestState(ownerClaims.stream());
         List<Integer> claimedPorts =
                 AddressReport.limitPorts(ownerClaims.stream().flatMap(claim -> claim.ports().stream()));
-        PortStatus comparison = ports.compareWithPeers(
-                router, owner == null ? ports.clusterPorts() : claimedPorts, state, previousRating.portStatus());
+        Optional<List<Integer>> relevantPorts = owner.isPresent() ? Optional.of(claimedPorts) : ports.clusterPorts();
+        PortStatus portStatus = ports.compareWithPeers(router, relevantPorts, state, previousRating.portStatus());
         Verdict verdict = rateByContainers(router, state, claimedPorts, owner, previousRating)
                 .or(() -> rateByOverlay(router))
-                .orElseGet(() -> rateByPorts(router, comparison));
+                .orElseGet(() -> rateByPorts(router, portStatus));
         Timestamp now = world.now();
         boolean fitnessChanged = verdict.fitness() != previousRating.fitness();
         boolean handedOverRecently = previousRating.lastHandOver().isPresent()
@@ -158,8 +160,8 @@ public final class AddressPolicy {
                 verdict.fitness(),
                 verdict.explanation(),
                 handsOver ? Optional.of(now) : previousRating.lastHandOver(),
-                Optional.ofNullable(owner),
-                comparison);
+                owner,
+                portStatus);
     }
 
     /**
@@ -170,11 +172,12 @@ public final class AddressPolicy {
             Router router,
             State state,
             List<Integer> claimedPorts,
-            @Nullable Timed<String> owner,
+            Optional<Timed<String>> owner,
             Assessment previousRating) {
         if (router.kind() == Kind.CONFIGURED || state == State.READY) {
             return Optional.empty();
         }
+        // A SHARED address is also configured, so it must keep a MASTER even if no container runs.
         if (router.kind() != Kind.SHARED) {
             // Request a hand-over, because VRRP can find a successor even if no peer report arrives.
             Verdict lastResort = new Verdict(Fitness.OUTDONE, describe(state), previousRating.fitness() == Fitness.FIT);
@@ -203,7 +206,7 @@ public final class AddressPolicy {
      * node still accepts connections, but cannot reach the restarted services.
      */
     private Optional<Verdict> rateByOverlay(Router router) {
-        List<Integer> clusterPorts = Objects.requireNonNullElse(ports.clusterPorts(), List.of());
+        List<Integer> clusterPorts = ports.clusterPorts().orElse(List.of());
         return RejoinGossipRule.findHealerMissingFromGossip(world)
                 .map(AgentReport::serving)
                 .filter(_ -> router.kind() == Kind.CONFIGURED && !clusterPorts.isEmpty())
@@ -212,10 +215,10 @@ public final class AddressPolicy {
                 .map(_ -> new Verdict(Fitness.OUTDONE, "a heal has cut it off from the overlay networks", true));
     }
 
-    private boolean awaitsReplacement(Router router, @Nullable Timed<String> owner) {
+    private boolean awaitsReplacement(Router router, Optional<Timed<String>> owner) {
         return router.role() == ElectionRole.HOLDER
-                && owner != null
-                && owner.receivedAt().isWithin(REPLACEMENT_TIMEOUT, world.now())
+                && owner.isPresent()
+                && owner.get().receivedAt().isWithin(REPLACEMENT_TIMEOUT, world.now())
                 && peers.values().stream().allMatch(peer -> peer.roleFor(router.address()) == ElectionRole.OUT);
     }
 
@@ -230,17 +233,15 @@ public final class AddressPolicy {
         };
     }
 
-    private static Verdict rateByPorts(Router router, PortStatus comparison) {
-        if (!comparison.missingPorts().isEmpty()) {
-            return new Verdict(
-                    Fitness.OUTDONE,
-                    "the other hosts get no answer at "
-                            + comparison.missingPorts().stream()
-                                    .map(port -> "port " + port)
-                                    .collect(Collectors.joining(", ")),
-                    comparison.comparison() == PortComparison.BEHIND);
+    private static Verdict rateByPorts(Router router, PortStatus portStatus) {
+        if (!portStatus.missingPorts().isEmpty()) {
+            String portList = portStatus.missingPorts().stream()
+                    .map(port -> "port " + port)
+                    .collect(Collectors.joining(", "));
+            boolean stillWorse = portStatus.comparison() == PortComparison.BEHIND;
+            return new Verdict(Fitness.OUTDONE, "the other hosts get no answer at " + portList, stillWorse);
         }
-        if (comparison.proven() || router.kind() == Kind.SERVICE) {
+        if (portStatus.proven() || router.kind() == Kind.SERVICE) {
             return new Verdict(Fitness.FIT, "it can serve", false);
         }
         return new Verdict(Fitness.UNPROVEN, "its ports have not answered yet", false);

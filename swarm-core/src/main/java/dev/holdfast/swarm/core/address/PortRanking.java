@@ -16,15 +16,14 @@ import dev.holdfast.swarm.core.world.Query;
 import dev.holdfast.swarm.core.world.World;
 import java.time.Duration;
 import java.util.Comparator;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.SortedSet;
 import java.util.TreeSet;
 import java.util.stream.Stream;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Compares this host with its peers by which published ports answer, for one round of {@link AddressPolicy}. Of
@@ -34,18 +33,22 @@ import org.jspecify.annotations.Nullable;
 final class PortRanking {
     private static final int PROBERS_PER_HOST = 2;
     private static final Duration PROBE_INTERVAL = Duration.ofSeconds(1);
+
     /** Probe interval while this host is about to lose an address, so that the decision uses fresh results. */
     private static final Duration FAST_PROBE_INTERVAL = Duration.ofMillis(200);
+
     /**
      * How long this host must be worse than a peer before its rating drops. The delay exceeds the time for which
      * probes can disagree about a service that has stopped on all hosts.
      */
     private static final Duration FALL_DELAY = Duration.ofMillis(1500);
+
     /**
      * How long the ports must answer before the rating recovers, so that a crash loop does not make the address
      * flap.
      */
     private static final Duration RISE_DELAY = Duration.ofSeconds(30);
+
     /** How long this host waits for probe results before it assumes that no peer probes it. */
     private static final Duration PROBE_RESULT_TIMEOUT = Duration.ofSeconds(15);
 
@@ -53,7 +56,7 @@ final class PortRanking {
     private final Map<String, AddressReport> peers;
     private final List<PortProbeResult> localResults;
     private final List<PortProbeResult> allResults;
-    private final @Nullable List<Integer> clusterPorts;
+    private final Optional<List<Integer>> clusterPorts;
 
     PortRanking(World world, Map<String, AddressReport> peers) {
         this.world = world;
@@ -62,36 +65,36 @@ final class PortRanking {
         this.allResults = Stream.concat(
                         localResults.stream(), peers.values().stream().flatMap(peer -> peer.portProbes().stream()))
                 .toList();
-        this.clusterPorts = Stream.concat(
-                        Stream.ofNullable(clusterPortsFromLeader(world)),
-                        peers.values().stream().flatMap(peer -> peer.ports().stream()))
-                .findFirst()
-                .orElse(world.addressTracking().expectedPorts().orElse(null));
+        Optional<List<Integer>> portsFromPeers =
+                peers.values().stream().flatMap(peer -> peer.ports().stream()).findFirst();
+        this.clusterPorts =
+                clusterPortsFromLeader(world).or(() -> portsFromPeers).or(world.addressTracking()::expectedPorts);
     }
 
     /** Returns the TCP ports that should answer on every node. Only a manager with a leader knows them. */
-    static @Nullable List<Integer> clusterPortsFromLeader(World world) {
+    static Optional<List<Integer>> clusterPortsFromLeader(World world) {
         if (world.workload().isEmpty()) {
-            return null;
+            return Optional.empty();
         }
-        return AddressReport.limitPorts(AddressClaims.services(world)
+        Stream<Integer> ports = AddressClaims.services(world)
                 .filter(service ->
                         service.wantsTasks() && service.addressLabel().isEmpty() && service.isEssential())
                 .flatMap(service -> service.ports().stream()
                         .filter(port -> port.ingress() || service.replicas() == SwarmService.GLOBAL))
                 .filter(port -> port.protocol().equals("tcp"))
-                .map(SwarmService.PublishedPort::port));
+                .map(SwarmService.PublishedPort::port);
+        return Optional.of(AddressReport.limitPorts(ports));
     }
 
     /** Returns the request to probe the peers' ports, or empty if there is nothing to probe. */
     static Optional<PollRequest> pollRequest(World world, Map<String, AddressReport> peers) {
-        boolean falling = world.addressTracking().assessments().values().stream()
+        boolean aboutToBeDowngraded = world.addressTracking().assessments().values().stream()
                 .map(AddressTracking.Assessment::portStatus)
-                .anyMatch(comparison -> comparison.comparison() == PortComparison.BEHIND
-                        && comparison.missingPorts().isEmpty());
+                .anyMatch(status -> status.comparison() == PortComparison.BEHIND
+                        && status.missingPorts().isEmpty());
         return Optional.of(probeQuery(world, peers))
                 .filter(query -> !query.hosts().isEmpty())
-                .map(query -> new PollRequest(query, falling ? FAST_PROBE_INTERVAL : PROBE_INTERVAL));
+                .map(query -> new PollRequest(query, aboutToBeDowngraded ? FAST_PROBE_INTERVAL : PROBE_INTERVAL));
     }
 
     /** Builds the probe of the peers that follow this host in alphabetical order, wrapping around at the end. */
@@ -121,8 +124,8 @@ final class PortRanking {
                 .map(address -> new Query.ProbePublishedPorts.Target(address, List.copyOf(ports)));
     }
 
-    @Nullable
-    List<Integer> clusterPorts() {
+    /** Returns the ports that should answer on every node, according to the leader, a peer or an earlier round. */
+    Optional<List<Integer>> clusterPorts() {
         return clusterPorts;
     }
 
@@ -142,31 +145,31 @@ final class PortRanking {
      * @param previous the result of the previous round
      */
     PortStatus compareWithPeers(
-            Router router, @Nullable List<Integer> ports, Claimant.State state, PortStatus previous) {
+            Router router, Optional<List<Integer>> ports, Claimant.State state, PortStatus previous) {
         Timestamp now = world.now();
         if (router.role() == ElectionRole.OUT) {
             return initialState(now);
         }
-        List<Integer> relevantPorts = Objects.requireNonNullElse(ports, List.of());
-        String localAddress = router.hostAddress().orElse(null);
+        List<Integer> relevantPorts = ports.orElse(List.of());
+        ProbedPorts local = probedPortsAt(router.hostAddress());
         SortedSet<Integer> missingPorts = new TreeSet<>();
-        boolean fullyProbed = ports != null && wasProbed(localAddress, ports);
+        boolean fullyProbed = ports.isPresent() && local.covers(relevantPorts);
         boolean betterThanMaster = false;
         for (AddressReport peer : peers.values()) {
             ElectionRole role = peer.roleFor(router.address());
-            String otherAddress = peer.hostAddress(router.address()).orElse(null);
-            if (role.isCandidate() && isBetter(otherAddress, localAddress, relevantPorts)) {
-                missingPorts.addAll(portsOpenOnlyAt(otherAddress, localAddress, relevantPorts));
+            ProbedPorts remote = probedPortsAt(peer.hostAddress(router.address()));
+            if (role.isCandidate() && remote.isBetterThan(local, relevantPorts)) {
+                missingPorts.addAll(remote.advantagesOver(local, relevantPorts));
             }
             if (role == ElectionRole.HOLDER) {
-                fullyProbed &= wasProbed(otherAddress, relevantPorts);
-                betterThanMaster |= isBetter(localAddress, otherAddress, relevantPorts)
+                fullyProbed &= remote.covers(relevantPorts);
+                betterThanMaster |= local.isBetterThan(remote, relevantPorts)
                         || state.isBetterThan(peer.claimStateFor(router.address()));
             }
         }
         boolean neverInSwarm = world.docker().lastPoll().isPresent()
                 && !world.persistentState().everInSwarm();
-        boolean nothingToCompare = world.peers().channelDisabled() || (ports == null && neverInSwarm);
+        boolean nothingToCompare = world.peers().channelDisabled() || (ports.isEmpty() && neverInSwarm);
         PortComparison latest = PortComparison.UNKNOWN;
         if (!missingPorts.isEmpty()) {
             latest = PortComparison.BEHIND;
@@ -193,40 +196,44 @@ final class PortRanking {
     }
 
     boolean hasBetterPortsThan(AddressReport peer, Router router, List<Integer> ports) {
-        return isBetter(
-                router.hostAddress().orElse(null),
-                peer.hostAddress(router.address()).orElse(null),
-                ports);
+        ProbedPorts remote = probedPortsAt(peer.hostAddress(router.address()));
+        return probedPortsAt(router.hostAddress()).isBetterThan(remote, ports);
     }
 
-    private boolean isBetter(@Nullable String address, @Nullable String otherAddress, List<Integer> ports) {
-        List<Integer> advantages = portsOpenOnlyAt(address, otherAddress, ports);
-        List<Integer> disadvantages = portsOpenOnlyAt(otherAddress, address, ports);
-        return !advantages.isEmpty() && (disadvantages.isEmpty() || advantages.getFirst() < disadvantages.getFirst());
+    /** Merges all probe results for a host. A host that has no address in the network has no results. */
+    private ProbedPorts probedPortsAt(Optional<String> hostAddress) {
+        Set<Integer> open = new HashSet<>();
+        Set<Integer> closed = new HashSet<>();
+        for (PortProbeResult result : allResults) {
+            if (hostAddress.equals(Optional.of(result.hostAddress()))) {
+                open.addAll(result.openPorts());
+                closed.addAll(result.closedPorts());
+            }
+        }
+        // One successful probe is enough, because the other prober may be at fault.
+        closed.removeAll(open);
+        return new ProbedPorts(open, closed);
     }
 
-    private List<Integer> portsOpenOnlyAt(
-            @Nullable String address, @Nullable String otherAddress, List<Integer> ports) {
-        return ports.stream()
-                .filter(port ->
-                        isOpen(address, port) && !isOpen(otherAddress, port) && wasProbed(otherAddress, List.of(port)))
-                .toList();
-    }
+    /** The probed ports of one host. A port that is in neither set has not been probed. */
+    private record ProbedPorts(Set<Integer> open, Set<Integer> closed) {
+        boolean covers(List<Integer> ports) {
+            return ports.stream().allMatch(port -> open.contains(port) || closed.contains(port));
+        }
 
-    /** Returns whether any probe reached the port. One success is enough, because the other prober may be at fault. */
-    private boolean isOpen(@Nullable String host, int port) {
-        return allResults.stream()
-                .anyMatch(result ->
-                        result.hostAddress().equals(host) && result.openPorts().contains(port));
-    }
+        /** Returns the given ports that are open on this host and closed on the other host. */
+        List<Integer> advantagesOver(ProbedPorts other, List<Integer> ports) {
+            return ports.stream()
+                    .filter(open::contains)
+                    .filter(other.closed::contains)
+                    .toList();
+        }
 
-    private boolean wasProbed(@Nullable String host, List<Integer> ports) {
-        return ports.stream().allMatch(port -> isOpen(host, port) || hasFailedProbe(host, port));
-    }
-
-    private boolean hasFailedProbe(@Nullable String host, int port) {
-        return allResults.stream()
-                .anyMatch(result -> result.hostAddress().equals(host)
-                        && result.closedPorts().contains(port));
+        boolean isBetterThan(ProbedPorts other, List<Integer> ports) {
+            List<Integer> advantages = advantagesOver(other, ports);
+            List<Integer> disadvantages = other.advantagesOver(this, ports);
+            return !advantages.isEmpty()
+                    && (disadvantages.isEmpty() || advantages.getFirst() < disadvantages.getFirst());
+        }
     }
 }

@@ -120,11 +120,9 @@ public record Outage(
         Set<String> nodesWithoutReport = new HashSet<>(survivors.reachableNodeIds());
         nodesWithoutReport.removeAll(survivors.runningServicesByNode().keySet());
         for (AgentReport report : world.peerReports(KnownPeers.PRESENCE_TIMEOUT)) {
-            if (report.containers().runningServices().isEmpty()) {
-                nodesWithoutReport.add(report.nodeId());
-            } else {
-                reportedServices.addAll(report.containers().runningServices().orElseThrow());
-            }
+            report.containers()
+                    .runningServices()
+                    .ifPresentOrElse(reportedServices::addAll, () -> nodesWithoutReport.add(report.nodeId()));
         }
         return service -> reportedServices.contains(service.spec().id())
                 || world.transientState().signsOfLife().isAlive(service.spec().id(), world)
@@ -150,14 +148,14 @@ public record Outage(
             }
             Optional<TaskMap.Node> node = Optional.ofNullable(
                     world.persistentState().taskMap().nodes().get(manager.id()));
-            node.flatMap(TaskMap.Node::drainedSince)
+            Optional<String> recentDrain = node.flatMap(TaskMap.Node::drainedSince)
                     .filter(drainedAt -> world.now().wall().isBefore(drainedAt.plus(RECENT_DRAIN)))
-                    .map(_ -> "was drained")
-                    .or(() -> world.peers()
-                            .findByManager(manager)
-                            .flatMap(host -> host.describePlannedOutage(leaderLostAt, world.now())))
-                    .ifPresent(reason ->
-                            expected.add(node.map(TaskMap.Node::address).orElse(manager.id()) + " " + reason));
+                    .map(_ -> "was drained");
+            Optional<String> announcedOutage = world.peers()
+                    .findByManager(manager)
+                    .flatMap(peer -> peer.describePlannedOutage(leaderLostAt, world.now()));
+            String name = node.map(TaskMap.Node::address).orElse(manager.id());
+            recentDrain.or(() -> announcedOutage).ifPresent(reason -> expected.add(name + " " + reason));
         }
         return expected.stream().sorted().toList();
     }

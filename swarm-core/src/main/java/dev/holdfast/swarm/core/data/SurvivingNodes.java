@@ -29,17 +29,17 @@ record SurvivingNodes(Set<String> reachableNodeIds, Map<String, Set<String>> run
     static Optional<SurvivingNodes> of(World world) {
         TaskMap taskMap = world.persistentState().taskMap();
         Optional<List<TaskContainer>> localContainers = world.successfulResult(new Query.ListTaskContainers());
-        if (localContainers.isEmpty()
-                || taskMap.nodeId().isEmpty()
-                || !taskMap.nodeId().equals(world.nodeId())) {
+        boolean mapBelongsToThisNode =
+                !taskMap.nodeId().isEmpty() && taskMap.nodeId().equals(world.nodeId());
+        if (localContainers.isEmpty() || !mapBelongsToThisNode) {
             return Optional.empty();
         }
         Map<String, Set<String>> servicesByNode = new HashMap<>();
         for (AgentReport report : world.peerReports(KnownPeers.PRESENCE_TIMEOUT)) {
-            if (report.containers().runningServices().isPresent()
-                    && isAgentOfNode(report.agent(), report.nodeId(), world)) {
-                servicesByNode.put(
-                        report.nodeId(), report.containers().runningServices().orElseThrow());
+            if (isAgentOfNode(report.agent(), report.nodeId(), world)) {
+                report.containers()
+                        .runningServices()
+                        .ifPresent(services -> servicesByNode.put(report.nodeId(), services));
             }
         }
         servicesByNode.put(taskMap.nodeId(), TaskContainer.serviceIds(localContainers.get()));

@@ -41,9 +41,8 @@ public final class AddressFindings {
         AddressTracking local = world.addressTracking();
         Stream<Finding> addressFindings = addresses.stream().flatMap(address -> checkAddress(address, world));
         Stream<Finding> routerFindings = local.routers().stream().flatMap(router -> checkRouter(router, world));
-        Stream<Finding> containerFindings = local.containers().stream()
-                .flatMap(container -> checkContainer(
-                        container, allowed, world.addressTracking().agentName()));
+        Stream<Finding> containerFindings =
+                local.containers().stream().flatMap(container -> checkContainer(container, allowed, local.agentName()));
         Stream<Finding> serviceFindings = services(world).flatMap(service -> checkService(service, allowed));
         return Stream.of(addressFindings, routerFindings, containerFindings, serviceFindings)
                 .flatMap(Function.identity())

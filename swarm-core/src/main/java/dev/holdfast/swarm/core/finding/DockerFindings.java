@@ -11,7 +11,6 @@ import dev.holdfast.swarm.core.world.DockerState;
 import dev.holdfast.swarm.core.world.World;
 import java.time.Duration;
 import java.util.List;
-import java.util.Optional;
 
 /**
  * Produces the {@link Finding}s that follow directly from the state of the local Docker daemon, such as a
@@ -30,22 +29,23 @@ final class DockerFindings {
      * @param host the name of this host
      */
     static List<Finding> of(World world, Plan forcePlan, String host) {
-        Optional<Timed<DockerState.PollResult>> poll = world.docker().lastPoll();
-        if (poll.isEmpty()) {
-            return List.of();
-        }
-        return switch (poll.get().value().snapshot().state()) {
+        return world.docker()
+                .lastPoll()
+                .map(poll -> checkState(poll, world, forcePlan, host))
+                .orElse(List.of());
+    }
+
+    private static List<Finding> checkState(
+            Timed<DockerState.PollResult> poll, World world, Plan forcePlan, String host) {
+        SwarmSnapshot snapshot = poll.value().snapshot();
+        boolean changedRecently = poll.unchangedSince().isWithin(STARTUP_GRACE_PERIOD, poll.receivedAt());
+        return switch (snapshot.state()) {
             case HAS_LEADER -> checkFaultTolerance(Quorum.ofReachable(world.managers()));
             case NO_LEADER ->
                 noLeader("the Swarm has no leader, so nothing can be started or moved"
                         + (world.responsibilities().isMaster() ? "; healing: " + forcePlan.explanation() : ""));
             case ELECTING -> leaderUnknown(host);
-            case STARTING ->
-                poll.get()
-                                .unchangedSince()
-                                .isWithin(STARTUP_GRACE_PERIOD, poll.get().receivedAt())
-                        ? List.of()
-                        : leaderUnknown(host);
+            case STARTING -> changedRecently ? List.of() : leaderUnknown(host);
             case LOCKED ->
                 List.of(new Finding(
                         FindingCode.SWARM_NODE_SICK,
@@ -53,7 +53,7 @@ final class DockerFindings {
                         "the Swarm on " + host + " is locked, so it runs no tasks",
                         "docker swarm unlock"));
             case BROKEN -> brokenNode(world, host);
-            case DOCKER_DOWN -> dockerDown(world, poll.get().value().snapshot(), host);
+            case DOCKER_DOWN -> dockerDown(world, snapshot, host);
             case INACTIVE, WORKER -> List.of();
         };
     }

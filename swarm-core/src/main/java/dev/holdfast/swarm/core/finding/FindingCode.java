@@ -39,19 +39,19 @@ public enum FindingCode {
     HEALING_BLOCKED(Severity.WARNING, Scope.HOST),
     /** A person or a script has forced a new cluster within the last day. */
     FORCED_BY_OTHERS(Severity.WARNING),
-    /** Docker was forced and not restarted since, so it can force again by itself. */
+    /** Docker was not restarted after forcing a new cluster, so it may repeat the force by itself. */
     RESTART_PENDING(Severity.WARNING),
     /** A Swarm has several managers, and this agent has no token to talk to their agents. */
     NO_TOKEN(Severity.WARNING),
     /** The clocks of two hosts differ. */
     CLOCK_SKEW(Severity.WARNING),
-    /** The file was changed and is wrong, so the agent runs an older one. */
+    /** The changed configuration file is invalid, so the agent keeps its previous configuration. */
     CONFIGURATION_REFUSED(Severity.ERROR, Scope.HOST),
     /** Something in the configuration does not fit this host. */
     CONFIGURATION(Severity.WARNING, Scope.HOST),
     /** A script forces a new Swarm cluster, which can destroy a healthy one. */
     SCRIPT_FORCES_SWARM(Severity.ERROR, Scope.HOST),
-    /** A hook would force a new Swarm cluster, so none of it runs. */
+    /** A hook would force a new Swarm cluster, so the agent does not run the hook. */
     SCRIPT_NOT_RUN(Severity.WARNING, Scope.HOST),
     /** A script stops, starts or looks for keepalived, so it no longer does its job. */
     SCRIPT_ADDRESSES_KEEPALIVED(Severity.ERROR, Scope.HOST),
@@ -59,7 +59,7 @@ public enum FindingCode {
     HOOK_FAILED(Severity.WARNING, Scope.HOST),
     /** The last attempt to send a message has failed. */
     ALERTS_FAILING(Severity.WARNING, Scope.HOST),
-    /** Only some hosts can send messages, so their loss would not be told. */
+    /** Only some hosts can send alerts, so the loss of those hosts would not be reported. */
     ALERTS_MISSING(Severity.WARNING),
     /** A host's own file gives it another policy, other witnesses or another alert URL than the cluster has. */
     SETTING_DIFFERS(Severity.WARNING),
@@ -69,18 +69,18 @@ public enum FindingCode {
     SWARM_NO_LEADER(Severity.ERROR),
     /** Two managers lead the same Swarm. */
     TWO_LEADERS(Severity.ERROR),
-    /** The managers have a quorum, but have lost a manager together with their witness. It may force. */
+    /** The managers have a quorum, but a manager across a network partition may force a new cluster. */
     CHANGES_MAY_BE_DROPPED(Severity.WARNING),
-    /** A manager has forced while the others had a leader. */
+    /** A manager has forced a new cluster while the other managers had a leader. */
     QUORUM_OVERRULED(Severity.WARNING),
     /** After a force, Docker has dropped what the other managers had changed. */
     CHANGES_DROPPED(Severity.ERROR),
 
-    /** Docker does not run or can't be asked. */
+    /** Docker is not running or does not respond. */
     DOCKER_DOWN(Severity.ERROR),
     /** A Swarm node has a problem that it can't fix by itself. */
     SWARM_NODE_SICK(Severity.ERROR),
-    /** The leader does not hear a node. */
+    /** The leader receives no heartbeats from a node. */
     NODE_DOWN(Severity.ERROR),
     /** A node's part of the overlay networks is dead, or cut off from the rest. */
     NETWORK_BROKEN(Severity.ERROR),
@@ -88,7 +88,7 @@ public enum FindingCode {
     SERVICE_UNREACHED(Severity.ERROR),
     /** A service lacks tasks. */
     SERVICES_NOT_WHOLE(Severity.ERROR),
-    /** A new leader has not heard all nodes yet, so it does not know whether their tasks run. */
+    /** A new leader still lacks heartbeats from some nodes, so it does not know whether their tasks run. */
     SERVICES_UNKNOWN(Severity.WARNING),
     /** A service has data on its host and is not tied to it. */
     DATA_NOT_PINNED(Severity.WARNING),
@@ -102,7 +102,7 @@ public enum FindingCode {
     DATA_LEFT_BEHIND(Severity.ERROR),
     /** A port in host mode does not answer on the host that holds the virtual addresses. */
     PORT_NOT_AT_VIP(Severity.WARNING),
-    /** A host gives way, because its published ports answer only on others. */
+    /** A host gives up an address, because published ports answer only on other hosts. */
     PORTS_SILENT(Severity.WARNING),
     /** A label names an address that the administrator has not allowed. */
     ADDRESS_NOT_ALLOWED(Severity.WARNING),
@@ -170,11 +170,11 @@ public enum FindingCode {
     CAPABILITY_MISSING(Severity.ERROR, Scope.DOCTOR),
     /** Real-time scheduling is configured but not permitted. */
     REAL_TIME_REFUSED(Severity.WARNING, Scope.DOCTOR),
-    /** A rule sees a fault, and has refused for a while to repair it. */
+    /** Holdfast has detected a fault, and has refused to repair it for over a minute. */
     REPAIR_REFUSED(Severity.WARNING, Scope.HOST),
-    /** A bug keeps the agent from looking for some of the others. */
+    /** An internal error keeps the agent from checking for some problems. */
     CHECK_FAILED(Severity.ERROR),
-    /** A kind that only a newer version knows. */
+    /** Another host reported a problem that only a newer version of Holdfast knows. */
     OTHER(Severity.WARNING),
     /** If one more manager fails, the Swarm loses its leader. */
     NO_MANAGER_MAY_FAIL(Severity.WARNING);

@@ -1,5 +1,6 @@
 package dev.holdfast.swarm.core.finding;
 
+import dev.holdfast.swarm.core.cluster.Manager;
 import dev.holdfast.swarm.core.cluster.SwarmState;
 import dev.holdfast.swarm.core.force.Diagnosis;
 import dev.holdfast.swarm.core.force.HealBlockers;
@@ -12,6 +13,7 @@ import dev.holdfast.swarm.core.world.Query;
 import dev.holdfast.swarm.core.world.StorageStatus;
 import dev.holdfast.swarm.core.world.World;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -29,11 +31,20 @@ public final class ForceFindings {
 
     public static List<Finding> of(World world) {
         List<Finding> findings = new ArrayList<>();
-        Diagnosis diagnosis = Diagnosis.find(world).orElse(null);
-        if (diagnosis != null) {
-            findings.add(new Finding(
-                    FindingCode.SWARM_NODE_SICK, Finding.THIS_HOST, toSentence(diagnosis.text()), diagnosis.steps()));
-        }
+        Diagnosis.find(world).map(ForceFindings::brokenNodeFinding).ifPresent(findings::add);
+        findings.addAll(checkBlockers(world));
+        checkDiskSpace(world).ifPresent(findings::add);
+        checkManualForce(world).ifPresent(findings::add);
+        return findings;
+    }
+
+    private static Finding brokenNodeFinding(Diagnosis diagnosis) {
+        return new Finding(
+                FindingCode.SWARM_NODE_SICK, Finding.THIS_HOST, toSentence(diagnosis.text()), diagnosis.steps());
+    }
+
+    private static List<Finding> checkBlockers(World world) {
+        List<Finding> findings = new ArrayList<>();
         // A single manager has no quorum to lose, but its other repairs still need a writable journal.
         boolean mayHaveToHeal = (world.hasLeader() || world.docker().is(SwarmState.NO_LEADER))
                 && world.managers().size() > 1;
@@ -48,28 +59,32 @@ public final class ForceFindings {
                         List.of(remedy(blocker.reason()))));
             }
         }
-        world.result(new Query.CheckStorage())
+        return findings;
+    }
+
+    /** Warns if the disk is full, so that the journal is using up the space that it has reserved. */
+    private static Optional<Finding> checkDiskSpace(World world) {
+        return world.result(new Query.CheckStorage())
                 .filter(disk -> disk.state() == StorageStatus.State.ON_RESERVE)
-                .ifPresent(disk -> findings.add(new Finding(
+                .map(disk -> new Finding(
                         FindingCode.HEALING_BLOCKED,
                         Reason.STATE_NOT_SAVED.label(),
                         disk.detail() + ". Healing ends when the journal's reserve is used up.",
-                        List.of("Free some space there."))));
-        Optional<ForeignForce> force = world.persistentState().foreignForce();
-        if (force.isPresent()
-                && world.now()
-                        .wall()
-                        .minus(MANUAL_FORCE_REPORT_PERIOD)
-                        .isBefore(force.get().noticedAt())) {
-            findings.add(new Finding(
-                    FindingCode.FORCED_BY_OTHERS,
-                    force.get().host(),
-                    toSentence(force.get().describe()),
-                    List.of(
-                            "Check the services: docker service ls",
-                            "If a script did it, remove that script. By hand, use: holdfast heal now")));
-        }
-        return findings;
+                        List.of("Free some space there.")));
+    }
+
+    private static Optional<Finding> checkManualForce(World world) {
+        Instant cutoff = world.now().wall().minus(MANUAL_FORCE_REPORT_PERIOD);
+        return world.persistentState()
+                .foreignForce()
+                .filter(force -> cutoff.isBefore(force.noticedAt()))
+                .map(force -> new Finding(
+                        FindingCode.FORCED_BY_OTHERS,
+                        force.host(),
+                        toSentence(force.describe()),
+                        List.of(
+                                "Check the services: docker service ls",
+                                "If a script did it, remove that script. By hand, use: holdfast heal now")));
     }
 
     /**
@@ -98,11 +113,8 @@ public final class ForceFindings {
     }
 
     private static boolean wasForcedManually(World world) {
-        Optional<ForeignForce> force = world.persistentState().foreignForce();
-        return force.isPresent()
-                && world.ownManager()
-                        .filter(manager -> manager.hostname().equals(force.get().host()))
-                        .isPresent();
+        Optional<String> forcedHost = world.persistentState().foreignForce().map(ForeignForce::host);
+        return forcedHost.isPresent() && forcedHost.equals(world.ownManager().map(Manager::hostname));
     }
 
     private static String remedy(Reason blocker) {

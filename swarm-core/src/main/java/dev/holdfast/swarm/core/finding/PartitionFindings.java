@@ -1,6 +1,7 @@
 package dev.holdfast.swarm.core.finding;
 
 import dev.holdfast.swarm.core.cluster.DroppedChange;
+import dev.holdfast.swarm.core.cluster.Endpoint;
 import dev.holdfast.swarm.core.cluster.Manager;
 import dev.holdfast.swarm.core.peer.ForceReport.Superseded;
 import dev.holdfast.swarm.core.world.PartitionDetector;
@@ -9,7 +10,9 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.regex.Pattern;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
@@ -40,12 +43,11 @@ public final class PartitionFindings {
         if (!PartitionDetector.hasRival(world) || !world.hasLeader()) {
             return Optional.empty();
         }
+        Set<Endpoint> lostEndpoints =
+                world.transientState().partition().rivals().keySet();
         List<Manager> lostManagers = world.managers().stream()
-                .filter(manager -> manager.endpoint().isPresent()
-                        && world.transientState()
-                                .partition()
-                                .rivals()
-                                .containsKey(manager.endpoint().get()))
+                .filter(manager ->
+                        manager.endpoint().filter(lostEndpoints::contains).isPresent())
                 .toList();
         return Optional.of(
                 new Finding(
@@ -103,14 +105,11 @@ public final class PartitionFindings {
                 "sudo holdfast dropped NAME   # on " + reportingHost + ": prints the kept spec. Then deploy it again");
         remedy.add(dismiss + ", and gives the rest up");
         int unlisted = superseded.droppedCount().orElseThrow() - dropped.size();
+        String changes = dropped.stream().map(DroppedChange::describe).collect(Collectors.joining(", "));
         return new Finding(
                 FindingCode.CHANGES_DROPPED,
                 Finding.SWARM,
-                cause + "Docker has dropped: "
-                        + String.join(
-                                ", ",
-                                dropped.stream().map(DroppedChange::describe).toList())
-                        + (unlisted > 0 ? " and " + unlisted + " more." : "."),
+                cause + "Docker has dropped: " + changes + (unlisted > 0 ? " and " + unlisted + " more." : "."),
                 remedy);
     }
 

@@ -1,5 +1,38 @@
 package dev.holdfast.swarm.core.finding;
 
+import static dev.holdfast.swarm.core.finding.FindingCode.ADDRESS_CONFLICT;
+import static dev.holdfast.swarm.core.finding.FindingCode.ADDRESS_LABEL_MISPLACED;
+import static dev.holdfast.swarm.core.finding.FindingCode.ADDRESS_NOT_SERVED;
+import static dev.holdfast.swarm.core.finding.FindingCode.ADVERTS_REFUSED;
+import static dev.holdfast.swarm.core.finding.FindingCode.ADVERTS_REWRITTEN;
+import static dev.holdfast.swarm.core.finding.FindingCode.CHANGES_DROPPED;
+import static dev.holdfast.swarm.core.finding.FindingCode.CHANGES_MAY_BE_DROPPED;
+import static dev.holdfast.swarm.core.finding.FindingCode.DATA_PINNED;
+import static dev.holdfast.swarm.core.finding.FindingCode.DOCKER_DOWN;
+import static dev.holdfast.swarm.core.finding.FindingCode.DOCKER_SOCKET_MISSING;
+import static dev.holdfast.swarm.core.finding.FindingCode.DOCKER_SOCKET_REFUSED;
+import static dev.holdfast.swarm.core.finding.FindingCode.FORCED_BY_OTHERS;
+import static dev.holdfast.swarm.core.finding.FindingCode.HEALING_BLOCKED;
+import static dev.holdfast.swarm.core.finding.FindingCode.HOST_NOT_JOINED;
+import static dev.holdfast.swarm.core.finding.FindingCode.HOST_SILENT;
+import static dev.holdfast.swarm.core.finding.FindingCode.INSTANCE_FAULT;
+import static dev.holdfast.swarm.core.finding.FindingCode.NETWORK_BROKEN;
+import static dev.holdfast.swarm.core.finding.FindingCode.NOBODY_TAKES_OVER;
+import static dev.holdfast.swarm.core.finding.FindingCode.NODE_DOWN;
+import static dev.holdfast.swarm.core.finding.FindingCode.NODE_DRAINED;
+import static dev.holdfast.swarm.core.finding.FindingCode.NO_MANAGER_MAY_FAIL;
+import static dev.holdfast.swarm.core.finding.FindingCode.PORTS_SILENT;
+import static dev.holdfast.swarm.core.finding.FindingCode.QUORUM_OVERRULED;
+import static dev.holdfast.swarm.core.finding.FindingCode.REPAIR_REFUSED;
+import static dev.holdfast.swarm.core.finding.FindingCode.SERVICES_NOT_WHOLE;
+import static dev.holdfast.swarm.core.finding.FindingCode.SERVICES_UNKNOWN;
+import static dev.holdfast.swarm.core.finding.FindingCode.SERVICE_UNREACHED;
+import static dev.holdfast.swarm.core.finding.FindingCode.SWARM_NODE_SICK;
+import static dev.holdfast.swarm.core.finding.FindingCode.SWARM_NO_LEADER;
+import static dev.holdfast.swarm.core.finding.FindingCode.TWO_LEADERS;
+import static dev.holdfast.swarm.core.finding.FindingCode.TWO_MASTERS;
+import static dev.holdfast.swarm.core.finding.FindingCode.WAITS_FOR_HOST;
+
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
@@ -43,110 +76,59 @@ public final class RootCauses {
             return switch (match) {
                 case ALWAYS -> true;
                 case WHOLE_SWARM -> cause.subject().equals(Finding.SWARM);
-                case IF_ALONE ->
-                    findings.stream()
-                                    .filter(finding -> finding.code() == cause.code())
-                                    .count()
-                            == 1;
+                case IF_ALONE -> count(cause.code(), findings) == 1;
                 case SAME_SUBJECT -> cause.subject().equals(effect.subject());
                 case SAME_HOST -> cause.host().equals(effect.host());
             };
         }
+
+        private static long count(FindingCode code, List<Finding> findings) {
+            return findings.stream().filter(finding -> finding.code() == code).count();
+        }
     }
 
-    private static final Set<FindingCode> DOCKER_FAILURES =
-            Set.of(FindingCode.DOCKER_DOWN, FindingCode.SWARM_NODE_SICK, FindingCode.SWARM_NO_LEADER);
-    private static final Set<FindingCode> HOST_FAILURES = Set.of(
-            FindingCode.HOST_SILENT, FindingCode.DOCKER_DOWN, FindingCode.SWARM_NODE_SICK, FindingCode.SWARM_NO_LEADER);
-    private static final Set<FindingCode> LEADER_FAILURES =
-            Set.of(FindingCode.TWO_LEADERS, FindingCode.SWARM_NO_LEADER);
+    private static final Set<FindingCode> DOCKER_FAILURES = Set.of(DOCKER_DOWN, SWARM_NODE_SICK, SWARM_NO_LEADER);
+    private static final Set<FindingCode> HOST_FAILURES =
+            Set.of(HOST_SILENT, DOCKER_DOWN, SWARM_NODE_SICK, SWARM_NO_LEADER);
+    private static final Set<FindingCode> LEADER_FAILURES = Set.of(TWO_LEADERS, SWARM_NO_LEADER);
 
     /** The symptoms of a Swarm that has lost a node. */
-    private static final Set<FindingCode> LOST_NODE_SYMPTOMS = Set.of(
-            FindingCode.NO_MANAGER_MAY_FAIL,
-            FindingCode.SERVICES_NOT_WHOLE,
-            FindingCode.SERVICES_UNKNOWN,
-            FindingCode.SERVICE_UNREACHED,
-            FindingCode.REPAIR_REFUSED);
+    private static final Set<FindingCode> LOST_NODE_SYMPTOMS =
+            Set.of(NO_MANAGER_MAY_FAIL, SERVICES_NOT_WHOLE, SERVICES_UNKNOWN, SERVICE_UNREACHED, REPAIR_REFUSED);
 
     /** The known links in order of precedence. The first match determines the cause of a finding. */
     private static final List<Link> LINKS = List.of(
             // Failures of one host.
-            new Link(HOST_FAILURES, Match.SAME_SUBJECT, FindingCode.NODE_DOWN, FindingCode.NETWORK_BROKEN),
-            new Link(
-                    Set.of(FindingCode.SWARM_NODE_SICK),
-                    Match.SAME_SUBJECT,
-                    FindingCode.DOCKER_DOWN,
-                    FindingCode.SWARM_NO_LEADER),
-            new Link(
-                    DOCKER_FAILURES,
-                    Match.SAME_HOST,
-                    FindingCode.INSTANCE_FAULT,
-                    FindingCode.REPAIR_REFUSED,
-                    FindingCode.HEALING_BLOCKED),
-            new Link(
-                    Set.of(FindingCode.DOCKER_DOWN),
-                    Match.ALWAYS,
-                    FindingCode.DOCKER_SOCKET_MISSING,
-                    FindingCode.DOCKER_SOCKET_REFUSED),
+            new Link(HOST_FAILURES, Match.SAME_SUBJECT, NODE_DOWN, NETWORK_BROKEN),
+            new Link(Set.of(SWARM_NODE_SICK), Match.SAME_SUBJECT, DOCKER_DOWN, SWARM_NO_LEADER),
+            new Link(DOCKER_FAILURES, Match.SAME_HOST, INSTANCE_FAULT, REPAIR_REFUSED, HEALING_BLOCKED),
+            new Link(Set.of(DOCKER_DOWN), Match.ALWAYS, DOCKER_SOCKET_MISSING, DOCKER_SOCKET_REFUSED),
             // Failures of the Swarm. Lost hosts are listed under the lost leader, although they caused it, because an
             // entry for each host would bury the main problem.
-            new Link(
-                    LEADER_FAILURES,
-                    Match.WHOLE_SWARM,
-                    FindingCode.HOST_SILENT,
-                    FindingCode.DOCKER_DOWN,
-                    FindingCode.SWARM_NO_LEADER),
-            new Link(LEADER_FAILURES, Match.WHOLE_SWARM, FindingCode.NODE_DOWN, FindingCode.NETWORK_BROKEN),
-            new Link(
-                    LEADER_FAILURES,
-                    Match.WHOLE_SWARM,
-                    FindingCode.HEALING_BLOCKED,
-                    FindingCode.WAITS_FOR_HOST,
-                    FindingCode.DATA_PINNED,
-                    FindingCode.NODE_DRAINED),
+            new Link(LEADER_FAILURES, Match.WHOLE_SWARM, HOST_SILENT, DOCKER_DOWN, SWARM_NO_LEADER),
+            new Link(LEADER_FAILURES, Match.WHOLE_SWARM, NODE_DOWN, NETWORK_BROKEN),
+            new Link(LEADER_FAILURES, Match.WHOLE_SWARM, HEALING_BLOCKED, WAITS_FOR_HOST, DATA_PINNED, NODE_DRAINED),
             new Link(LEADER_FAILURES, Match.WHOLE_SWARM, LOST_NODE_SYMPTOMS),
-            new Link(
-                    Set.of(FindingCode.TWO_LEADERS),
-                    Match.ALWAYS,
-                    FindingCode.FORCED_BY_OTHERS,
-                    FindingCode.CHANGES_MAY_BE_DROPPED),
-            new Link(Set.of(FindingCode.WAITS_FOR_HOST), Match.SAME_SUBJECT, FindingCode.SERVICES_NOT_WHOLE),
-            new Link(Set.of(FindingCode.NODE_DOWN), Match.SAME_SUBJECT, FindingCode.NODE_DRAINED),
-            new Link(
-                    Set.of(FindingCode.NODE_DOWN), Match.IF_ALONE, FindingCode.WAITS_FOR_HOST, FindingCode.DATA_PINNED),
-            new Link(
-                    Set.of(FindingCode.HOST_SILENT), Match.ALWAYS, FindingCode.WAITS_FOR_HOST, FindingCode.DATA_PINNED),
-            new Link(Set.of(FindingCode.NODE_DOWN), Match.ALWAYS, LOST_NODE_SYMPTOMS),
-            new Link(HOST_FAILURES, Match.ALWAYS, FindingCode.NO_MANAGER_MAY_FAIL, FindingCode.SERVICES_UNKNOWN),
+            new Link(Set.of(TWO_LEADERS), Match.ALWAYS, FORCED_BY_OTHERS, CHANGES_MAY_BE_DROPPED),
+            new Link(Set.of(WAITS_FOR_HOST), Match.SAME_SUBJECT, SERVICES_NOT_WHOLE),
+            new Link(Set.of(NODE_DOWN), Match.SAME_SUBJECT, NODE_DRAINED),
+            new Link(Set.of(NODE_DOWN), Match.IF_ALONE, WAITS_FOR_HOST, DATA_PINNED),
+            new Link(Set.of(HOST_SILENT), Match.ALWAYS, WAITS_FOR_HOST, DATA_PINNED),
+            new Link(Set.of(NODE_DOWN), Match.ALWAYS, LOST_NODE_SYMPTOMS),
+            new Link(HOST_FAILURES, Match.ALWAYS, NO_MANAGER_MAY_FAIL, SERVICES_UNKNOWN),
             // A manual --force-new-cluster is listed under the damage that it has done.
-            new Link(
-                    Set.of(FindingCode.CHANGES_DROPPED, FindingCode.QUORUM_OVERRULED),
-                    Match.ALWAYS,
-                    FindingCode.FORCED_BY_OTHERS),
-            new Link(Set.of(FindingCode.FORCED_BY_OTHERS), Match.ALWAYS, FindingCode.NO_MANAGER_MAY_FAIL),
+            new Link(Set.of(CHANGES_DROPPED, QUORUM_OVERRULED), Match.ALWAYS, FORCED_BY_OTHERS),
+            new Link(Set.of(FORCED_BY_OTHERS), Match.ALWAYS, NO_MANAGER_MAY_FAIL),
             // Services.
-            new Link(
-                    Set.of(FindingCode.NETWORK_BROKEN),
-                    Match.ALWAYS,
-                    FindingCode.SERVICE_UNREACHED,
-                    FindingCode.REPAIR_REFUSED),
-            new Link(Set.of(FindingCode.SERVICES_NOT_WHOLE), Match.SAME_SUBJECT, FindingCode.SERVICE_UNREACHED),
-            new Link(Set.of(FindingCode.SERVICE_UNREACHED), Match.ALWAYS, FindingCode.REPAIR_REFUSED),
+            new Link(Set.of(NETWORK_BROKEN), Match.ALWAYS, SERVICE_UNREACHED, REPAIR_REFUSED),
+            new Link(Set.of(SERVICES_NOT_WHOLE), Match.SAME_SUBJECT, SERVICE_UNREACHED),
+            new Link(Set.of(SERVICE_UNREACHED), Match.ALWAYS, REPAIR_REFUSED),
             // Addresses.
-            new Link(Set.of(FindingCode.SERVICES_NOT_WHOLE), Match.ALWAYS, FindingCode.PORTS_SILENT),
-            new Link(Set.of(FindingCode.SERVICE_UNREACHED), Match.ALWAYS, FindingCode.PORTS_SILENT),
-            new Link(Set.of(FindingCode.ADDRESS_NOT_SERVED), Match.ALWAYS, FindingCode.ADDRESS_LABEL_MISPLACED),
-            new Link(
-                    Set.of(FindingCode.TWO_MASTERS),
-                    Match.ALWAYS,
-                    FindingCode.ADDRESS_CONFLICT,
-                    FindingCode.ADVERTS_REFUSED,
-                    FindingCode.ADVERTS_REWRITTEN),
-            new Link(
-                    Set.of(FindingCode.HOST_SILENT, FindingCode.HOST_NOT_JOINED, FindingCode.INSTANCE_FAULT),
-                    Match.ALWAYS,
-                    FindingCode.NOBODY_TAKES_OVER));
+            new Link(Set.of(SERVICES_NOT_WHOLE), Match.ALWAYS, PORTS_SILENT),
+            new Link(Set.of(SERVICE_UNREACHED), Match.ALWAYS, PORTS_SILENT),
+            new Link(Set.of(ADDRESS_NOT_SERVED), Match.ALWAYS, ADDRESS_LABEL_MISPLACED),
+            new Link(Set.of(TWO_MASTERS), Match.ALWAYS, ADDRESS_CONFLICT, ADVERTS_REFUSED, ADVERTS_REWRITTEN),
+            new Link(Set.of(HOST_SILENT, HOST_NOT_JOINED, INSTANCE_FAULT), Match.ALWAYS, NOBODY_TAKES_OVER));
 
     private RootCauses() {}
 
@@ -166,6 +148,7 @@ public final class RootCauses {
         Map<Finding, Finding> causeByEffect = new HashMap<>();
         for (Finding effect : findings) {
             possibleCauses(effect, findings)
+                    // Skip a cause that would close a cycle.
                     .filter(cause -> !findRoot(cause, causeByEffect).equals(effect))
                     .findFirst()
                     .ifPresent(cause -> causeByEffect.put(effect, cause));
@@ -182,14 +165,14 @@ public final class RootCauses {
 
     /** Attaches the effects to their cause, and removes the remedies that would mislead the operator. */
     private static Finding attachEffects(Finding cause, List<Finding> effects) {
-        if (cause.code() == FindingCode.TWO_LEADERS) {
+        if (cause.code() == TWO_LEADERS) {
             // Each half of a split Swarm considers the other half lost, so the remedies of the effects are harmful.
             return cause.withEffects(
                     effects.stream().map(effect -> effect.withRemedy(List.of())).toList());
         }
         // Bringing the lost hosts back resolves all effects, so that remedy replaces the others.
         return Stream.concat(Stream.of(cause), effects.stream())
-                .filter(finding -> finding.code() == FindingCode.HOST_SILENT)
+                .filter(finding -> finding.code() == HOST_SILENT)
                 .findFirst()
                 .map(lostHost -> cause.withRemedy(lostHost.remedy())
                         .withEffects(effects.stream()
@@ -224,7 +207,7 @@ public final class RootCauses {
         if (first.code() != second.code() || first.code().scope() == FindingCode.Scope.DOCTOR) {
             return false;
         }
-        return first.subject().equals(second.subject()) || first.code() == FindingCode.HOST_SILENT;
+        return first.subject().equals(second.subject()) || first.code() == HOST_SILENT;
     }
 
     private static Finding findRoot(Finding finding, Map<Finding, Finding> causeByEffect) {

@@ -36,34 +36,44 @@ public final class ServiceFindings {
 
     public static List<Finding> of(World world) {
         Optional<SwarmSnapshot> snapshot = world.docker().snapshot();
-        ServiceHealth health = ServiceHealth.of(world).orElse(null);
-        if (snapshot.isEmpty() || health == null) {
+        Optional<ServiceHealth> health = ServiceHealth.of(world);
+        if (snapshot.isEmpty() || health.isEmpty()) {
             return List.of();
         }
+        List<Finding> findings = new ArrayList<>(mergeFaults(health.get(), snapshot.get()));
+        checkHostModePorts(world, snapshot.get()).ifPresent(findings::add);
+        return List.copyOf(findings);
+    }
+
+    private static List<Finding> mergeFaults(ServiceHealth health, SwarmSnapshot snapshot) {
         Map<Key, List<String>> messagesByKey = new LinkedHashMap<>();
-        health.faults()
-                .forEach(fault -> messagesByKey
-                        .computeIfAbsent(keyOf(fault, snapshot.get()), _ -> new ArrayList<>())
-                        .add(fault.text()));
+        health.faults().forEach(fault -> {
+            Key key = keyOf(fault, snapshot);
+            messagesByKey.computeIfAbsent(key, _ -> new ArrayList<>()).add(fault.text());
+        });
         List<Finding> findings = new ArrayList<>();
         messagesByKey.forEach((key, messages) -> findings.add(
                 new Finding(key.code(), key.subject(), Excerpt.join("; ", messages), List.of(remedy(key)))));
+        return findings;
+    }
+
+    private static Optional<Finding> checkHostModePorts(World world, SwarmSnapshot snapshot) {
         List<String> remotePorts = world.successfulResult(new Query.ListServices())
                 .filter(_ -> holdsAllAddresses(world))
-                .map(workload -> describeRemotePorts(snapshot.get(), workload))
+                .map(workload -> describeRemotePorts(snapshot, workload))
                 .orElse(List.of());
-        if (!remotePorts.isEmpty()) {
-            findings.add(new Finding(
-                    FindingCode.PORT_NOT_AT_VIP,
-                    Finding.THIS_HOST,
-                    Excerpt.join("; ", remotePorts) + " (host mode), but "
-                            + snapshot.get().self().map(SwarmNode::hostname).orElse("this host")
-                            + " holds the virtual address: its clients get no answer there",
-                    List.of(
-                            "sudo holdfast address allow ADDRESS   # an address for that service; or make it global, or tie it to its nodes",
-                            "docker service update --container-label-add holdfast.address=ADDRESS SERVICE")));
+        if (remotePorts.isEmpty()) {
+            return Optional.empty();
         }
-        return List.copyOf(findings);
+        return Optional.of(new Finding(
+                FindingCode.PORT_NOT_AT_VIP,
+                Finding.THIS_HOST,
+                Excerpt.join("; ", remotePorts) + " (host mode), but "
+                        + snapshot.self().map(SwarmNode::hostname).orElse("this host")
+                        + " holds the virtual address: its clients get no answer there",
+                List.of(
+                        "sudo holdfast address allow ADDRESS   # an address for that service; or make it global, or tie it to its nodes",
+                        "docker service update --container-label-add holdfast.address=ADDRESS SERVICE")));
     }
 
     private static String remedy(Key key) {
@@ -84,14 +94,13 @@ public final class ServiceFindings {
         }
         String host =
                 fault.nodeId().flatMap(snapshot::node).map(SwarmNode::hostname).orElse(Finding.THIS_HOST);
+        String service = fault.service().orElse(Finding.THIS_HOST);
         return switch (fault.kind()) {
             case LIST -> new Key(FindingCode.SERVICES_NOT_WHOLE, Finding.SWARM);
             case NODE -> new Key(FindingCode.NODE_DOWN, host);
-            case TASKS, PORT_WITHOUT_TASK ->
-                new Key(FindingCode.SERVICES_NOT_WHOLE, fault.service().orElse(""));
+            case TASKS, PORT_WITHOUT_TASK -> new Key(FindingCode.SERVICES_NOT_WHOLE, service);
             case NETWORK, OVERLAY -> new Key(FindingCode.NETWORK_BROKEN, host);
-            case PORT, CONTAINER ->
-                new Key(FindingCode.SERVICE_UNREACHED, fault.service().orElse(""));
+            case PORT, CONTAINER -> new Key(FindingCode.SERVICE_UNREACHED, service);
         };
     }
 

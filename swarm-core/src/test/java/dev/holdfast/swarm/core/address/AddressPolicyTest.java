@@ -5,6 +5,11 @@ import static dev.holdfast.swarm.core.world.AddressTracking.Fitness.OUTDONE;
 import static dev.holdfast.swarm.core.world.AddressTracking.Fitness.UNFIT;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.holdfast.swarm.core.ForceFixtures;
+import dev.holdfast.swarm.core.NodeBuilder;
+import dev.holdfast.swarm.core.ServiceBuilder;
+import dev.holdfast.swarm.core.SnapshotBuilder;
+import dev.holdfast.swarm.core.TaskBuilder;
 import dev.holdfast.swarm.core.WorldBuilder;
 import dev.holdfast.swarm.core.cluster.ApiReply;
 import dev.holdfast.swarm.core.cluster.Claimant;
@@ -12,7 +17,6 @@ import dev.holdfast.swarm.core.cluster.Claimant.State;
 import dev.holdfast.swarm.core.cluster.ConnectionFault;
 import dev.holdfast.swarm.core.cluster.SwarmService;
 import dev.holdfast.swarm.core.cluster.SwarmService.PublishedPort;
-import dev.holdfast.swarm.core.cluster.SwarmSnapshot;
 import dev.holdfast.swarm.core.cluster.SwarmState;
 import dev.holdfast.swarm.core.cluster.SwarmTask;
 import dev.holdfast.swarm.core.cluster.TaskState;
@@ -26,17 +30,13 @@ import dev.holdfast.swarm.core.peer.AddressReport.ElectionRole;
 import dev.holdfast.swarm.core.peer.AddressReport.Kind;
 import dev.holdfast.swarm.core.peer.PeerReply;
 import dev.holdfast.swarm.core.peer.PeerRequest;
-import dev.holdfast.swarm.core.plan.Operation;
-import dev.holdfast.swarm.core.plan.Plan;
 import dev.holdfast.swarm.core.plan.Result;
-import dev.holdfast.swarm.core.reason.Reason;
 import dev.holdfast.swarm.core.world.AddressTracking;
 import dev.holdfast.swarm.core.world.AddressTracking.Fitness;
 import dev.holdfast.swarm.core.world.Observation;
 import dev.holdfast.swarm.core.world.Query;
 import java.net.InetAddress;
 import java.time.Duration;
-import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -52,14 +52,18 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /**
- * Tests how hosts rate their {@link Fitness} to hold a virtual address. The fixture has the manager {@code a}
- * and the workers {@code b} and {@code c}, which exchange reports and probe each other's ports every second.
- * Initially, {@code a} holds the address, and a global service answers on ports 80 and 443 of every host.
+ * Tests how hosts rate their {@link Fitness} to hold a virtual address: {@code FIT}, {@code OUTDONE} if another
+ * host would serve the address better, or {@code UNFIT} if no local container serves it.
+ *
+ * <p>The fixture has the manager {@code a} and the workers {@code b} and {@code c}, which exchange reports and
+ * probe each other's ports every second. Initially, {@code a} holds the address, and a global service answers on
+ * ports 80 and 443 of every host.
  */
 class AddressPolicyTest {
     private static final String VIP = "10.0.0.70";
     private static final Set<Integer> ALL_PORTS = Set.of(80, 443);
     private static final Set<Integer> NO_PORTS = Set.of();
+    private static final List<Claimant.Binding> PORT_80 = List.of(binding("0.0.0.0", 80));
 
     private final Node a = new Node("a", 1);
     private final Node b = new Node("b", 2);
@@ -75,6 +79,7 @@ class AddressPolicyTest {
         ElectionRole role;
         Set<Integer> openPorts = ALL_PORTS;
         boolean probesFail;
+
         /** The host's address in the network of the virtual address. The Swarm itself runs over a VPN. */
         final String lanAddress;
 
@@ -82,20 +87,12 @@ class AddressPolicyTest {
             this.name = name;
             lanAddress = "10.0.0.6" + number;
             role = number == 1 ? ElectionRole.HOLDER : ElectionRole.STANDBY;
-            builder.withDocker(new SwarmSnapshot(
-                    SwarmState.WORKER,
-                    "",
-                    Optional.empty(),
-                    "m" + number,
-                    "100.64.0." + number,
-                    List.of(),
-                    List.of(),
-                    Optional.empty(),
-                    0,
-                    Optional.empty(),
-                    SwarmSnapshot.LocalState.OTHER));
+            builder.withDocker(new SnapshotBuilder(SwarmState.WORKER)
+                    .nodeId("m" + number)
+                    .nodeAddress("100.64.0." + number)
+                    .build());
             setContainers();
-            builder.addSensor(question -> switch (question) {
+            builder.addSensor(query -> switch (query) {
                 case Query.ProbePublishedPorts ports ->
                     ports.hosts().stream().map(this::probe).toList();
                 case Query.AskPeer(String agent, PeerRequest.TasksEnd request) -> {
@@ -146,10 +143,8 @@ class AddressPolicyTest {
                         .filter(other -> !other.equals(node))
                         .forEach(other ->
                                 builder.receiveReports(AgentReportFactory.create(other.name, other.builder.world())));
-                builder.apply(new Observation.RoutersChanged(
-                                node.name,
-                                List.of(new AddressReport.Router(
-                                        VIP, kind, node.role, Optional.ofNullable(node.lanAddress)))))
+                var router = new AddressReport.Router(VIP, kind, node.role, Optional.of(node.lanAddress));
+                builder.apply(new Observation.RoutersChanged(node.name, List.of(router)))
                         .runRound();
                 builder.apply(new Observation.AddressesAssessed(AddressPolicy.evaluate(builder.world())));
             }
@@ -160,33 +155,58 @@ class AddressPolicyTest {
     private void deployWeb(int replicas, boolean ingress, Map<String, String> labels, SwarmTask... tasks) {
         List<PublishedPort> ports =
                 List.of(new PublishedPort("tcp", 80, ingress), new PublishedPort("tcp", 443, ingress));
-        SwarmService web = new SwarmService(
-                "s", "web", replicas, labels, ports, 1, false, false, false, SwarmService.Template.of(constraints));
+        SwarmService web = new ServiceBuilder("web")
+                .replicas(replicas)
+                .labels(labels)
+                .ports(ports)
+                .constraints(constraints.toArray(String[]::new))
+                .build();
         a.builder.stub(new Query.ListServices(), new ApiReply.Ok<>(new Workload(List.of(web), List.of(tasks), true)));
     }
 
-    private static Claimant readyContainer(String service, String taskId) {
-        return container(service, taskId, State.READY, List.of(binding("0.0.0.0", 80)));
+    private static Claimant standaloneContainer(String name) {
+        return container(name, Optional.empty(), State.READY, PORT_80);
     }
 
     private static Claimant webContainer(String taskId, State state) {
-        return container("web", taskId, state, List.of(binding("0.0.0.0", 80)));
+        return container("web", Optional.of(taskId), state, PORT_80);
     }
 
     private static Claimant.Binding binding(String address, int port) {
         return new Claimant.Binding(InetAddress.ofLiteral(address), port, true);
     }
 
-    private static Claimant container(String service, String taskId, State state, List<Claimant.Binding> bindings) {
+    private static Claimant container(
+            String service, Optional<String> taskId, State state, List<Claimant.Binding> bindings) {
         return new Claimant(
-                service, Optional.of(taskId).filter(id -> !id.isEmpty()), VIP, false, state, 100, true, bindings);
+                service,
+                taskId,
+                VIP,
+                /* inherited= */ false,
+                state,
+                /* created= */ 100,
+                /* isolated= */ true,
+                bindings);
+    }
+
+    /** Returns a ready container on the host's network that is older than all other containers. */
+    private static Claimant olderContainer(String service, String taskId, String label, boolean labelFromImage) {
+        return new Claimant(
+                service,
+                Optional.of(taskId),
+                label,
+                labelFromImage,
+                State.READY,
+                /* created= */ 1,
+                /* isolated= */ false,
+                List.of());
     }
 
     /** Makes the address claimable, and starts a ready container that claims the address on every host. */
     private void claimAddressOnAllHosts(Kind addressKind) {
         kind = addressKind;
-        deployWeb(SwarmService.GLOBAL, false, Map.of(SwarmService.CLAIM_KEY, VIP));
-        nodes.forEach(node -> node.setContainers(readyContainer("web", node.name)));
+        deployWeb(SwarmService.GLOBAL, /* ingress= */ false, Map.of(SwarmService.CLAIM_KEY, VIP));
+        nodes.forEach(node -> node.setContainers(webContainer(node.name, State.READY)));
         assertThat(runSeconds(5)).containsExactly(FIT, FIT, FIT);
         assertThat(a.findings()).isEmpty();
     }
@@ -197,8 +217,8 @@ class AddressPolicyTest {
 
     @BeforeEach
     void startHealthyCluster() {
-        a.builder.withLeader(WorldBuilder.manager(1, true), WorldBuilder.worker(2, true), WorldBuilder.worker(3, true));
-        deployWeb(SwarmService.GLOBAL, false, Map.of());
+        a.builder.withLeader(NodeBuilder.leader(1), NodeBuilder.worker(2), NodeBuilder.worker(3));
+        deployWeb(SwarmService.GLOBAL, /* ingress= */ false, Map.of());
         assertThat(runSeconds(5)).containsExactly(FIT, FIT, FIT);
     }
 
@@ -234,7 +254,7 @@ class AddressPolicyTest {
     @Test
     void downgradesWithoutWarningIfConstraintExcludesHost() {
         constraints = List.of("node.labels.edge==true");
-        deployWeb(SwarmService.GLOBAL, false, Map.of());
+        deployWeb(SwarmService.GLOBAL, /* ingress= */ false, Map.of());
         a.openPorts = NO_PORTS;
         assertThat(runSeconds(12)).containsExactly(OUTDONE, FIT, FIT);
         assertThat(a.findings()).isEmpty();
@@ -259,24 +279,12 @@ class AddressPolicyTest {
     void downgradesWorkerCutOffFromOverlayOnceForcedManagerServes() {
         moveAddressTo(b);
         a.openPorts = NO_PORTS;
-        a.builder.recordAction(
-                new Plan.Act(
-                        new Operation.Force(null, "m1", 1, Optional.empty(), Set.of(), Set.of(), List.of(), false),
-                        Reason.QUORUM_LOST,
-                        ""),
-                Result.SUCCESS);
-        b.builder.withDocker(new SwarmSnapshot(
-                SwarmState.WORKER,
-                "",
-                Optional.empty(),
-                "m2",
-                "10.0.0.2",
-                a.builder.world().managers(),
-                List.of(),
-                Optional.empty(),
-                0,
-                Optional.empty(),
-                SwarmSnapshot.LocalState.OTHER));
+        a.builder.recordAction(ForceFixtures.forceOnHost1(Set.of(), List.of()), Result.SUCCESS);
+        b.builder.withDocker(new SnapshotBuilder(SwarmState.WORKER)
+                .nodeId("m2")
+                .nodeAddress("10.0.0.2")
+                .managers(a.builder.world().managers())
+                .build());
         b.builder.stub(new Query.ListGossipPeers(), new ApiReply.Ok<>(Set.of("10.0.0.2")));
         assertThat(runSeconds(10)).containsExactly(OUTDONE, FIT, FIT);
 
@@ -397,20 +405,12 @@ class AddressPolicyTest {
     void handsOverBeforeWorkerTaskReceivesStopSignal() {
         claimAddressOnAllHosts(Kind.SERVICE);
         moveAddressTo(b);
-        deployWeb(
-                SwarmService.GLOBAL,
-                false,
-                Map.of(SwarmService.CLAIM_KEY, VIP),
-                new SwarmTask(
-                        "b",
-                        "s",
-                        "m2",
-                        0,
-                        TaskState.SHUTDOWN,
-                        TaskState.RUNNING,
-                        Optional.empty(),
-                        Instant.EPOCH,
-                        /* onOverlay= */ false));
+        SwarmTask stopping = new TaskBuilder("b", "web")
+                .nodeId("m2")
+                .slot(0)
+                .desired(TaskState.SHUTDOWN)
+                .build();
+        deployWeb(SwarmService.GLOBAL, /* ingress= */ false, Map.of(SwarmService.CLAIM_KEY, VIP), stopping);
         assertThat(runSeconds(1)).containsExactly(FIT, OUTDONE, FIT);
         assertThat(b.assessment().lastHandOver()).isPresent();
         assertThat(ServiceAddress.listAll(c.builder.world()))
@@ -421,7 +421,7 @@ class AddressPolicyTest {
     void givesAddressToSecondServiceOnlyAfterFirstIsGone() {
         claimAddressOnAllHosts(Kind.SERVICE);
         c.builder.restartAgent();
-        c.setContainers(new Claimant("other", Optional.of("c"), VIP, false, State.READY, 1, false, List.of()));
+        c.setContainers(olderContainer("other", "c", VIP, /* labelFromImage= */ false));
         assertThat(runSeconds(60)).containsExactly(FIT, FIT, UNFIT);
         assertThat(a.findings()).containsExactly(FindingCode.ADDRESS_CLAIMED_TWICE);
         a.setContainers();
@@ -433,8 +433,8 @@ class AddressPolicyTest {
     @Test
     void treatsAllStandaloneContainersAsOneOwner() {
         kind = Kind.SERVICE;
-        a.setContainers(readyContainer("pihole1", ""));
-        b.setContainers(readyContainer("pihole2", ""));
+        a.setContainers(standaloneContainer("pihole1"));
+        b.setContainers(standaloneContainer("pihole2"));
         assertThat(runSeconds(3)).containsExactly(FIT, FIT, UNFIT);
     }
 
@@ -455,7 +455,7 @@ class AddressPolicyTest {
 
     @Test
     void ignoresClaimOnAddressThatIsNotAllowed() {
-        b.setContainers(readyContainer("web", "b"));
+        b.setContainers(webContainer("b", State.READY));
         assertThat(runSeconds(15)).containsExactly(FIT, FIT, FIT);
         assertThat(b.findings()).containsExactly(FindingCode.ADDRESS_NOT_ALLOWED);
     }
@@ -529,7 +529,7 @@ class AddressPolicyTest {
     @MethodSource("portBindings")
     void requiresMainPortToBePublishedOnVirtualAddress(List<Claimant.Binding> published, Fitness expected) {
         claimAddressOnAllHosts(Kind.SERVICE);
-        a.setContainers(container("web", "a", State.READY, published));
+        a.setContainers(container("web", Optional.of("a"), State.READY, published));
         assertThat(runSeconds(30)).containsExactly(expected, FIT, FIT);
         boolean ready = expected == FIT;
         assertThat(ServiceAddress.listAll(b.builder.world()).getFirst().ready().contains("a"))
@@ -540,8 +540,7 @@ class AddressPolicyTest {
     @Test
     void ignoresLabelInheritedFromImage() {
         claimAddressOnAllHosts(Kind.SERVICE);
-        a.setContainers(
-                new Claimant("web", Optional.of("a"), VIP + ",10.0.0.1", true, State.READY, 1, false, List.of()));
+        a.setContainers(olderContainer("web", "a", VIP + ",10.0.0.1", /* labelFromImage= */ true));
         assertThat(runSeconds(1)).containsExactly(UNFIT, FIT, FIT);
         assertThat(a.findings()).containsExactly(FindingCode.ADDRESS_LABEL_MISPLACED);
     }

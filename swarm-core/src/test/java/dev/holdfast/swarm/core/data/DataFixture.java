@@ -1,13 +1,17 @@
 package dev.holdfast.swarm.core.data;
 
+import dev.holdfast.swarm.core.ForceFixtures;
+import dev.holdfast.swarm.core.NodeBuilder;
+import dev.holdfast.swarm.core.ServiceBuilder;
+import dev.holdfast.swarm.core.TaskBuilder;
 import dev.holdfast.swarm.core.WorldBuilder;
 import dev.holdfast.swarm.core.cluster.ApiReply;
 import dev.holdfast.swarm.core.cluster.Availability;
 import dev.holdfast.swarm.core.cluster.DataLocation;
-import dev.holdfast.swarm.core.cluster.ForceRequest;
 import dev.holdfast.swarm.core.cluster.NodeRole;
 import dev.holdfast.swarm.core.cluster.NodeState;
 import dev.holdfast.swarm.core.cluster.Placements;
+import dev.holdfast.swarm.core.cluster.Reachability;
 import dev.holdfast.swarm.core.cluster.SwarmNode;
 import dev.holdfast.swarm.core.cluster.SwarmService;
 import dev.holdfast.swarm.core.cluster.SwarmState;
@@ -23,11 +27,8 @@ import dev.holdfast.swarm.core.peer.StateVersion;
 import dev.holdfast.swarm.core.plan.Operation;
 import dev.holdfast.swarm.core.plan.Plan;
 import dev.holdfast.swarm.core.plan.Result;
-import dev.holdfast.swarm.core.reason.LabelledEnum;
-import dev.holdfast.swarm.core.reason.Reason;
 import dev.holdfast.swarm.core.rules.Rules;
 import dev.holdfast.swarm.core.world.Query;
-import java.net.InetAddress;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -36,6 +37,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
@@ -47,12 +49,15 @@ import org.jspecify.annotations.Nullable;
  * <p>The fields describe the nodes and {@code db}. The agent sees a change to them only after {@link #poll}.
  */
 final class DataFixture {
+    /** The version of a changed node entry, which must exceed the version of the initial entries. */
+    private static final long CHANGED_VERSION = 11;
+
     final WorldBuilder builder;
     final Map<String, String> labels = new HashMap<>();
     final List<String> constraints = new ArrayList<>();
     final List<SwarmTask> tasks = new ArrayList<>();
-    final List<SwarmNode> nodes = new ArrayList<>(
-            List.of(WorldBuilder.manager(1, true), WorldBuilder.manager(2, true), WorldBuilder.manager(3, true)));
+    final List<SwarmNode> nodes =
+            new ArrayList<>(List.of(NodeBuilder.leader(1), NodeBuilder.manager(2), NodeBuilder.manager(3)));
     String serviceId = "db";
     int replicas = 1;
     boolean onePerNode;
@@ -71,7 +76,7 @@ final class DataFixture {
     DataFixture runsOn(String... nodeIds) {
         tasks.clear();
         for (String nodeId : nodeIds) {
-            task(tasks.size() + 1, nodeId, "running", "running");
+            task(tasks.size() + 1, nodeId, TaskState.RUNNING, TaskState.RUNNING);
         }
         return this;
     }
@@ -80,61 +85,46 @@ final class DataFixture {
         tasks.clear();
         return this;
     }
+
     /** Adds a task of db that is newer than all existing tasks. */
-    DataFixture task(int slot, String node, String desired, String state) {
-        tasks.add(new SwarmTask(
-                "t" + tasks.size(),
-                serviceId,
-                node,
-                slot,
-                LabelledEnum.parse(TaskState.class, desired).orElseThrow(),
-                LabelledEnum.parse(TaskState.class, state).orElseThrow(),
-                Optional.empty(),
-                builder.world().now().wall().plusMillis(tasks.size()),
-                /* onOverlay= */ false));
+    DataFixture task(int slot, String nodeId, TaskState desired, TaskState state) {
+        Instant updatedAt = builder.world().now().wall().plusMillis(tasks.size());
+        tasks.add(new TaskBuilder("t" + tasks.size(), serviceId)
+                .nodeId(nodeId)
+                .slot(slot)
+                .desired(desired)
+                .state(state)
+                .updatedAt(updatedAt)
+                .build());
         return this;
     }
 
     /** Replaces the host's node entry with a ready worker. */
     DataFixture readyWorker(int hostNumber, String nodeId, String name) {
-        return node(hostNumber, nodeId, name, "worker", "active", "ready");
+        return replaceNode(hostNumber, node -> node.id(nodeId).hostname(name));
     }
 
     /** Makes the host a ready node that has the manager role but is not a Raft member. */
     DataFixture managerOutsideRaft(int hostNumber) {
-        return node(hostNumber, "m" + hostNumber, "host" + hostNumber, "manager", "active", "ready");
+        return replaceNode(hostNumber, node -> node.role(NodeRole.MANAGER));
     }
 
-    /** Replaces the host's node entry with an entry that is not a Raft member. */
-    DataFixture node(int hostNumber, String nodeId, String name, String role, String availability, String state) {
-        nodes.set(
-                hostNumber - 1,
-                new SwarmNode(
-                        nodeId,
-                        name,
-                        LabelledEnum.parse(NodeRole.class, role).orElseThrow(),
-                        LabelledEnum.parse(Availability.class, availability).orElseThrow(),
-                        LabelledEnum.parse(NodeState.class, state).orElseThrow(),
-                        "10.0.0." + hostNumber,
-                        11,
-                        Set.of(),
-                        Optional.empty(),
-                        SwarmNode.Traits.EMPTY));
+    /** Replaces the host's node entry. The builder starts with a ready worker. */
+    DataFixture replaceNode(int hostNumber, UnaryOperator<NodeBuilder> customizer) {
+        NodeBuilder node = new NodeBuilder(hostNumber).version(CHANGED_VERSION);
+        nodes.set(hostNumber - 1, customizer.apply(node).build());
         return this;
     }
 
     DataFixture nodeDown(int hostNumber) {
-        return node(hostNumber, "m" + hostNumber, "host" + hostNumber, "manager", "active", "down");
+        return replaceNode(hostNumber, node -> node.role(NodeRole.MANAGER).state(NodeState.DOWN));
     }
 
-    DataFixture availability(int hostNumber, String availability) {
-        node(hostNumber, "m" + hostNumber, "host" + hostNumber, "manager", availability, "ready");
-        nodes.set(
-                hostNumber - 1,
-                nodes.get(hostNumber - 1)
-                        .withManager(
-                                WorldBuilder.manager(hostNumber, true).manager().orElseThrow()));
-        return this;
+    DataFixture availability(int hostNumber, Availability availability) {
+        boolean isLeader = hostNumber == 1;
+        return replaceNode(
+                hostNumber,
+                node -> node.inRaft(Reachability.REACHABLE, isLeader).availability(availability));
     }
 
     /** Lets the agent poll the current nodes, services, tasks and containers while the Swarm has a leader. */
@@ -144,27 +134,17 @@ final class DataFixture {
                 "db",
                 replicas,
                 labels,
-                List.of(),
-                1,
+                /* ports= */ List.of(),
+                /* version= */ 1,
                 updating,
                 localVolume,
                 oneShot,
                 new SwarmService.Template(
                         List.copyOf(constraints), List.of(), Placements.Resources.ZERO, onePerNode, sharedStorage));
-        var web = new SwarmService(
-                "web", "web", 2, Map.of(), List.of(), 1, false, false, false, SwarmService.Template.of(List.of()));
+        SwarmService web = new ServiceBuilder("web").replicas(2).build();
         List<SwarmTask> allTasks = new ArrayList<>(tasks);
-        List.of(1, 2)
-                .forEach(hostNumber -> allTasks.add(new SwarmTask(
-                        "w" + hostNumber,
-                        "web",
-                        "m" + hostNumber,
-                        hostNumber,
-                        TaskState.RUNNING,
-                        TaskState.RUNNING,
-                        Optional.empty(),
-                        Instant.EPOCH,
-                        /* onOverlay= */ false)));
+        allTasks.add(new TaskBuilder("w1", "web").nodeId("m1").slot(1).build());
+        allTasks.add(new TaskBuilder("w2", "web").nodeId("m2").slot(2).build());
         List<TaskContainer> localContainers = allTasks.stream()
                 .filter(task -> task.isRunning() && task.nodeId().equals("m1"))
                 .map(this::containerOf)
@@ -208,21 +188,22 @@ final class DataFixture {
 
     /** Receives a report in which the host's agent claims to be the given node, and lists no services. */
     DataFixture agentReports(int hostNumber, String nodeId) {
-        return receiveReport(hostNumber, nodeId, null, null);
+        return receiveReport(hostNumber, nodeId, AgentReport.Containers.EMPTY);
     }
 
     /** Receives a report in which the host's agent lists the services that run on the given node. */
     DataFixture agentReportsRunning(int hostNumber, String nodeId, String... services) {
-        return receiveReport(hostNumber, nodeId, Set.of(services), null);
+        var containers = new AgentReport.Containers(Optional.of(Set.of(services)), Optional.empty());
+        return receiveReport(hostNumber, nodeId, containers);
     }
 
     /** Receives a report of where the host stores the data of db. */
     DataFixture agentReportsData(int hostNumber, DataLocation location) {
-        return receiveReport(hostNumber, "m" + hostNumber, null, Map.of("db", location));
+        var containers = new AgentReport.Containers(Optional.empty(), Optional.of(Map.of("db", location)));
+        return receiveReport(hostNumber, "m" + hostNumber, containers);
     }
 
-    private DataFixture receiveReport(
-            int hostNumber, String nodeId, Set<String> running, Map<String, DataLocation> locations) {
+    private DataFixture receiveReport(int hostNumber, String nodeId, AgentReport.Containers containers) {
         builder.receiveReports(new AgentReport(
                 "a" + hostNumber,
                 /* master= */ false,
@@ -231,11 +212,11 @@ final class DataFixture {
                         /* stateMillis= */ 0,
                         nodeId,
                         "10.0.0." + hostNumber,
-                        "",
+                        /* clusterId= */ "",
                         Optional.empty(),
                         StateVersion.INITIAL,
                         /* lastLogIndex= */ 0),
-                new AgentReport.Containers(Optional.ofNullable(running), Optional.ofNullable(locations)),
+                containers,
                 AgentReport.Healing.INITIAL,
                 AddressReport.EMPTY));
         return this;
@@ -243,21 +224,9 @@ final class DataFixture {
 
     /** Records that host1 has forced a new cluster, which leaves the other two nodes down. */
     DataFixture force(Result result) {
-        builder.advanceClock(Duration.ofSeconds(40))
-                .recordAction(
-                        new Plan.Act(
-                                new Operation.Force(
-                                        new ForceRequest(InetAddress.ofLiteral("10.0.0.1"), 0, Optional.empty()),
-                                        "m1",
-                                        1,
-                                        Optional.of("first"),
-                                        Set.of("m2", "m3"),
-                                        Set.of(),
-                                        DataSafety.pinsForForce(builder.world()),
-                                        false),
-                                Reason.QUORUM_LOST,
-                                ""),
-                        result);
+        builder.advanceClock(Duration.ofSeconds(40));
+        List<Operation.ServicePin> pins = DataSafety.pinsForForce(builder.world());
+        builder.recordAction(ForceFixtures.forceOnHost1(Set.of("m2", "m3"), pins), result);
         return nodeDown(2).nodeDown(3);
     }
 

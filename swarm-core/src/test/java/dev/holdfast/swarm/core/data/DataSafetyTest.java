@@ -2,6 +2,7 @@ package dev.holdfast.swarm.core.data;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.holdfast.swarm.core.NodeBuilder;
 import dev.holdfast.swarm.core.WorldBuilder;
 import dev.holdfast.swarm.core.cluster.ApiReply;
 import dev.holdfast.swarm.core.cluster.Availability;
@@ -10,6 +11,7 @@ import dev.holdfast.swarm.core.cluster.NodeSetup;
 import dev.holdfast.swarm.core.cluster.OwnNode;
 import dev.holdfast.swarm.core.cluster.SwarmService;
 import dev.holdfast.swarm.core.cluster.SwarmState;
+import dev.holdfast.swarm.core.cluster.TaskState;
 import dev.holdfast.swarm.core.config.HealMode;
 import dev.holdfast.swarm.core.finding.DataFindings;
 import dev.holdfast.swarm.core.finding.FindingCode;
@@ -73,7 +75,10 @@ class DataSafetyTest {
     @ParameterizedTest
     @CsvSource({"m3, 1, , db on host3", "m1, 2, m2, db on host1"})
     void pinsServiceEvenIfSurvivorIsDrained(String nodeId, int drainedHost, String reachableNode, String expectedPins) {
-        swarm.availability(drainedHost, "drain").runsOn(nodeId).poll().loseLeaderButReach(reachableNode);
+        swarm.availability(drainedHost, Availability.DRAIN)
+                .runsOn(nodeId)
+                .poll()
+                .loseLeaderButReach(reachableNode);
         assertForceAllowedWithPins(expectedPins);
     }
 
@@ -109,17 +114,27 @@ class DataSafetyTest {
     }
 
     @ParameterizedTest
-    @CsvSource({"ready, ready, ^$", "shutdown, shutdown, ^$", "running, starting, just being moved"})
-    void pinsToHostWhereTaskLastRan(String desired, String state, String refusalPattern) {
+    @CsvSource({"READY, READY", "SHUTDOWN, SHUTDOWN"})
+    void pinsToOldHostIfReplacementTaskNeverStarted(TaskState desired, TaskState state) {
+        loseLeaderWhileReplacingTask(desired, state);
+        assertForceAllowedWithPins("db on host3");
+    }
+
+    @Test
+    void refusesForceIfReplacementTaskWasStarting() {
+        loseLeaderWhileReplacingTask(TaskState.RUNNING, TaskState.STARTING);
+        assertThat(forceRefusal()).contains("just being moved");
+        assertThat(pinsAfterForce()).isEqualTo("db on host3");
+    }
+
+    private void loseLeaderWhileReplacingTask(TaskState desired, TaskState state) {
         swarm.poll()
                 .nodeDown(3)
                 .removeTasks()
-                .task(1, "m3", "shutdown", "running")
+                .task(1, "m3", TaskState.SHUTDOWN, TaskState.RUNNING)
                 .task(1, "m2", desired, state)
                 .poll()
                 .loseLeader();
-        assertThat(forceRefusal()).containsPattern(refusalPattern);
-        assertThat(pinsAfterForce()).isEqualTo("db on host3");
     }
 
     @Test
@@ -171,8 +186,8 @@ class DataSafetyTest {
     }
 
     @ParameterizedTest
-    @CsvSource({"running, pending", "shutdown, rejected", "shutdown, complete"})
-    void ignoresServiceThatNeverRanOrHasCompleted(String desired, String state) {
+    @CsvSource({"RUNNING, PENDING", "SHUTDOWN, REJECTED", "SHUTDOWN, COMPLETE"})
+    void ignoresServiceThatNeverRanOrHasCompleted(TaskState desired, TaskState state) {
         swarm.removeTasks().task(1, "m3", desired, state).poll();
         assertNoWarningAndNoPinsNeeded();
     }
@@ -195,11 +210,10 @@ class DataSafetyTest {
 
     @Test
     void doesNotWarnIfAllOtherNodesAreDrained() {
-        assertThat(swarm.availability(1, "drain")
-                        .availability(2, "drain")
-                        .poll()
-                        .findingText(FindingCode.DATA_NOT_PINNED))
-                .isEmpty();
+        swarm.availability(1, Availability.DRAIN)
+                .availability(2, Availability.DRAIN)
+                .poll();
+        assertThat(swarm.findingText(FindingCode.DATA_NOT_PINNED)).isEmpty();
     }
 
     @Test
@@ -234,7 +248,7 @@ class DataSafetyTest {
     @CsvSource({"0, node.hostname==host3", "20, node.hostname==host3", "600, node.id==m3"})
     void treatsNodesWithSameNameAsOneHostUnlessBothStayReady(int secondsBothReady, String suggestedConstraint) {
         swarm.poll().advanceSeconds(100);
-        swarm.nodes.add(WorldBuilder.worker(4, true));
+        swarm.nodes.add(NodeBuilder.worker(4));
         swarm.readyWorker(4, "new", "host3").poll().advanceSeconds(secondsBothReady);
         swarm.nodeDown(3).poll().advanceSeconds(100).poll();
         assertThat(swarm.findingText(FindingCode.DATA_NOT_PINNED)).contains(suggestedConstraint);
@@ -242,7 +256,7 @@ class DataSafetyTest {
 
     @Test
     void ignoresStaleEntryOfHostThatRejoinedAtNewAddress() {
-        swarm.nodes.add(WorldBuilder.worker(4, true));
+        swarm.nodes.add(NodeBuilder.worker(4));
         swarm.nodeDown(3).readyWorker(4, "new", "host3").runsOn("new").poll().loseLeader();
         assertThat(pinsAfterForce()).isEqualTo("db on host3");
     }
@@ -290,7 +304,7 @@ class DataSafetyTest {
     @Test
     void pinsServicesOnWorkersBeforeRestartingOnlyManager() {
         swarm.nodeDown(2);
-        swarm.nodes.set(2, WorldBuilder.worker(3, true));
+        swarm.nodes.set(2, NodeBuilder.worker(3));
         swarm.poll();
         assertThat(DataFixture.describe(admit(RESTART))).isEqualTo("pin db on host3");
     }
@@ -319,10 +333,11 @@ class DataSafetyTest {
         swarm.localVolume = hasVolume;
         swarm.runsOn("m1").poll();
         swarm.builder.withDocker(SwarmState.INACTIVE);
+        // The host has just left the Swarm as node m9, and a container from its even earlier node m1 still runs.
         OwnNode formerNode =
                 new OwnNode("m9", Optional.of(WorldBuilder.CLUSTER), "10.0.0.1", 2377, true, 0, Availability.ACTIVE);
         swarm.builder
-                .receiveReports(WorldBuilder.report(2, SwarmState.HAS_LEADER, null))
+                .receiveReports(WorldBuilder.report(2, SwarmState.HAS_LEADER))
                 .stub(new Query.FindReplacementAddress("10.0.0.1"), Optional.empty())
                 .recordAction(
                         new Plan.Act(new Operation.Leave(formerNode, NodeSetup.DEFAULTS, 0), Reason.LIMBO, ""),

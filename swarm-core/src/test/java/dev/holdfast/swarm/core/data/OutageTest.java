@@ -4,8 +4,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.holdfast.swarm.core.WorldBuilder;
 import dev.holdfast.swarm.core.cluster.ApiReply;
+import dev.holdfast.swarm.core.cluster.Availability;
 import dev.holdfast.swarm.core.cluster.SwarmNode;
 import dev.holdfast.swarm.core.cluster.SwarmState;
+import dev.holdfast.swarm.core.cluster.TaskState;
 import dev.holdfast.swarm.core.plan.Plan;
 import dev.holdfast.swarm.core.reason.Reason;
 import dev.holdfast.swarm.core.time.Timestamp;
@@ -88,20 +90,20 @@ class OutageTest {
     @ParameterizedTest
     @CsvSource(textBlock = """
         # constraint of db,  host, availability, reachable,   needs leader
-        node.id==m3,         1,    active,       m2,          false
-        node.id!=m1,         1,    active,       ,            false
-        node.id!=m1,         1,    active,       m2,          true
-        node.id!=m2,         1,    active,       ,            true
-        node.ip==10.0.0.0/8, 1,    active,       ,            true
-        node.id!=m1,         2,    drain,        m2,          false
-        node.id!=m1,         2,    pause,        m2,          false
-        node.id!=none,       1,    pause,        ,            false
-        node.id!=none,       1,    drain,        m2,          true
-        node.id!=none,       3,    pause,        ,            true
-        node.id==m3,         3,    pause,        m2,          false
+        node.id==m3,         1,    ACTIVE,       m2,          false
+        node.id!=m1,         1,    ACTIVE,       ,            false
+        node.id!=m1,         1,    ACTIVE,       m2,          true
+        node.id!=m2,         1,    ACTIVE,       ,            true
+        node.ip==10.0.0.0/8, 1,    ACTIVE,       ,            true
+        node.id!=m1,         2,    DRAIN,        m2,          false
+        node.id!=m1,         2,    PAUSE,        m2,          false
+        node.id!=none,       1,    PAUSE,        ,            false
+        node.id!=none,       1,    DRAIN,        m2,          true
+        node.id!=none,       3,    PAUSE,        ,            true
+        node.id==m3,         3,    PAUSE,        m2,          false
         """)
     void needsLeaderOnlyIfSurvivingNodeCanRunService(
-            String constraint, int host, String availability, String reachableNode, boolean needsLeader) {
+            String constraint, int host, Availability availability, String reachableNode, boolean needsLeader) {
         swarm.constraints.add(constraint);
         swarm.availability(host, availability).poll().loseLeaderButReach(reachableNode);
         assertThat(swarm.outage().needsLeader()).isEqualTo(needsLeader);
@@ -132,10 +134,10 @@ class OutageTest {
     @Test
     void expectsRecentlyDrainedOrShutDownManagerBack() {
         // Polling only the node list is enough for the agent to persist the drain.
-        swarm.poll().availability(2, "drain");
+        swarm.poll().availability(2, Availability.DRAIN);
         swarm.builder.withLeader(swarm.nodes.toArray(SwarmNode[]::new));
         Timestamp now = swarm.loseLeader().builder.world().now();
-        var shutDownPeer = KnownPeers.Peer.of(WorldBuilder.report(3, SwarmState.NO_LEADER, null), now)
+        var shutDownPeer = KnownPeers.Peer.of(WorldBuilder.report(3, SwarmState.NO_LEADER), now)
                 .withShutdown(now);
         swarm.builder.apply(
                 new Observation.Tick(now, new KnownPeers(false, 3, List.of(shutDownPeer), Set.of("a3"), Map.of())));
@@ -177,8 +179,8 @@ class OutageTest {
     void countsTaskStartingOnLostNodeUnlessItFailedRecently(
             String nodeId, boolean previousTaskFailed, boolean needsLeader) {
         swarm.removeTasks()
-                .task(1, nodeId, "shutdown", previousTaskFailed ? "failed" : "shutdown")
-                .task(1, nodeId, "running", "starting");
+                .task(1, nodeId, TaskState.SHUTDOWN, previousTaskFailed ? TaskState.FAILED : TaskState.SHUTDOWN)
+                .task(1, nodeId, TaskState.RUNNING, TaskState.STARTING);
         assertThat(swarm.poll().loseLeaderButReach("m2").outage().needsLeader()).isEqualTo(needsLeader);
     }
 

@@ -2,13 +2,14 @@ package dev.holdfast.swarm.core.data;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.holdfast.swarm.core.NodeBuilder;
 import dev.holdfast.swarm.core.WorldBuilder;
 import dev.holdfast.swarm.core.cluster.ApiReply;
 import dev.holdfast.swarm.core.cluster.Availability;
 import dev.holdfast.swarm.core.cluster.NodeRole;
 import dev.holdfast.swarm.core.cluster.NodeState;
-import dev.holdfast.swarm.core.cluster.Placements;
 import dev.holdfast.swarm.core.cluster.SwarmNode;
+import dev.holdfast.swarm.core.cluster.TaskState;
 import dev.holdfast.swarm.core.cluster.Workload;
 import dev.holdfast.swarm.core.config.HealMode;
 import dev.holdfast.swarm.core.finding.DataFindings;
@@ -21,9 +22,6 @@ import dev.holdfast.swarm.core.world.Observation;
 import dev.holdfast.swarm.core.world.Query;
 import java.time.Duration;
 import java.util.List;
-import java.util.Map;
-import java.util.Optional;
-import java.util.Set;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -43,7 +41,7 @@ class PinsTest {
                 .poll()
                 .applyPin()
                 .removeTasks()
-                .task(1, "", "running", "pending")
+                .task(1, /* nodeId= */ "", TaskState.RUNNING, TaskState.PENDING)
                 .poll();
     }
 
@@ -57,7 +55,7 @@ class PinsTest {
         assertThat(DataFindings.of(swarm.poll().builder.world())).isEmpty();
         assertThat(swarm.advanceSeconds(400).describePlan(Rules.UNPIN)).isEmpty();
         // The service waits for its host only once the leader has marked the node as down.
-        swarm.node(3, "m3", "host3", "worker", "active", "unknown").poll();
+        swarm.replaceNode(3, node -> node.state(NodeState.UNKNOWN)).poll();
         assertThat(swarm.findingText(FindingCode.WAITS_FOR_HOST)).isEmpty();
         assertThat(swarm.nodeDown(3).poll().findingText(FindingCode.WAITS_FOR_HOST))
                 .contains("--constraint-rm 'node.hostname == host3'");
@@ -82,7 +80,11 @@ class PinsTest {
 
     @Test
     void advisesActivatingDrainedDataHost() {
-        swarm.poll().advanceSeconds(1).availability(3, "drain").runsOn("m2").poll();
+        swarm.poll()
+                .advanceSeconds(1)
+                .availability(3, Availability.DRAIN)
+                .runsOn("m2")
+                .poll();
         assertThat(swarm.findingText(FindingCode.DATA_LEFT_BEHIND))
                 .containsSubsequence("--availability active host3", "--constraint-add node.hostname==host3");
         assertThat(swarm.findingText(FindingCode.DATA_NOT_PINNED)).isEmpty();
@@ -163,24 +165,42 @@ class PinsTest {
     }
 
     @ParameterizedTest
-    @CsvSource(textBlock = """
-            # db moves from m3 to m2 and then to, abandoned host, pinned to host3, pattern of the finding
-            m2, '',    false, on host3
-            m1, '',    false, 'on host3, host2'
-            m3, '',    false, ^$
-            m2, host3, false, ^$
-            m3, '',    true,  on host2
-            """)
-    void reportsDataLeftBehindUntilOperatorResolvesIt(
-            String finalNode, String abandonedHost, boolean pinned, String findingPattern) {
+    @CsvSource({"m2, on host3", "m1, 'on host3, host2'"})
+    void reportsEveryHostWhereDataWasLeftBehind(String finalNode, String expectedText) {
+        moveToHost2AndRestartAgent();
+        assertThat(dataLeftBehindAfterRunningOn(finalNode)).contains(expectedText);
+    }
+
+    @Test
+    void stopsReportingWhenOperatorMovesServiceBack() {
+        moveToHost2AndRestartAgent();
+        assertThat(dataLeftBehindAfterRunningOn("m3")).isEmpty();
+    }
+
+    @Test
+    void stopsReportingWhenOperatorAbandonsOldData() {
+        moveToHost2AndRestartAgent();
+        swarm.labels.put("holdfast.abandon", "host3");
+        assertThat(dataLeftBehindAfterRunningOn("m2")).isEmpty();
+    }
+
+    @Test
+    void reportsInterimDataWhenPinMovesServiceBack() {
+        moveToHost2AndRestartAgent();
+        swarm.pinnedTo("host3");
+        assertThat(dataLeftBehindAfterRunningOn("m3")).contains("on host2");
+    }
+
+    private void moveToHost2AndRestartAgent() {
         swarm.runsOn("m2").poll();
         swarm.builder.restartAgent();
-        swarm.labels.put("holdfast.abandon", abandonedHost);
-        if (pinned) {
-            swarm.pinnedTo("host3");
-        }
-        swarm.runsOn(finalNode).task(1, "m2", "shutdown", "shutdown").poll();
-        assertThat(swarm.findingText(FindingCode.DATA_LEFT_BEHIND)).containsPattern(findingPattern);
+    }
+
+    private String dataLeftBehindAfterRunningOn(String nodeId) {
+        swarm.runsOn(nodeId)
+                .task(1, "m2", TaskState.SHUTDOWN, TaskState.SHUTDOWN)
+                .poll();
+        return swarm.findingText(FindingCode.DATA_LEFT_BEHIND);
     }
 
     @Test
@@ -203,26 +223,15 @@ class PinsTest {
     @Test
     void keepsLostNodeDrainedUntilItsOldTasksHaveEnded() {
         swarm.constraints.add("node.hostname==host3");
-        swarm.nodeDown(3).removeTasks().task(1, "m3", "shutdown", "running").poll();
+        swarm.nodeDown(3)
+                .removeTasks()
+                .task(1, "m3", TaskState.SHUTDOWN, TaskState.RUNNING)
+                .poll();
         assertThat(swarm.describePlan(Rules.RECOVER)).as("without a force").isEmpty();
         assertThat(swarm.loseLeader().force(Result.SUCCESS).poll().describePlan(Rules.RECOVER))
                 .isEqualTo("drain host2, host3");
         // host3 returns, carrying the label that marks Holdfast's drain.
-        var drainLabel =
-                new SwarmNode.Traits(Map.of("node.labels.holdfast.drained", "true"), Placements.Resources.ZERO);
-        swarm.nodes.set(
-                2,
-                new SwarmNode(
-                        "m3",
-                        "host3",
-                        NodeRole.MANAGER,
-                        Availability.ACTIVE,
-                        NodeState.READY,
-                        "10.0.0.3",
-                        12,
-                        Set.of(),
-                        Optional.empty(),
-                        drainLabel));
+        swarm.replaceNode(3, node -> node.role(NodeRole.MANAGER).version(12).drainedByHoldfast());
         assertThat(swarm.poll().advanceSeconds(60).describePlan(Rules.ACTIVATE)).startsWith("wait");
         assertThat(swarm.findingText(FindingCode.NODE_DRAINED)).contains("host3");
         // The leader no longer lists the old task, but host3's agent still reports it.
@@ -274,7 +283,7 @@ class PinsTest {
         forceAndPinToLostHost();
         swarm.builder
                 .stub(new Query.ListServices(), new ApiReply.NotSent<>())
-                .withLeader(WorldBuilder.manager(1, true), WorldBuilder.worker(3, true));
+                .withLeader(NodeBuilder.leader(1), NodeBuilder.worker(3));
         assertThat(swarm.findingText(FindingCode.WAITS_FOR_HOST)).isEmpty();
     }
 }

@@ -2,10 +2,9 @@ package dev.holdfast.swarm.core.finding;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.holdfast.swarm.core.NodeBuilder;
 import dev.holdfast.swarm.core.WorldBuilder;
 import dev.holdfast.swarm.core.cluster.ApiReply;
-import dev.holdfast.swarm.core.cluster.Availability;
-import dev.holdfast.swarm.core.cluster.NodeRole;
 import dev.holdfast.swarm.core.cluster.NodeState;
 import dev.holdfast.swarm.core.cluster.SwarmNode;
 import dev.holdfast.swarm.core.cluster.SwarmState;
@@ -18,13 +17,11 @@ import dev.holdfast.swarm.core.rules.Rules;
 import dev.holdfast.swarm.core.world.Query;
 import java.time.Duration;
 import java.util.List;
-import java.util.Optional;
-import java.util.Set;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** Tests which findings result from a reconciliation round. */
+/** Tests which {@link Finding}s, the problems that the status shows, result from a reconciliation round. */
 class FindingsTest {
     private static final String HOST = "a";
 
@@ -56,19 +53,9 @@ class FindingsTest {
     @ParameterizedTest
     @CsvSource({"UNKNOWN, SERVICES_UNKNOWN", "DOWN, NODE_DOWN"})
     void distinguishesUnknownNodeFromDownNode(NodeState state, FindingCode expected) {
-        SwarmNode worker = new SwarmNode(
-                "w",
-                "w",
-                NodeRole.WORKER,
-                Availability.ACTIVE,
-                state,
-                "10.0.0.9",
-                1,
-                Set.of(),
-                Optional.empty(),
-                SwarmNode.Traits.EMPTY);
+        SwarmNode worker = new NodeBuilder(2).state(state).build();
         WorldBuilder builder = new WorldBuilder()
-                .withLeader(WorldBuilder.manager(1, true), worker)
+                .withLeader(NodeBuilder.leader(1), worker)
                 .stub(new Query.ListServices(), new ApiReply.Ok<>(new Workload(List.of(), List.of(), true)));
         assertThat(Findings.of(builder.runRound(), HOST))
                 .extracting(Finding::code)

@@ -1,5 +1,25 @@
 package dev.holdfast.swarm.core.finding;
 
+import static dev.holdfast.swarm.core.finding.FindingCode.CHANGES_DROPPED;
+import static dev.holdfast.swarm.core.finding.FindingCode.DATA_LEFT_BEHIND;
+import static dev.holdfast.swarm.core.finding.FindingCode.DATA_PINNED;
+import static dev.holdfast.swarm.core.finding.FindingCode.DOCKER_DOWN;
+import static dev.holdfast.swarm.core.finding.FindingCode.FORCED_BY_OTHERS;
+import static dev.holdfast.swarm.core.finding.FindingCode.HEALING_BLOCKED;
+import static dev.holdfast.swarm.core.finding.FindingCode.HOOK_FAILED;
+import static dev.holdfast.swarm.core.finding.FindingCode.HOST_SILENT;
+import static dev.holdfast.swarm.core.finding.FindingCode.INSTANCE_FAULT;
+import static dev.holdfast.swarm.core.finding.FindingCode.NOBODY_TAKES_OVER;
+import static dev.holdfast.swarm.core.finding.FindingCode.NODE_DOWN;
+import static dev.holdfast.swarm.core.finding.FindingCode.NODE_DRAINED;
+import static dev.holdfast.swarm.core.finding.FindingCode.NO_MANAGER_MAY_FAIL;
+import static dev.holdfast.swarm.core.finding.FindingCode.QUORUM_OVERRULED;
+import static dev.holdfast.swarm.core.finding.FindingCode.REPAIR_REFUSED;
+import static dev.holdfast.swarm.core.finding.FindingCode.SERVICES_NOT_WHOLE;
+import static dev.holdfast.swarm.core.finding.FindingCode.SERVICE_UNREACHED;
+import static dev.holdfast.swarm.core.finding.FindingCode.SWARM_NO_LEADER;
+import static dev.holdfast.swarm.core.finding.FindingCode.TWO_LEADERS;
+import static dev.holdfast.swarm.core.finding.FindingCode.WAITS_FOR_HOST;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.util.List;
@@ -36,12 +56,12 @@ class RootCausesTest {
     @Test
     void doesNotGuessCauseWhenTwoNodesAreDown() {
         List<Finding> grouped = RootCauses.group(List.of(
-                finding(FindingCode.NODE_DOWN, "m2"),
-                finding(FindingCode.NODE_DOWN, "m1"),
-                finding(FindingCode.NODE_DRAINED, "m1"),
-                finding(FindingCode.DATA_PINNED, "cache"),
-                finding(FindingCode.SERVICES_NOT_WHOLE, "db"),
-                finding(FindingCode.WAITS_FOR_HOST, "db")));
+                finding(NODE_DOWN, "m2"),
+                finding(NODE_DOWN, "m1"),
+                finding(NODE_DRAINED, "m1"),
+                finding(DATA_PINNED, "cache"),
+                finding(SERVICES_NOT_WHOLE, "db"),
+                finding(WAITS_FOR_HOST, "db")));
         assertThat(grouped)
                 .map(root -> root.flatten().map(Finding::key).toList())
                 .containsExactly(
@@ -59,103 +79,95 @@ class RootCausesTest {
                 Arguments.of(
                         "a host is unreachable",
                         List.of(
-                                finding(FindingCode.HOST_SILENT, "c"),
-                                finding(FindingCode.NOBODY_TAKES_OVER, "vip"),
-                                reportedBy("a", FindingCode.NODE_DOWN, "c"),
-                                reportedBy("b", FindingCode.NODE_DOWN, "c"),
-                                reportedBy("a", FindingCode.SERVICES_NOT_WHOLE, "db"),
-                                reportedBy("a", FindingCode.WAITS_FOR_HOST, "db"),
-                                reportedBy("a", FindingCode.NO_MANAGER_MAY_FAIL, "swarm")),
+                                finding(HOST_SILENT, "c"),
+                                finding(NOBODY_TAKES_OVER, "vip"),
+                                reportedBy("a", NODE_DOWN, "c"),
+                                reportedBy("b", NODE_DOWN, "c"),
+                                reportedBy("a", SERVICES_NOT_WHOLE, "db"),
+                                reportedBy("a", WAITS_FOR_HOST, "db"),
+                                reportedBy("a", NO_MANAGER_MAY_FAIL, "swarm")),
                         List.of(new Root("host-silent/c", 5))),
                 Arguments.of(
                         "Docker is down on one host",
                         List.of(
-                                reportedBy("a", FindingCode.NODE_DOWN, "c"),
-                                reportedBy("a", FindingCode.SERVICE_UNREACHED, "web"),
-                                reportedBy("b", FindingCode.NO_MANAGER_MAY_FAIL, "swarm"),
-                                reportedBy("c", FindingCode.INSTANCE_FAULT, "VI"),
-                                reportedBy("c", FindingCode.DOCKER_DOWN, "c"),
-                                finding(FindingCode.NOBODY_TAKES_OVER, "vip")),
+                                reportedBy("a", NODE_DOWN, "c"),
+                                reportedBy("a", SERVICE_UNREACHED, "web"),
+                                reportedBy("b", NO_MANAGER_MAY_FAIL, "swarm"),
+                                reportedBy("c", INSTANCE_FAULT, "VI"),
+                                reportedBy("c", DOCKER_DOWN, "c"),
+                                finding(NOBODY_TAKES_OVER, "vip")),
                         List.of(new Root("docker-down/c", 5))),
                 Arguments.of(
                         "the Swarm has no leader",
                         List.of(
-                                finding(FindingCode.HOST_SILENT, "b"),
-                                finding(FindingCode.HOST_SILENT, "c"),
-                                finding(FindingCode.NOBODY_TAKES_OVER, "vip"),
-                                reportedBy("a", FindingCode.SWARM_NO_LEADER, "swarm"),
-                                reportedBy("a", FindingCode.HEALING_BLOCKED, "x")),
+                                finding(HOST_SILENT, "b"),
+                                finding(HOST_SILENT, "c"),
+                                finding(NOBODY_TAKES_OVER, "vip"),
+                                reportedBy("a", SWARM_NO_LEADER, "swarm"),
+                                reportedBy("a", HEALING_BLOCKED, "x")),
                         List.of(new Root("swarm-no-leader/swarm", 4))),
                 Arguments.of(
                         "the Swarm has two leaders",
                         List.of(
-                                finding(FindingCode.TWO_LEADERS, "swarm"),
-                                reportedBy("a", FindingCode.NODE_DOWN, "b"),
-                                reportedBy("a", FindingCode.NODE_DOWN, "c"),
-                                reportedBy("b", FindingCode.NODE_DOWN, "a"),
-                                reportedBy("a", FindingCode.SERVICES_NOT_WHOLE, "web"),
-                                reportedBy("b", FindingCode.REPAIR_REFUSED, "rejoin"),
-                                reportedBy("a", FindingCode.FORCED_BY_OTHERS, "a")),
+                                finding(TWO_LEADERS, "swarm"),
+                                reportedBy("a", NODE_DOWN, "b"),
+                                reportedBy("a", NODE_DOWN, "c"),
+                                reportedBy("b", NODE_DOWN, "a"),
+                                reportedBy("a", SERVICES_NOT_WHOLE, "web"),
+                                reportedBy("b", REPAIR_REFUSED, "rejoin"),
+                                reportedBy("a", FORCED_BY_OTHERS, "a")),
                         List.of(new Root("two-leaders/swarm", 6))),
                 Arguments.of(
                         "an operator has forced a new cluster",
                         List.of(
-                                reportedBy("a", FindingCode.FORCED_BY_OTHERS, "b"),
-                                reportedBy("b", FindingCode.FORCED_BY_OTHERS, "b"),
-                                reportedBy("a", FindingCode.QUORUM_OVERRULED, "swarm"),
-                                reportedBy("a", FindingCode.NO_MANAGER_MAY_FAIL, "swarm")),
+                                reportedBy("a", FORCED_BY_OTHERS, "b"),
+                                reportedBy("b", FORCED_BY_OTHERS, "b"),
+                                reportedBy("a", QUORUM_OVERRULED, "swarm"),
+                                reportedBy("a", NO_MANAGER_MAY_FAIL, "swarm")),
                         List.of(new Root("quorum-overruled/swarm", 2))),
                 Arguments.of(
                         "a manual force has dropped changes",
-                        List.of(
-                                reportedBy("a", FindingCode.FORCED_BY_OTHERS, "b"),
-                                reportedBy("a", FindingCode.CHANGES_DROPPED, "swarm")),
+                        List.of(reportedBy("a", FORCED_BY_OTHERS, "b"), reportedBy("a", CHANGES_DROPPED, "swarm")),
                         List.of(new Root("changes-dropped/swarm", 1))),
                 Arguments.of(
                         "a node fails after a manual force",
                         List.of(
-                                reportedBy("a", FindingCode.FORCED_BY_OTHERS, "b"),
-                                reportedBy("a", FindingCode.NODE_DOWN, "c"),
-                                reportedBy("a", FindingCode.NO_MANAGER_MAY_FAIL, "swarm")),
+                                reportedBy("a", FORCED_BY_OTHERS, "b"),
+                                reportedBy("a", NODE_DOWN, "c"),
+                                reportedBy("a", NO_MANAGER_MAY_FAIL, "swarm")),
                         List.of(new Root("node-down/c", 1), new Root("forced-by-others/b", 0))),
                 Arguments.of(
                         "one host is isolated",
                         List.of(
-                                reportedBy("a", FindingCode.NODE_DOWN, "c"),
-                                reportedBy("c", FindingCode.SWARM_NO_LEADER, "c"),
-                                reportedBy("a", FindingCode.NO_MANAGER_MAY_FAIL, "swarm")),
+                                reportedBy("a", NODE_DOWN, "c"),
+                                reportedBy("c", SWARM_NO_LEADER, "c"),
+                                reportedBy("a", NO_MANAGER_MAY_FAIL, "swarm")),
                         List.of(new Root("swarm-no-leader/c", 2))),
                 Arguments.of(
                         "three hosts report the same problem",
                         List.of(
-                                reportedBy("a", FindingCode.SERVICES_NOT_WHOLE, "web"),
-                                reportedBy("b", FindingCode.SERVICES_NOT_WHOLE, "web"),
-                                reportedBy("c", FindingCode.SERVICES_NOT_WHOLE, "web")),
+                                reportedBy("a", SERVICES_NOT_WHOLE, "web"),
+                                reportedBy("b", SERVICES_NOT_WHOLE, "web"),
+                                reportedBy("c", SERVICES_NOT_WHOLE, "web")),
                         List.of(new Root("services-not-whole/web", 0))),
                 Arguments.of(
                         "the same hook fails on two hosts",
-                        List.of(
-                                reportedBy("a", FindingCode.HOOK_FAILED, "VI"),
-                                reportedBy("b", FindingCode.HOOK_FAILED, "VI")),
+                        List.of(reportedBy("a", HOOK_FAILED, "VI"), reportedBy("b", HOOK_FAILED, "VI")),
                         List.of(new Root("hook-failed/VI@a", 1))),
                 Arguments.of(
                         "two hosts fail independently",
                         List.of(
-                                finding(FindingCode.HOST_SILENT, "b"),
-                                reportedBy("c", FindingCode.DOCKER_DOWN, "c"),
-                                reportedBy("a", FindingCode.NODE_DOWN, "c")),
+                                finding(HOST_SILENT, "b"),
+                                reportedBy("c", DOCKER_DOWN, "c"),
+                                reportedBy("a", NODE_DOWN, "c")),
                         List.of(new Root("host-silent/b", 0), new Root("docker-down/c", 1))),
                 Arguments.of(
                         "an unreachable agent does not explain missing tasks",
-                        List.of(
-                                finding(FindingCode.HOST_SILENT, "b"),
-                                reportedBy("a", FindingCode.SERVICES_NOT_WHOLE, "web")),
+                        List.of(finding(HOST_SILENT, "b"), reportedBy("a", SERVICES_NOT_WHOLE, "web")),
                         List.of(new Root("host-silent/b", 0), new Root("services-not-whole/web", 0))),
                 Arguments.of(
                         "data left behind is always listed separately",
-                        List.of(
-                                reportedBy("a", FindingCode.NODE_DOWN, "b"),
-                                reportedBy("a", FindingCode.DATA_LEFT_BEHIND, "db")),
+                        List.of(reportedBy("a", NODE_DOWN, "b"), reportedBy("a", DATA_LEFT_BEHIND, "db")),
                         List.of(new Root("node-down/b", 0), new Root("data-left-behind/db", 0))));
     }
 
