@@ -3,7 +3,7 @@ package dev.holdfast.agent.cluster;
 import dev.holdfast.swarm.core.peer.SettingKey;
 
 /**
- * The effective value of a cluster-wide setting ({@code holdfast set}) on one host. {@link ClusterFindings}
+ * The effective value of a cluster-wide setting ({@code holdfast set}) on one host. The cluster status
  * compares these values to detect hosts that deviate.
  *
  * @param value the effective value; the public status has only a fingerprint of the secret alert URL

@@ -48,9 +48,17 @@ final class AlertPolicy {
     private final Set<String> hostsSeenSinceStart = new HashSet<>();
     private List<String> lostHosts = List.of();
     private boolean inMinority;
+
+    /** No message is sent before this time, which follows a start, a reconnect or a failed delivery. */
     private Timestamp quietUntil;
+
+    /** The problems do not count as settled before this time, because they are still being detected anew. */
     private Timestamp settledAfter;
+
+    /** Since when a new error or a notice (a one-off announcement) has been waiting to be sent. */
     private Optional<Timestamp> urgentSince = Optional.empty();
+
+    /** Since when the state has differed in any way from the last message. */
     private Optional<Timestamp> changedSince = Optional.empty();
 
     /**
@@ -87,12 +95,7 @@ final class AlertPolicy {
         urgentSince = urgent ? Optional.of(urgentSince.orElse(now)) : Optional.empty();
         changedSince = changed ? Optional.of(changedSince.orElse(now)) : Optional.empty();
 
-        boolean errorsMayClear = history.recovering() && firing.stream().anyMatch(OpenProblems::isError);
-        boolean settled = problems.isSettled() && !now.isBefore(settledAfter) && !errorsMayClear;
-        boolean due = hasLasted(urgentSince, GROUP_WAIT, now)
-                || hasLasted(changedSince, settled ? GROUP_WAIT : MAX_SETTLE_TIME, now);
-        boolean peersMayBeBooting = started.isWithin(START_GRACE, now) && !hostsSeenSinceStart.containsAll(lostHosts);
-        if (!due || peersMayBeBooting || now.isBefore(quietUntil) || !isSender(cluster, history)) {
+        if (!isDue(firing, history, now) || isInQuietPeriod(now) || !isSender(cluster, history)) {
             return Optional.empty();
         }
 
@@ -101,12 +104,27 @@ final class AlertPolicy {
                 .collect(Collectors.toSet());
         // A message with only notices resolves nothing, so the end of an incident still gets its own message.
         boolean onlyNotices = urgent && notifiedIds.containsAll(ids(open));
-        DeliveryReceipt receipt = onlyNotices
-                ? new DeliveryReceipt(
-                        notifiedIds, notices, history.lastReceipt().hasErrors())
-                : new DeliveryReceipt(ids(open), notices, !openErrors.isEmpty());
+        DeliveryReceipt receipt;
+        if (onlyNotices) {
+            receipt = new DeliveryReceipt(
+                    notifiedIds, notices, history.lastReceipt().hasErrors());
+        } else {
+            receipt = new DeliveryReceipt(ids(open), notices, !openErrors.isEmpty());
+        }
         List<Finding> listed = open.stream().filter(problems::isReported).toList();
         return Optional.of(new Draft(new MessageComposer(cluster, history, listed, now.wall()).compose(), receipt));
+    }
+
+    private boolean isDue(List<Finding> firing, AlertHistory history, Timestamp now) {
+        boolean errorsMayClear = history.recovering() && firing.stream().anyMatch(OpenProblems::isError);
+        boolean settled = problems.isSettled() && !now.isBefore(settledAfter) && !errorsMayClear;
+        return hasLasted(urgentSince, GROUP_WAIT, now)
+                || hasLasted(changedSince, settled ? GROUP_WAIT : MAX_SETTLE_TIME, now);
+    }
+
+    private boolean isInQuietPeriod(Timestamp now) {
+        boolean peersMayBeBooting = started.isWithin(START_GRACE, now) && !hostsSeenSinceStart.containsAll(lostHosts);
+        return peersMayBeBooting || now.isBefore(quietUntil);
     }
 
     /**

@@ -208,6 +208,7 @@ record MessageComposer(ClusterView cluster, AlertHistory history, List<Finding> 
                 : lost + " of " + cluster.report().agents().size() + " hosts are down";
     }
 
+    /** Shortens a sentence to a title by cutting it at the first period, colon, semicolon or subordinate clause. */
     private static String firstClause(String text) {
         return text.replaceFirst("([.:;]|, (so|because|which))( .*)?$", "");
     }

@@ -132,13 +132,11 @@ final class Notifier {
 
     synchronized AlertStatus status() {
         List<String> keys = receiver.map(Object::toString).stream().toList();
-        return new AlertStatus(
-                keys,
-                delivered,
-                failed,
-                probeFailure == null || keys.isEmpty()
-                        ? failureByReceiver
-                        : Map.of(keys.getFirst(), probeFailure.toString()));
+        Map<String, String> failing = failureByReceiver;
+        if (probeFailure != null && !keys.isEmpty()) {
+            failing = Map.of(keys.getFirst(), probeFailure.toString());
+        }
+        return new AlertStatus(keys, delivered, failed, failing);
     }
 
     private static Timestamp now() {

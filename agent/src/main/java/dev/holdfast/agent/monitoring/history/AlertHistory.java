@@ -59,6 +59,7 @@ public record AlertHistory(
             Optional<DeliveryReceipt> receipt = entry.event().receipt();
             if (receipt.isPresent() && entry.event().key().equals(receiver)) {
                 if (!last.hasErrors()) {
+                    // No incident was open, so one can have started only after the previous message.
                     incidentStart = Math.max(lastSent, entry.logicalTime() - MAX_AGE.toMillis());
                 }
                 last = receipt.get();

@@ -39,7 +39,7 @@ final class EventDetector {
     private Set<String> recordedOperationKeys = Set.of();
 
     /** Identifies a change that is being debounced. A {@code hidden} change has no text for the history. */
-    private record PendingChange(LocalEvent.Phase step, String key, boolean hidden) {}
+    private record PendingChange(LocalEvent.Phase phase, String key, boolean hidden) {}
 
     EventDetector(Timestamp started) {
         this.started = started;
@@ -60,6 +60,7 @@ final class EventDetector {
             if (since.isWithin(change.debounce(), snapshot.now()) || mayBeFoundAgain(change, snapshot.now())) {
                 stillPending.put(id, since);
             } else {
+                // An event without a known age is dated to its first detection, before the debounce.
                 events.add(
                         event.age().isZero() ? event.backdatedBy(snapshot.now().since(since)) : event);
                 keysRecordedInThisRun.add(event.key());
@@ -162,6 +163,7 @@ final class EventDetector {
                 .findFirst();
     }
 
+    /** Returns a container's name from the Docker restart that recorded it, or else its short id. */
     private static String containerName(String id, World world) {
         return world.history().executed(Action.RESTART_ENGINE).reversed().stream()
                 .flatMap(entry -> ((Operation.RestartDocker) entry.operation()).containers().stream())
@@ -187,15 +189,15 @@ final class EventDetector {
                 };
     }
 
+    /** Returns a verb phrase for the operation. It is empty for minor steps, which the history does not show. */
     private static String describeOperation(Operation operation, World world) {
         String subject = operation.subject();
         String node = world.persistentState().taskMap().hostOf(subject);
         return switch (operation) {
+            case Operation.Force force when force.pins().isEmpty() -> "forces a new cluster, which restarts its tasks";
             case Operation.Force force ->
-                "forces a new cluster, which restarts its tasks"
-                        + (force.pins().isEmpty()
-                                ? ""
-                                : " and needs pins for " + Operation.ServicePin.describe(force.pins()));
+                "forces a new cluster, which restarts its tasks and needs pins for "
+                        + Operation.ServicePin.describe(force.pins());
             case Operation.RestartDocker _ -> "restarts Docker";
             case Operation.StopContainer _ -> "stops the container " + containerName(subject, world);
             case Operation.StartContainer _ -> "starts the container " + containerName(subject, world);

@@ -56,8 +56,8 @@ record LocalEvent(
         text = truncate(text, MAX_TEXT_LENGTH);
     }
 
-    LocalEvent(Phase step, Event.Kind kind, String key, String text, Duration age) {
-        this(step, kind, key, text, age, Duration.ZERO, Optional.empty());
+    LocalEvent(Phase phase, Event.Kind kind, String key, String text, Duration age) {
+        this(phase, kind, key, text, age, Duration.ZERO, Optional.empty());
     }
 
     static LocalEvent notice(String key, String text) {

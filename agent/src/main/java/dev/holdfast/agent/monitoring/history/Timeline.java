@@ -14,6 +14,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.function.Predicate;
 import java.util.stream.Stream;
 
 /**
@@ -160,6 +161,7 @@ final class Timeline {
     }
 
     private void processStart(LogEntry entry) {
+        // If another host has already reported the problem, this host shares that start entry.
         LogEntry first = findOpenOnReachableHosts(entry)
                 .filter(start -> !isUnreliable(start) && !isUnreliable(entry))
                 .findFirst()
@@ -182,11 +184,13 @@ final class Timeline {
         LocalEvent event = entry.event();
         LogEntry first =
                 openProblems.computeIfAbsent(entry.host(), _ -> new TreeMap<>()).remove(event.key());
+        // The problem ends only when the last reachable host that had it reports its end.
         if (first == null
                 || isUnreliable(first)
                 || findOpenOnReachableHosts(entry).anyMatch(first::equals)) {
             return;
         }
+        // Close the problem on unreachable hosts too.
         openProblems.values().forEach(problems -> problems.remove(event.key(), first));
         if (event.text().isEmpty()) {
             // The loss of a host ends without a text if the host was removed from the cluster. Drop its open problems.
@@ -221,10 +225,11 @@ final class Timeline {
      */
     private Stream<LogEntry> findOpenOnReachableHosts(LogEntry entry) {
         Set<String> writerProblems = openProblemsOn(entry.host()).keySet();
+        boolean writerIsAlone = writerProblems.contains(LocalEvent.ALL_HOSTS_LOST_PREFIX + entry.host());
+        Predicate<String> isReachable =
+                host -> !writerIsAlone && !writerProblems.contains(LocalEvent.HOST_LOST_PREFIX + host);
         return openProblems.keySet().stream()
-                .filter(host -> host.equals(entry.host())
-                        || !(writerProblems.contains(LocalEvent.HOST_LOST_PREFIX + host)
-                                || writerProblems.contains(LocalEvent.ALL_HOSTS_LOST_PREFIX + entry.host())))
+                .filter(host -> host.equals(entry.host()) || isReachable.test(host))
                 .flatMap(host ->
                         Stream.ofNullable(openProblemsOn(host).get(entry.event().key())));
     }

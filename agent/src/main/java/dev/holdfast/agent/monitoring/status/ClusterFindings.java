@@ -322,6 +322,7 @@ public final class ClusterFindings {
     }
 
     private void checkLeaders() {
+        // Maps each cluster id to the nodes that claim to lead it, as node id and agent name.
         Map<String, Map<String, String>> byCluster = new TreeMap<>();
         for (Agent agent : agents) {
             agent.freshSwarm(now)

@@ -46,7 +46,7 @@ public record HealReport(
      * @param result for the end of an operation, its result
      * @param detail further text for operators
      */
-    @JsonInclude(value = JsonInclude.Include.NON_EMPTY, content = JsonInclude.Include.NON_EMPTY)
+    @JsonInclude(JsonInclude.Include.NON_EMPTY)
     public record JournalLine(
             Instant at,
             String event,
@@ -58,6 +58,11 @@ public record HealReport(
             Optional<String> reason,
             Optional<String> result,
             String detail) {
+
+        /** Normalizes the empty subject that the journal has for an operation on the whole host. */
+        public JournalLine {
+            subject = subject.filter(text -> !text.isEmpty());
+        }
 
         /** Returns a line that is neither a decision nor an operation. */
         public static JournalLine note(Instant at, String event, String detail) {

@@ -143,6 +143,6 @@ public final class HostStatusText {
                 peer.heardSecondsAgo().map(seconds -> seconds + " s ago").orElse("never"),
                 peer.hasReportedWithin(STALE_SECONDS) ? role : EMPTY_CELL,
                 peer.swarmState().map(SwarmState::name).orElse(EMPTY_CELL),
-                peer.connectionError().orElse("connected"));
+                peer.connected() ? "connected" : peer.connectionError().orElse(""));
     }
 }

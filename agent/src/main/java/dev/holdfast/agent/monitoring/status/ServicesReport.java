@@ -35,7 +35,7 @@ public record ServicesReport(
      *
      * @param running the number of services that are still running
      * @param localContainers the number of service containers on this host, which a forced new cluster would stop
-     * @param expectedBack the lost hosts that have announced a reboot
+     * @param expectedBack the unreachable managers that are expected to return, each with the reason
      */
     @JsonInclude(NON_ABSENT)
     public record OutageEstimate(

@@ -120,7 +120,7 @@ final class SimulatedLoss {
                         .map(manager -> new SwarmMembership.Node(
                                 manager.id(),
                                 manager.hostname().orElse(""),
-                                SwarmForecast.address(manager.toManager()))));
+                                SwarmForecast.address(manager.toManager()).orElse(""))));
     }
 
     private static Stream<ForceStatus.WitnessStatus> witnesses(ClusterReport cluster) {
@@ -146,8 +146,8 @@ final class SimulatedLoss {
             hosts.add(Stream.concat(Stream.of(agent.name(), agent.address().orElse(""), nodeId), addresses));
         }
         nodes.forEach(node -> hosts.add(Stream.of(node.hostname(), node.id(), node.address())));
-        managers.forEach(
-                manager -> hosts.add(Stream.of(manager.hostname(), manager.id(), SwarmForecast.address(manager))));
+        managers.forEach(manager -> hosts.add(Stream.of(
+                manager.hostname(), manager.id(), SwarmForecast.address(manager).orElse(""))));
         witnesses(cluster)
                 .forEach(witness ->
                         hosts.add(Stream.of(witness.name(), witness.address().orElse(""))));

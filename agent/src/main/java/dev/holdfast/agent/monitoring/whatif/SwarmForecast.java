@@ -7,6 +7,7 @@ import dev.holdfast.swarm.core.cluster.Manager;
 import dev.holdfast.swarm.core.cluster.Quorum;
 import dev.holdfast.swarm.core.cluster.SwarmState;
 import java.util.List;
+import java.util.Optional;
 
 /**
  * Predicts whether the Swarm would keep its Raft quorum after a simulated loss. Part of {@link WhatIf}.
@@ -55,10 +56,11 @@ public record SwarmForecast(boolean keepsQuorum, int managers, int left, String 
 
     /** Returns whether other hosts could still reach the manager after the loss. */
     static boolean isReachableAfter(Manager manager, SimulatedLoss loss) {
-        return manager.isReachable() && !loss.isLost(manager.id()) && !loss.isOnLostNetwork(address(manager));
+        boolean networkLost = address(manager).filter(loss::isOnLostNetwork).isPresent();
+        return manager.isReachable() && !loss.isLost(manager.id()) && !networkLost;
     }
 
-    static String address(Manager manager) {
-        return manager.endpoint().map(Endpoint::host).orElse("");
+    static Optional<String> address(Manager manager) {
+        return manager.endpoint().map(Endpoint::host);
     }
 }

@@ -152,7 +152,9 @@ public record WhatIf(
                 notes.add("This assumes that tracked scripts and checks keep their results.");
             }
         }
-        if (managers.stream().anyMatch(manager -> loss.isOnLostNetwork(SwarmForecast.address(manager)))) {
+        if (managers.stream()
+                .flatMap(manager -> SwarmForecast.address(manager).stream())
+                .anyMatch(loss::isOnLostNetwork)) {
             notes.add("Tasks on different nodes can't reach each other without the Swarm's network.");
         }
         if (!servicesKnown && !managers.isEmpty()) {

@@ -3,7 +3,7 @@ package dev.holdfast.agent.monitoring.history;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.holdfast.agent.monitoring.history.Event.Kind;
-import dev.holdfast.agent.monitoring.status.Reports;
+import dev.holdfast.agent.monitoring.status.WorldFixtures;
 import dev.holdfast.swarm.core.cluster.StandaloneContainer;
 import dev.holdfast.swarm.core.cluster.SwarmService;
 import dev.holdfast.swarm.core.cluster.SwarmState;
@@ -44,7 +44,7 @@ class EventDetectorTest {
     private final EventLog log = new EventLog("a", () -> now);
     private final Map<String, KnownPeers.Peer> lastReports = new TreeMap<>();
     private EventDetector detector = new EventDetector(now);
-    private World world = Reports.world(SwarmState.HAS_LEADER, null, 0);
+    private World world = WorldFixtures.inState(SwarmState.HAS_LEADER);
 
     /** A deviation from a healthy cluster. */
     private sealed interface Condition {}
@@ -354,7 +354,13 @@ class EventDetectorTest {
     void namesStartedAndStoppedContainers() {
         assertThat(eventTextsFor(
                         new Operation.RestartDocker(
-                                Set.of(), List.of(new StandaloneContainer("d6ec", "solo", true, false, Instant.EPOCH))),
+                                Set.of(),
+                                List.of(new StandaloneContainer(
+                                        "d6ec",
+                                        "solo",
+                                        /* running= */ true,
+                                        /* startsWithDaemon= */ false,
+                                        Instant.EPOCH))),
                         new Operation.StartContainer("d6ec"),
                         new Operation.StopContainer("d6ec")))
                 .contains("a starts the container solo", "a stops the container solo");
@@ -364,16 +370,20 @@ class EventDetectorTest {
     @Test
     void recordsEachPinOnceWhetherAgentOrWatchdogAddedIt() {
         PersistentState empty = PersistentState.INITIAL;
-        TaskMap tasks = new TaskMap("", Map.of(), List.of(pinnedService("own"), pinnedService("db")), Map.of());
+        TaskMap tasks = new TaskMap(
+                /* nodeId= */ "",
+                /* nodes= */ Map.of(),
+                List.of(pinnedService("own"), pinnedService("db")),
+                /* dataNodes= */ Map.of());
         world = World.initial(
                 now,
                 world.config(),
                 new PersistentState(
-                        true,
-                        "",
+                        /* everInSwarm= */ true,
+                        /* dataFolder= */ "",
                         empty.knownManagers(),
                         empty.raftState(),
-                        Optional.empty(),
+                        /* foreignForce= */ Optional.empty(),
                         empty.oneWayPartition(),
                         tasks,
                         empty.nodeRoles(),
@@ -394,15 +404,20 @@ class EventDetectorTest {
         SwarmService spec = new SwarmService(
                 name,
                 name,
-                1,
+                /* replicas= */ 1,
                 Map.of(SwarmService.PIN_LABEL, "b"),
-                List.of(),
-                1,
-                false,
-                true,
-                false,
+                /* ports= */ List.of(),
+                /* version= */ 1,
+                /* updating= */ false,
+                /* localData= */ true,
+                /* oneShot= */ false,
                 SwarmService.Template.of(List.of(SwarmService.constraintFor("b"))));
-        return new TaskMap.Service(spec, Set.of(), Set.of(), Optional.empty(), null);
+        return new TaskMap.Service(
+                spec,
+                /* runningOn= */ Set.of(),
+                /* startingOn= */ Set.of(),
+                /* eligibleNodes= */ Optional.empty(),
+                /* dataLocation= */ null);
     }
 
     /**
@@ -415,11 +430,15 @@ class EventDetectorTest {
         HostSnapshot snapshot = new HostSnapshot(
                 "a",
                 now,
-                List.of(),
+                /* members= */ List.of(),
                 KnownPeers.DISABLED,
-                Optional.of(new Round(world, Map.of(Rules.FORCE, Plan.nothingToDo()), List.of(), Map.of())),
-                List.of(),
-                false);
+                Optional.of(new Round(
+                        world,
+                        Map.of(Rules.FORCE, Plan.nothingToDo()),
+                        /* pendingActions= */ List.of(),
+                        /* pollIntervals= */ Map.of())),
+                /* findings= */ List.of(),
+                /* linkDown= */ false);
         log.write("a", detector.detect(snapshot, log.timeline()));
         log.write("a", new EventDetector(now).detect(snapshot, log.timeline()));
         return log.timeline().events().stream()
@@ -444,9 +463,9 @@ class EventDetectorTest {
 
     private void advanceWorld(List<Condition> conditions) {
         SwarmState state = conditions.contains(Fault.NO_LEADER) ? SwarmState.NO_LEADER : SwarmState.HAS_LEADER;
-        world = Reports.afterPolls(world, state, null, 3);
+        world = WorldFixtures.afterPolls(world, state, /* seconds= */ 3);
         for (Voters voters : select(Voters.class, conditions)) {
-            world = Reports.withManagers(world, voters.count(), 3);
+            world = WorldFixtures.withManagers(world, voters.count(), 3);
         }
         now = world.now();
         for (Forced forced : select(Forced.class, conditions)) {
@@ -455,7 +474,15 @@ class EventDetectorTest {
     }
 
     private static Operation force(List<Operation.ServicePin> pins, boolean unnamedVolumes) {
-        return new Operation.Force(null, "m1", 1, Optional.empty(), Set.of(), Set.of(), pins, unnamedVolumes);
+        return new Operation.Force(
+                /* request= */ null,
+                "m1",
+                /* epoch= */ 1,
+                /* daemonRunId= */ Optional.empty(),
+                /* lostNodes= */ Set.of(),
+                /* tasks= */ Set.of(),
+                pins,
+                unnamedVolumes);
     }
 
     private void addToJournal(int id, Operation operation, Result result) {
@@ -484,8 +511,17 @@ class EventDetectorTest {
                 "a",
                 now,
                 members,
-                new KnownPeers(false, 3, List.copyOf(lastReports.values()), Set.of(), Map.of()),
-                Optional.of(new Round(world, Map.of(Rules.FORCE, plan), List.of(), Map.of())),
+                new KnownPeers(
+                        /* channelDisabled= */ false,
+                        /* memberCount= */ 3,
+                        List.copyOf(lastReports.values()),
+                        /* memberNames= */ Set.of(),
+                        /* byAddress= */ Map.of()),
+                Optional.of(new Round(
+                        world,
+                        Map.of(Rules.FORCE, plan),
+                        /* pendingActions= */ List.of(),
+                        /* pollIntervals= */ Map.of())),
                 findings,
                 false);
         log.write("a", detector.detect(snapshot, log.timeline()));

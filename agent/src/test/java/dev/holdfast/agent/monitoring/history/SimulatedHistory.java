@@ -39,11 +39,23 @@ public final class SimulatedHistory {
 
     /** Takes a snapshot with the given peers and findings, and records the resulting events. */
     public void observe(List<String> members, List<Finding> findings) {
-        KnownPeers hosts = new KnownPeers(false, 3, List.copyOf(lastReports.values()), Set.of(), Map.of());
+        KnownPeers hosts = new KnownPeers(
+                /* channelDisabled= */ false,
+                /* memberCount= */ 3,
+                List.copyOf(lastReports.values()),
+                /* memberNames= */ Set.of(),
+                /* byAddress= */ Map.of());
         log.write(
                 self,
                 detector.detect(
-                        new HostSnapshot(self, clock.get(), members, hosts, Optional.empty(), findings, false),
+                        new HostSnapshot(
+                                self,
+                                clock.get(),
+                                members,
+                                hosts,
+                                /* round= */ Optional.empty(),
+                                findings,
+                                /* linkDown= */ false),
                         log.timeline()));
     }
 

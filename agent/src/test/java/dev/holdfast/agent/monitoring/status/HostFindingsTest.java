@@ -20,42 +20,16 @@ import dev.holdfast.vrrp.engine.status.EngineStatus;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.stream.Collectors;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.CsvSource;
 
 /**
  * Tests the problems that an agent derives from its own status. VRRP problems are covered by the end-to-end
  * tests.
  */
 class HostFindingsTest {
-    private static AgentStatus status(
-            AgentStatus.Configuration configuration, List<HookCounters.Totals.Failing> failingHooks, boolean httpOpen) {
-        return status(configuration, failingHooks, httpOpen, Optional.empty());
-    }
-
-    private static AgentStatus status(
-            AgentStatus.Configuration configuration,
-            List<HookCounters.Totals.Failing> failingHooks,
-            boolean httpOpen,
-            Optional<HealerStatus> swarm) {
-        return new AgentStatus(
-                "a",
-                "1",
-                configuration,
-                List.of(),
-                new EngineStatus(List.of(), Optional.empty()),
-                Map.of(),
-                List.of(),
-                new HookCounters.Totals(Map.of(), Map.of(), Map.of(), failingHooks),
-                swarm,
-                PeersStatus.OFF,
-                AlertStatus.OFF,
-                List.of(),
-                MaintenanceStatus.ALL_IN_SERVICE,
-                new AgentStatus.ProcessCounters(0, 0, 0, 0, httpOpen, Map.of(), List.of()),
-                List.of());
+    @Test
+    void findsNothingOnHealthyHost() {
+        assertThat(findings(Optional.empty())).isEmpty();
     }
 
     @Test
@@ -64,14 +38,12 @@ class HostFindingsTest {
                 WarningReason.SCRIPT_FORCES_SWARM, new Position("h.conf", 7), "notify", "forces a Swarm");
         ConfigWarning harmlessWarning =
                 ConfigWarning.of(WarningReason.NOT_CARRIED_OVER, new Position("h.conf", 1), "router_id", "a label");
+        var configuration = new AgentStatus.Configuration(
+                "h.conf", List.of(harmlessWarning, problemWarning), Optional.of("h.conf:3: priority = 300"));
+        var failingHook = new HookCounters.Totals.Failing("VI_1", "hook /x for MASTER failed: exit status 1");
+        AgentStatus status = status(configuration, List.of(failingHook), /* httpOpen= */ false, Optional.empty());
 
-        assertThat(HostFindings.of(status(
-                        new AgentStatus.Configuration(
-                                "h.conf",
-                                List.of(harmlessWarning, problemWarning),
-                                Optional.of("h.conf:3: priority = 300")),
-                        List.of(new HookCounters.Totals.Failing("VI_1", "hook /x for MASTER failed: exit status 1")),
-                        false)))
+        assertThat(HostFindings.of(status))
                 .extracting(Finding::code)
                 .containsExactly(
                         FindingCode.CONFIGURATION_REFUSED,
@@ -81,32 +53,47 @@ class HostFindingsTest {
     }
 
     @Test
-    void findsNothingOnHealthyHost() {
-        assertThat(HostFindings.of(
-                        status(new AgentStatus.Configuration("h.conf", List.of(), Optional.empty()), List.of(), true)))
-                .isEmpty();
+    void reportsMissingLeaderDuringElection() {
+        World world = WorldFixtures.afterPolls(WorldFixtures.initial(), SwarmState.ELECTING, /* seconds= */ 0);
+
+        assertThat(findings(world)).extracting(Finding::code).containsExactly(FindingCode.SWARM_NO_LEADER);
     }
 
-    @ParameterizedTest
-    @CsvSource({
-        "ELECTING, , 0, swarm-no-leader",
-        "STARTING, , 60, ''",
-        "STARTING, , 121, swarm-no-leader",
-        "DOCKER_DOWN, PERMISSION_DENIED, 0, docker-down",
-        "DOCKER_DOWN, NOT_RUNNING, 600, ''"
-    })
-    void reportsUnknownSwarmStateDependingOnCauseAndDuration(
-            SwarmState state, ConnectionFault fault, int secondsInState, String expectedCode) {
-        assertThat(findings(Reports.world(state, fault, secondsInState)).stream()
-                        .map(finding -> finding.code().label())
-                        .collect(Collectors.joining()))
-                .isEqualTo(expectedCode);
+    @Test
+    void toleratesManagerThatHasBeenStartingForOneMinute() {
+        World world = WorldFixtures.afterPolls(WorldFixtures.initial(), SwarmState.STARTING, /* seconds= */ 60);
+
+        assertThat(findings(world)).isEmpty();
+    }
+
+    @Test
+    void reportsManagerThatHasBeenStartingForOverTwoMinutes() {
+        World world = WorldFixtures.afterPolls(WorldFixtures.initial(), SwarmState.STARTING, /* seconds= */ 121);
+
+        assertThat(findings(world)).extracting(Finding::code).containsExactly(FindingCode.SWARM_NO_LEADER);
+    }
+
+    @Test
+    void reportsDeniedAccessToDocker() {
+        World world = WorldFixtures.afterFailedPolls(
+                WorldFixtures.initial(), ConnectionFault.PERMISSION_DENIED, /* seconds= */ 0);
+
+        assertThat(findings(world)).extracting(Finding::code).containsExactly(FindingCode.DOCKER_DOWN);
+    }
+
+    @Test
+    void ignoresStoppedDockerOnHostThatWasNeverInSwarm() {
+        World world = WorldFixtures.afterFailedPolls(
+                WorldFixtures.initial(), ConnectionFault.NOT_RUNNING, /* seconds= */ 600);
+
+        assertThat(findings(world)).isEmpty();
     }
 
     @Test
     void suggestsHandOverOnlyOnMasterWhenDockerIsDown() {
-        World dockerDown = Reports.afterPolls(
-                Reports.world(SwarmState.HAS_LEADER, null, 0), SwarmState.DOCKER_DOWN, ConnectionFault.NOT_RUNNING, 0);
+        World healthy = WorldFixtures.inState(SwarmState.HAS_LEADER);
+        World dockerDown = WorldFixtures.afterFailedPolls(healthy, ConnectionFault.NOT_RUNNING, /* seconds= */ 0);
+
         assertThat(findings(dockerDown.update(new Observation.MastershipChanged(true))))
                 .singleElement()
                 .asString()
@@ -118,12 +105,46 @@ class HostFindingsTest {
                 .doesNotContain("handover");
     }
 
-    private static Optional<HealerStatus> healing(World world) {
-        return Optional.of(new HealerStatus(Round.evaluate(world, Gate.ALL), Map.of(), Map.of()));
+    private static List<Finding> findings(World world) {
+        return findings(Optional.of(new HealerStatus(
+                Round.evaluate(world, Gate.ALL), /* operationCounts= */ Map.of(), /* refusals= */ Map.of())));
     }
 
-    private static List<Finding> findings(World world) {
-        var file = new AgentStatus.Configuration("h.conf", List.of(), Optional.empty());
-        return HostFindings.of(status(file, List.of(), true, healing(world)));
+    /** Returns the findings of host "a" when nothing but the Swarm can be wrong. */
+    private static List<Finding> findings(Optional<HealerStatus> healer) {
+        var configuration =
+                new AgentStatus.Configuration("h.conf", /* warnings= */ List.of(), /* reloadError= */ Optional.empty());
+        return HostFindings.of(status(configuration, /* failingHooks= */ List.of(), /* httpOpen= */ true, healer));
+    }
+
+    private static AgentStatus status(
+            AgentStatus.Configuration configuration,
+            List<HookCounters.Totals.Failing> failingHooks,
+            boolean httpOpen,
+            Optional<HealerStatus> swarm) {
+        return new AgentStatus(
+                "a",
+                "1",
+                configuration,
+                /* instances= */ List.of(),
+                new EngineStatus(/* groups= */ List.of(), /* startsAt= */ Optional.empty()),
+                /* strayRejects= */ Map.of(),
+                /* trackers= */ List.of(),
+                new HookCounters.Totals(
+                        /* succeeded= */ Map.of(), /* failed= */ Map.of(), /* dropped= */ Map.of(), failingHooks),
+                swarm,
+                PeersStatus.OFF,
+                AlertStatus.OFF,
+                /* settings= */ List.of(),
+                MaintenanceStatus.ALL_IN_SERVICE,
+                new AgentStatus.ProcessCounters(
+                        /* reloads= */ 0,
+                        /* reloadsRefused= */ 0,
+                        /* logLinesDropped= */ 0,
+                        /* fifoEventsLost= */ 0,
+                        httpOpen,
+                        /* httpRefusals= */ Map.of(),
+                        /* failingTasks= */ List.of()),
+                /* serviceRouters= */ List.of());
     }
 }

@@ -33,7 +33,8 @@ import org.junit.jupiter.params.provider.CsvSource;
  */
 class WhatIfTest {
 
-    private static final Placements.Resources NO_RESOURCES = new Placements.Resources(0, 0);
+    private static final Placements.Resources NO_RESOURCES =
+            new Placements.Resources(/* nanoCpus= */ 0, /* memoryBytes= */ 0);
     private static final List<String> HOSTS = List.of("a", "b", "c");
 
     private final ObjectNode cluster = new ObjectMapper().createObjectNode();
@@ -42,7 +43,7 @@ class WhatIfTest {
     private final List<HypotheticalLoss> requestedLosses = new ArrayList<>();
 
     @BeforeEach
-    void threeManagers() throws Exception {
+    void createCluster() throws Exception {
         for (int i = 1; i <= 3; i++) {
             cluster.withArrayProperty("agents").add(new ObjectMapper().readTree("""
                     {"address": "10.0.0.%1$d", "status": {"node": "%2$s",
@@ -62,18 +63,27 @@ class WhatIfTest {
     }
 
     private void addService(String name, List<String> constraints, Placements.Resources reserved, String... nodes) {
-        SwarmService spec = new SwarmService(
-                name,
-                name,
-                nodes.length,
-                Map.of(),
-                List.of(),
-                1,
-                false,
-                false,
-                false,
-                SwarmService.Template.of(List.of()));
+        SwarmService spec = spec(name, nodes.length, /* localData= */ false, /* oneShot= */ false);
         services.add(new Placements.Service(spec, constraints, List.of(), reserved, List.of(nodes)));
+    }
+
+    private void addServiceOnA(SwarmService spec) {
+        services.add(new Placements.Service(
+                spec, /* constraints= */ List.of(), /* architectures= */ List.of(), NO_RESOURCES, List.of("id-a")));
+    }
+
+    private static SwarmService spec(String name, int replicas, boolean localData, boolean oneShot) {
+        return new SwarmService(
+                name,
+                name,
+                replicas,
+                /* labels= */ Map.of(),
+                /* ports= */ List.of(),
+                /* version= */ 1,
+                /* updating= */ false,
+                localData,
+                oneShot,
+                SwarmService.Template.of(List.of()));
     }
 
     /** Returns the forecast, as JSON, for the loss of the given hosts, networks or witnesses, separated by spaces. */
@@ -82,10 +92,10 @@ class WhatIfTest {
                 .map(host -> new Placements.Node(
                         "id-" + host,
                         "pi",
-                        "",
-                        true,
+                        /* address= */ "",
+                        /* takesTasks= */ true,
                         Map.of("node.role", "manager", "node.labels.Disk", host.equals("a") ? "ssd" : "card"),
-                        new Placements.Resources(4, 1000)))
+                        new Placements.Resources(/* nanoCpus= */ 4, /* memoryBytes= */ 1000)))
                 .toList();
         return forecast(List.of(lost.split(" ", -1)), Optional.of(new Placements(nodes, services)));
     }
@@ -106,12 +116,12 @@ class WhatIfTest {
             eth1           | stays on a              | false | witness-silent
             10.0.0.0/24    | its network is down     | true  | ''
             """)
-    void predictsAddressQuorumAndHealing(String lost, String address, boolean quorum, String reason) {
+    void predictsAddressQuorumAndHealing(String lost, String addressOutcome, boolean keepsQuorum, String healReason) {
         JsonNode forecast = lose(lost);
 
-        assertThat(forecast.at("/addresses/0/text").asText()).contains(address);
-        assertThat(forecast.at("/swarm/keepsQuorum").asBoolean()).isEqualTo(quorum);
-        assertThat(forecast.at("/healing/reason").asText()).isEqualTo(reason);
+        assertThat(forecast.at("/addresses/0/text").asText()).contains(addressOutcome);
+        assertThat(forecast.at("/swarm/keepsQuorum").asBoolean()).isEqualTo(keepsQuorum);
+        assertThat(forecast.at("/healing/reason").asText()).isEqualTo(healReason);
     }
 
     @Test
@@ -136,7 +146,7 @@ class WhatIfTest {
         addService("pinned", List.of("Node.Labels.Disk == SSD"), NO_RESOURCES, "id-a");
         addService("free", List.of("node.role==manager", "node.labels.gpu != yes"), NO_RESOURCES, "id-a");
         for (String name : List.of("big1", "big2", "big3")) {
-            addService(name, List.of(), new Placements.Resources(0, 600), "id-a");
+            addService(name, List.of(), new Placements.Resources(/* nanoCpus= */ 0, /* memoryBytes= */ 600), "id-a");
         }
 
         JsonNode forecast = lose("a");
@@ -181,9 +191,7 @@ class WhatIfTest {
 
     @Test
     void doesNotMoveServiceThatIsNeverRestarted() {
-        SwarmService job = new SwarmService(
-                "job", "job", 1, Map.of(), List.of(), 1, false, false, true, SwarmService.Template.of(List.of()));
-        services.add(new Placements.Service(job, List.of(), List.of(), NO_RESOURCES, List.of("id-a")));
+        addServiceOnA(spec("job", 1, /* localData= */ false, /* oneShot= */ true));
         assertThat(lose("a").at("/services/1/outcome").asText()).isEqualTo("ends");
     }
 
@@ -193,7 +201,8 @@ class WhatIfTest {
             swarm.withArrayProperty("managers").remove(2);
             swarm.withArrayProperty("managers").remove(1);
         });
-        var worker = new Placements.Node("id-c", "c", "10.0.1.3", true, Map.of(), NO_RESOURCES);
+        var worker = new Placements.Node(
+                "id-c", "c", "10.0.1.3", /* takesTasks= */ true, /* attributes= */ Map.of(), NO_RESOURCES);
         JsonNode forecast = forecast(List.of("eth1"), Optional.of(new Placements(List.of(worker), services)));
         assertThat(text(forecast)).contains("web keeps running, with 1 of its 2 tasks");
     }
@@ -206,9 +215,7 @@ class WhatIfTest {
 
     @Test
     void keepsStatefulServiceWithItsHostOnlyAfterHeal() {
-        SwarmService db = new SwarmService(
-                "db", "db", 1, Map.of(), List.of(), 1, false, true, false, SwarmService.Template.of(List.of()));
-        services.add(new Placements.Service(db, List.of(), List.of(), NO_RESOURCES, List.of("id-a")));
+        addServiceOnA(spec("db", 1, /* localData= */ true, /* oneShot= */ false));
         assertThat(text(lose("a b"))).contains("db stops and waits for its host");
         assertThat(text(lose("a"))).contains("another node without its data");
         assertThat(text(lose("a b gateway"))).contains("db stops until the Swarm has a leader");
@@ -220,7 +227,11 @@ class WhatIfTest {
                 .contains("c heals it 30 s after", "run this on a manager");
         assertThat(requestedLosses)
                 .containsExactly(new HypotheticalLoss(
-                        Set.of("id-a", "id-b"), Set.of("a", "b"), Set.of(), Set.of(), Set.of("c")));
+                        Set.of("id-a", "id-b"),
+                        Set.of("a", "b"),
+                        /* witnesses= */ Set.of(),
+                        /* cutOff= */ Set.of(),
+                        Set.of("c")));
     }
 
     private JsonNode forecast(List<String> lost, Optional<Placements> placements) {
@@ -234,21 +245,20 @@ class WhatIfTest {
     /** Stands in for the healer's forecast, which is tested in swarm-core. */
     private PeerReply fakeHealerForecast(HypotheticalLoss loss) {
         requestedLosses.add(loss);
-        return loss.witnesses().isEmpty() && loss.cutOff().isEmpty()
-                ? new PeerReply.Forecast(
-                        PeerReply.Forecast.Verdict.FORCE,
-                        Reason.QUORUM_LOST,
-                        "",
-                        30,
-                        Optional.empty(),
-                        Optional.empty())
-                : new PeerReply.Forecast(
-                        PeerReply.Forecast.Verdict.REFUSE,
-                        Reason.WITNESS_SILENT,
-                        "",
-                        30,
-                        Optional.empty(),
-                        Optional.empty());
+        if (loss.witnesses().isEmpty() && loss.cutOff().isEmpty()) {
+            return reply(PeerReply.Forecast.Verdict.FORCE, Reason.QUORUM_LOST);
+        }
+        return reply(PeerReply.Forecast.Verdict.REFUSE, Reason.WITNESS_SILENT);
+    }
+
+    private static PeerReply reply(PeerReply.Forecast.Verdict verdict, Reason reason) {
+        return new PeerReply.Forecast(
+                verdict,
+                reason,
+                /* explanation= */ "",
+                /* afterSeconds= */ 30,
+                /* delay= */ Optional.empty(),
+                /* delegate= */ Optional.empty());
     }
 
     private static String text(JsonNode forecast) {

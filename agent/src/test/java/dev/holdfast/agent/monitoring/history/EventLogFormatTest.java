@@ -1,0 +1,77 @@
+package dev.holdfast.agent.monitoring.history;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.holdfast.agent.monitoring.status.GoldenFile;
+import dev.holdfast.agent.runtime.text.JsonCodec;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/**
+ * Freezes the event log's file and its synchronization message with {@link GoldenFile}s, because an upgraded agent
+ * must read both as an older agent has written them.
+ */
+class EventLogFormatTest {
+    private static final Instant TIME = Instant.parse("2026-03-01T12:00:00Z");
+
+    @Test
+    void writesAndReadsTheFrozenFile(@TempDir Path stateDir) throws IOException {
+        GoldenFile golden = new GoldenFile("history.jsonl");
+
+        new EventLogFile(stateDir).save(sampleEntries());
+
+        golden.assertMatches(Files.readString(stateDir.resolve("history.jsonl")));
+        assertThat(new EventLogFile(stateDir).load()).isEqualTo(sampleEntries());
+    }
+
+    @Test
+    void writesAndReadsTheFrozenSyncMessage() throws IOException {
+        GoldenFile golden = new GoldenFile("history-sync.json");
+        LogEntry entry = sampleEntries().getFirst();
+        var message = new EventLog.SyncMessage(
+                TIME.toEpochMilli(), Map.of(entry.runId(), entry.logicalTime()), List.of(entry));
+
+        golden.assertMatches(JsonCodec.writeIndented(message) + "\n");
+        assertThat(JsonCodec.read(golden.read(), EventLog.SyncMessage.class)).isEqualTo(message);
+    }
+
+    /** Returns an entry for each phase, and one with a delivery receipt. */
+    private static List<LogEntry> sampleEntries() {
+        List<LogEntry> entries = new ArrayList<>();
+        Duration age = Duration.ofSeconds(1);
+        Duration clientWait = Duration.ofMillis(3_600);
+        for (LocalEvent.Phase phase : LocalEvent.Phase.values()) {
+            append(
+                    entries,
+                    new LocalEvent(
+                            phase,
+                            Event.Kind.ADDRESS_MOVED,
+                            "address/10.0.0.70",
+                            "a sentence",
+                            age,
+                            clientWait,
+                            Optional.empty()));
+        }
+        var receipt = new DeliveryReceipt(
+                Set.of(DeliveryReceipt.id("host-silent/cube02")),
+                Set.of(DeliveryReceipt.id("force/1")),
+                /* hasErrors= */ true);
+        append(entries, LocalEvent.delivered("alerts.url", receipt));
+        return entries;
+    }
+
+    private static void append(List<LogEntry> entries, LocalEvent event) {
+        long logicalTime = TIME.toEpochMilli() + entries.size();
+        entries.add(new LogEntry("cube01", "5eed", logicalTime, TIME, /* clockStep= */ Duration.ofSeconds(5), event));
+    }
+}

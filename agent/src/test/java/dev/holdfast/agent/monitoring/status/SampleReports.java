@@ -1,0 +1,270 @@
+package dev.holdfast.agent.monitoring.status;
+
+import dev.holdfast.agent.cluster.SettingStatus;
+import dev.holdfast.agent.cluster.peers.PeersStatus;
+import dev.holdfast.config.TrackerKind;
+import dev.holdfast.swarm.core.address.ServiceAddress;
+import dev.holdfast.swarm.core.cluster.ConnectionFault;
+import dev.holdfast.swarm.core.cluster.Reachability;
+import dev.holdfast.swarm.core.cluster.SwarmState;
+import dev.holdfast.swarm.core.config.HealMode;
+import dev.holdfast.swarm.core.finding.Finding;
+import dev.holdfast.swarm.core.finding.FindingCode;
+import dev.holdfast.swarm.core.peer.ForeignForce;
+import dev.holdfast.swarm.core.peer.SettingKey;
+import dev.holdfast.swarm.core.peer.StateVersion;
+import dev.holdfast.swarm.core.plan.Result;
+import dev.holdfast.swarm.core.reason.Reason;
+import dev.holdfast.vrrp.fsm.VrrpState;
+import dev.holdfast.vrrp.policy.RiseFall;
+import java.time.Instant;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+
+/**
+ * Status reports for {@link StatusFormatTest}. The full samples give every component a value, so that every JSON key
+ * appears. They do not describe a consistent cluster.
+ */
+final class SampleReports {
+    static final Instant TIME = Instant.parse("2026-03-01T12:00:00Z");
+
+    private static final Map<Result, Long> RESULTS = Map.of(Result.SUCCESS, 2L, Result.FAILURE, 1L);
+    private static final VrrpReport.HookRuns HOOKS =
+            new VrrpReport.HookRuns(/* succeeded= */ 3, /* failed= */ 2, /* dropped= */ 1);
+
+    private SampleReports() {}
+
+    static HostReport fullHost() {
+        return new HostReport(
+                "cube01",
+                "1.2.3",
+                List.of(problem()),
+                new HostReport.Config("/etc/holdfast/holdfast.conf", List.of("a warning")),
+                vrrp(),
+                Optional.of(swarm()),
+                Optional.of(repairs()),
+                peers(),
+                Optional.of(new AlertStatus(
+                        List.of("alerts.url"),
+                        /* delivered= */ 4,
+                        /* failed= */ 1,
+                        Map.of("alerts.url", "no answer [timeout]"))),
+                List.of(new SettingStatus(
+                        SettingKey.POLICY, "guarded", /* inFile= */ true, /* overridesCluster= */ true)),
+                true,
+                Optional.of(new AgentStatus.ProcessCounters(
+                        /* reloads= */ 1,
+                        /* reloadsRefused= */ 2,
+                        /* logLinesDropped= */ 3,
+                        /* fifoEventsLost= */ 4,
+                        /* httpOpen= */ true,
+                        Map.of(HttpRefusal.SLOW_READER, 5L),
+                        List.of("history"))),
+                new HostReport.Network(List.of("10.0.0.1"), Map.of("eth0", List.of("10.0.0.1/24"))));
+    }
+
+    /** Returns a report without any optional value, to show how each absent value is written. */
+    static HostReport sparseHost() {
+        return Reports.read(Reports.withHostDefaults(Reports.parse("""
+                {"node": "cube02", "instances": [{"trackers": [{"kind": "script", "state": "UNKNOWN"}]}],
+                 "peers": {"enabled": true, "agents": [{}]},
+                 "swarm": {"enabled": true, "reason": "not-master", "services": {},
+                           "conditions": [{}], "witnesses": [{}], "managers": [{}]}}""")), HostReport.class);
+    }
+
+    /** Returns a cluster of one host without a status, one with a sparse report, and one that is unreachable. */
+    static ClusterReport cluster() {
+        var responding =
+                ClusterReport.Agent.responding(Optional.of("10.0.0.2"), sparseHost(), /* clockSkewSeconds= */ 2);
+        var unreachable = ClusterReport.Agent.unreachable(Optional.of("10.0.0.3"), Optional.of("cube03"), "no answer")
+                .withUnreachableReason(ClusterReport.UnreachableReason.MAINTENANCE)
+                .withLastAnswer(Optional.of("cube03"), TIME);
+        var holder =
+                new ClusterReport.AddressHolder(List.of("10.0.0.70"), Optional.of("cube01"), Optional.of("cube02"));
+        return new ClusterReport(
+                List.of(ClusterReport.Agent.local(Optional.empty()), responding, unreachable),
+                List.of(problem()),
+                List.of(holder),
+                /* complete= */ true,
+                TIME);
+    }
+
+    static HealReport fullHeal() {
+        var line = new HealReport.JournalLine(
+                TIME,
+                "after",
+                Optional.of("rejoin"),
+                Optional.of("NO_LEADER"),
+                Optional.of("wait"),
+                Optional.of("demote"),
+                Optional.of("n2"),
+                Optional.of("quorum-lost"),
+                Optional.of("success"),
+                "done");
+        var note = HealReport.JournalLine.note(TIME, "journal", "a note");
+        return new HealReport(Optional.of(swarm()), Optional.of(repairs()), List.of(line, note));
+    }
+
+    /** Returns a problem with one effect. */
+    static Finding problem() {
+        Finding effect = new Finding(FindingCode.NODE_DOWN, "cube03", "node cube03 is down", "start it");
+        return new Finding(
+                FindingCode.SWARM_NO_LEADER,
+                Finding.SWARM,
+                "the Swarm has no leader",
+                List.of("first step", "second step"),
+                Optional.of("cube02"),
+                /* remote= */ true,
+                List.of(effect));
+    }
+
+    private static VrrpReport vrrp() {
+        return new VrrpReport(
+                List.of(instance()),
+                List.of(new VrrpReport.SyncGroup("G1", VrrpState.MASTER, TIME, List.of("VI_1"), HOOKS)),
+                List.of(new ServiceAddress("10.0.0.53", "dns", List.of("cube01"), List.of("cube01", "cube02"))),
+                Optional.of(TIME),
+                Map.of("eth1", Map.of("unknown_vrid", 6L)));
+    }
+
+    private static InstanceReport instance() {
+        var config = new InstanceReport.Config(
+                /* priority= */ 100,
+                /* vrid= */ 51,
+                /* version= */ 2,
+                "ipv4",
+                "eth0",
+                InstanceReport.TransportMode.UNICAST,
+                /* trackInterface= */ true,
+                /* preempt= */ true,
+                /* downTimerAdverts= */ 3,
+                /* advertIntervalMillis= */ 1000,
+                Optional.of(new InstanceReport.Mac("vrrp.51", "00:00:5e:00:01:33")));
+        var vips = new InstanceReport.VirtualAddresses(
+                List.of("10.0.0.70/24"),
+                List.of("10.0.0.71/24"),
+                List.of("10.0.0.70/24", "10.0.0.71/24"),
+                List.of(new InstanceReport.Conflict("10.0.0.70", "02:00:00:00:00:07", TIME, "check the firewall")));
+        var adverts = new InstanceReport.Adverts(
+                Optional.of(new InstanceReport.Skew("10.0.0.2", 40, "40 s ahead")),
+                /* advertsSent= */ 12,
+                /* advertsReceived= */ 34,
+                Map.of("ttl", 5L),
+                List.of(new InstanceReport.Sender("10.0.0.9", "ttl")));
+        var tracker = new InstanceReport.Tracker(
+                "api",
+                TrackerKind.SCRIPT,
+                RiseFall.State.DOWN,
+                Optional.of("exit status 1"),
+                /* weight= */ -10,
+                /* points= */ -10,
+                /* fault= */ true);
+        return new InstanceReport(
+                "VI_1",
+                VrrpState.MASTER,
+                TIME,
+                "started",
+                /* effectivePriority= */ 90,
+                config,
+                vips,
+                Optional.of(new InstanceReport.Master("10.0.0.1", 90)),
+                List.of("script api"),
+                adverts,
+                Map.of(VrrpState.MASTER, 4L),
+                List.of(tracker),
+                Optional.of(HOOKS));
+    }
+
+    private static SwarmReport swarm() {
+        var poll = new SwarmReport.LastPoll(
+                Optional.of(SwarmState.NO_LEADER),
+                "no leader",
+                Optional.of(ConnectionFault.NOT_RUNNING),
+                Optional.of(TIME.minusSeconds(30)),
+                Optional.of(TIME));
+        var diagnosis = new SwarmReport.NodeDiagnosis("disk-full", "the disk is full", List.of("free some space"));
+        return new SwarmReport(
+                /* enabled= */ true,
+                poll,
+                HealMode.GUARDED,
+                /* master= */ true,
+                plan("wait"),
+                force(),
+                Optional.of(services()),
+                Optional.of(diagnosis),
+                Map.of("witness-silent", 3L),
+                membership());
+    }
+
+    private static PlanReport plan(String kind) {
+        return new PlanReport(
+                PlanKind.parse(kind), Optional.of(Reason.HOLD), "an explanation", Optional.of(TIME.plusSeconds(20)));
+    }
+
+    private static ForceStatus force() {
+        return new ForceStatus(
+                /* attempts= */ 1,
+                List.of(new ForceStatus.ConditionStatus(
+                        /* holds= */ false, "A condition.", Optional.of("an objection"))),
+                Optional.of(new ForceStatus.LastForce(TIME, Result.SUCCESS)),
+                Optional.of(new ForeignForce("cube02", TIME.getEpochSecond())),
+                RESULTS,
+                List.of(new ForceStatus.WitnessStatus("gateway", Optional.of("10.0.0.254"), /* answers= */ true)));
+    }
+
+    private static ServicesReport services() {
+        var outage = new ServicesReport.OutageEstimate(
+                /* running= */ Optional.of(4), /* localContainers= */ Optional.of(2), List.of("cube03"));
+        var checks = new ServicesReport.Checks(
+                /* total= */ Optional.of(5),
+                /* networkUp= */ Optional.of(true),
+                Optional.of(TIME),
+                List.of("a UDP port"),
+                Optional.of(List.of("db has no task")),
+                /* failed= */ true,
+                Optional.of("wait: an explanation"));
+        return new ServicesReport(/* known= */ true, "a summary", List.of("db"), outage, checks);
+    }
+
+    private static SwarmMembership membership() {
+        var manager = new SwarmMembership.ManagerStatus(
+                "n1",
+                Optional.of("cube01"),
+                Optional.of("10.0.0.1:2377"),
+                Optional.of(Reachability.REACHABLE),
+                /* leader= */ true);
+        return new SwarmMembership(
+                Optional.of("n1"),
+                Optional.of("cluster1"),
+                new StateVersion(/* epoch= */ 2, /* index= */ 345),
+                List.of(manager),
+                List.of(new SwarmMembership.Node("n1", "cube01", "10.0.0.1")),
+                Optional.of("cube01 (10.0.0.1:2377)"));
+    }
+
+    private static RepairReport repairs() {
+        return new RepairReport(
+                List.of(new RepairReport.RuleStatus("rejoin", plan("would-leave"))), Map.of("leave", RESULTS));
+    }
+
+    private static PeersStatus peers() {
+        var peer = new PeersStatus.Peer(
+                Optional.of("cube02"),
+                Optional.of("10.0.0.2:9652"),
+                /* member= */ true,
+                /* connected= */ false,
+                /* heardSecondsAgo= */ Optional.of(1L),
+                /* master= */ true,
+                Optional.of(SwarmState.HAS_LEADER),
+                Optional.of("not connected yet"));
+        return new PeersStatus(
+                /* enabled= */ true,
+                "listening",
+                /* configured= */ 3,
+                List.of(peer),
+                Map.of("report", Map.of("answered", 7L)),
+                Map.of("wrong-token", 8L),
+                /* awaitsSigning= */ true);
+    }
+}

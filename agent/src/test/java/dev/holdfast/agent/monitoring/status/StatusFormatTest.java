@@ -1,0 +1,53 @@
+package dev.holdfast.agent.monitoring.status;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.holdfast.agent.api.commands.ControlCommands;
+import dev.holdfast.agent.monitoring.history.Event;
+import dev.holdfast.agent.runtime.text.JsonCodec;
+import java.io.IOException;
+import java.util.List;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.Arguments;
+import org.junit.jupiter.params.provider.MethodSource;
+
+/**
+ * Freezes the JSON of the status commands with {@link GoldenFile}s. Users' scripts parse this output, and agents of
+ * different versions exchange it during a rolling upgrade, so renaming a Java component must not change it.
+ */
+class StatusFormatTest {
+    static Stream<Arguments> samples() {
+        return Stream.of(
+                Arguments.of("status.json", SampleReports.fullHost()),
+                Arguments.of("status-all.json", SampleReports.cluster()),
+                Arguments.of("heal-status.json", SampleReports.fullHeal()),
+                Arguments.of("heal-status-disabled.json", HealReport.DISABLED),
+                Arguments.of("history.json", historyWithEveryKindOfEvent()));
+    }
+
+    @ParameterizedTest(name = "{0}")
+    @MethodSource("samples")
+    void writesAndReadsTheFrozenFormat(String fileName, Record sample) throws IOException {
+        GoldenFile golden = new GoldenFile(fileName);
+
+        golden.assertMatches(JsonCodec.writeIndented(sample) + "\n");
+        assertThat(JsonCodec.read(golden.read(), sample.getClass())).isEqualTo(sample);
+    }
+
+    @Test
+    void omitsEmptyValuesFromJournalLine() throws IOException {
+        HealReport.JournalLine line = JsonCodec.read("""
+                {"at": "2026-03-01T12:00:00Z", "event": "attempt", "subject": "", "detail": ""}""", HealReport.JournalLine.class);
+
+        assertThat(JsonCodec.write(line)).doesNotContain("subject", "detail");
+    }
+
+    private static ControlCommands.HistoryResponse historyWithEveryKindOfEvent() {
+        List<Event> events = Stream.of(Event.Kind.values())
+                .map(kind -> new Event(SampleReports.TIME, kind, "host/cube02", "cube01", "a sentence"))
+                .toList();
+        return new ControlCommands.HistoryResponse(events, List.of(SampleReports.problem()));
+    }
+}
