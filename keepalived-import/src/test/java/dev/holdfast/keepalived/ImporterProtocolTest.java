@@ -58,6 +58,7 @@ class ImporterProtocolTest {
         return loaded.config().vrrp().specs().getFirst();
     }
 
+    /** Returns a multicast transport. A null argument, as from an empty table cell, means that the value is not set. */
     private static Transport multicast(String source, String group) {
         return new Transport.Multicast(
                 Optional.ofNullable(source).map(IpAddress::parse),

@@ -23,7 +23,10 @@ import java.util.Set;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/** Every VRRP keyword of keepalived 2.4, and how it is converted. The table in the documentation is generated from this. */
+/**
+ * The table of all VRRP keywords of keepalived 2.4, with the result of importing each. The importer uses it to parse
+ * files and to explain omissions, the HOCON loader uses it for hints, and the documentation is generated from it.
+ */
 public final class Keywords {
     /** The block that contains a keyword. */
     public enum Block {
@@ -40,13 +43,13 @@ public final class Keywords {
         GARP_GROUP,
         TRACK_GROUP;
 
-        /** The keyword that opens it, or {@code top level}. */
+        /** Returns the keyword that opens the block, or {@code top level}. */
         public String title() {
             return this == TOP ? "top level" : name().toLowerCase(Locale.ROOT);
         }
     }
 
-    /** What becomes of a keyword. */
+    /** Whether the importer converts a keyword fully, partly or not at all. */
     public enum Outcome {
         CARRIED_OVER,
         IN_PART,
@@ -56,7 +59,7 @@ public final class Keywords {
     /**
      * One keyword in one block.
      *
-     * @param note what it becomes, or why it is left out
+     * @param note the equivalent in Holdfast, or the reason why the keyword is left out
      */
     public record Keyword(Block block, String name, Outcome outcome, String note) {}
 
@@ -523,12 +526,12 @@ public final class Keywords {
         }
     }
 
-    /** All of them, block by block. */
+    /** Returns all keywords, ordered by block. */
     public static List<Keyword> all() {
         return TABLE;
     }
 
-    /** A keyword as it is understood in a block. */
+    /** Looks up a keyword that is valid in the given block. */
     public static Optional<Keyword> find(Block block, String name) {
         return named(name).filter(keyword -> keyword.block() == block).findFirst();
     }
@@ -537,7 +540,7 @@ public final class Keywords {
         return BY_NAME.getOrDefault(name, List.of()).stream();
     }
 
-    /** The block that a keyword opens, if its inner keywords are in the table. */
+    /** Returns the block that a keyword opens, if its inner keywords are in the table. */
     public static Optional<Block> blockOf(String keyword) {
         if (keyword.equals("vrrp_track_file")) {
             return Optional.of(TRACK_FILE);
@@ -547,7 +550,7 @@ public final class Keywords {
                 .findFirst();
     }
 
-    /** Whether a keyword in a block takes a block itself. */
+    /** Returns whether a keyword opens a block; {@code outer} is the enclosing keyword, empty at the top level. */
     public static boolean opensBlock(String outer, String keyword) {
         if (outer.isEmpty()) {
             return blockOf(keyword).isPresent();
@@ -556,7 +559,7 @@ public final class Keywords {
                 && blockOf(outer).flatMap(block -> find(block, keyword)).isPresent();
     }
 
-    /** Whether its value is a command line, with quotes and escapes as in a shell. */
+    /** Returns whether the keyword's value is a command line, with quotes and escapes as in a shell. */
     public static boolean takesCommand(String keyword) {
         return keyword.equals("script") || keyword.startsWith("notify");
     }
@@ -565,7 +568,7 @@ public final class Keywords {
         return BY_NAME.containsKey(name);
     }
 
-    /** Why a keyword in a block was not carried over. */
+    /** Returns the warning text for a keyword that was not converted. */
     public static String explain(Block block, String name) {
         Optional<Keyword> known = find(block, name);
         if (known.isPresent() && known.get().outcome() == Outcome.LEFT_OUT) {

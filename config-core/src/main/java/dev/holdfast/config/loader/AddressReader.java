@@ -26,11 +26,13 @@ final class AddressReader {
     private static final String ACCEPTED_BROADCAST = "an IPv4 address, or + or - for the last or first of its subnet";
     private static final String ACCEPTED_LABEL = "1..15 characters without spaces";
     private static final String IPV4_ONLY = "only with an IPv4 address";
+
     /** The kernel's numbers for the named address scopes, from rtnetlink(7). */
     private static final Map<String, Integer> SCOPES =
             Map.of("global", 0, "site", 200, "link", 253, "host", 254, "nowhere", 255);
 
     private static final int MAX_SCOPE = 255;
+
     /** The longest prefix of a subnet that has a broadcast address. */
     private static final int MAX_SUBNET_PREFIX = 30;
 

@@ -33,7 +33,6 @@ final class AlertsReader {
      * @param overridden the cluster-wide settings for which the file has a value of its own
      */
     static LocalSettings readLocalSettings(HoconSection alerts, Set<SettingKey> overridden) {
-
         return new LocalSettings(
                 overridden,
                 alerts.readOptional("format", ValueType.oneOf(Format.class)),

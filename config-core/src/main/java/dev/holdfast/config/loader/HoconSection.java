@@ -16,10 +16,10 @@ import dev.holdfast.config.text.ShellWords;
 import java.util.ArrayList;
 import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.SortedSet;
-import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.function.BiFunction;
 import java.util.function.Function;
@@ -247,12 +247,12 @@ final class HoconSection {
 
     /** Reports every key that was not read. Its value is not shown, because it may be a password under a mistyped key. */
     void rejectUnknownKeys() {
-        new TreeMap<>(userValues).forEach((key, value) -> {
+        for (String key : keys()) {
             if (!knownKeys.contains(key)) {
-                recordPosition(path(key), value);
+                recordPosition(path(key), Objects.requireNonNull(userValues.get(key)));
                 report.addFault(FaultReason.UNKNOWN_KEY, path(key), describeAlternatives(key));
             }
-        });
+        }
     }
 
     private String describeAlternatives(String unknownKey) {

@@ -42,6 +42,7 @@ final class InstanceReader {
     // tighter limit.
     private static final int MAX_IPV4_ADDRESSES = 255;
     private static final int MAX_IPV6_ADDRESSES = 90;
+
     private static final int MAX_ROUTER_ID = 255;
 
     // Version 2 encodes the advert interval as 8 bits of seconds, version 3 as 12 bits of centiseconds.
@@ -76,7 +77,7 @@ final class InstanceReader {
     /** An instance that uses a router identity. Several may share one if their unicast peers differ. */
     private record RouterUser(String name, Transport transport) {}
 
-    /** Creates a reader for the host named {@code node}, which selects the entry of each {@code priorityReader} map. */
+    /** Creates a reader for the host named {@code node}, which selects the entry of each {@code priorities} map. */
     InstanceReader(
             ConfigReport report,
             String node,

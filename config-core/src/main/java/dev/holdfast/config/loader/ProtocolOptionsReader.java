@@ -39,11 +39,11 @@ final class ProtocolOptionsReader {
         boolean skipAddressCheck = section.read("skip-check-adv-addr", ValueType.BOOLEAN);
         boolean lowerPriorityNoAdvert = section.read("lower-prio-no-advert", ValueType.BOOLEAN);
         // In the RFCs, a MASTER that receives a higher priority sends no final advert, so strict mode forbids one.
-        boolean higherPrioritySendAdvert = strict
-                ? section.readOptional("higher-prio-send-advert", ValueType.BOOLEAN)
-                        .orElse(false)
-                : section.read("higher-prio-send-advert", ValueType.BOOLEAN);
-        if (strict && higherPrioritySendAdvert) {
+        boolean higherPrioritySendAdvert = false;
+        if (!strict) {
+            higherPrioritySendAdvert = section.read("higher-prio-send-advert", ValueType.BOOLEAN);
+        } else if (section.readOptional("higher-prio-send-advert", ValueType.BOOLEAN)
+                .orElse(false)) {
             reportStrictViolation(section, "higher-prio-send-advert", "true", "false");
         }
         return new ProtocolOptions(

@@ -72,8 +72,8 @@ final class SecretFileReader {
     /** Returns the location of the file if one is given, or else that of the credential. */
     static Location location(HoconSection section, Optional<String> file, Optional<String> credential) {
         return file.isPresent()
-                ? new Location(section.path("file"), true, file.get())
-                : new Location(section.path("credential"), false, credential.orElseThrow());
+                ? new Location(section.path("file"), /* isFile= */ true, file.get())
+                : new Location(section.path("credential"), /* isFile= */ false, credential.orElseThrow());
     }
 
     /**

@@ -70,7 +70,6 @@ final class SwarmReader {
     }
 
     private HealConfig readHeal(HoconSection heal, Set<InetAddress> vips, boolean isDefaultSocket) {
-
         HealMode policy = heal.read("policy", ValueType.oneOf(HealMode.class));
         Duration hold = heal.read("hold", ValueType.duration(MIN_HOLD, HOUR));
         List<HoconSection.ListItem<Witness>> witnesses =

@@ -12,7 +12,7 @@ import java.util.Optional;
 import java.util.Set;
 
 /**
- * Reads the {@code multicast} or {@code isUnicast} section of a VRRP instance, which determines how its adverts
+ * Reads the {@code multicast} or {@code unicast} section of a VRRP instance, which determines how its adverts
  * (VRRP's heartbeat packets) reach the other hosts. Multicast is the default.
  */
 final class TransportReader {
@@ -29,6 +29,7 @@ final class TransportReader {
     // The scope of an IPv6 multicast address is its fourth hexadecimal digit (RFC 4291 section 2.7).
     private static final int IPV6_SCOPE_SHIFT = 48;
     private static final int IPV6_SCOPE_LINK_LOCAL = 2;
+
     private final ConfigReport report;
 
     TransportReader(ConfigReport report) {

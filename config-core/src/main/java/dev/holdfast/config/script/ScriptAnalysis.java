@@ -39,9 +39,12 @@ public final class ScriptAnalysis {
     /** Matches etcd, which has an unrelated {@code --force-new-cluster} option. */
     private static final Pattern ETCD = Pattern.compile("etcd");
 
+    /** Matches tools that take the option as a search pattern instead of executing it. */
     private static final Pattern PATTERN_TOOL = Pattern.compile("[ep]?grep|pkill|sed");
 
+    /** Matches keepalived as the name of a program, a process or a systemd unit. */
     private static final Pattern KEEPALIVED = Pattern.compile("(\\S*bin/|/|--\\w+=)?keepalived?(@\\S*|\\.service|/)?");
+
     /** Matches keepalived's init script, PID and state files, and its D-Bus name. */
     private static final Pattern KEEPALIVED_FILE = Pattern.compile(
             ".*(init\\.d/keepalived|keepalived\\.(pid|data|stats)|/tmp/keepalived\\.json|/run/(keepalived[/_])?vrrp\\.pid|org\\.keepalived\\.Vrrp1)");
@@ -49,11 +52,13 @@ public final class ScriptAnalysis {
     private static final Pattern PROCESS_TOOL =
             Pattern.compile("systemctl|service|rc-service|invoke-rc\\.d|initctl|sv|supervisorctl|monit|snap"
                     + "|start-stop-daemon|docker(-compose)?|podman|killall|killproc|pkill|pgrep|pidof|ps|check_procs");
+
     /** Matches options whose value is a user, a log tag or a node label, so "keepalived" is not the process there. */
     private static final Pattern NON_PROCESS_OPTION = Pattern.compile("-[tuU]|--(tag|user|label-add|label-rm)");
 
     private static final Pattern FILTER = Pattern.compile("[ef]?grep|g?awk");
     private static final Pattern LISTS_PROCESSES = Pattern.compile("\\b(ps|pstree|top|systemctl|service)\\s|\\bps\\|");
+
     /** Matches the signals that only test whether a process exists, or make keepalived dump its state. */
     private static final Pattern QUERY_SIGNAL = Pattern.compile("kill(all)? +(-q +)?(-|-s +)0\\b|USR[12]");
 

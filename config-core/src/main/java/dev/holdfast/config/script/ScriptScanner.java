@@ -3,25 +3,16 @@ package dev.holdfast.config.script;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
-import java.nio.file.DirectoryIteratorException;
-import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
-import java.nio.file.InvalidPathException;
 import java.nio.file.Path;
 import java.util.ArrayList;
-import java.util.HashMap;
 import java.util.HashSet;
-import java.util.LinkedHashSet;
 import java.util.List;
-import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
-import java.util.regex.MatchResult;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
-import java.util.regex.PatternSyntaxException;
-import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /**
@@ -39,27 +30,28 @@ final class ScriptScanner {
     private static final int MAX_BYTES = 512 * 1024;
     private static final int MAX_STATEMENTS = 50_000;
     private static final int MAX_DEPTH = 16;
-    private static final int MAX_VALUE_LENGTH = 1024;
-    private static final int MAX_VALUES_PER_VARIABLE = 8;
 
     /** A file with a NUL among this many leading bytes is treated as a binary. */
     private static final int BINARY_PROBE_BYTES = 64;
 
     /** A regular expression for a string in single or double quotes. */
     static final String QUOTED = "\"(?:[^\"\\\\]++|\\\\.)*+\"|'[^']*+'";
+
     /** Matches a line up to the {@code #} that starts its comment. */
     private static final Pattern BEFORE_COMMENT = Pattern.compile("(?:" + QUOTED + "|\\\\.|[^#]|(?<=[^\\s;])#)*+");
+
     /** Matches a command separator, or a word with the output redirection that may precede it. */
     private static final Pattern TOKEN =
             Pattern.compile("(?<output>[\\d&]?>++&?\\s*+)?(?<word>(?:" + QUOTED + "|\\\\.|[^\\s;|&()<>])++)|[;|&()]");
+
     /** Matches a quoted string or an escaped character. */
     private static final Pattern QUOTING = Pattern.compile(QUOTED + "|\\\\.");
+
     /** Matches an innermost {@code $(code)} (group 1) or {@code `code`} (group 2). */
     private static final Pattern SUBSTITUTION = Pattern.compile("(?<!\\\\)(?:\\$\\(([^()]*+)\\)|`([^`]*+)`)");
-    /** Matches {@code $name} (group 1) or {@code ${name:-default}} (groups 2 and 3). */
-    private static final Pattern VARIABLE = Pattern.compile("\\$(?:(\\w++)|\\{(\\w++)(?::?[-=]([^{}]*+)|[^{}]*+)})");
 
     private static final Pattern ASSIGNMENT = Pattern.compile("(\\w++)=(.*)");
+
     /** Matches the start of a here-document, such as {@code <<EOF}; group 1 is the delimiter. */
     private static final Pattern HEREDOC_START = Pattern.compile("(?<!<)<<-?\\s*+[\"'\\\\]?([A-Za-z_]\\w*+)");
 
@@ -69,9 +61,11 @@ final class ScriptScanner {
     private static final Pattern SHELL = Pattern.compile("(ba|da|a|k|z)?sh");
     private static final Pattern INTERPRETER = Pattern.compile("\\.|source|(python|perl|ruby|php|node|lua)[\\d.]*");
     private static final Pattern STARTS_UNIT = Pattern.compile("\\b(systemctl|service) .*\\b(re)?start\\b");
+
     /** Matches an {@code Exec...=} or {@code Environment=} line of a systemd unit; group 1 is the value. */
     private static final Pattern UNIT_COMMAND =
             Pattern.compile("^\\s*+(?:Exec\\w++|Environment)\\s*+=[-@+!:\\s]*+(.*)");
+
     /** Matches the programs that execute shell code from their arguments or their input. */
     private static final Pattern CODE_RUNNER = Pattern.compile(SHELL + "|eval|trap|su|runuser|ssh|flock|at|xargs");
 
@@ -80,6 +74,7 @@ final class ScriptScanner {
     private static final Pattern PRINT_COMMAND = Pattern.compile(
             "echo|printf?|puts|die|fail|fatal|abort|warn|error|wall|mailx?|log|logger|log(ger|ging)?[._](info|warn|error|debug|m)\\w*");
     private static final Pattern MESSAGING_COMMAND = Pattern.compile("\\b(mailx?|sendmail|msmtp|wall|logger)\\b");
+
     /** Matches a {@code cat} that prints to the terminal rather than to a file or a pipe. */
     private static final Pattern CAT_TO_TERMINAL = Pattern.compile("(^|\\s)cat\\s(>&2|[^>|])*+$");
 
@@ -125,12 +120,8 @@ final class ScriptScanner {
 
     private final List<Statement> statements = new ArrayList<>();
     private final Set<Path> visitedFiles = new HashSet<>();
-    private final Map<String, List<String>> variables = new HashMap<>();
-    /**
-     * The directories against which relative paths are resolved: those of the scripts, and the targets of
-     * {@code cd}.
-     */
-    private final Set<Path> folders = new LinkedHashSet<>(List.of(Path.of("/")));
+    private final ShellVariables variables = new ShellVariables();
+    private final ScriptPathResolver paths = new ScriptPathResolver();
 
     private int depth;
 
@@ -156,7 +147,7 @@ final class ScriptScanner {
         }
         readScript(file).ifPresent(text -> {
             visitedFiles.add(file);
-            folders.add(file.resolveSibling(""));
+            paths.addDirectoryOf(file);
             scanText(file, text);
         });
     }
@@ -264,10 +255,10 @@ final class ScriptScanner {
         String word = unquote(token);
         Matcher assignment = ASSIGNMENT.matcher(word);
         if (words.isEmpty() && assignment.matches()) {
-            assign(assignment.group(1), expand(assignment.group(2)));
+            variables.assign(assignment.group(1), variables.expand(assignment.group(2)));
         } else if (!words.isEmpty() || !matches(SHELL_KEYWORD, word)) {
             boolean isQuoted = !word.equals(token);
-            for (String value : expand(word)) {
+            for (String value : variables.expand(word)) {
                 words.addAll(isQuoted ? List.of(value) : List.of(value.split(" +", -1)));
             }
             // An empty variable, as in "$SUDO docker", is not the program.
@@ -275,38 +266,6 @@ final class ScriptScanner {
                 words.removeIf(String::isEmpty);
             }
         }
-    }
-
-    /** Records an assignment. Any branch may run, so a variable keeps its earlier values too, newest first. */
-    private void assign(String variable, List<String> values) {
-        variables.put(
-                variable,
-                Stream.concat(values.stream(), variables.getOrDefault(variable, List.of()).stream())
-                        .filter(value -> value.length() <= MAX_VALUE_LENGTH)
-                        .distinct()
-                        .limit(MAX_VALUES_PER_VARIABLE)
-                        .toList());
-    }
-
-    /** Returns the possible expansions of a word, starting with the newest values of its variables. */
-    private List<String> expand(String word) {
-        if (!word.contains("$") || word.length() > MAX_VALUE_LENGTH) {
-            return List.of(word);
-        }
-        return IntStream.range(0, MAX_VALUES_PER_VARIABLE)
-                .mapToObj(age -> VARIABLE.matcher(word)
-                        .replaceAll(variable -> Matcher.quoteReplacement(lookUpVariable(variable, age))))
-                .distinct()
-                .toList();
-    }
-
-    /** Returns the value that a variable had {@code age} assignments ago, or its default if it was never assigned. */
-    private String lookUpVariable(MatchResult variable, int age) {
-        List<String> values =
-                variables.getOrDefault(Objects.requireNonNullElse(variable.group(1), variable.group(2)), List.of());
-        return values.isEmpty()
-                ? Objects.requireNonNullElse(variable.group(3), "$")
-                : values.get(Math.min(age, values.size() - 1));
     }
 
     private static String unquote(String word) {
@@ -332,17 +291,15 @@ final class ScriptScanner {
         statements.add(new Statement(location, onlyPrints ? Kind.MESSAGE : kind, ownWords, line));
         // A loop has the form: for NAME in VALUE...
         if (program.equals("for") && words.size() > 3) {
-            assign(words.get(1), words.subList(3, words.size()));
+            variables.assign(words.get(1), words.subList(3, words.size()));
         }
-        if (program.equals("cd") && folders.size() < MAX_FILES) {
-            folders.addAll(resolvePaths(words.getLast(), false)
-                    .filter(Files::isDirectory)
-                    .toList());
+        if (program.equals("cd") && paths.canAddDirectory()) {
+            paths.addWorkingDirectory(words.getLast());
         } else if (!onlyPrints && (isPipedToShell || !matches(FILE_UTILITY, program))) {
             depth++;
             scanArguments(location, kind, words, isPipedToShell);
             findInstructionFiles(words)
-                    .flatMap(word -> resolvePaths(word, false))
+                    .flatMap(word -> paths.resolve(word, /* isProgram= */ false))
                     .filter(Files::isRegularFile)
                     .forEach(this::scanFile);
             depth--;
@@ -355,6 +312,7 @@ final class ScriptScanner {
                 .filter(word -> word.equals(words.getFirst()) || !word.contains(" "))
                 .toList();
     }
+
     /**
      * Scans every word that may be inline code or a script. Arguments count too, because wrappers such as sudo,
      * timeout and shell functions execute them.
@@ -364,18 +322,21 @@ final class ScriptScanner {
         boolean followsInterpreter = false;
         for (int i = 0; i < words.size(); i++) {
             String word = words.get(i);
-            boolean isReadAsCode = followsInterpreter || followsCodeRunner;
+            boolean isProgram = i == 0;
+            boolean isReadAsCode = (followsInterpreter || followsCodeRunner) && !word.endsWith(".log");
             boolean hasBlanks = word.chars().anyMatch(Character::isWhitespace);
-            if (hasBlanks && (followsCodeRunner || i == 0)) {
+            if (hasBlanks && (followsCodeRunner || isProgram)) {
                 word.replace("\\\n", "").lines().forEach(line -> scanShellLine(location, withoutComment(line)));
             } else if (hasBlanks && followsInterpreter) {
                 scanForeignLine(location, word);
             }
             if (kind == Kind.COMMAND || word.contains("/") || word.endsWith(".sh")) {
-                String path = i > 0 && baseName(words.getFirst()).equals("run-parts") ? word + "/*" : word;
-                resolvePaths(path, i == 0)
-                        .filter(file -> Files.isRegularFile(file)
-                                && (Files.isExecutable(file) || (isReadAsCode && !word.endsWith(".log"))))
+                // run-parts executes all programs of a directory.
+                boolean isRunPartsDirectory =
+                        !isProgram && baseName(words.getFirst()).equals("run-parts");
+                paths.resolve(isRunPartsDirectory ? word + "/*" : word, isProgram)
+                        .filter(Files::isRegularFile)
+                        .filter(file -> isReadAsCode || Files.isExecutable(file))
                         .forEach(this::scanFile);
             }
             followsCodeRunner |= matches(CODE_RUNNER, baseName(word));
@@ -399,51 +360,6 @@ final class ScriptScanner {
         return words.stream()
                 .filter(word -> word.startsWith("@") && text.contains("/swarm/init"))
                 .map(word -> word.substring(1));
-    }
-
-    /**
-     * Returns the paths that a word may refer to. An unknown prefix, as in {@code $(dirname $0)/heal.sh}, is tried
-     * with each of {@link #folders}. Other unknown parts of a program's path are treated as wildcards.
-     */
-    private Stream<Path> resolvePaths(String word, boolean isProgram) {
-        String name = word.startsWith("$/") ? word.substring(2) : word;
-        boolean expandsUnknownParts = isProgram && !name.endsWith("/$");
-        boolean allowsGlob = name.contains("/") && (!name.contains("$") || expandsUnknownParts);
-        try {
-            Path relative = Path.of(word.contains("/") ? name.replace('$', '*') : name);
-            return listBaseDirectories(word, isProgram)
-                    .map(folder -> folder.resolve(relative).normalize())
-                    .distinct()
-                    .flatMap(path -> allowsGlob && path.toString().contains("*") ? expandGlob(path) : Stream.of(path));
-        } catch (InvalidPathException e) {
-            return Stream.empty();
-        }
-    }
-
-    private Stream<Path> listBaseDirectories(String word, boolean isProgram) {
-        Stream<Path> scriptDirectories = List.copyOf(folders).stream();
-        if (word.contains("/")) {
-            return scriptDirectories;
-        }
-        Stream<Path> searchPath = Stream.of(UnsafeScriptPath.SEARCH_PATH.split(":"))
-                .filter(folder -> isProgram || folder.startsWith("/usr/local"))
-                .map(Path::of);
-        // A word without a suffix, such as "master", is searched only in bin directories.
-        return Stream.concat(scriptDirectories, searchPath)
-                .filter(folder -> word.contains(".") || folder.toString().endsWith("bin"));
-    }
-
-    private static Stream<Path> expandGlob(Path glob) {
-        List<Path> paths = new ArrayList<>();
-        try (DirectoryStream<Path> files =
-                Files.newDirectoryStream(glob.resolveSibling(""), baseName(glob.toString()))) {
-            for (var iterator = files.iterator(); iterator.hasNext() && paths.size() < MAX_FILES; ) {
-                paths.add(iterator.next());
-            }
-        } catch (IOException | DirectoryIteratorException | PatternSyntaxException e) {
-            // The word was not a readable path after all.
-        }
-        return paths.stream().sorted();
     }
 
     private static boolean matches(Pattern pattern, String word) {

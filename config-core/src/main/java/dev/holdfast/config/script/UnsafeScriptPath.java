@@ -111,6 +111,7 @@ public record UnsafeScriptPath(Path path, ScriptWritePolicy writers, String desc
                 .flatMap(SHELL_DELIMITERS::splitAsStream)
                 .toList();
     }
+
     /** Returns a program and, recursively, the programs on its "#!" line. */
     private static Stream<Path> withInterpreters(Path program, int depth) {
         if (depth == 0 || !Files.isRegularFile(program)) {

@@ -1,5 +1,8 @@
 package dev.holdfast.config.script;
 
+import static dev.holdfast.config.script.ScriptAnalysis.KeepalivedUse.QUERIES;
+import static dev.holdfast.config.script.ScriptAnalysis.KeepalivedUse.STARTS;
+import static dev.holdfast.config.script.ScriptAnalysis.KeepalivedUse.STOPS;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.junit.jupiter.params.provider.Arguments.arguments;
@@ -174,43 +177,32 @@ class ScriptAnalysisTest {
 
     static Stream<Arguments> scriptsUsingKeepalived() {
         return Stream.of(
-                arguments(ScriptAnalysis.KeepalivedUse.STOPS, "pgrep -x nginx >/dev/null || systemctl stop keepalived"),
-                arguments(
-                        ScriptAnalysis.KeepalivedUse.STOPS,
-                        "systemctl start nginx || sudo /bin/systemctl stop \\\n keepalived.service"),
-                arguments(ScriptAnalysis.KeepalivedUse.STOPS, "killall -0 nginx || service keepalived stop"),
-                arguments(ScriptAnalysis.KeepalivedUse.STOPS, "/etc/rc.d/init.d/keepalived stop"),
-                arguments(ScriptAnalysis.KeepalivedUse.STOPS, "killall -9 /usr/sbin/keepalived"),
-                arguments(ScriptAnalysis.KeepalivedUse.STOPS, "pkill -f '^keepalived$'"),
-                arguments(ScriptAnalysis.KeepalivedUse.STOPS, "pkill keepalive"),
-                arguments(ScriptAnalysis.KeepalivedUse.STOPS, "kill $(cat /var/run/keepalived.pid)"),
-                arguments(ScriptAnalysis.KeepalivedUse.STOPS, "kill `pidof keepalived`"),
-                arguments(
-                        ScriptAnalysis.KeepalivedUse.STOPS,
-                        "ps -ef | grep [k]eepalived | awk '{print $2}' | xargs kill"),
-                arguments(ScriptAnalysis.KeepalivedUse.STOPS, "S=keepalived; systemctl stop $S"),
-                arguments(ScriptAnalysis.KeepalivedUse.STOPS, "C=$(which systemctl)\n$C stop keepalived"),
-                arguments(
-                        ScriptAnalysis.KeepalivedUse.STOPS,
-                        "for s in nginx keepalived; do\nsystemctl stop \"$s\"\ndone"),
-                arguments(ScriptAnalysis.KeepalivedUse.STOPS, "su -c \"docker stop keepalived\""),
-                arguments(
-                        ScriptAnalysis.KeepalivedUse.STOPS,
-                        "#!/usr/bin/python3\ncall([\"systemctl\", \"stop\", \"keepalived\"])"),
-                arguments(ScriptAnalysis.KeepalivedUse.STOPS, "docker-compose stop keepalived"),
-                arguments(
-                        ScriptAnalysis.KeepalivedUse.STOPS,
-                        "stop_service() { systemctl stop \"$1\"; }\nstop_service keepalived"),
-                arguments(ScriptAnalysis.KeepalivedUse.QUERIES, "busctl get-property org.keepalived.Vrrp1 /x y State"),
-                arguments(ScriptAnalysis.KeepalivedUse.STARTS, "systemctl restart keepalived"),
-                arguments(ScriptAnalysis.KeepalivedUse.STARTS, "kill -HUP $(</run/keepalived.pid)"),
-                arguments(ScriptAnalysis.KeepalivedUse.STARTS, "/usr/sbin/keepalived -D"),
-                arguments(ScriptAnalysis.KeepalivedUse.QUERIES, "killall -0 keepalived"),
-                arguments(
-                        ScriptAnalysis.KeepalivedUse.QUERIES, "systemctl is-active keepalived || systemctl stop nginx"),
-                arguments(ScriptAnalysis.KeepalivedUse.QUERIES, "[ $(ps -C keepalived --no-header | wc -l) = 1 ]"),
-                arguments(ScriptAnalysis.KeepalivedUse.QUERIES, "ps ax | awk '/keepalived/ {print $1}'"),
-                arguments(ScriptAnalysis.KeepalivedUse.QUERIES, "test -f /run/keepalived.pid"));
+                arguments(STOPS, "pgrep -x nginx >/dev/null || systemctl stop keepalived"),
+                arguments(STOPS, "systemctl start nginx || sudo /bin/systemctl stop \\\n keepalived.service"),
+                arguments(STOPS, "killall -0 nginx || service keepalived stop"),
+                arguments(STOPS, "/etc/rc.d/init.d/keepalived stop"),
+                arguments(STOPS, "killall -9 /usr/sbin/keepalived"),
+                arguments(STOPS, "pkill -f '^keepalived$'"),
+                arguments(STOPS, "pkill keepalive"),
+                arguments(STOPS, "kill $(cat /var/run/keepalived.pid)"),
+                arguments(STOPS, "kill `pidof keepalived`"),
+                arguments(STOPS, "ps -ef | grep [k]eepalived | awk '{print $2}' | xargs kill"),
+                arguments(STOPS, "S=keepalived; systemctl stop $S"),
+                arguments(STOPS, "C=$(which systemctl)\n$C stop keepalived"),
+                arguments(STOPS, "for s in nginx keepalived; do\nsystemctl stop \"$s\"\ndone"),
+                arguments(STOPS, "su -c \"docker stop keepalived\""),
+                arguments(STOPS, "#!/usr/bin/python3\ncall([\"systemctl\", \"stop\", \"keepalived\"])"),
+                arguments(STOPS, "docker-compose stop keepalived"),
+                arguments(STOPS, "stop_service() { systemctl stop \"$1\"; }\nstop_service keepalived"),
+                arguments(QUERIES, "busctl get-property org.keepalived.Vrrp1 /x y State"),
+                arguments(STARTS, "systemctl restart keepalived"),
+                arguments(STARTS, "kill -HUP $(</run/keepalived.pid)"),
+                arguments(STARTS, "/usr/sbin/keepalived -D"),
+                arguments(QUERIES, "killall -0 keepalived"),
+                arguments(QUERIES, "systemctl is-active keepalived || systemctl stop nginx"),
+                arguments(QUERIES, "[ $(ps -C keepalived --no-header | wc -l) = 1 ]"),
+                arguments(QUERIES, "ps ax | awk '/keepalived/ {print $1}'"),
+                arguments(QUERIES, "test -f /run/keepalived.pid"));
     }
 
     @ParameterizedTest
