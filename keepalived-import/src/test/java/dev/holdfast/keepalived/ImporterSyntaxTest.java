@@ -46,7 +46,7 @@ class ImporterSyntaxTest {
             }
             """;
 
-    private enum MissingFileOutcome {
+    enum MissingFileOutcome {
         IGNORED,
         WARNING,
         FAULT

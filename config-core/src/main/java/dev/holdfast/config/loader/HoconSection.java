@@ -304,7 +304,7 @@ final class HoconSection {
             recordPosition(itemPath, list.get(i));
             itemReader.apply(itemPath, list.get(i)).ifPresent(item -> items.add(new ListItem<>(itemPath, item)));
         }
-        return items;
+        return List.copyOf(items);
     }
 
     private <T> Optional<T> parseScalar(
