@@ -175,12 +175,12 @@ public final class Cli {
             }
             CommandLine next = subcommands.get(word);
             if (next == null) {
-                String systemdCommand = command.getParent() == null ? SYSTEMD_COMMANDS.get(word) : null;
+                if (command.getParent() == null && SYSTEMD_COMMANDS.containsKey(word)) {
+                    throw new ParameterException(
+                            command, "the service manager does that: " + SYSTEMD_COMMANDS.get(word));
+                }
                 throw new ParameterException(
-                        command,
-                        systemdCommand == null
-                                ? "there is no command " + word + Suggestions.didYouMean(word, subcommands.keySet())
-                                : "the service manager does that: " + systemdCommand);
+                        command, "there is no command " + word + Suggestions.didYouMean(word, subcommands.keySet()));
             }
             command = next;
         }

@@ -52,6 +52,7 @@ record KeepalivedSwitch(Output output, Systemctl systemctl) {
         return ExitCode.DONE;
     }
 
+    /** Implements {@link Systemctl}. Always returns false on a host that was not booted with systemd. */
     static boolean runSystemctl(String arguments) throws InterruptedException {
         if (!Files.isDirectory(Path.of("/run/systemd/system"))) {
             return false;

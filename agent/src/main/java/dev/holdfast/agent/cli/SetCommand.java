@@ -24,13 +24,12 @@ import picocli.CommandLine.ParseResult;
 record SetCommand(Output output) implements Subcommand {
     @Override
     public CommandSpec spec() {
+        String valueHelp =
+                "policy: guarded or observe. witnesses: gateway, ADDRESS or tcp:HOST:PORT, with commas between."
+                        + " alerts: a URL, or off. - reads it from standard input";
         return CommonOptions.command("set", "Changes the policy, the witnesses or the alert URL on all hosts.")
                 .addPositional(CommonOptions.argument("KEY", "1", "policy, witnesses or alerts"))
-                .addPositional(CommonOptions.argument(
-                                "VALUE",
-                                "1",
-                                "policy: guarded or observe. witnesses: gateway, ADDRESS or tcp:HOST:PORT, with commas between. alerts: a URL, or off. - reads it from standard input")
-                        .toBuilder()
+                .addPositional(CommonOptions.argument("VALUE", "1", valueHelp).toBuilder()
                         .index("1")
                         .build())
                 .addOption(CommonOptions.runDirOption());

@@ -157,7 +157,9 @@ public final class ControlServer implements AutoCloseable {
         // The time limit applies to reading and writing, not to running the command.
         Deadline deadline = new Deadline(client, () -> NetworkLoop.close(client));
         deadline.start(clientTimeout);
-        client.pipeline().addLast(new LineBasedFrameDecoder(MAX_REQUEST_BYTES - 1, true, true));
+        client.pipeline()
+                .addLast(new LineBasedFrameDecoder(
+                        MAX_REQUEST_BYTES - 1, /* stripDelimiter= */ true, /* failFast= */ true));
         client.pipeline().addLast(new SimpleChannelInboundHandler<ByteBuf>() {
             @Override
             protected void channelRead0(ChannelHandlerContext context, ByteBuf line) {

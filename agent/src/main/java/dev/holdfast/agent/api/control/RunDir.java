@@ -72,6 +72,7 @@ public final class RunDir implements Closeable {
     }
 
     private Listener listen(Path socket, Consumer<Channel> onClient, String permissions) throws IOException {
+        // The names are short so that the temporary path is no longer than the final one.
         Path privateDir = directory.resolve("new");
         Path newSocket = privateDir.resolve("s");
         Files.deleteIfExists(newSocket);

@@ -42,6 +42,8 @@ final class FirewallAdvice {
                     "ip link show   # on both: the MTU must be the same, and the network between them must carry it");
         }
         String host = lost.droppedBySender() ? lost.from() : lost.to();
+        // The other host is at fault if it dropped a packet to this host when sending, or a packet from this host when
+        // receiving.
         boolean droppedByOtherHost = lost.inbound() == lost.droppedBySender();
         String remedy = droppedByOtherHost
                 ? "sudo holdfast doctor   # on " + host + ": it prints the command for that firewall"

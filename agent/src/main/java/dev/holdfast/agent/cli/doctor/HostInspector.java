@@ -101,7 +101,7 @@ final class HostInspector {
     /** Reads systemd-networkd's files for an interface; empty if there are none in this network namespace. */
     Optional<NetworkdFiles> readNetworkdFiles(int ifindex) {
         Path link = NETWORKD.resolve(String.valueOf(ifindex));
-        // In a container or namespace, these files may describe the interfaces of another network namespace.
+        // The files describe the network namespace of systemd (PID 1), which may differ from this process's.
         if (!Files.exists(link) || !isInOwnNetworkNamespace("1")) {
             return Optional.empty();
         }

@@ -54,6 +54,7 @@ final class ScriptCheck {
                 findings.accept(checkUser(invocation.name(), invocation.user().get(), host));
             }
             Path program = invocation.command().program();
+            // A notify hook may name a directory of scripts instead of a single file.
             boolean isDirectory = host.hasDirectory(program);
             boolean asRoot = invocation.user().map(host::countsAsRoot).orElse(true);
             findings.accept(check(new Program(

@@ -47,6 +47,8 @@ public record InitConfigFile(
 
     /** Returns the content of the file. */
     public String text() {
+        String instanceOptions =
+                renderSharedSettings() + renderUnicastPeers() + renderWifiSettings() + renderSwarmTracking();
         return """
                 # Holdfast: one virtual address. %s
                 # After a change: sudo holdfast reload
@@ -62,7 +64,7 @@ public record InitConfigFile(
                     # The address that is always on one healthy node.
                     addresses = [%s]
                 %s
-                %s%s%s  }
+                %s  }
 
                 %s}
                 """.formatted(
@@ -73,9 +75,7 @@ public record InitConfigFile(
                                 .map(vip -> "\"" + vip.address() + "/" + vip.prefixLength() + "\"")
                                 .collect(Collectors.joining(", ")),
                         renderPriority(),
-                        renderSharedSettings(),
-                        renderUnicastPeers() + renderWifiSettings(),
-                        renderSwarmTracking(),
+                        instanceOptions,
                         renderHealingComment());
     }
 

@@ -133,6 +133,7 @@ public final class InitDefaults {
      */
     public static Map<String, Integer> assignPriorities(List<String> nodes) {
         Map<String, Integer> priorities = new LinkedHashMap<>();
+        // With many nodes, the step shrinks and the first priority rises, so that all priorities stay positive.
         int step = Math.clamp(FIRST_NODE_PRIORITY / Math.max(1, nodes.size()), 1, PRIORITY_STEP);
         int nextPriority = Math.max(FIRST_NODE_PRIORITY, nodes.size());
         for (String node : nodes) {

@@ -101,8 +101,8 @@ public final class JoinClient implements AutoCloseable {
         try {
             reply = switch (channel.request(awaitMemberName(), PeerCodec.encode(request), TIMEOUT)) {
                 case ChannelResponse.Success(String body) -> PeerCodec.decodeReply(body);
-                case ChannelResponse.Failure none ->
-                    new PeerReply.NoAnswer(none.reason().text());
+                case ChannelResponse.Failure failure ->
+                    new PeerReply.NoAnswer(failure.reason().text());
             };
         } catch (PeerCodec.DecodeException e) {
             reply = new PeerReply.NoAnswer(e.refusal().text());

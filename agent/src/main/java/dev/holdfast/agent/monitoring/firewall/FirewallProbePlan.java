@@ -125,6 +125,7 @@ record FirewallProbePlan(HoldfastConfig config, Optional<SwarmSnapshot> swarm, L
             throws IOException {
         List<RequiredTraffic> ports = new ArrayList<>(RequiredTraffic.ofAgents(
                 config, listenAddress -> listenAddress.isAnyLocalAddress() || listenAddress.equals(local)));
+        // The Swarm's ports are tested from the node's Swarm address, or from any address if it has none yet.
         String swarmAddress = swarm.map(SwarmSnapshot::nodeAddress).orElse("");
         if (config.swarm().enabled()
                 && (swarmAddress.isEmpty()

@@ -2,16 +2,20 @@ package dev.holdfast.agent.monitoring.firewall;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.holdfast.agent.Fixtures;
+import dev.holdfast.agent.runtime.text.JsonCodec;
 import dev.holdfast.config.HoldfastConfig;
 import dev.holdfast.keepalived.ConfigLoader;
 import dev.holdfast.swarm.core.peer.PeerReply;
 import dev.holdfast.swarm.core.peer.PeerRequest;
 import dev.holdfast.vrrp.engine.advert.NetworkScan;
+import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -62,6 +66,21 @@ class FirewallProbesTest {
         assertThat(startSession("203.0.113.3", ownAddress).describeFailure()).isEqualTo("unknown-host");
         assertThat(startSession(CONFIGURED_PEER, "203.0.113.1").describeFailure())
                 .isEqualTo("other-host");
+    }
+
+    @Test
+    void reportSurvivesJsonRoundTrip() throws IOException {
+        List<FirewallProbes.LostPacket> lost = Stream.of(
+                        RequiredTraffic.ofAdverts(Fixtures.spec("VI_1", 51, 100)),
+                        RequiredTraffic.udp("overlay", RequiredTraffic.DEFAULT_OVERLAY_PORT)
+                                .withLarge(true))
+                .map(traffic -> new FirewallProbes.LostPacket(
+                        traffic, "b", "a", CONFIGURED_PEER, /* inbound= */ true, /* droppedBySender= */ false))
+                .toList();
+        FirewallProbes.Report report = new FirewallProbes.Report(lost, List.of());
+
+        assertThat(JsonCodec.read(JsonCodec.write(report), FirewallProbes.Report.class))
+                .isEqualTo(report);
     }
 
     @Test
