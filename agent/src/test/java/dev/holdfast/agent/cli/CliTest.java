@@ -106,7 +106,7 @@ class CliTest {
     @ValueSource(strings = {"version", "--version"})
     void printsVersion(String line) {
         assertThat(run(line)).isEqualTo(ExitCode.DONE);
-        assertThat(out.toString()).matches("holdfast \\d+\\.\\d+\\.\\d+\\R");
+        assertThat(out.toString()).matches("holdfast \\d+\\.\\d+\\.\\d+(-rc\\.\\d+)?\\R");
     }
 
     @Test

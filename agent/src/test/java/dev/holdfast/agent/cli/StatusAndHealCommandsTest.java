@@ -273,7 +273,7 @@ class StatusAndHealCommandsTest {
     }
 
     @Test
-    void statusSelectsClusterOrHostFromArguments() {
+    void statusShowsAllHostsByDefault() {
         for (String[] line : new String[][] {{}, {"status"}, {"status", "--all"}}) {
             out.getBuffer().setLength(0);
             assertThat(run(Terminal.NON_INTERACTIVE, line)).isEqualTo(ExitCode.DONE);
@@ -281,17 +281,35 @@ class StatusAndHealCommandsTest {
                     .contains("a and b", "10.0.0.3   not responding (connection refused)")
                     .doesNotContain("\u001b");
         }
+        assertThat(receivedCommands).containsOnly("status-all");
+    }
+
+    @Test
+    void statusColoursStatesAtTerminal() {
         assertThat(run(withColours(), "status")).isEqualTo(ExitCode.DONE);
         assertThat(out.toString()).contains("\u001b[32mMASTER\u001b[0m", "\u001b[31mnot responding\u001b[0m");
+        assertThat(receivedCommands).containsOnly("status-all");
+    }
+
+    @Test
+    void statusSelectsHostByNameOrAddress() {
         for (String host : List.of("b", "10.0.0.2")) {
             out.getBuffer().setLength(0);
             assertThat(run(Terminal.NON_INTERACTIVE, "status", host)).isEqualTo(ExitCode.DONE);
             assertThat(out.toString()).startsWith("b: holdfast 1\n").contains("VI_1, last change: r\n");
         }
         assertThat(receivedCommands).containsOnly("status-all");
+    }
+
+    @Test
+    void statusQueriesOnlyThisHostForLocalhostAndJson() {
         assertThat(run(Terminal.NON_INTERACTIVE, "status", "localhost")).isEqualTo(ExitCode.DONE);
         assertThat(run(Terminal.NON_INTERACTIVE, "status", "--json")).isEqualTo(ExitCode.DONE);
-        assertThat(receivedCommands).endsWith("status", "status");
+        assertThat(receivedCommands).containsExactly("status", "status");
+    }
+
+    @Test
+    void statusFailsForUnreachableOrUnknownHost() {
         assertThat(run(Terminal.NON_INTERACTIVE, "status", "10.0.0.3")).isEqualTo(ExitCode.FAILED);
         assertThat(run(Terminal.NON_INTERACTIVE, "status", "d")).isEqualTo(ExitCode.FAILED);
         assertThat(err.toString())

@@ -57,6 +57,7 @@ class JoinPlanTest {
         assertThat(planForHostAt(address).chooseName(requestedName, explicit)).isEqualTo(expectedName);
     }
 
+    /** The file reserves priority 120 for "c.lan". The unlisted host "d" ranks one step below that. */
     @ParameterizedTest
     @CsvSource({"c.lan, 120", "d, 110"})
     void copiesSharedSettingsAndReplacesHostSpecificOnes(String name, int priority, @TempDir Path folder)
