@@ -22,6 +22,7 @@ import dev.holdfast.swarm.core.world.TaskMap;
 import dev.holdfast.swarm.core.world.World;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -138,6 +139,8 @@ public final class DataFindings {
                 .filter(risk -> !aboutToBePinned.contains(risk.spec().id()))
                 // For a service that has already moved, the remedy would constrain it to the empty volume.
                 .filter(risk -> taskMap.dataNodesOf(risk.service()).former().isEmpty())
+                // Services that block a heal come first, so that a long list is never truncated before them.
+                .sorted(Comparator.comparing(risk -> risk.kind() == DataRisk.Kind.PINNABLE))
                 .map(DataFindings::notPinnedFinding)
                 .toList();
     }
@@ -158,10 +161,10 @@ public final class DataFindings {
         if (omittedSubjects.isEmpty()) {
             return findings.stream();
         }
-        Finding first = findings.getFirst();
+        Finding last = findings.get(MAX_DETAILED_FINDINGS - 1);
         String text =
-                "What is said of " + first.subject() + " also holds for " + Excerpt.join(", ", omittedSubjects) + ".";
-        Finding summary = new Finding(first.code(), Finding.SWARM, text, List.of());
+                "What is said of " + last.subject() + " also holds for " + Excerpt.join(", ", omittedSubjects) + ".";
+        Finding summary = new Finding(last.code(), Finding.SWARM, text, List.of());
         return Stream.concat(findings.stream().limit(MAX_DETAILED_FINDINGS), Stream.of(summary));
     }
 
