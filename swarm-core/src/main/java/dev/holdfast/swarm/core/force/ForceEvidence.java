@@ -28,7 +28,7 @@ import java.util.stream.Stream;
  * derives from their results whether each other manager is alive. The {@link ForceCondition}s base their decisions on
  * these results.
  *
- * <p>A probe is a TCP connection to a manager's Raft port. A {@link Witness} is an outside host, by default the
+ * <p>A probe is a TCP connection to a manager's Raft port. A witness is an outside host, by default the
  * gateway, whose reply shows that this host is not the one that is cut off.
  */
 public final class ForceEvidence {

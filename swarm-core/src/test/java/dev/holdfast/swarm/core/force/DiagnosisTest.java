@@ -45,7 +45,7 @@ class DiagnosisTest {
                     + " [lastIndex(23)]. Was the raft log corrupted, truncated, or lost?\"";
 
     /** Builds {@link NodeFacts} that show no problem until one is added. */
-    private static final class FactsBuilder {
+    static final class FactsBuilder {
         private Optional<Manager> self = Optional.empty();
         private List<Manager> otherManagers = List.of();
         private Optional<String> agentWithLeader = Optional.empty();

@@ -5,6 +5,7 @@ import static dev.holdfast.swarm.core.cluster.SwarmState.ELECTING;
 import static dev.holdfast.swarm.core.cluster.SwarmState.HAS_LEADER;
 import static dev.holdfast.swarm.core.cluster.SwarmState.INACTIVE;
 import static dev.holdfast.swarm.core.cluster.SwarmState.NO_LEADER;
+import static java.time.Duration.ofMinutes;
 import static java.time.Duration.ofSeconds;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -32,7 +33,6 @@ import dev.holdfast.swarm.core.world.ProbeHistory;
 import dev.holdfast.swarm.core.world.Query;
 import dev.holdfast.swarm.core.world.SuspectedQuorumLoss;
 import java.net.InetAddress;
-import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.Random;
@@ -215,7 +215,7 @@ class ForceConditionsTest {
     void restartsHoldAfterGapInPolling(FakeCluster cluster) {
         cluster.loseHosts(2);
         cluster.runSeconds(28);
-        cluster.host1.builder.advanceClock(Duration.ofMinutes(5));
+        cluster.host1.builder.advanceClock(ofMinutes(5));
         cluster.assertWaitsAfter(ofSeconds(30), Reason.HOLD);
         cluster.host1.assertForcesWithin(ofSeconds(1));
     }
@@ -467,7 +467,7 @@ class ForceConditionsTest {
     void waitsForBootGraceAfterColdBoot(FakeCluster cluster) {
         cluster.loseHosts(2, 3);
         cluster.host1.localState = SwarmSnapshot.LocalState.PENDING;
-        cluster.assertWaitsAfter(ofSeconds(300), Reason.BOOT_GRACE);
+        cluster.assertWaitsAfter(ofMinutes(5), Reason.BOOT_GRACE);
         cluster.host1.assertForcesWithin(ofSeconds(1));
     }
 
@@ -498,7 +498,7 @@ class ForceConditionsTest {
         cluster.host1.localState = SwarmSnapshot.LocalState.PENDING;
         cluster.runSeconds(60);
         cluster.host2.state = NO_LEADER;
-        cluster.assertRefusesAfter(ofSeconds(300), Reason.QUORUM_STILL_POSSIBLE);
+        cluster.assertRefusesAfter(ofMinutes(5), Reason.QUORUM_STILL_POSSIBLE);
     }
 
     @ClusterTest(managers = 2)
@@ -522,7 +522,7 @@ class ForceConditionsTest {
     @ClusterTest(managers = 2)
     void skipsBootGraceIfOnlyAgentRestarted(FakeCluster cluster) {
         cluster.loseHosts(2);
-        cluster.host1.uptime = Duration.ofMinutes(5);
+        cluster.host1.uptime = ofMinutes(5);
         cluster.host1.restartAgent();
         cluster.host1.assertForcesWithin(ofSeconds(31));
     }
@@ -535,7 +535,7 @@ class ForceConditionsTest {
         cluster.host1.state = DOCKER_DOWN;
         cluster.runSeconds(60);
         cluster.host1.state = NO_LEADER;
-        cluster.assertWaitsAfter(ofSeconds(300), Reason.BOOT_GRACE);
+        cluster.assertWaitsAfter(ofMinutes(5), Reason.BOOT_GRACE);
     }
 
     @ClusterTest(managers = 2)
@@ -554,7 +554,7 @@ class ForceConditionsTest {
         cluster.host1.state = NO_LEADER;
         cluster.host2.state = NO_LEADER;
         cluster.host2.agentRunning = true;
-        cluster.assertWaitsAfter(ofSeconds(300), Reason.RETURN_GRACE);
+        cluster.assertWaitsAfter(ofMinutes(5), Reason.RETURN_GRACE);
         cluster.host1.assertForcesWithin(ofSeconds(1));
     }
 
@@ -587,7 +587,7 @@ class ForceConditionsTest {
         cluster.runSeconds(85);
         cluster.host1.restartAgent();
         assertThat(ForceAttempts.countConsecutive(cluster.host1.world())).isEqualTo(3);
-        cluster.assertWaitsAfter(ofSeconds(540), Reason.COOLDOWN);
+        cluster.assertWaitsAfter(ofMinutes(9), Reason.COOLDOWN);
         cluster.runSeconds(30);
         assertThat(ForceAttempts.countConsecutive(cluster.host1.world())).isOne();
     }

@@ -7,6 +7,7 @@ import static dev.holdfast.swarm.core.cluster.SwarmState.HAS_LEADER;
 import static dev.holdfast.swarm.core.cluster.SwarmState.INACTIVE;
 import static dev.holdfast.swarm.core.cluster.SwarmState.NO_LEADER;
 import static dev.holdfast.swarm.core.cluster.SwarmState.WORKER;
+import static java.time.Duration.ofMinutes;
 import static java.time.Duration.ofSeconds;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -25,7 +26,6 @@ import dev.holdfast.swarm.core.world.KnownPeers;
 import dev.holdfast.swarm.core.world.Observation;
 import dev.holdfast.swarm.core.world.Query;
 import dev.holdfast.swarm.core.world.World;
-import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -190,7 +190,7 @@ class HealerSelectionTest {
         loseQuorumWithNewerStateOnHost2(cluster);
         cluster.host2.assertForcesWithin(ofSeconds(50));
         cluster.loseHosts(2);
-        cluster.assertWaitsAfter(ofSeconds(540), Reason.NEWER_COPY_AWAY);
+        cluster.assertWaitsAfter(ofMinutes(9), Reason.NEWER_COPY_AWAY);
         assertThat(cluster.host1.plan.detail()).contains("a2 has healed");
         cluster.runSeconds(100);
         assertThat(cluster.hostsThatForced()).containsExactly(1, 2);
@@ -203,7 +203,7 @@ class HealerSelectionTest {
         cluster.host1.state = HAS_LEADER;
         cluster.runSeconds(30);
         cluster.loseHosts(2);
-        cluster.assertWaitsAfter(ofSeconds(540), Reason.NEWER_COPY_AWAY);
+        cluster.assertWaitsAfter(ofMinutes(9), Reason.NEWER_COPY_AWAY);
     }
 
     @ClusterTest(managers = 5)
@@ -458,7 +458,7 @@ class HealerSelectionTest {
     @Test
     void reportsHangingDiskAsBlocker() {
         FakeCluster cluster = FakeCluster.withManagers(2);
-        cluster.host1.builder.advanceClock(Duration.ofMinutes(2)).withDocker(NO_LEADER);
+        cluster.host1.builder.advanceClock(ofMinutes(2)).withDocker(NO_LEADER);
         assertThat(HealBlockers.findReasonToDelegate(cluster.host1.world())).contains(Reason.STATE_NOT_SAVED);
     }
 
