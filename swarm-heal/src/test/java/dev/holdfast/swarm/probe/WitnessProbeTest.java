@@ -11,7 +11,6 @@ import java.net.ServerSocket;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.Set;
-import java.util.function.BiPredicate;
 import org.junit.jupiter.api.Test;
 
 /**
@@ -19,12 +18,11 @@ import org.junit.jupiter.api.Test;
  * witness). ARP is faked.
  */
 class WitnessProbeTest {
-    private static final BiPredicate<InetAddress, Duration> ARP_SUCCEEDS = (_, _) -> true;
-    private static final BiPredicate<InetAddress, Duration> ARP_FAILS = (_, _) -> false;
 
     @Test
     void acceptsNeighbourButNotOwnAddressAsWitness() {
-        WitnessProbe probe = new NetworkWitnessProbe(() -> Set.of(SwarmFixtures.ip("10.0.0.1")), ARP_SUCCEEDS);
+        WitnessProbe probe =
+                new NetworkWitnessProbe(() -> Set.of(SwarmFixtures.ip("10.0.0.1")), WitnessProbeTest::arpSucceeds);
         assertThat(probe.probe(new Witness.Host(SwarmFixtures.ip("10.0.0.1")), Optional.empty())
                         .outcome())
                 .isEqualTo(Witness.Outcome.SELF);
@@ -43,7 +41,7 @@ class WitnessProbeTest {
     void rejectsNameThatResolvesToThisHost() throws Exception {
         try (ServerSocket service = new ServerSocket(0, 1, InetAddress.getByName("localhost"))) {
             Witness witness = new Witness.Tcp(new Endpoint("localhost", service.getLocalPort()));
-            assertThat(new NetworkWitnessProbe(Set::of, ARP_SUCCEEDS)
+            assertThat(new NetworkWitnessProbe(Set::of, WitnessProbeTest::arpSucceeds)
                             .probe(witness, Optional.empty())
                             .outcome())
                     .isEqualTo(Witness.Outcome.SELF);
@@ -57,7 +55,7 @@ class WitnessProbeTest {
                 .isTrue();
         assertThat(NetworkWitnessProbe.isRoutedVia(SwarmFixtures.ip("127.0.0.2"), SwarmFixtures.ip("192.0.2.1")))
                 .isFalse();
-        WitnessProbe probe = new NetworkWitnessProbe(Set::of, ARP_SUCCEEDS);
+        WitnessProbe probe = new NetworkWitnessProbe(Set::of, WitnessProbeTest::arpSucceeds);
         assertThat(probe.probe(
                                 new Witness.Host(SwarmFixtures.ip("240.0.0.1")),
                                 Optional.of(SwarmFixtures.ip("127.0.0.1")))
@@ -68,9 +66,17 @@ class WitnessProbeTest {
     @Test
     void reportsUnreachableWitness() {
         // Class E (RFC 1112): no host has such an address.
-        WitnessProbe probe = new NetworkWitnessProbe(Set::of, ARP_FAILS);
+        WitnessProbe probe = new NetworkWitnessProbe(Set::of, WitnessProbeTest::arpFails);
         assertThat(probe.probe(new Witness.Host(SwarmFixtures.ip("240.0.0.1")), Optional.empty())
                         .outcome())
                 .isEqualTo(Witness.Outcome.SILENT);
+    }
+
+    private static boolean arpSucceeds(InetAddress unusedHost, Duration unusedTimeout) {
+        return true;
+    }
+
+    private static boolean arpFails(InetAddress unusedHost, Duration unusedTimeout) {
+        return false;
     }
 }
