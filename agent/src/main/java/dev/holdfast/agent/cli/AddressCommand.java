@@ -14,7 +14,7 @@ import picocli.CommandLine.ParseResult;
  * Implements {@code holdfast address allow} and {@code holdfast address remove}, which edit the cluster-wide
  * list of virtual addresses that containers may claim with the label {@code holdfast.address}.
  *
- * @param allows true for {@code allow}, false for {@code remove}
+ * @param allows true for {@code address allow}, false for {@code address remove}
  */
 record AddressCommand(Output output, boolean allows) implements Subcommand {
     /** Leaves time for the agent's network scan, which takes up to 11 s, before it allows an address. */
