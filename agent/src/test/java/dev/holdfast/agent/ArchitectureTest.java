@@ -7,7 +7,6 @@ import com.tngtech.archunit.core.domain.JavaClasses;
 import com.tngtech.archunit.core.importer.ClassFileImporter;
 import com.tngtech.archunit.core.importer.ImportOption;
 import com.tngtech.archunit.library.dependencies.SlicesRuleDefinition;
-import dev.holdfast.agent.monitoring.status.HealText;
 import dev.holdfast.swarm.core.config.HealMode;
 import dev.holdfast.swarm.core.gate.Gate;
 import dev.holdfast.vrrp.engine.ffi.Libc;
@@ -105,7 +104,9 @@ class ArchitectureTest {
     void onlyGateEnforcesObservePolicy() {
         noClasses()
                 .that()
-                .doNotBelongToAnyOf(Gate.class, HealMode.class, HealText.class)
+                .doNotBelongToAnyOf(Gate.class, HealMode.class)
+                .and()
+                .doNotHaveSimpleName("NextStepText")
                 .should()
                 .accessField(HealMode.class, "OBSERVE")
                 .check(MAIN_CLASSES);
