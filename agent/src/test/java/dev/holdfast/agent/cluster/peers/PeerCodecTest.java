@@ -5,6 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.catchThrowableOfType;
 
+import com.fasterxml.jackson.databind.JavaType;
+import com.fasterxml.jackson.databind.type.TypeFactory;
 import com.tngtech.archunit.core.importer.ClassFileImporter;
 import dev.holdfast.agent.cluster.peers.PeerCodec.DecodeException;
 import dev.holdfast.peer.PeerLimits;
@@ -130,7 +132,7 @@ class PeerCodecTest {
     void usesOnlySupportedComponentTypes(Class<?> kind) {
         assertThat(kind).isRecord();
         for (RecordComponent component : kind.getRecordComponents()) {
-            Class<?> type = component.getType();
+            Class<?> type = unwrapOptional(component);
             if (type.isRecord()) {
                 usesOnlySupportedComponentTypes(type);
             } else {
@@ -146,6 +148,11 @@ class PeerCodecTest {
                         .isTrue();
             }
         }
+    }
+
+    private static Class<?> unwrapOptional(RecordComponent component) {
+        JavaType type = TypeFactory.defaultInstance().constructType(component.getGenericType());
+        return type.hasRawClass(Optional.class) ? type.containedType(0).getRawClass() : type.getRawClass();
     }
 
     static Stream<Class<?>> kinds() {
