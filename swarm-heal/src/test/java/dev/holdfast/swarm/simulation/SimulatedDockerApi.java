@@ -296,7 +296,7 @@ final class SimulatedDockerApi implements SwarmGateway, ServiceGateway, SwarmAdm
         if (host.has(Fault.Kind.SLOW_ENGINE)) {
             duration = simulation.randomDelay(10, 40);
         } else {
-            duration = MIN_FORCE_TIME + host.random.nextInt(MAX_FORCE_TIME - MIN_FORCE_TIME);
+            duration = (long) MIN_FORCE_TIME + host.random.nextInt(MAX_FORCE_TIME - MIN_FORCE_TIME);
         }
         // One force in ten fails.
         boolean succeeds = host.random.nextInt(10) > 0 && !host.has(Fault.Kind.FORCE_FAILS);
