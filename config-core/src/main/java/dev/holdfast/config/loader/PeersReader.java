@@ -2,7 +2,6 @@ package dev.holdfast.config.loader;
 
 import dev.holdfast.config.HoldfastConfig;
 import dev.holdfast.config.HoldfastConfig.PeersConfig;
-import dev.holdfast.config.report.ConfigFault;
 import dev.holdfast.config.report.ConfigFault.FaultReason;
 import dev.holdfast.peer.ClusterSecret;
 import dev.holdfast.vrrp.net.IpAddress;
@@ -124,11 +123,7 @@ final class PeersReader {
     }
 
     private Optional<ClusterSecret> loadSecret(SecretFileReader.Location location) {
-        if (location.isFile() && !location.name().startsWith("/")) {
-            // Hide the value: it may be the secret itself.
-            report.addFault(FaultReason.UNREADABLE, location.key(), ConfigFault.HIDDEN, SecretFileReader.ACCEPTED_FILE);
-            return Optional.empty();
-        }
+
         try {
             return secretFiles.read(location, PLACEHOLDER_SECRET).map(ClusterSecret::parse);
         } catch (IllegalArgumentException e) {

@@ -1,5 +1,6 @@
 package dev.holdfast.config.loader;
 
+import dev.holdfast.config.report.ConfigFault;
 import dev.holdfast.config.report.ConfigFault.FaultReason;
 import dev.holdfast.config.report.ConfigWarning.WarningReason;
 import java.io.IOException;
@@ -55,7 +56,14 @@ final class SecretFileReader {
      * @param isFile true for a file, false for a systemd credential
      * @param name the path of the file, or the name of the credential
      */
-    record Location(String key, boolean isFile, String name) {}
+    record Location(String key, boolean isFile, String name) {
+        boolean isWellFormed() {
+            if (isFile) {
+                return name.startsWith("/") && name.indexOf('\0') < 0;
+            }
+            return name.matches("[A-Za-z0-9._-]+") && !name.startsWith(".");
+        }
+    }
 
     /** Reads a section that must have exactly one of {@code file} and {@code credential}; empty if it is invalid. */
     Optional<Location> readLocation(HoconSection section) {
@@ -82,6 +90,12 @@ final class SecretFileReader {
      * @param placeholder the result for an inaccessible secret when the configuration is only validated
      */
     Optional<String> read(Location location, String placeholder) {
+        if (!location.isWellFormed()) {
+            // The value is hidden, because it may be the secret itself.
+            String accepted = location.isFile() ? ACCEPTED_FILE : ACCEPTED_CREDENTIAL;
+            report.addFault(FaultReason.UNREADABLE, location.key(), ConfigFault.HIDDEN, accepted);
+            return Optional.empty();
+        }
         try {
             return Optional.of(location.isFile() ? readPrivateFile(location.name()) : readCredential(location.name()));
         } catch (UnreadableException e) {
@@ -124,9 +138,7 @@ final class SecretFileReader {
 
     /** Reads a file that must be accessible only to its owner. */
     private static String readPrivateFile(String path) throws UnreadableException {
-        if (!path.startsWith("/") || path.indexOf('\0') >= 0) {
-            throw new UnreadableException(ACCEPTED_FILE);
-        }
+
         Path file = Path.of(path);
         try {
             if (Files.getPosixFilePermissions(file).stream().anyMatch(GROUP_OR_OTHER_ACCESS::contains)) {
@@ -144,9 +156,7 @@ final class SecretFileReader {
 
     private String readCredential(String name) throws UnreadableException {
         String folder = environment.get(CREDENTIALS_DIRECTORY);
-        if (!name.matches("[A-Za-z0-9._-]+") || name.startsWith(".")) {
-            throw new UnreadableException(ACCEPTED_CREDENTIAL);
-        }
+
         if (folder == null) {
             throw UnreadableException.inaccessible(ACCEPTED_CREDENTIAL);
         }

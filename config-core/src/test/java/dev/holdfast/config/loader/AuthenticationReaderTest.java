@@ -150,4 +150,13 @@ class AuthenticationReaderTest {
                     assertThat(fault.accepted()).contains("chmod 600 " + key);
                 });
     }
+
+    @ParameterizedTest
+    @CsvSource({"file", "credential"})
+    void hidesKeyThatIsPastedInPlaceOfItsLocation(String source) {
+        assertThat(faults("keys.1 { %s = \"hex:%s\" }".formatted(source, SECRET)))
+                .singleElement()
+                .asString()
+                .doesNotContain(SECRET);
+    }
 }
