@@ -75,7 +75,9 @@ final class RaftStateIsNewest implements OverridableCondition {
         if (report.isOutOfOrder()) {
             return refuseUntilRepaired(report);
         }
-        return refuse(report, "its engine is " + report.swarm().state().orElse(null));
+        return refuse(
+                report,
+                "its engine is " + report.swarm().state().map(SwarmState::name).orElse("not known yet"));
     }
 
     /** Refuses if a manager kept working without this node but cannot heal. A force here would lose its changes. */
