@@ -30,6 +30,11 @@ public final class InMemoryStateFolder implements StateFolder {
         this.sync = sync;
     }
 
+    /** Returns the content of a file that must exist. */
+    public String readText(String name) {
+        return new String(read(name).orElseThrow(), StandardCharsets.UTF_8);
+    }
+
     @Override
     public Optional<byte[]> read(String name) {
         return Optional.ofNullable(files.get(name)).map(ByteArrayOutputStream::toByteArray);

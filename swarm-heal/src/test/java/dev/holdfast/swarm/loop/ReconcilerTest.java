@@ -41,7 +41,6 @@ import java.io.IOException;
 import java.lang.reflect.InvocationHandler;
 import java.lang.reflect.Proxy;
 import java.net.InetAddress;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -72,8 +71,7 @@ class ReconcilerTest {
     private final ReconcilerFixture fixture = new ReconcilerFixture(new InMemoryStateFolder(() -> onWrite.run()));
 
     private String journalText() {
-        return new String(
-                ((InMemoryStateFolder) fixture.folder).read(Journal.FILE).orElseThrow(), StandardCharsets.UTF_8);
+        return ((InMemoryStateFolder) fixture.folder).readText(Journal.FILE);
     }
 
     private void afterForceIsJournaled(Runnable event) {

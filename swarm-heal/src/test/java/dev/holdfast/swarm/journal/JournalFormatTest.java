@@ -1,0 +1,117 @@
+package dev.holdfast.swarm.journal;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.holdfast.swarm.FakeClock;
+import dev.holdfast.swarm.GoldenFiles;
+import dev.holdfast.swarm.InMemoryStateFolder;
+import dev.holdfast.swarm.SampleFactory;
+import dev.holdfast.swarm.core.cluster.Secret;
+import dev.holdfast.swarm.core.cluster.SwarmState;
+import dev.holdfast.swarm.core.plan.Action;
+import dev.holdfast.swarm.core.plan.Operation;
+import dev.holdfast.swarm.core.plan.Plan;
+import dev.holdfast.swarm.core.plan.Result;
+import dev.holdfast.swarm.core.reason.Reason;
+import dev.holdfast.swarm.core.rules.Rules;
+import dev.holdfast.swarm.core.time.Timestamp;
+import dev.holdfast.swarm.core.world.ActionHistory;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import java.util.Optional;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+
+/**
+ * Freezes the format of the {@link Journal} with {@link GoldenFiles}. An upgraded agent must understand the lines of
+ * its predecessor, in order to finish an interrupted heal and to keep its rate limits.
+ */
+class JournalFormatTest {
+    private static final Plan.Act DEMOTION = new Plan.Act(new Operation.Demote("m3"), Reason.OLD_ENTRY, "detail");
+
+    private final InMemoryStateFolder folder = new InMemoryStateFolder();
+    private final FakeClock clock = new FakeClock();
+    private final Journal journal = new Journal(folder, clock, _ -> {});
+    private final SampleFactory samples = new SampleFactory();
+
+    @Test
+    void keepsFormatOfEveryOperation() throws IOException {
+        List<ActionHistory.Entry> written = new ArrayList<>();
+        for (Action action : Action.values()) {
+            Plan.Act act = new Plan.Act(samples.create(action.operationType()), Reason.ORDERED, "");
+            ActionHistory.Entry started = journal.begin(written.size(), act);
+            clock.advance(Duration.ofSeconds(1));
+            written.add(journal.end(started, Result.SUCCESS, "done"));
+        }
+
+        GoldenFiles.assertMatches(Journal.FILE, folder.readText(Journal.FILE));
+        GoldenFiles.assertEnumsUnchanged(Journal.FILE, samples);
+        assertThat(new Journal(GoldenFiles.folder(), clock, _ -> {}).load().entries())
+                .isEqualTo(written);
+    }
+
+    @Test
+    void keepsFormatOfEveryResultAndOfAmendments() throws IOException {
+        String file = "journal-results.jsonl";
+        ActionHistory.Entry started = ActionHistory.Entry.begin(1, DEMOTION, clock.timestamp());
+        for (Result result : Result.values()) {
+            journal.end(started, result, "message");
+        }
+        journal.amend(started, DEMOTION);
+
+        GoldenFiles.assertMatches(file, folder.readText(Journal.FILE));
+        String golden = new String(GoldenFiles.folder().read(file).orElseThrow(), StandardCharsets.UTF_8);
+        // The first and the last line describe a running operation, whose result a restarted agent cannot know.
+        assertThat(JournalCodec.decodeEntries(golden, clock.timestamp()))
+                .allMatch(entry -> entry.operation().equals(DEMOTION.operation()))
+                .extracting(ActionHistory.Entry::result)
+                .containsExactly(
+                        Result.UNKNOWN,
+                        Result.SUCCESS,
+                        Result.FAILURE,
+                        Result.CANCELLED,
+                        Result.UNKNOWN,
+                        Result.UNKNOWN);
+    }
+
+    @Test
+    void keepsFormatOfNotesAndOfEveryKindOfDecision() throws IOException {
+        List<Plan> plans = List.of(
+                Plan.nothingToDo(),
+                new Plan.Wait(Reason.HOLD, "detail", clock.timestamp()),
+                new Plan.Refuse(Reason.WITNESS_SILENT, "detail"),
+                DEMOTION,
+                new Plan.WouldAct(DEMOTION));
+        assertThat(plans).hasSameSizeAs(Plan.class.getPermittedSubclasses());
+        plans.forEach(plan -> journal.noteDecision(Rules.FORCE, plan, Optional.of(SwarmState.NO_LEADER)));
+        journal.noteDecision(Rules.REJOIN, Plan.nothingToDo(), Optional.empty());
+        journal.note("healed", "detail");
+        journal.flushNotes();
+
+        GoldenFiles.assertMatches("journal-notes.jsonl", folder.readText(Journal.FILE));
+    }
+
+    /** The reasons matter most, because a line with an unknown reason is skipped on reading. */
+    @Test
+    void keepsLabelsOfReasonsRulesAndStates() throws IOException {
+        List<String> lines = new ArrayList<>();
+        Stream.of(Reason.values()).forEach(reason -> lines.add("reason " + reason.label()));
+        Stream.of(Rules.values()).forEach(rule -> lines.add("rule " + rule.label()));
+        Stream.of(SwarmState.values()).forEach(state -> lines.add("state " + state.name()));
+        Collections.sort(lines);
+
+        GoldenFiles.assertMatches("journal-labels.txt", String.join("\n", lines) + "\n");
+    }
+
+    @Test
+    void keepsSecretsAndMonotonicTimeOutOfOperations() {
+        for (Action action : Action.values()) {
+            samples.create(action.operationType());
+        }
+        assertThat(samples.usedTypes()).doesNotContain(Secret.class, Timestamp.class);
+    }
+}

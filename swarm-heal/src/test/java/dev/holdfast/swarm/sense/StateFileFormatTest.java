@@ -1,0 +1,43 @@
+package dev.holdfast.swarm.sense;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.holdfast.swarm.GoldenFiles;
+import dev.holdfast.swarm.SampleFactory;
+import dev.holdfast.swarm.api.JoinTokens;
+import dev.holdfast.swarm.core.cluster.Secret;
+import dev.holdfast.swarm.core.time.Timestamp;
+import dev.holdfast.swarm.core.world.PersistentState;
+import dev.holdfast.swarm.loop.Reconciler;
+import java.io.IOException;
+import org.junit.jupiter.api.Test;
+
+/** Freezes the format of the healer's state files, other than the journal, with {@link GoldenFiles}. */
+class StateFileFormatTest {
+    @Test
+    void keepsFormatOfPersistentState() throws IOException {
+        GoldenFiles.assertFormatUnchanged(Reconciler.PERSISTENT_STATE_FILE, PersistentState.class);
+    }
+
+    @Test
+    void keepsFormatOfAbsentValues() throws IOException {
+        GoldenFiles.assertSavesAndLoads("memory-initial.json", PersistentState.INITIAL);
+    }
+
+    @Test
+    void keepsFormatOfSpecArchive() throws IOException {
+        GoldenFiles.assertFormatUnchanged(SpecArchive.FILE, SpecArchive.State.class);
+    }
+
+    @Test
+    void keepsFormatOfJoinTokens() throws IOException {
+        GoldenFiles.assertFormatUnchanged(SavedJoinTokens.FILE, JoinTokens.class);
+    }
+
+    @Test
+    void keepsSecretsAndMonotonicTimeOutOfPersistentState() {
+        SampleFactory samples = new SampleFactory();
+        samples.create(PersistentState.class);
+        assertThat(samples.usedTypes()).doesNotContain(Secret.class, Timestamp.class);
+    }
+}
