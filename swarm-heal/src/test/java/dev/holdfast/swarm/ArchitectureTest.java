@@ -42,10 +42,10 @@ class ArchitectureTest {
     }
 
     @Test
-    void writesFilesOnlyThroughStateFolder() {
+    void writesFilesOnlyThroughStateFolderAndAtomicFile() {
         noClasses()
                 .that()
-                .haveNameNotMatching(".*\\.StateFolder(\\$.*)?")
+                .haveNameNotMatching(".*\\.(StateFolder|AtomicFile)(\\$.*)?")
                 .should()
                 .callMethodWhere(target(owner(equivalentTo(Files.class)))
                         .and(target(nameMatching("write.*|move|copy|delete.*|create.*|new(Output|BufferedWriter).*"))))
