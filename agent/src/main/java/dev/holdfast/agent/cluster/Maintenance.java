@@ -20,7 +20,7 @@ import org.slf4j.LoggerFactory;
  */
 public final class Maintenance {
     private static final Logger LOG = LoggerFactory.getLogger(Maintenance.class);
-    private static final String MARKER_FILE = "maintenance";
+    static final String MARKER_FILE = "maintenance";
 
     private final Path stateDir;
     private final ClusterHost host;

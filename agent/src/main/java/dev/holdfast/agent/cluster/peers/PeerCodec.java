@@ -52,6 +52,8 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Input comes from other hosts, so decoding is strict and bounded: a missing, out-of-range or wrongly typed
  * field makes a message malformed. Unknown fields are ignored, because they may come from a newer version.
+ *
+ * <p>The Java names of the messages are the wire format, which {@code PeerProtocolCompatibilityTest} freezes.
  */
 public final class PeerCodec {
     private static final String TYPE = "type";
@@ -102,16 +104,12 @@ public final class PeerCodec {
     private static final Pattern BETWEEN_WORDS = Pattern.compile("(?<=[a-z])(?=[A-Z])");
 
     /** Caches each record's components. The JDK does not, and the reflection costs more than decoding a message. */
-    private static final ClassValue<List<Part>> PARTS = new ClassValue<>() {
+    private static final ClassValue<List<RecordComponent>> COMPONENTS = new ClassValue<>() {
         @Override
-        protected List<Part> computeValue(Class<?> type) {
-            return Arrays.stream(type.getRecordComponents())
-                    .map(each -> new Part(each, each.getAnnotatedType().isAnnotationPresent(Nullable.class)))
-                    .toList();
+        protected List<RecordComponent> computeValue(Class<?> type) {
+            return List.of(type.getRecordComponents());
         }
     };
-
-    private record Part(RecordComponent component, boolean optional) {}
 
     private record Envelope(String type, Object body) {}
 
@@ -238,33 +236,22 @@ public final class PeerCodec {
         }
     }
 
-    /** Rejects null where the JSpecify annotations forbid it. Jackson ignores them. */
+    /** Rejects nulls in a decoded message, which Jackson produces for missing fields that are not {@link Optional}. */
     private static void requireComplete(@Nullable Object value, String path) throws DecodeException {
-        if (value instanceof Optional<?> optional && optional.isPresent()) {
-            requireComplete(optional.get(), path);
-        }
-        if (value instanceof Collection<?> items) {
-            for (Object item : items) {
-                requirePresent(item, path);
-                requireComplete(item, path);
+        switch (value) {
+            case null -> throw malformed(path + " is missing");
+            case Optional<?> optional when optional.isPresent() -> requireComplete(optional.get(), path);
+            case Collection<?> items -> {
+                for (Object item : items) {
+                    requireComplete(item, path);
+                }
             }
-        }
-        if (!(value instanceof Record)) {
-            return;
-        }
-        for (Part each : PARTS.get(value.getClass())) {
-            Object part = componentValue(value, each.component());
-            String name = path + "." + each.component().getName();
-            if (!each.optional()) {
-                requirePresent(part, name);
+            case Record _ -> {
+                for (RecordComponent component : COMPONENTS.get(value.getClass())) {
+                    requireComplete(componentValue(value, component), path + "." + component.getName());
+                }
             }
-            requireComplete(part, name);
-        }
-    }
-
-    private static void requirePresent(@Nullable Object value, String path) throws DecodeException {
-        if (value == null) {
-            throw malformed(path + " is missing");
+            default -> {}
         }
     }
 

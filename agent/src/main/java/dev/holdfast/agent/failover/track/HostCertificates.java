@@ -9,6 +9,7 @@ import java.security.KeyStore;
 import java.security.cert.Certificate;
 import java.security.cert.CertificateFactory;
 import java.util.List;
+import java.util.Optional;
 import javax.net.ssl.TrustManager;
 import javax.net.ssl.TrustManagerFactory;
 import org.jspecify.annotations.Nullable;
@@ -45,12 +46,13 @@ public final class HostCertificates {
 
     /** Trusts the first of these PEM files that exists, or else Java's own list. */
     static TrustManager[] trustManagers(List<Path> bundles) throws IOException, GeneralSecurityException {
-        Path bundle = bundles.stream().filter(Files::isRegularFile).findFirst().orElse(null);
+        Optional<Path> bundle = bundles.stream().filter(Files::isRegularFile).findFirst();
+        // A null key store selects the JDK's default authorities.
         KeyStore store = null;
-        if (bundle != null) {
+        if (bundle.isPresent()) {
             store = KeyStore.getInstance(KeyStore.getDefaultType());
             store.load(null, null);
-            try (InputStream in = Files.newInputStream(bundle)) {
+            try (InputStream in = Files.newInputStream(bundle.get())) {
                 for (Certificate certificate :
                         CertificateFactory.getInstance("X.509").generateCertificates(in)) {
                     store.setCertificateEntry("ca" + store.size(), certificate);

@@ -164,8 +164,10 @@ public final class ScriptRunner {
         }
         User runAs = resolveUser(user);
         if (runAs.isRoot() && writers != ScriptWritePolicy.EVERYBODY) {
-            UnsafeScriptPath unsafe = UnsafeScriptPath.find(command).orElse(null);
-            if (unsafe != null && !writers.permits(unsafe.writers())) {
+            Optional<UnsafeScriptPath> violation =
+                    UnsafeScriptPath.find(command).filter(path -> !writers.permits(path.writers()));
+            if (violation.isPresent()) {
+                UnsafeScriptPath unsafe = violation.get();
                 throw new UnsafeException("not run as root: " + unsafe.description() + "; " + unsafe.remedy());
             }
         }

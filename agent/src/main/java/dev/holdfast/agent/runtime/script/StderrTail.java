@@ -7,6 +7,7 @@ import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.Semaphore;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
@@ -37,20 +38,16 @@ final class StderrTail implements AutoCloseable {
         if (!READER_SLOTS.tryAcquire()) {
             return;
         }
-        Pipe opened = Pipe.open().orElse(null);
+        Optional<Pipe> opened = Pipe.open();
         try {
-            if (opened == null) {
-                throw new IOException("no descriptor is left");
-            }
-            InputStream source = new FileInputStream(opened.source());
-            pipe = opened;
+            Pipe newPipe = opened.orElseThrow(() -> new IOException("no descriptor is left"));
+            InputStream source = new FileInputStream(newPipe.source());
+            pipe = newPipe;
             // Use a platform thread: reading a pipe would block the carrier of a virtual thread.
             reader = Thread.ofPlatform().daemon().name("stderr").start(() -> readUntilClosed(source));
         } catch (IOException e) {
             READER_SLOTS.release();
-            if (opened != null) {
-                opened.close();
-            }
+            opened.ifPresent(Pipe::close);
         }
     }
 

@@ -29,7 +29,6 @@ import dev.holdfast.swarm.core.finding.Finding;
 import dev.holdfast.swarm.core.finding.FindingCode;
 import dev.holdfast.swarm.core.reason.LabelledEnum;
 import java.io.IOException;
-import java.lang.reflect.RecordComponent;
 import java.time.DateTimeException;
 import java.time.Duration;
 import java.time.Instant;
@@ -38,7 +37,6 @@ import java.util.Optional;
 import java.util.function.Function;
 import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Converts records to and from JSON for the control socket, the HTTP API and {@code --json} output. Strings may
@@ -207,14 +205,12 @@ public final class JsonCodec {
                     || !parameter.getDeclaringClass().isRecord()) {
                 return super.findSetterInfo(member);
             }
-            RecordComponent component = parameter.getDeclaringClass().getRecordComponents()[parameter.getIndex()];
+
             if (member.getType().isReferenceType()) {
                 // An Optional, or one of its primitive variants.
                 return JsonSetter.Value.construct(Nulls.AS_EMPTY, Nulls.FAIL);
             }
-            if (component.getAnnotatedType().isAnnotationPresent(Nullable.class)) {
-                return JsonSetter.Value.construct(Nulls.SET, Nulls.FAIL);
-            }
+
             boolean hasEmpty = member.getType().isPrimitive()
                     || member.getType().isContainerType()
                     || member.getRawType() == String.class;

@@ -17,7 +17,6 @@ import java.util.function.Function;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
-import org.jspecify.annotations.Nullable;
 
 /** Formats tables, lists, durations, times and findings as plain text for the command line and for alerts. */
 public final class TextFormat {
@@ -71,8 +70,8 @@ public final class TextFormat {
     }
 
     /** Returns the title and the text as one line, or an empty string if there is no text. */
-    public static String lineIfPresent(String title, @Nullable String text) {
-        return text == null || text.isEmpty() ? "" : title + text + "\n";
+    public static String lineIfPresent(String title, String text) {
+        return text.isEmpty() ? "" : title + text + "\n";
     }
 
     public static String lineIfPresent(String title, Optional<String> text) {
@@ -80,8 +79,8 @@ public final class TextFormat {
     }
 
     /** Returns the prefix and the text, or an empty string if there is no text. */
-    public static String prefixIfPresent(String prefix, @Nullable String text) {
-        return text == null || text.isEmpty() ? "" : prefix + text;
+    public static String prefixIfPresent(String prefix, String text) {
+        return text.isEmpty() ? "" : prefix + text;
     }
 
     public static String prefixIfPresent(String prefix, Optional<String> text) {
@@ -144,8 +143,8 @@ public final class TextFormat {
                 + time.format(DateTimeFormatter.ISO_LOCAL_TIME);
     }
 
-    /** Formats an instant in ISO 8601 with whole seconds, or returns an empty string if there is none. */
-    public static String utc(@Nullable Instant instant) {
-        return instant == null ? "" : instant.truncatedTo(ChronoUnit.SECONDS).toString();
+    /** Formats an instant in ISO 8601 with whole seconds. */
+    public static String utc(Instant instant) {
+        return instant.truncatedTo(ChronoUnit.SECONDS).toString();
     }
 }

@@ -48,8 +48,7 @@ class CheckProbeTest {
     private static final Duration SHORT_TIMEOUT = Duration.ofMillis(300);
 
     private final Map<String, EffectivePriority> priorities = new ConcurrentHashMap<>();
-    private final Trackers trackers =
-            new Trackers(priorities::put, new LatestSwarmSnapshot(() -> false, () -> false), (_, _, _, _) -> {});
+    private final Trackers trackers = TrackerFixtures.trackersPublishingTo(priorities);
 
     @AfterEach
     void stopTrackers() {

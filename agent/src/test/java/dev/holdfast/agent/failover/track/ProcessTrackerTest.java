@@ -30,8 +30,7 @@ class ProcessTrackerTest {
     private Path folder;
 
     private final Map<String, EffectivePriority> priorities = new ConcurrentHashMap<>();
-    private final Trackers trackers =
-            new Trackers(priorities::put, new LatestSwarmSnapshot(() -> false, () -> false), (_, _, _, _) -> {});
+    private final Trackers trackers = TrackerFixtures.trackersPublishingTo(priorities);
     private final List<Process> started = new ArrayList<>();
     private String name = "";
     private Path program = Path.of("/");

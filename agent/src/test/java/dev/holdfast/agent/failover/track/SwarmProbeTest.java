@@ -17,7 +17,6 @@ import dev.holdfast.swarm.core.cluster.NodeState;
 import dev.holdfast.swarm.core.cluster.SwarmNode;
 import dev.holdfast.swarm.core.cluster.SwarmSnapshot;
 import dev.holdfast.swarm.core.cluster.SwarmState;
-import dev.holdfast.swarm.core.reason.LabelledEnum;
 import dev.holdfast.swarm.host.LocalAddresses;
 import dev.holdfast.vrrp.policy.EffectivePriority;
 import java.net.InetAddress;
@@ -25,6 +24,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -38,51 +38,62 @@ import org.junit.jupiter.params.provider.CsvSource;
 @Timeout(60)
 class SwarmProbeTest {
 
-    private static SwarmSnapshot snapshot(
-            long nanos, SwarmState state, @Nullable ConnectionFault fault, SwarmNode... nodes) {
-        List<Manager> managers = List.of(nodes).stream()
+    private static final String LOCAL_ID = "local";
+    private static final String LOCAL_ADDRESS = "10.0.0.1";
+    private static final SwarmNode REMOTE_LEADER =
+            managerNode("remote", "10.0.0.2", NodeState.READY, Availability.ACTIVE, /* leader= */ true);
+
+    private static SwarmSnapshot snapshot(SwarmState state, SwarmNode... nodes) {
+        return snapshot(state, Optional.empty(), nodes);
+    }
+
+    /** Creates a snapshot with the current time, so that it counts as a new poll. */
+    private static SwarmSnapshot snapshot(SwarmState state, Optional<ConnectionFault> fault, SwarmNode... nodes) {
+        List<Manager> managers = Stream.of(nodes)
                 .map(SwarmNode::manager)
                 .flatMap(Optional::stream)
                 .toList();
         return new SwarmSnapshot(
                 state,
                 "detail",
-                Optional.ofNullable(fault),
-                "me",
-                "10.0.0.1",
+                fault,
+                LOCAL_ID,
+                LOCAL_ADDRESS,
                 managers,
                 List.of(nodes),
                 Optional.empty(),
-                nanos,
+                System.nanoTime(),
                 Optional.empty(),
                 SwarmSnapshot.LocalState.OTHER);
     }
 
-    private static SwarmNode localNode(String state, String availability, boolean leader) {
-        return new SwarmNode(
-                "me",
-                "a",
-                NodeRole.MANAGER,
-                LabelledEnum.parse(Availability.class, availability).orElseThrow(),
-                LabelledEnum.parse(NodeState.class, state).orElseThrow(),
-                "10.0.0.1",
-                7,
-                Set.of(),
-                Optional.of(new Manager("me", "a", Optional.empty(), Optional.empty(), leader)),
-                SwarmNode.Traits.EMPTY);
+    private static SwarmSnapshot dockerDown(ConnectionFault fault) {
+        return snapshot(SwarmState.DOCKER_DOWN, Optional.of(fault));
     }
 
-    private static SwarmNode otherNode(boolean leader) {
+    private static SwarmNode localFollower(NodeState state, Availability availability) {
+        return managerNode(LOCAL_ID, LOCAL_ADDRESS, state, availability, /* leader= */ false);
+    }
+
+    private static SwarmNode localLeader() {
+        return managerNode(LOCAL_ID, LOCAL_ADDRESS, NodeState.READY, Availability.ACTIVE, /* leader= */ true);
+    }
+
+    private static SwarmNode managerNode(
+            String id, String address, NodeState state, Availability availability, boolean leader) {
+        String hostname = id + "-host";
+        Manager manager = new Manager(
+                id, hostname, /* endpoint= */ Optional.empty(), /* reachability= */ Optional.empty(), leader);
         return new SwarmNode(
-                "other",
-                "b",
+                id,
+                hostname,
                 NodeRole.MANAGER,
-                Availability.ACTIVE,
-                NodeState.READY,
-                "10.0.0.2",
-                7,
-                Set.of(),
-                Optional.of(new Manager("other", "b", Optional.empty(), Optional.empty(), leader)),
+                availability,
+                state,
+                address,
+                /* version= */ 7,
+                /* labels= */ Set.of(),
+                Optional.of(manager),
                 SwarmNode.Traits.EMPTY);
     }
 
@@ -110,16 +121,15 @@ class SwarmProbeTest {
 
     @ParameterizedTest
     @CsvSource({
-        "ready,        active, HEALTHY",
-        "ready,        pause,  HEALTHY",
-        "ready,        drain,  UNHEALTHY",
-        "down,         active, UNHEALTHY",
-        "disconnected, active, UNHEALTHY",
-        "unknown,      active, HEALTHY",
+        "READY,        ACTIVE, HEALTHY",
+        "READY,        PAUSE,  HEALTHY",
+        "READY,        DRAIN,  UNHEALTHY",
+        "DOWN,         ACTIVE, UNHEALTHY",
+        "DISCONNECTED, ACTIVE, UNHEALTHY",
+        "UNKNOWN,      ACTIVE, HEALTHY",
     })
-    void evaluatesNodeStateAndAvailability(String state, String availability, Health expected) {
-        SwarmSnapshot snapshot =
-                snapshot(1, SwarmState.HAS_LEADER, null, localNode(state, availability, false), otherNode(true));
+    void evaluatesNodeStateAndAvailability(NodeState state, Availability availability, Health expected) {
+        SwarmSnapshot snapshot = snapshot(SwarmState.HAS_LEADER, localFollower(state, availability), REMOTE_LEADER);
         assertThat(healthOf(SwarmProbe.checkHealth(pollOfSwarmMember(snapshot, false), SwarmTracking.ON)))
                 .isEqualTo(expected);
     }
@@ -141,7 +151,7 @@ class SwarmProbeTest {
     })
     void evaluatesSwarmState(SwarmState state, @Nullable ConnectionFault fault, Health expected) {
         // The snapshot lists no nodes, so HAS_LEADER means that this node was removed from the Swarm.
-        SwarmSnapshot snapshot = snapshot(1, state, fault);
+        SwarmSnapshot snapshot = snapshot(state, Optional.ofNullable(fault));
         assertThat(healthOf(SwarmProbe.checkHealth(pollOfSwarmMember(snapshot, false), SwarmTracking.ON)))
                 .isEqualTo(expected);
     }
@@ -161,9 +171,9 @@ class SwarmProbeTest {
                 return Optional.of(new Source("eth0", currentAddress));
             }
         };
-        var poll = pollOfSwarmMember(snapshot(1, SwarmState.NO_LEADER, null), othersCanServe);
+        var poll = pollOfSwarmMember(snapshot(SwarmState.NO_LEADER), othersCanServe);
         assertThat(healthOf(SwarmProbe.checkLostAddress(poll, Set.of(), host))).isEqualTo(expected);
-        assertThat(SwarmProbe.checkLostAddress(poll, Set.of(InetAddress.ofLiteral("10.0.0.1")), host))
+        assertThat(SwarmProbe.checkLostAddress(poll, Set.of(InetAddress.ofLiteral(LOCAL_ADDRESS)), host))
                 .as("the node address is a virtual address")
                 .isEmpty();
     }
@@ -171,7 +181,7 @@ class SwarmProbeTest {
     @ParameterizedTest
     @CsvSource({"INACTIVE,", "DOCKER_DOWN, NOT_RUNNING", "DOCKER_DOWN, NO_ANSWER"})
     void ignoresDockerInAutoModeUntilHostHasJoinedSwarm(SwarmState state, ConnectionFault fault) {
-        SwarmSnapshot snapshot = snapshot(1, state, fault);
+        SwarmSnapshot snapshot = snapshot(state, Optional.ofNullable(fault));
         var newHost = pollOfNewHost(snapshot, /* othersCanServe= */ false);
         var newHostNextToSwarm = pollOfNewHost(snapshot, /* othersCanServe= */ true);
         var formerMember = pollOfSwarmMember(snapshot, /* othersCanServe= */ false);
@@ -192,7 +202,6 @@ class SwarmProbeTest {
         private volatile boolean isInDoubt;
         private final LatestSwarmSnapshot polls = new LatestSwarmSnapshot(() -> false, () -> isInDoubt);
         private final Trackers trackers = new Trackers((_, _) -> {}, polls, (_, _, _, _) -> {});
-        private long nanos;
 
         TrackingHost(SwarmTracking tracking) {
             TrackConfig track =
@@ -204,7 +213,7 @@ class SwarmProbeTest {
         /** Publishes the same Swarm state repeatedly until the instance has the expected priority. */
         void publishUntil(EffectivePriority expected, SwarmState state, SwarmNode... nodes) {
             await().until(() -> {
-                polls.update(snapshot(++nanos, state, null, nodes), true);
+                polls.update(snapshot(state, nodes), /* everInSwarm= */ true);
                 return trackers.effectivePriority("VI_1", 100).equals(expected);
             });
         }
@@ -226,7 +235,8 @@ class SwarmProbeTest {
     @Test
     void clearsFaultWhenLeaderIsLostSoThatHostCanHeal() {
         try (TrackingHost host = new TrackingHost(SwarmTracking.ON)) {
-            host.publishUntil(fault(), SwarmState.HAS_LEADER, localNode("down", "active", false), otherNode(true));
+            host.publishUntil(
+                    fault(), SwarmState.HAS_LEADER, localFollower(NodeState.DOWN, Availability.ACTIVE), REMOTE_LEADER);
             host.publishUntil(priority(100), SwarmState.NO_LEADER);
         }
     }
@@ -246,8 +256,8 @@ class SwarmProbeTest {
     @Test
     void faultsDuringDockerRestartWithoutFurtherSnapshots() {
         try (TrackingHost host = new TrackingHost(SwarmTracking.ON)) {
-            host.publishUntil(priority(100), SwarmState.HAS_LEADER, localNode("ready", "active", true));
-            host.polls.update(snapshot(++host.nanos, SwarmState.DOCKER_DOWN, ConnectionFault.NOT_RUNNING), true);
+            host.publishUntil(priority(100), SwarmState.HAS_LEADER, localLeader());
+            host.polls.update(dockerDown(ConnectionFault.NOT_RUNNING), /* everInSwarm= */ true);
             await().atMost(Duration.ofSeconds(30))
                     .until(() -> host.trackers.effectivePriority("VI_1", 100).equals(fault()));
         }
@@ -257,7 +267,7 @@ class SwarmProbeTest {
     @ParameterizedTest
     @CsvSource({"true, UNHEALTHY", "false, UNKNOWN"})
     void failsOnHangingDockerOnlyIfOthersCanServe(boolean othersCanServe, Health expected) {
-        var poll = pollOfSwarmMember(snapshot(1, SwarmState.DOCKER_DOWN, ConnectionFault.NO_ANSWER), othersCanServe);
+        var poll = pollOfSwarmMember(dockerDown(ConnectionFault.NO_ANSWER), othersCanServe);
         assertThat(healthOf(SwarmProbe.checkOverduePoll(poll, SwarmTracking.ON)))
                 .isEqualTo(expected);
     }

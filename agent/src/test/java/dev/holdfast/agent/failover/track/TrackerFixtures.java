@@ -10,7 +10,9 @@ import dev.holdfast.config.TrackConfig.TrackerReference;
 import dev.holdfast.config.TrackerConfig;
 import dev.holdfast.config.TrackerKind;
 import dev.holdfast.config.VrrpConfig;
+import dev.holdfast.vrrp.policy.EffectivePriority;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.function.Function;
 
@@ -20,6 +22,12 @@ final class TrackerFixtures {
     private static final int BASE_PRIORITY = 100;
 
     private TrackerFixtures() {}
+
+    /** Creates trackers that see no Swarm, and that store each instance's latest priority in the map. */
+    static Trackers trackersPublishingTo(Map<String, EffectivePriority> priorities) {
+        CheckListener ignoreChecks = (_, _, _, _) -> {};
+        return new Trackers(priorities::put, new LatestSwarmSnapshot(() -> false, () -> false), ignoreChecks);
+    }
 
     /** Returns a configuration in which a failure of the tracker puts the instance into FAULT. */
     static VrrpConfig instanceTracking(TrackerConfig tracker) {

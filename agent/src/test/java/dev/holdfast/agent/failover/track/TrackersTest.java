@@ -43,8 +43,7 @@ class TrackersTest {
     private Path folder;
 
     private final Map<String, EffectivePriority> priorities = new ConcurrentHashMap<>();
-    private final Trackers trackers =
-            new Trackers(priorities::put, new LatestSwarmSnapshot(() -> false, () -> false), (_, _, _, _) -> {});
+    private final Trackers trackers = TrackerFixtures.trackersPublishingTo(priorities);
 
     @AfterEach
     void stopTrackers() {
