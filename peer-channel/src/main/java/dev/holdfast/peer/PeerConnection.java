@@ -78,7 +78,11 @@ abstract class PeerConnection extends SimpleChannelInboundHandler<ByteBuf> {
                         new InputLimit(),
                         tls,
                         new LengthFieldBasedFrameDecoder(
-                                limits.maxFrameBytes() + 2 * Integer.BYTES, 0, Integer.BYTES, 0, Integer.BYTES),
+                                /* maxFrameLength= */ limits.maxFrameBytes() + 2 * Integer.BYTES,
+                                /* lengthFieldOffset= */ 0,
+                                /* lengthFieldLength= */ Integer.BYTES,
+                                /* lengthAdjustment= */ 0,
+                                /* initialBytesToStrip= */ Integer.BYTES),
                         new LengthFieldPrepender(Integer.BYTES),
                         this);
         channel.config().setAutoRead(true);
@@ -88,6 +92,7 @@ abstract class PeerConnection extends SimpleChannelInboundHandler<ByteBuf> {
     final SslHandler newSslHandler(SSLEngine engine) {
         // Signing takes milliseconds, so the handshake's delegated tasks run outside the event loop.
         SslHandler tls = new SslHandler(engine, Thread::startVirtualThread);
+        // The connection's own deadline replaces Netty's handshake timeout.
         tls.setHandshakeTimeoutMillis(0);
         var _ = tls.handshakeFuture().addListener(handshake -> {
             if (handshake.isSuccess()) {

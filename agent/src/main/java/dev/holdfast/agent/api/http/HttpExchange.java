@@ -76,6 +76,7 @@ final class HttpExchange extends SimpleChannelInboundHandler<HttpObject> {
 
     @Override
     protected void channelRead0(ChannelHandlerContext context, HttpObject message) {
+        // Auto-read is turned off at the first request, so that pipelined requests are ignored.
         if (message instanceof HttpRequest request
                 && client.isActive()
                 && client.config().isAutoRead()) {

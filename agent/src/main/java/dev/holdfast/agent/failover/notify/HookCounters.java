@@ -26,6 +26,14 @@ public final class HookCounters {
         boolean belongsTo(Path hook) {
             return hook.equals(program()) || hook.equals(program().getParent());
         }
+
+        /** Returns whether the configuration still has this command, or the directory that contains its program. */
+        boolean isConfiguredIn(NotifyConfig config) {
+            Path directory = program().getParent();
+            return config.all()
+                    .anyMatch(hook -> hook.command().equals(command)
+                            || hook.command().program().equals(directory));
+        }
     }
 
     private final Map<Key, Totals.Failing> failing = new ConcurrentHashMap<>();
@@ -61,11 +69,7 @@ public final class HookCounters {
      * reload, because a removed hook may still be running then, and fail later.
      */
     Totals totals(Map<String, NotifyConfig> hooks) {
-        failing.keySet()
-                .removeIf(key -> hooks.getOrDefault(key.instance(), NotifyConfig.EMPTY)
-                        .all()
-                        .noneMatch(hook -> key.command().equals(hook.command())
-                                || hook.command().program().equals(key.program().getParent())));
+        failing.keySet().removeIf(key -> !key.isConfiguredIn(hooks.getOrDefault(key.instance(), NotifyConfig.EMPTY)));
         return new Totals(
                 Map.copyOf(succeeded), Map.copyOf(failed), Map.copyOf(dropped), List.copyOf(failing.values()));
     }

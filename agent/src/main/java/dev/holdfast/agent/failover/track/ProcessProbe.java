@@ -109,17 +109,25 @@ record ProcessProbe(ProcessConfig config) implements Probe.Configured {
     private boolean paramsMatch(List<String> actual) {
         List<String> expected =
                 config.process().stream().skip(1).map(ProcessProbe::toLatin1).toList();
-        int count = expected.size();
         return switch (config.paramMatch()) {
             case ANY -> true;
             case EXACT -> actual.equals(expected);
-            case PARTIAL -> actual.size() >= count && actual.subList(0, count).equals(expected);
-            case INITIAL ->
-                count == 0
-                        || (actual.size() >= count
-                                && actual.subList(0, count - 1).equals(expected.subList(0, count - 1))
-                                && actual.get(count - 1).startsWith(expected.getLast()));
+            case PARTIAL -> startsWith(actual, expected);
+            case INITIAL -> expected.isEmpty() || startsWithAbbreviated(actual, expected);
         };
+    }
+
+    private static boolean startsWith(List<String> actual, List<String> expected) {
+        return actual.size() >= expected.size()
+                && actual.subList(0, expected.size()).equals(expected);
+    }
+
+    /** Like {@link #startsWith}, but the last expected argument only has to be a prefix of the actual one. */
+    private static boolean startsWithAbbreviated(List<String> actual, List<String> expected) {
+        int last = expected.size() - 1;
+        return actual.size() > last
+                && startsWith(actual, expected.subList(0, last))
+                && actual.get(last).startsWith(expected.get(last));
     }
 
     /** Returns the UTF-8 bytes of the text as Latin-1, because that is how this class reads /proc. */

@@ -82,17 +82,17 @@ final class TrackerThread implements AutoCloseable {
             while (!Thread.interrupted()) {
                 check();
                 nextCheckNanos = Math.max(nextCheckNanos + probe.interval().toNanos(), System.nanoTime());
-                for (long left = nextCheckNanos - System.nanoTime();
-                        left > 0;
-                        left = nextCheckNanos - System.nanoTime()) {
-                    if (Thread.currentThread().isInterrupted()) {
-                        return;
-                    }
-                    LockSupport.parkNanos(left);
-                }
+                sleepUntil(nextCheckNanos);
             }
         } catch (InterruptedException e) {
             // The tracker was closed.
+        }
+    }
+
+    /** Sleeps until the given {@link System#nanoTime}, or until the thread is interrupted. */
+    private static void sleepUntil(long deadline) {
+        while (deadline - System.nanoTime() > 0 && !Thread.currentThread().isInterrupted()) {
+            LockSupport.parkNanos(deadline - System.nanoTime());
         }
     }
 

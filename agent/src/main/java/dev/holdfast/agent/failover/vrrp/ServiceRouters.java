@@ -22,14 +22,19 @@ import java.util.stream.Stream;
 public final class ServiceRouters {
     /** The space prevents name clashes, because configured instance names cannot contain one. */
     private static final String NAME_PREFIX = "address ";
-    /** The interval is short because a successor waits for a part of it after a container has crashed. */
+    /**
+     * VRRP's skew time is a fraction of this interval, so a short interval speeds up failover after a container
+     * crash.
+     */
     private static final Duration ADVERT_INTERVAL = Duration.ofMillis(200);
     /**
      * Gives an unresponsive MASTER the same three seconds as VRRP's defaults, so that a short pause causes no
      * failover.
      */
     private static final int MISSED_ADVERTS = 15;
-    /** The kernel must keep the address for as long as the other hosts wait. */
+    /**
+     * The kernel expires an address that is not renewed. The lifetime must exceed the other hosts' failover timeout.
+     */
     private static final Duration ADDRESS_LIFETIME = Duration.ofSeconds(4);
 
     private ServiceRouters() {}

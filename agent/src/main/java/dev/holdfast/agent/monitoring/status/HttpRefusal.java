@@ -3,7 +3,7 @@ package dev.holdfast.agent.monitoring.status;
 import dev.holdfast.swarm.core.reason.LabelledEnum;
 
 /**
- * The reason why {@link HttpApi} refused or disconnected a client. Refusals are counted by reason in the
+ * The reason why the agent's HTTP server refused or disconnected a client. Refusals are counted by reason in the
  * metrics.
  */
 public enum HttpRefusal implements LabelledEnum {
@@ -11,7 +11,7 @@ public enum HttpRefusal implements LabelledEnum {
     TOO_MANY_CONNECTIONS("too many connections are open"),
     /** The client read the response too slowly, so the server closed the connection. */
     SLOW_READER("the answer was read too slowly"),
-    /** The Host header has a name that may belong to a web site; see {@link AllowedHosts}. */
+    /** The Host header has a name that may belong to a web site, as in a DNS rebinding attack. */
     UNKNOWN_HOST(
             "Holdfast does not answer under this name, as a protection against DNS rebinding. Use the host's IP address."
                     + " Or add the name to holdfast.http.allowed-hosts in holdfast.conf, and run: sudo holdfast reload");
