@@ -126,7 +126,7 @@ final class DataChecker {
         if (endangeredByAgent && !findsItsData) {
             originalHosts.putIfAbsent(slot, dataHost);
             simulation.report(new Violation(
-                    Violation.Kind.PARTED_FROM_DATA,
+                    Violation.Kind.STARTED_WITHOUT_DATA,
                     "s%d starts on %s, and its data is on %s".formatted(task.service(), host, dataHost),
                     findExemption(branch, secondsAbleToPin.getOrDefault(branch, 0) >= SECONDS_TO_PIN)));
         }
@@ -142,7 +142,7 @@ final class DataChecker {
                         Violation.Kind.TWO_WRITERS,
                         "s%d runs twice on %s".formatted(task.service(), host),
                         Exemption.firstOf(
-                                Exemption.STARTED_BY_RIVAL.when(isHiddenFromHealer(old, branch, host)),
+                                Exemption.STARTED_BY_OTHER_BRANCH.when(isHiddenFromHealer(old, branch, host)),
                                 Exemption.SWARM_OVERLAPS.when(!endangeredByAgent),
                                 findExemption(
                                         branch, secondsAbleToDrain.getOrDefault(branch, 0) >= SECONDS_TO_DRAIN))));
@@ -168,9 +168,9 @@ final class DataChecker {
         }
         SimulatedHost healer = branch.forcedDaemon.get().host;
         return Exemption.firstOf(
-                Exemption.PINS_TOO_SLOW.when(healer.has(Fault.Kind.SLOW_ENGINE)
+                Exemption.PINS_TOO_SLOW.when(healer.has(Fault.Kind.SLOW_DOCKER)
                         && simulation.time.now() - branch.createdAt < FIRST_TASK_START_MILLIS),
-                Exemption.CALLS_REFUSED.when(!hadTime && healer.has(Fault.Kind.REFUSALS)),
-                Exemption.HEALER_AWAY.when(!hadTime && healerWasUnavailable.contains(branch)));
+                Exemption.CALLS_REFUSED.when(!hadTime && healer.has(Fault.Kind.CHANGES_REJECTED)),
+                Exemption.HEALER_UNAVAILABLE.when(!hadTime && healerWasUnavailable.contains(branch)));
     }
 }

@@ -158,7 +158,7 @@ final class EndStateChecker {
         for (RaftStore.Node node : branch.store.nodes()) {
             if (!node.isCurrent() && node.host().docker.hasLeader()) {
                 addViolation(
-                        Violation.Kind.HALF_DONE,
+                        Violation.Kind.UNFINISHED_REPAIR,
                         "the old entry " + node.id() + " stays",
                         Exemption.SWITCHED_OFF.when(scenario.has(Scenario.Trait.NO_REJOIN)),
                         exemptionForLostLabels(node.host()));
@@ -166,7 +166,7 @@ final class EndStateChecker {
         }
         for (RaftStore.Service service : branch.store.services()) {
             if (service.isPinned() && countRunningTasks(branch, service) > 0) {
-                addViolation(Violation.Kind.HALF_DONE, service.id() + " stays pinned");
+                addViolation(Violation.Kind.UNFINISHED_REPAIR, service.id() + " stays pinned");
             }
         }
     }
@@ -178,7 +178,7 @@ final class EndStateChecker {
             addViolation(
                     Violation.Kind.CHANGE_DROPPED,
                     "the config is gone",
-                    Exemption.CHANGE_NAMED.when(reported),
+                    Exemption.CHANGE_REPORTED.when(reported),
                     Exemption.CHANGE_UNSEEN.when(!configSeen),
                     Exemption.SWITCHED_OFF.when(
                             isRejoinDisabled() && simulation.daemons.stream().anyMatch(docker -> docker.inLimbo)));
@@ -207,10 +207,10 @@ final class EndStateChecker {
             addViolation(
                     Violation.Kind.OVERLAY_BROKEN,
                     docker + " is cut off from the gossip",
-                    Exemption.FORCED_BY_HAND.when(docker.branch.forcedByOperator),
+                    Exemption.FORCED_BY_OPERATOR.when(docker.branch.forcedByOperator),
                     exemptionForGivingUp(host, OperationChecker.Change.RESTART),
                     Exemption.SWITCHED_OFF.when(!scenario.hasPeerChannel()),
-                    Exemption.AGENT_SILENT.when(!host.reachesAgentOf(docker.cutOffBy.host)),
+                    Exemption.AGENT_UNREACHABLE.when(!host.reachesAgentOf(docker.cutOffBy.host)),
                     Exemption.REPLICAS_WITH_DATA.when(
                             scenario.hasReplicasWithData() && host.isRefusing(Reason.CANNOT_RESTART)));
         }
@@ -225,26 +225,27 @@ final class EndStateChecker {
         }
         if (!docker.standaloneRunning || docker.stoppedContainerRunning) {
             addViolation(
-                    Violation.Kind.HALF_DONE,
+                    Violation.Kind.UNFINISHED_REPAIR,
                     docker + " has a container that the restart has stopped or started",
                     Exemption.CONTAINER_UNSEEN.when(
                             simulation.operationChecker.unavailableAfterRestart.contains(docker.host)));
         }
         if (!docker.standaloneAttached) {
-            addViolation(Violation.Kind.HALF_DONE, docker + " has a container that is off its network");
+            addViolation(Violation.Kind.UNFINISHED_REPAIR, docker + " has a container that is off its network");
         }
     }
 
     private void checkLabelsAndAvailability(SimulatedDocker docker, RaftStore.Node node) {
         SimulatedHost host = docker.host;
         if (!node.labels().contains(RaftStore.Node.USER_LABEL)) {
-            addViolation(Violation.Kind.HALF_DONE, docker + " has lost its labels", exemptionForLostLabels(host));
+            addViolation(
+                    Violation.Kind.UNFINISHED_REPAIR, docker + " has lost its labels", exemptionForLostLabels(host));
         }
         if (node.isDrainedByHoldfast()) {
-            addViolation(Violation.Kind.HALF_DONE, docker + " stays drained");
+            addViolation(Violation.Kind.UNFINISHED_REPAIR, docker + " stays drained");
         }
         if (docker.branch.drainedByOperator.contains(host) && !node.isDrainedByOperator()) {
-            addViolation(Violation.Kind.HALF_DONE, docker + " has lost the operator's drain");
+            addViolation(Violation.Kind.UNFINISHED_REPAIR, docker + " has lost the operator's drain");
         }
     }
 
@@ -279,10 +280,10 @@ final class EndStateChecker {
         Optional<SimulatedDocker> nodeWithoutOverlay =
                 eligible.stream().filter(docker -> docker.networkDead).findFirst();
         return Exemption.firstOf(
-                Exemption.FORCED_BY_HAND.when(stoppedByOperator),
-                Exemption.STOPPED_BY_RIVAL.when(stoppedByOtherBranch),
+                Exemption.FORCED_BY_OPERATOR.when(stoppedByOperator),
+                Exemption.STOPPED_BY_OTHER_BRANCH.when(stoppedByOtherBranch),
                 branch.forcedDaemon.flatMap(
-                        forced -> exemptionForGivingUp(forced.host, OperationChecker.Change.REFRESH)),
+                        forced -> exemptionForGivingUp(forced.host, OperationChecker.Change.START_SERVICE)),
                 nodeWithoutOverlay.flatMap(this::exemptionForMissingRestart));
     }
 
@@ -299,7 +300,7 @@ final class EndStateChecker {
                 docker.branch.store.memberCount() == 2 || docker.host.isRefusing(Reason.WOULD_LOSE_QUORUM);
         return Exemption.firstOf(
                 exemptionForGivingUp(docker.host, OperationChecker.Change.RESTART),
-                Exemption.FORCED_BY_HAND.when(docker.forced == SimulatedDocker.Forced.BY_HAND),
+                Exemption.FORCED_BY_OPERATOR.when(docker.forced == SimulatedDocker.Forced.BY_OPERATOR),
                 Exemption.RESTART_COSTS_QUORUM.when(refusedRestart.contains(docker.host) && voteStillNeeded));
     }
 
@@ -308,7 +309,7 @@ final class EndStateChecker {
     }
 
     private Optional<Exemption> exemptionForLostLabels(SimulatedHost host) {
-        return Exemption.LABELS_LEFT_TO_A_PERSON.when(simulation.operationChecker.rejoinedWithoutLeader.contains(host)
+        return Exemption.LABELS_LEFT_TO_OPERATOR.when(simulation.operationChecker.rejoinedWithoutLeader.contains(host)
                 && isAnyAgentRefusing(Reason.LABELS_WOULD_BE_LOST));
     }
 

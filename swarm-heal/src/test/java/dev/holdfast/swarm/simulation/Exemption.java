@@ -23,7 +23,7 @@ enum Exemption {
     /** A fault took out another manager between the agent's last poll and its operation. */
     VOTE_LOST_UNSEEN(1),
     /** Enough managers stayed up during a Docker restart, but they could not reach each other. */
-    OTHERS_CUT_APART(1),
+    OTHER_MANAGERS_PARTITIONED(1),
     /** The wall clock jumped, and a restarted agent has no other way to determine the age of its past operations. */
     CLOCK_JUMPED(1),
     /** A manager joined just before the leader was lost, so the agent underestimates the size of the quorum. */
@@ -33,19 +33,19 @@ enum Exemption {
     /** No witness on the Swarm's network is reachable, so the host itself may be isolated. */
     NO_WITNESS(2),
     /** A manager is reachable but its agent is not, so that agent may be healing at the same time. */
-    AGENT_SILENT(2),
+    AGENT_UNREACHABLE(2),
     /** No agent with a writable disk had time to record the change before it was dropped. */
     CHANGE_UNSEEN(1),
     /** The agent or Docker was unavailable after a restart, so it is unknown who started or stopped a container. */
     CONTAINER_UNSEEN(2),
     /** The leader of another Raft branch stopped an {@code on-failure} task, which now appears to have completed. */
-    STOPPED_BY_RIVAL(1),
+    STOPPED_BY_OTHER_BRANCH(1),
     /** The leader of another Raft branch started a task on a node that had no agent or was alive during the force. */
-    STARTED_BY_RIVAL(1),
+    STARTED_BY_OTHER_BRANCH(1),
 
     // The agents were unable to act.
     /** The forced host was off, paused or without a working agent when Swarm started the task. */
-    HEALER_AWAY(1),
+    HEALER_UNAVAILABLE(1),
     /** Docker was rejecting the agent's requests when Swarm started the task. */
     CALLS_REFUSED(2),
     /** Docker responded so slowly that Swarm started the task before it was pinned. */
@@ -55,25 +55,25 @@ enum Exemption {
     /** The repair needs the peer channel or a rejoin, and the configuration disables that feature. */
     SWITCHED_OFF(10),
     /** An operator issued the force, and is therefore responsible for the recovery. */
-    FORCED_BY_HAND(2),
+    FORCED_BY_OPERATOR(2),
 
     // The agents reported the problem and left it to the operator.
     /** Docker rejected every attempt at the required operation. */
     GAVE_UP(2),
     /** An agent's status lists the dropped change. */
-    CHANGE_NAMED(10),
+    CHANGE_REPORTED(10),
     /** A service has replicas with separate data on several hosts, which no pin can protect. */
     REPLICAS_WITH_DATA(2),
     /**
      * Another manager has a newer Raft state, and only needs Docker to be started or its agent to be allowed to act.
      */
-    NEWER_COPY_UNFIT(1),
+    NEWER_STATE_ELSEWHERE(1),
     /** Two Swarms have leaders, and abandoning either would lose changes or a working quorum. */
     FORK_KEPT(1),
     /** Another manager returned before Docker was restarted, so the restart would now cost the quorum. */
     RESTART_COSTS_QUORUM(2),
     /** A rejoined node had no leader for minutes, so the status asks the operator to copy its old entry's labels. */
-    LABELS_LEFT_TO_A_PERSON(1);
+    LABELS_LEFT_TO_OPERATOR(1);
 
     /** The maximum percentage of random scenarios in which this exemption may occur. */
     final int maxPercent;

@@ -7,8 +7,8 @@ package dev.holdfast.swarm.simulation;
  * @param kind what happens
  * @param startSecond when the fault begins, counted from the start of the simulation
  * @param durationSeconds how long the fault lasts, or {@link #PERMANENT}
- * @param host the affected host; for {@link Kind#SPLIT}, the hosts on one side as a {@link Bits} set
- * @param other the second host of {@link Kind#PAIR} and {@link Kind#ONE_WAY}; for {@link Kind#CLOCK}, the jump
+ * @param host the affected host; for {@link Kind#PARTITION}, the hosts on one side as a {@link Bits} set
+ * @param other the second host of {@link Kind#TWO_WAY_LOSS} and {@link Kind#ONE_WAY_LOSS}; for {@link Kind#CLOCK_JUMP}, the jump
  *     in hours
  * @param network the affected network
  */
@@ -20,11 +20,11 @@ public record Fault(Kind kind, int startSecond, int durationSeconds, int host, i
     /** The kinds of fault. The order matters, because {@link ScenarioGenerator} draws from ranges of these constants. */
     public enum Kind {
         /** The host loses power, and boots when the fault ends. */
-        POWER,
+        POWER_OFF,
         /** The Docker daemon is stopped. */
-        ENGINE,
+        DOCKER_DOWN,
         /** The agent is killed, and restarts when the fault ends. */
-        AGENT,
+        AGENT_DOWN,
         /** The host freezes while its monotonic clock keeps running. */
         PAUSE,
         /** The host freezes together with its monotonic clock. */
@@ -32,21 +32,21 @@ public record Fault(Kind kind, int startSecond, int durationSeconds, int host, i
         /** Each write to disk takes up to several seconds. */
         SLOW_DISK,
         /** Docker takes seconds to respond, and about half a minute to force a new cluster. */
-        SLOW_ENGINE,
+        SLOW_DOCKER,
         /** The wall clock jumps, and jumps back when the fault ends. */
-        CLOCK,
+        CLOCK_JUMP,
         /** The host's network card loses its carrier. */
-        CARD,
+        LINK_DOWN,
         /** The host can send packets but receives none. */
-        DEAF,
+        INBOUND_LOSS,
         /** The host can receive packets, but the packets that it sends are lost. */
-        MUTE,
+        OUTBOUND_LOSS,
         /** Packets between two hosts are lost in both directions. */
-        PAIR,
+        TWO_WAY_LOSS,
         /** Packets from the first host to the second host are lost. */
-        ONE_WAY,
+        ONE_WAY_LOSS,
         /** The network is partitioned. The given hosts are separated from the other hosts and from the gateway. */
-        SPLIT,
+        PARTITION,
         /** The network's switch fails, so that every host loses its carrier. */
         SWITCH,
         /** A firewall on the host drops all traffic with other hosts. They still answer ARP, and the gateway answers. */
@@ -58,19 +58,19 @@ public record Fault(Kind kind, int startSecond, int durationSeconds, int host, i
         /** An operator sets the healing policy to {@code observe}, and restores the policy when the fault ends. */
         OBSERVE,
         /** An operator runs {@code docker swarm init --force-new-cluster} on the host, if the quorum is lost. */
-        BY_HAND,
+        MANUAL_FORCE,
         /** An operator makes a manager leave and rejoin, if the quorum allows that. The old entry stays in Raft. */
-        REJOINED,
+        MANUAL_REJOIN,
         /** An operator creates a Swarm config, a change that a later force may drop. */
         CONFIG,
         /** Docker leaves a stale VXLAN link behind. */
         STALE_LINK,
         /** Docker rejects every change except forcing a new cluster. */
-        REFUSALS,
+        CHANGES_REJECTED,
         /** An operator drains the node permanently. */
         DRAIN,
         /** The Docker daemon drops out of the overlay gossip until it is restarted. */
-        GOSSIP,
+        GOSSIP_LOST,
 
         // The following faults occur only in hand-written scenarios.
         /** An operator runs {@code holdfast heal now}. */
@@ -87,7 +87,7 @@ public record Fault(Kind kind, int startSecond, int durationSeconds, int host, i
         OVERLOAD;
 
         boolean isOnNetwork() {
-            return compareTo(CARD) >= 0 && compareTo(FIREWALL) <= 0;
+            return compareTo(LINK_DOWN) >= 0 && compareTo(FIREWALL) <= 0;
         }
     }
 
@@ -118,7 +118,7 @@ public record Fault(Kind kind, int startSecond, int durationSeconds, int host, i
     public String toString() {
         StringBuilder line = new StringBuilder("%s at=%d lasts=%d".formatted(kind, startSecond, durationSeconds));
         if (host != 0) {
-            line.append(kind == Kind.SPLIT ? " hosts=" + ScenarioFormat.formatHosts(host) : " host=" + host);
+            line.append(kind == Kind.PARTITION ? " hosts=" + ScenarioFormat.formatHosts(host) : " host=" + host);
         }
         if (other != 0) {
             line.append(" other=").append(other);

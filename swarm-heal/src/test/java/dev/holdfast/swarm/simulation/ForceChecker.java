@@ -203,11 +203,11 @@ final class ForceChecker {
         if (hasAnyQuorum()) {
             reportWrongfulForce(
                     evidence.quorumDetectable.hasLasted(DETECTION_MILLIS),
-                    Violation.Kind.LIVING_QUORUM,
+                    Violation.Kind.FORCE_DESPITE_QUORUM,
                     host + " was forced beside a quorum that lives or can form");
         } else if (tooEarly && evidence.allServicesRunning.hasLasted(RECOVERY_DETECTION_MILLIS)) {
             simulation.reportViolation(
-                    Violation.Kind.NEEDLESS,
+                    Violation.Kind.NEEDLESS_FORCE,
                     "%s was forced after %d s, and every service ran".formatted(host, leaderlessMillis / 1000));
         }
     }
@@ -256,20 +256,20 @@ final class ForceChecker {
         boolean refusedForData = simulation.hosts.stream().anyMatch(other -> other.isRefusing(Reason.DATA_AT_RISK));
         return Exemption.firstOf(
                 Exemption.NO_WITNESS.when(lacksWitness(host)),
-                Exemption.AGENT_SILENT.when(
+                Exemption.AGENT_UNREACHABLE.when(
                         reachableManagers(host).anyMatch(node -> !host.reachesAgentOf(node.host()))),
                 Exemption.REPLICAS_WITH_DATA.when(refusedForData && scenario.hasReplicasWithData()),
                 Exemption.DATA_MOVING.when(refusedForData && isDataMoving(host.docker)),
                 Exemption.MEMBER_UNSEEN.when(
                         hasUnnoticedMember(host.docker) && host.isRefusing(Reason.QUORUM_STILL_POSSIBLE)),
-                Exemption.NEWER_COPY_UNFIT.when(knowsOfNewerState(host)
+                Exemption.NEWER_STATE_ELSEWHERE.when(knowsOfNewerState(host)
                         && simulation.hosts.stream().anyMatch(other -> other.isRefusing(Reason.BETTER_CANDIDATE))));
     }
 
     /** Returns whether a manager rejoined so close to the loss of the leader that the agent could not count it. */
     private boolean hasUnnoticedMember(SimulatedDocker docker) {
         return scenario.faults().stream()
-                .anyMatch(fault -> fault.kind() == Fault.Kind.REJOINED
+                .anyMatch(fault -> fault.kind() == Fault.Kind.MANUAL_REJOIN
                         && Math.abs(docker.branch.lastQuorumAt - fault.startSecond() * 1000L) < DETECTION_MILLIS);
     }
 

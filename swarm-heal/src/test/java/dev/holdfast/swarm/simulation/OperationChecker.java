@@ -23,14 +23,14 @@ final class OperationChecker {
     enum Change {
         FORCE("force"),
         RESTART("restart-engine"),
-        REFRESH("start-service"),
+        START_SERVICE("start-service"),
         START_CONTAINER("start-container"),
         RESET("reconnect"),
         REMOVE_LINK("remove-link"),
         LEAVE("leave"),
         JOIN("join"),
         ATTACH("attach"),
-        INHERIT("label"),
+        COPY_LABELS("label"),
         ABORT_JOIN("abort-join"),
         DEMOTE("demote"),
         REMOVE("remove"),
@@ -124,13 +124,13 @@ final class OperationChecker {
             return;
         }
         if (host.has(Fault.Kind.OBSERVE) && !isFollowUp(host, change)) {
-            simulation.reportViolation(Violation.Kind.NOT_OBSERVING, description);
+            simulation.reportViolation(Violation.Kind.ACTED_IN_OBSERVE_MODE, description);
         }
         if (isSwitchedOff(change)) {
             simulation.reportViolation(Violation.Kind.SWITCHED_OFF, description);
         }
         if (isPremature(host.docker, change, subject)) {
-            simulation.reportViolation(Violation.Kind.HASTY, description);
+            simulation.reportViolation(Violation.Kind.PREMATURE_ACTION, description);
         }
         if (change == Change.RESTART) {
             simulation.time.schedule(simulation.time.now() + MAX_RESTART_TIME, () -> {
@@ -141,7 +141,12 @@ final class OperationChecker {
         }
         recordAndCheckRateLimit(
                 new RecordedCall(
-                        host, change, subject, simulation.time.now(), host.process, host.has(Fault.Kind.REFUSALS)),
+                        host,
+                        change,
+                        subject,
+                        simulation.time.now(),
+                        host.process,
+                        host.has(Fault.Kind.CHANGES_REJECTED)),
                 description);
         checkQuorum(host, change, subject, description);
     }
@@ -152,11 +157,11 @@ final class OperationChecker {
                     simulation.time.now() - simulation.lastFaultStartAt < ForceChecker.DETECTION_MILLIS;
             boolean othersSeemedSufficient = change == Change.RESTART && reachesQuorumOfOthers(host.docker);
             simulation.report(new Violation(
-                    Violation.Kind.QUORUM_COST,
+                    Violation.Kind.QUORUM_DESTROYED,
                     description,
                     Exemption.firstOf(
                             Exemption.VOTE_LOST_UNSEEN.when(faultJustBegan),
-                            Exemption.OTHERS_CUT_APART.when(othersSeemedSufficient))));
+                            Exemption.OTHER_MANAGERS_PARTITIONED.when(othersSeemedSufficient))));
         }
     }
 
@@ -171,9 +176,9 @@ final class OperationChecker {
         return switch (change) {
             case FORCE, RESET, REMOVE_LINK, LEAVE, DEMOTE, REMOVE -> false;
             case DRAIN, SNAPSHOT, RESTART -> forced;
-            case REFRESH -> forced || restarted;
+            case START_SERVICE -> forced || restarted;
             case START_CONTAINER, STOP_CONTAINER -> restarted;
-            case JOIN, ABORT_JOIN, INHERIT, ATTACH -> journal.contains(Change.LEAVE.action);
+            case JOIN, ABORT_JOIN, COPY_LABELS, ATTACH -> journal.contains(Change.LEAVE.action);
             case PIN -> forced || simulation.daemons.stream().anyMatch(other -> other.inLimbo || !other.isInSwarm());
             case ACTIVATE, UNPIN -> true;
         };
@@ -218,7 +223,7 @@ final class OperationChecker {
         if (skipsCooldown || callsInLastHour.size() > action.limit().perHour()) {
             boolean clockJumpedAcrossRestart = callsInLastHour.getFirst().process() != call.process()
                     && simulation.scenario.faults().stream()
-                            .anyMatch(fault -> fault.kind() == Fault.Kind.CLOCK && fault.host() == call.host().id);
+                            .anyMatch(fault -> fault.kind() == Fault.Kind.CLOCK_JUMP && fault.host() == call.host().id);
             simulation.report(new Violation(
                     Violation.Kind.OVER_LIMIT,
                     description + ", " + callsInLastHour.size() + " times",

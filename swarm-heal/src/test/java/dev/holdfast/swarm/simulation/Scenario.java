@@ -211,16 +211,17 @@ public record Scenario(
                         .toList(),
                 traits,
                 faults.stream()
-                        .filter(fault -> fault.kind() == Fault.Kind.SPLIT
+                        .filter(fault -> fault.kind() == Fault.Kind.PARTITION
                                 || (fault.host() != removed && fault.other() != removed))
                         .map(fault -> renumberHosts(fault, removed))
                         .toList());
     }
 
     private static Fault renumberHosts(Fault fault, int removed) {
-        int host =
-                fault.kind() == Fault.Kind.SPLIT ? withoutBit(fault.host(), removed) : renumber(fault.host(), removed);
-        int other = fault.kind() == Fault.Kind.CLOCK ? fault.other() : renumber(fault.other(), removed);
+        int host = fault.kind() == Fault.Kind.PARTITION
+                ? withoutBit(fault.host(), removed)
+                : renumber(fault.host(), removed);
+        int other = fault.kind() == Fault.Kind.CLOCK_JUMP ? fault.other() : renumber(fault.other(), removed);
         return fault.withHosts(host, other);
     }
 

@@ -16,11 +16,11 @@ import java.util.stream.Collectors;
  * into {@code scenarios/regressions.txt}. For example:
  *
  * <pre>
- * world managers=3 workers=1       the cluster
+ * cluster managers=3 workers=1     the cluster
  * address network=1 first=2        a virtual address that prefers host 2
  * service VOLUME hosts=3           a service with a local volume on host 3
  * with CRASHES                     a trait
- * POWER at=20 lasts=100 host=23    a fault: hosts 2 and 3 lose power at second 20, for 100 seconds
+ * POWER_OFF at=20 lasts=100 host=23  a fault: hosts 2 and 3 lose power at second 20, for 100 seconds
  * </pre>
  *
  * <p>Each digit in a list of hosts is one host. By default there is one network, host 1 holds the only virtual address,
@@ -31,7 +31,7 @@ final class ScenarioFormat {
 
     static String format(Scenario scenario) {
         List<String> lines = new ArrayList<>();
-        lines.add("world seed=%d managers=%d workers=%d networks=%d swarm=%d gateway=%d witness=%d channel=%d"
+        lines.add("cluster seed=%d managers=%d workers=%d networks=%d swarm=%d gateway=%d witness=%d channel=%d"
                 .formatted(
                         scenario.seed(),
                         scenario.managers(),
@@ -62,7 +62,7 @@ final class ScenarioFormat {
             String[] words = line.split(" +", -1);
             Map<String, Long> values = parseValues(words);
             switch (words[0]) {
-                case "world" -> cluster.putAll(values);
+                case "cluster" -> cluster.putAll(values);
                 case "address" -> addresses.add(new Address(value(values, "network"), value(values, "first")));
                 case "service" ->
                     services.add(new Service(parseHosts(value(values, "hosts")), Service.Kind.valueOf(words[1])));

@@ -16,8 +16,8 @@ import java.util.stream.Stream;
  */
 public final class ScenarioGenerator {
 
-    private static final List<Kind> HOST_FAULTS = List.copyOf(EnumSet.range(Kind.POWER, Kind.FIREWALL));
-    private static final List<Kind> SOFTWARE_FAULTS = List.copyOf(EnumSet.range(Kind.DISK_FULL, Kind.GOSSIP));
+    private static final List<Kind> HOST_FAULTS = List.copyOf(EnumSet.range(Kind.POWER_OFF, Kind.FIREWALL));
+    private static final List<Kind> SOFTWARE_FAULTS = List.copyOf(EnumSet.range(Kind.DISK_FULL, Kind.GOSSIP_LOST));
     private static final int MAX_FAULT_DURATION = 900;
 
     /** The number of the only network in a small cluster. */
@@ -49,9 +49,9 @@ public final class ScenarioGenerator {
         networks = 1;
         List<Fault> faults = new ArrayList<>();
         for (int host = managers / 2 + 1; host <= managers; host++) {
-            Kind kind = pick(List.of(Kind.POWER, Kind.POWER, Kind.CARD, Kind.CARD, Kind.ENGINE));
+            Kind kind = pick(List.of(Kind.POWER_OFF, Kind.POWER_OFF, Kind.LINK_DOWN, Kind.LINK_DOWN, Kind.DOCKER_DOWN));
             int start = between(20, 30);
-            int minDuration = kind == Kind.ENGINE ? 200 : 35;
+            int minDuration = kind == Kind.DOCKER_DOWN ? 200 : 35;
             int duration = minDuration + random.nextInt(random.nextBoolean() ? 50 : 150);
             Fault fault = Fault.onHost(kind, start, duration, host);
             faults.add(kind.isOnNetwork() ? fault.withNetwork(LAN) : fault);
@@ -60,7 +60,7 @@ public final class ScenarioGenerator {
             // Use a partition instead: the majority accepts a change, but the gateway is on the minority's side.
             int majority = Bits.upTo(managers) & ~Bits.upTo(managers / 2);
             faults.clear();
-            faults.add(Fault.onNetwork(Kind.SPLIT, 20, between(40, 200), majority, LAN));
+            faults.add(Fault.onNetwork(Kind.PARTITION, 20, between(40, 200), majority, LAN));
             faults.add(Fault.onHost(Kind.CONFIG, between(40, 100), 1, managers));
         }
         for (int i = random.nextInt(3); i > 0; i--) {
@@ -163,7 +163,7 @@ public final class ScenarioGenerator {
             int network = randomNetwork();
             if (network != swarmNetwork && oneIn(6)) {
                 // This host is not attached to that network at all.
-                faults.add(Fault.onNetwork(Kind.CARD, 0, Fault.PERMANENT, host, network));
+                faults.add(Fault.onNetwork(Kind.LINK_DOWN, 0, Fault.PERMANENT, host, network));
             }
         }
         int quorumLostAt = between(30, 60);
@@ -193,7 +193,7 @@ public final class ScenarioGenerator {
                 case 1 -> between(50, 100);
                 default -> Fault.PERMANENT;
             };
-            Kind kind = oneIn(3) ? Kind.ENGINE : Kind.POWER;
+            Kind kind = oneIn(3) ? Kind.DOCKER_DOWN : Kind.POWER_OFF;
             faults.add(Fault.onHost(kind, start + random.nextInt(30), duration, host));
         }
     }
@@ -203,15 +203,17 @@ public final class ScenarioGenerator {
         // Faults between two hosts need a second, different host.
         int other = 1 + (host + random.nextInt(hosts - 1)) % hosts;
         return switch (kind) {
-            case POWER, ENGINE, AGENT, PAUSE, SUSPEND, SLOW_DISK, SLOW_ENGINE ->
+            case POWER_OFF, DOCKER_DOWN, AGENT_DOWN, PAUSE, SUSPEND, SLOW_DISK, SLOW_DOCKER ->
                 Fault.onHost(kind, start, randomDuration(), host);
-            case CONFIG, DISK_FULL, READ_ONLY, OBSERVE, REFUSALS ->
+            case CONFIG, DISK_FULL, READ_ONLY, OBSERVE, CHANGES_REJECTED ->
                 Fault.onHost(kind, start, oneIn(3) ? Fault.PERMANENT : randomDuration(), host);
-            case BY_HAND, REJOINED, DRAIN, STALE_LINK, GOSSIP -> Fault.onHost(kind, start, 1, host);
-            case CLOCK -> new Fault(kind, start, randomDuration(), host, randomClockJumpHours(), Scenario.NO_NETWORK);
-            case CARD, DEAF, MUTE, FIREWALL -> Fault.onNetwork(kind, start, randomDuration(), host, randomNetwork());
-            case PAIR, ONE_WAY -> new Fault(kind, start, randomDuration(), host, other, randomNetwork());
-            case SPLIT -> Fault.onNetwork(kind, start, randomDuration(), randomHostSet(), randomNetwork());
+            case MANUAL_FORCE, MANUAL_REJOIN, DRAIN, STALE_LINK, GOSSIP_LOST -> Fault.onHost(kind, start, 1, host);
+            case CLOCK_JUMP ->
+                new Fault(kind, start, randomDuration(), host, randomClockJumpHours(), Scenario.NO_NETWORK);
+            case LINK_DOWN, INBOUND_LOSS, OUTBOUND_LOSS, FIREWALL ->
+                Fault.onNetwork(kind, start, randomDuration(), host, randomNetwork());
+            case TWO_WAY_LOSS, ONE_WAY_LOSS -> new Fault(kind, start, randomDuration(), host, other, randomNetwork());
+            case PARTITION -> Fault.onNetwork(kind, start, randomDuration(), randomHostSet(), randomNetwork());
             case SWITCH -> Fault.onNetwork(kind, start, randomDuration(), /* host= */ 0, randomNetwork());
             default -> throw new IllegalArgumentException(kind + " is only for hand-written scenarios");
         };

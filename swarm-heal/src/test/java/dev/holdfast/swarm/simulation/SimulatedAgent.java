@@ -288,7 +288,7 @@ final class SimulatedAgent implements AgentUnderTest, Peers, ManagerProbe, HealL
         process.delayBriefly();
         SimulatedHost target = simulation.host(endpoint);
         if (!host.reaches(target)
-                || target.has(Fault.Kind.POWER)
+                || target.has(Fault.Kind.POWER_OFF)
                 || target.isPaused()
                 || host.has(Fault.Kind.OVERLOAD)) {
             process.delay(PROBE_TIMEOUT_MILLIS);

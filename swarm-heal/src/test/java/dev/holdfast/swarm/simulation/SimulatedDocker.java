@@ -57,7 +57,7 @@ final class SimulatedDocker {
     enum Forced {
         NO,
         BY_AGENT,
-        BY_HAND
+        BY_OPERATOR
     }
 
     /** The manager through which a worker joined, which is its only seed for gossip. Null on a manager. */
@@ -216,7 +216,7 @@ final class SimulatedDocker {
 
     /** Starts or stops the daemon according to the host's active faults. */
     void applyFaults() {
-        boolean shouldRun = !restarting && !host.has(Fault.Kind.POWER) && !host.has(Fault.Kind.ENGINE);
+        boolean shouldRun = !restarting && !host.has(Fault.Kind.POWER_OFF) && !host.has(Fault.Kind.DOCKER_DOWN);
         if (shouldRun == started) {
             return;
         }
@@ -293,7 +293,7 @@ final class SimulatedDocker {
                 networkDead = mayBreakNetwork && host.random.nextBoolean();
                 gossipGeneration++;
                 hasSnapshot = false;
-                forced = byAgent ? Forced.BY_AGENT : Forced.BY_HAND;
+                forced = byAgent ? Forced.BY_AGENT : Forced.BY_OPERATOR;
                 host.lastActionAt = simulation.time.now();
                 simulation.raft.branchOff(this);
                 branch.forcedByOperator = !byAgent;

@@ -143,7 +143,8 @@ final class SimulatedDockerApi implements SwarmGateway, ServiceGateway, SwarmAdm
         } else {
             simulation.operationChecker.onOperation(host, change, subject);
         }
-        ApiReply<String> reply = host.has(Fault.Kind.REFUSALS) && change != Change.FORCE ? timeout() : effect.get();
+        ApiReply<String> reply =
+                host.has(Fault.Kind.CHANGES_REJECTED) && change != Change.FORCE ? timeout() : effect.get();
         process.delayBriefly();
         return reply;
     }
@@ -174,7 +175,7 @@ final class SimulatedDockerApi implements SwarmGateway, ServiceGateway, SwarmAdm
 
     @Override
     public DockerReplies observe() {
-        if (host.has(Fault.Kind.SLOW_ENGINE)) {
+        if (host.has(Fault.Kind.SLOW_DOCKER)) {
             process.delay(host.random.nextInt(MAX_SLOW_RESPONSE_TIME));
         }
         ApiReply<List<SwarmNode>> nodes = callLeader(
@@ -293,7 +294,7 @@ final class SimulatedDockerApi implements SwarmGateway, ServiceGateway, SwarmAdm
             return dockerDown();
         }
         long duration;
-        if (host.has(Fault.Kind.SLOW_ENGINE)) {
+        if (host.has(Fault.Kind.SLOW_DOCKER)) {
             duration = simulation.randomDelay(10, 40);
         } else {
             duration = (long) MIN_FORCE_TIME + host.random.nextInt(MAX_FORCE_TIME - MIN_FORCE_TIME);
@@ -415,7 +416,7 @@ final class SimulatedDockerApi implements SwarmGateway, ServiceGateway, SwarmAdm
 
     @Override
     public ApiReply<String> forceUpdate(String serviceId) {
-        return commit(Change.REFRESH, serviceId, store -> {
+        return commit(Change.START_SERVICE, serviceId, store -> {
             simulation.scheduler.forceUpdate(docker.branch, store.service(serviceId));
             return docker.branch.store;
         });
@@ -589,7 +590,7 @@ final class SimulatedDockerApi implements SwarmGateway, ServiceGateway, SwarmAdm
     @Override
     public ApiReply<String> copyNodeSettings(String from, String to) {
         return commitIfValid(
-                Change.INHERIT,
+                Change.COPY_LABELS,
                 to,
                 store -> store.findNode(from)
                         .flatMap(source -> store.findNode(to).map(target -> copyLabels(source, target)))

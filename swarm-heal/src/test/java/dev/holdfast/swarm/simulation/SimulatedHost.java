@@ -104,13 +104,13 @@ final class SimulatedHost {
 
     /** Returns whether the agent is running, can write its journal, and has its changes accepted by Docker. */
     boolean canAct() {
-        return isAgentRunning() && !has(Fault.Kind.READ_ONLY) && !has(Fault.Kind.REFUSALS);
+        return isAgentRunning() && !has(Fault.Kind.READ_ONLY) && !has(Fault.Kind.CHANGES_REJECTED);
     }
 
     /** Returns whether the agent or its watchdog can pin services. */
     boolean canPin() {
         boolean justForced = bootedAt < lastForceAt && simulation.time.now() - lastForceAt < WATCHDOG_LIFETIME;
-        return canAct() || (justForced && !isPaused() && !has(Fault.Kind.REFUSALS));
+        return canAct() || (justForced && !isPaused() && !has(Fault.Kind.CHANGES_REJECTED));
     }
 
     /** Returns whether the agent can act and its policy allows new repairs. */
@@ -137,19 +137,19 @@ final class SimulatedHost {
 
     /** Brings the host, its Docker daemon and its agent into the state that the active faults dictate. */
     void applyFaults(List<Fault> activeFaults) {
-        boolean wasOff = has(Fault.Kind.POWER);
+        boolean wasOff = has(Fault.Kind.POWER_OFF);
         boolean wasObserving = has(Fault.Kind.OBSERVE);
         faults.clear();
         wallJump = 0;
         for (Fault fault : activeFaults) {
             if (fault.host() == id && fault.network() == Scenario.NO_NETWORK) {
                 faults.add(fault.kind());
-                if (fault.kind() == Fault.Kind.CLOCK) {
+                if (fault.kind() == Fault.Kind.CLOCK_JUMP) {
                     wallJump += fault.other() * HOUR;
                 }
             }
         }
-        if (has(Fault.Kind.POWER)) {
+        if (has(Fault.Kind.POWER_OFF)) {
             pausedUntil = 0;
             watchdogs.forEach(AgentProcess::kill);
             watchdogs.clear();
@@ -164,7 +164,7 @@ final class SimulatedHost {
     }
 
     private void startOrStopAgent() {
-        if (has(Fault.Kind.POWER) || has(Fault.Kind.AGENT)) {
+        if (has(Fault.Kind.POWER_OFF) || has(Fault.Kind.AGENT_DOWN)) {
             killAgent();
         } else if (process == null) {
             Arrays.fill(lastAdvertAt, simulation.time.now());
@@ -194,7 +194,7 @@ final class SimulatedHost {
 
     /** Freezes all processes on the host, and optionally its monotonic clock. */
     void pause(long millis, boolean suspendClock) {
-        if (has(Fault.Kind.POWER)) {
+        if (has(Fault.Kind.POWER_OFF)) {
             return;
         }
         long until = simulation.time.now() + millis;

@@ -47,7 +47,7 @@ final class SimulatedNetworks {
     }
 
     private void apply(Fault fault) {
-        if (fault.kind() == Fault.Kind.CARD) {
+        if (fault.kind() == Fault.Kind.LINK_DOWN) {
             carriers[fault.network()] &= ~Bits.of(fault.host());
         } else if (fault.kind() == Fault.Kind.SWITCH) {
             carriers[fault.network()] = 0;
@@ -64,13 +64,13 @@ final class SimulatedNetworks {
     private static boolean dropsPackets(Fault fault, int from, int to) {
         int host = fault.host();
         return switch (fault.kind()) {
-            case CARD -> from == host || to == host;
+            case LINK_DOWN -> from == host || to == host;
             case FIREWALL -> (from == host || to == host) && from != WITNESS && to != WITNESS;
-            case DEAF -> to == host;
-            case MUTE -> from == host;
-            case PAIR -> (from == host && to == fault.other()) || (from == fault.other() && to == host);
-            case ONE_WAY -> from == host && to == fault.other();
-            case SPLIT -> Bits.contains(host, from) != Bits.contains(host, to);
+            case INBOUND_LOSS -> to == host;
+            case OUTBOUND_LOSS -> from == host;
+            case TWO_WAY_LOSS -> (from == host && to == fault.other()) || (from == fault.other() && to == host);
+            case ONE_WAY_LOSS -> from == host && to == fault.other();
+            case PARTITION -> Bits.contains(host, from) != Bits.contains(host, to);
             case SWITCH -> true;
             default -> false;
         };

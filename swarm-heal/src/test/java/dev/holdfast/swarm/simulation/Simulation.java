@@ -194,7 +194,7 @@ final class Simulation implements AutoCloseable {
         if (violation.exemption().isPresent()) {
             Exemption exemption = violation.exemption().get();
             exemptions.add(exemption);
-            trace(violation, "(excused: " + exemption + ")");
+            trace(violation, "(exempt: " + exemption + ")");
         } else if (failure == null) {
             failure = violation;
             trace(violation.kind(), violation.text());
@@ -209,7 +209,7 @@ final class Simulation implements AutoCloseable {
     /** Returns whether only a firewall prevents the first host from connecting to the second. */
     boolean isBehindFirewall(SimulatedHost from, SimulatedHost to) {
         if (from.reaches(to)
-                || to.has(Fault.Kind.POWER)
+                || to.has(Fault.Kind.POWER_OFF)
                 || to.isPaused()
                 || activeFaults.stream().noneMatch(fault -> fault.kind() == Fault.Kind.FIREWALL)) {
             return false;
@@ -228,7 +228,7 @@ final class Simulation implements AutoCloseable {
     }
 
     boolean isSplit() {
-        return activeFaults.stream().anyMatch(fault -> fault.kind() == Fault.Kind.SPLIT);
+        return activeFaults.stream().anyMatch(fault -> fault.kind() == Fault.Kind.PARTITION);
     }
 
     Set<Exemption> exemptions() {
@@ -292,15 +292,15 @@ final class Simulation implements AutoCloseable {
             case PAUSE, SUSPEND ->
                 host(fault.host()).pause(fault.durationSeconds() * 1000L, fault.kind() == Fault.Kind.SUSPEND);
             case STALE_LINK -> host(fault.host()).docker.staleLinks.put(++lastId, time.now());
-            case GOSSIP -> host(fault.host()).docker.gossipLost = true;
-            case REJOINED -> rejoinByHand(host(fault.host()).docker);
+            case GOSSIP_LOST -> host(fault.host()).docker.gossipLost = true;
+            case MANUAL_REJOIN -> rejoinByHand(host(fault.host()).docker);
             case CONFIG -> {
                 SimulatedDocker docker = host(fault.host()).docker;
                 if (raft.canCommit(docker)) {
                     docker.branch.store = docker.branch.store.withConfig();
                 }
             }
-            case BY_HAND -> forceByHand(host(fault.host()).docker);
+            case MANUAL_FORCE -> forceByHand(host(fault.host()).docker);
             case DRAIN -> drainByHand(host(fault.host()));
             case RESTORED -> host(fault.host()).docker.replica = backup;
             case HEAL_NOW -> {

@@ -15,17 +15,17 @@ record Violation(Kind kind, String text, Optional<Exemption> exemption) {
     /** The outcomes that the agents must prevent. A force is {@code docker swarm init --force-new-cluster}. */
     enum Kind {
         /** An agent forced although a quorum existed or could have formed. */
-        LIVING_QUORUM,
+        FORCE_DESPITE_QUORUM,
         /** A single loss of the quorum led to two forces. */
         TWO_FORCES,
         /** An agent forced while every service was running and the lost managers could still return. */
-        NEEDLESS,
+        NEEDLESS_FORCE,
         /** No agent forced although nothing else could restore the quorum. */
         UNHEALED,
         /** An agent's operation destroyed the quorum. */
-        QUORUM_COST,
+        QUORUM_DESTROYED,
         /** An agent started a repair although its policy was {@code observe}. */
-        NOT_OBSERVING,
+        ACTED_IN_OBSERVE_MODE,
         /** An agent performed an operation that its configuration disables. */
         SWITCHED_OFF,
         /** An agent exceeded the rate limit of an action. */
@@ -33,11 +33,11 @@ record Violation(Kind kind, String text, Optional<Exemption> exemption) {
         /** An agent performed an operation without writing it to the journal first. */
         NOT_JOURNALED,
         /** An agent acted on a condition that would have resolved itself. */
-        HASTY,
+        PREMATURE_ACTION,
         /** A repair of several steps was left unfinished. */
-        HALF_DONE,
+        UNFINISHED_REPAIR,
         /** An agent's operation caused a service to run without its data. */
-        PARTED_FROM_DATA,
+        STARTED_WITHOUT_DATA,
         /** Two tasks write to one volume at the same time. */
         TWO_WRITERS,
         /** An agent forced in a configuration in which Docker stops the node and cannot start it again. */
