@@ -3,12 +3,11 @@
   changed_when: false
   when: holdfast_installed.stat.exists and holdfast_configured.rc == 0
 
+# Unlike the module uri, curl refuses a redirect to plain HTTP, and works with any pair of Ansible and Python.
 - name: Fetch the installer
-  ansible.builtin.uri:
-    url: "{{ holdfast_url | regex_replace('/$', '') }}/install.sh"
-    return_content: true
-    # A redirect could lead to plain HTTP.
-    follow_redirects: none
+  ansible.builtin.command:
+    argv: [curl, -fsSL, --proto, =https, "{{ holdfast_url | regex_replace('/$', '') }}/install.sh"]
+  changed_when: false
   register: holdfast_installer
   check_mode: false
 
@@ -16,7 +15,7 @@
 - name: Run the installer
   ansible.builtin.command:
     cmd: sh
-    stdin: "{{ holdfast_installer.content }}"
+    stdin: "{{ holdfast_installer.stdout }}"
   changed_when: false
 
 - name: See whether it installed a version
