@@ -7,6 +7,7 @@ import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.AccessDeniedException;
 import java.nio.file.Files;
+import java.nio.file.InvalidPathException;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermission;
@@ -98,6 +99,9 @@ final class SecretFileReader {
         }
         try {
             return Optional.of(location.isFile() ? readPrivateFile(location.name()) : readCredential(location.name()));
+        } catch (InvalidPathException e) {
+            report.addFault(FaultReason.UNREADABLE, location.key(), ConfigFault.HIDDEN, ACCEPTED_FILE);
+            return Optional.empty();
         } catch (UnreadableException e) {
             if (e.agentMayRead && secretsOptional) {
                 report.addWarning(

@@ -159,4 +159,11 @@ class AuthenticationReaderTest {
                 .asString()
                 .doesNotContain(SECRET);
     }
+
+    @Test
+    void rejectsKeyFileWhoseNameCannotBeEncoded() {
+        assertThat(faults("keys.1 { file = \"/\\ud800\" }"))
+                .singleElement()
+                .returns(FaultReason.UNREADABLE, ConfigFault::reason);
+    }
 }

@@ -14,7 +14,7 @@ import java.nio.file.attribute.PosixFilePermissions;
 /**
  * Replaces a file so that readers see either its old or its new content, never a part.
  *
- * <p>The content is staged in a sibling file with the suffix {@code .tmp}, which is then renamed. The name is fixed, so
+ * <p>The content is staged in the hidden sibling file {@code .NAME.tmp}, which is then renamed. The name is fixed, so
  * crashes leave at most one such file behind. Two threads must not replace the same file at once.
  */
 public final class AtomicFile implements AutoCloseable {
@@ -32,7 +32,7 @@ public final class AtomicFile implements AutoCloseable {
 
     public AtomicFile(Path target, Mode mode) {
         this.target = target.toAbsolutePath();
-        this.staged = target.resolveSibling(target.getFileName() + ".tmp");
+        this.staged = target.resolveSibling("." + target.getFileName() + ".tmp");
         this.mode = mode;
     }
 

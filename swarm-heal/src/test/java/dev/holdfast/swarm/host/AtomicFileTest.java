@@ -29,7 +29,7 @@ class AtomicFileTest {
     @Test
     void doesNotWriteThroughLeftoverSymlink() throws IOException {
         Path other = Files.writeString(directory.resolve("other"), "untouched");
-        Files.createSymbolicLink(directory.resolve("secret.tmp"), other);
+        Files.createSymbolicLink(directory.resolve(".secret.tmp"), other);
         Path target = directory.resolve("secret");
 
         AtomicFile.write(target, "new".getBytes(UTF_8), Mode.PRIVATE_DURABLE);
