@@ -3,6 +3,7 @@ package dev.holdfast.swarm.loop;
 import dev.holdfast.swarm.api.HostGateway;
 import dev.holdfast.swarm.api.SwarmAdministration;
 import dev.holdfast.swarm.core.cluster.ApiReply;
+import dev.holdfast.swarm.core.cluster.Availability;
 import dev.holdfast.swarm.core.cluster.ConnectionFault;
 import dev.holdfast.swarm.core.cluster.OwnNode;
 import dev.holdfast.swarm.core.cluster.SwarmSnapshot;
@@ -309,7 +310,8 @@ final class Executor {
                                 access.managers(),
                                 join.advertiseAddress(),
                                 former.port(),
-                                Optional.of(former.availability()),
+                                Optional.of(former.availability())
+                                        .filter(availability -> availability != Availability.UNKNOWN),
                                 join.addresses()));
         };
     }
