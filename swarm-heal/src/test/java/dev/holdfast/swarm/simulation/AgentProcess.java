@@ -15,6 +15,11 @@ import java.util.function.Supplier;
  * A simulated operating system process that runs an agent or the agent's watchdog. It gives the production code
  * its threads and its clock on top of {@link VirtualTime}, schedules the reconciliation rounds, and injects
  * crashes. Times are in milliseconds unless a name states otherwise.
+ *
+ * <p>At most one round is pending at a time. Each round schedules its successor, and {@link #wake} may replace that
+ * successor with an earlier round. A killed process never runs again: the {@link SimulatedHost} creates a new one. The
+ * watchdog is a helper that protects services with data in case the agent dies while it forces a new cluster. Its
+ * process runs no rounds and never crashes.
  */
 final class AgentProcess extends VirtualTime.VirtualProcess implements Threads, HealClock {
 
@@ -33,8 +38,14 @@ final class AgentProcess extends VirtualTime.VirtualProcess implements Threads, 
     private static final long NANOS_PER_MILLI = 1_000_000;
     private static final int MAX_CRASHES = 4;
 
+    /** The value of {@link #nextRoundAt} while no round is pending. Every real time is earlier. */
+    private static final long NOT_SCHEDULED = Long.MAX_VALUE;
+
     final SimulatedHost host;
+
+    /** Null until the task from {@link #startAgent} has run, and always null in a watchdog's process. */
     AgentUnderTest agent;
+
     private final VirtualTime time;
 
     /** A random offset that keeps the rounds of different hosts from being aligned. */
@@ -42,7 +53,7 @@ final class AgentProcess extends VirtualTime.VirtualProcess implements Threads, 
 
     private final long startedAt;
     private long lastRoundAt;
-    private long nextRoundAt = Long.MAX_VALUE;
+    private long nextRoundAt = NOT_SCHEDULED;
 
     /** Added to the clock, so that no two readings are equal. */
     private long clockReadings;
@@ -68,22 +79,27 @@ final class AgentProcess extends VirtualTime.VirtualProcess implements Threads, 
         scheduleRound(0);
     }
 
-    private void scheduleRound(long millis) {
+    /** Schedules a round for the first period boundary after the delay, unless an earlier round is pending. */
+    private void scheduleRound(long delayMillis) {
         long period = roundPeriod();
-        long earliest = Math.max(time.now() + millis, lastRoundAt + 1);
+        long earliest = Math.max(time.now() + delayMillis, lastRoundAt + 1);
         long startAt = Math.ceilDiv(earliest - phase, period) * period + phase;
         if (startAt < nextRoundAt) {
             nextRoundAt = startAt;
-            time.schedule(startAt, this, () -> {
-                // Skip this round if an earlier one has replaced it.
-                if (nextRoundAt == startAt) {
-                    nextRoundAt = Long.MAX_VALUE;
-                    host.simulation.rounds++;
-                    lastRoundAt = startAt;
-                    scheduleRound(1 + agent.runRound() / NANOS_PER_MILLI);
-                }
-            });
+            time.schedule(startAt, this, () -> runRound(startAt));
         }
+    }
+
+    private void runRound(long scheduledAt) {
+        // Events cannot be cancelled, so the event of a round that an earlier round has replaced still fires.
+        if (nextRoundAt != scheduledAt) {
+            return;
+        }
+        nextRoundAt = NOT_SCHEDULED;
+        host.simulation.rounds++;
+        lastRoundAt = scheduledAt;
+        long delayNanos = agent.runRound();
+        scheduleRound(1 + delayNanos / NANOS_PER_MILLI);
     }
 
     private long roundPeriod() {
@@ -91,6 +107,7 @@ final class AgentProcess extends VirtualTime.VirtualProcess implements Threads, 
                 || time.now() - startedAt < FINE_PERIOD_AFTER_START) {
             return FINE_ROUND_PERIOD;
         }
+        // Only a VRRP MASTER without a leader needs the full rate. Halving it elsewhere speeds up the simulation.
         boolean mayHaveToHeal = host.master && !host.docker.hasSession;
         return mayHaveToHeal ? ROUND_PERIOD : 2 * ROUND_PERIOD;
     }
@@ -104,7 +121,7 @@ final class AgentProcess extends VirtualTime.VirtualProcess implements Threads, 
     }
 
     /** Crashes the agent at random if the scenario allows that, and unwinds the caller if this process is dead. */
-    void crashPoint() {
+    void maybeCrash() {
         boolean crashAllowed = this == host.process
                 && host.crashes < MAX_CRASHES
                 && host.simulation.scenario.has(Scenario.Trait.CRASHES);
@@ -118,7 +135,7 @@ final class AgentProcess extends VirtualTime.VirtualProcess implements Threads, 
 
     /** Simulates a blocking call of the given duration. */
     void delay(long millis) {
-        crashPoint();
+        maybeCrash();
         time.currentTask().deferredMillis += millis;
         applyDeferredDelay();
     }
@@ -128,7 +145,11 @@ final class AgentProcess extends VirtualTime.VirtualProcess implements Threads, 
         delay(time.currentTask().executingAction ? 1 + host.random.nextInt(30) : 0);
     }
 
-    /** Sleeps for the disk latency that was deferred. The caller must not hold a lock. */
+    /**
+     * Sleeps for the latency that the current task has accumulated. {@link SimulatedDisk} only records the latency of
+     * a write, because its caller may hold a lock, and sleeping with a lock can deadlock {@link VirtualTime}. The
+     * caller of this method must therefore not hold a lock.
+     */
     void applyDeferredDelay() {
         long deferred = time.currentTask().deferredMillis;
         if (deferred > 0) {
@@ -140,15 +161,12 @@ final class AgentProcess extends VirtualTime.VirtualProcess implements Threads, 
     /** Runs the call in another process and returns the result, or empty if the timeout expires first. */
     <T> Optional<T> callRemote(AgentProcess remote, Duration timeout, Supplier<T> call) {
         List<T> results = new ArrayList<>(1);
-        time.join(
-                List.of(() -> {
-                    T value = call.get();
-                    remote.applyDeferredDelay();
-                    results.add(value);
-                }),
-                remote,
-                timeout.toMillis(),
-                this);
+        Runnable remoteTask = () -> {
+            T value = call.get();
+            remote.applyDeferredDelay();
+            results.add(value);
+        };
+        time.join(List.of(remoteTask), remote, timeout.toMillis(), this);
         return results.stream().findFirst();
     }
 
@@ -172,7 +190,7 @@ final class AgentProcess extends VirtualTime.VirtualProcess implements Threads, 
                 applyDeferredDelay();
             });
         }
-        time.join(tasks, this, Long.MAX_VALUE, this);
+        time.join(tasks, this, VirtualTime.NO_TIMEOUT, this);
         return List.copyOf(results);
     }
 

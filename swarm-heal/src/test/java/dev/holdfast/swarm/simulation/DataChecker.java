@@ -15,6 +15,14 @@ import java.util.Set;
  * endangers the task until the task runs again. A force ({@code docker swarm init --force-new-cluster})
  * endangers all tasks; other operations endanger the tasks that they stop. The "healer" of a {@link RaftBranch}
  * is the host whose force created that branch.
+ *
+ * <p>For a replica with data, the callbacks arrive in this order:
+ *
+ * <ol>
+ *   <li>{@link #onForce} or {@link #onTasksStopped} marks the replica as endangered, and records where its data is.
+ *   <li>If the task survives, {@link #onTaskRunning} clears the mark.
+ *   <li>Otherwise {@link #onTaskStarted} clears the mark, and checks where the replacement has started.
+ * </ol>
  */
 final class DataChecker {
 
@@ -25,6 +33,7 @@ final class DataChecker {
         }
     }
 
+    /** A replica within one Raft group. After a force, the old and the new group schedule it independently. */
     private record BranchSlot(RaftBranch branch, Slot slot) {}
 
     /** The time after a force in which the first replacement tasks start: Swarm's restart delay plus a margin. */
@@ -76,9 +85,14 @@ final class DataChecker {
         }
     }
 
-    /** Extends or resets a streak of seconds. A streak that has reached the threshold is never reset. */
+    /**
+     * Extends or resets a streak of seconds, which starts at 0. A streak that has reached the threshold is never reset,
+     * because a healer that has once had enough time is not excused by a later outage.
+     */
     private static void updateStreak(Map<RaftBranch, Integer> seconds, RaftBranch branch, boolean able, int threshold) {
-        seconds.merge(branch, 0, (streak, _) -> able || streak >= threshold ? streak + 1 : 0);
+        Integer streak = seconds.get(branch);
+        boolean continues = streak != null && (able || streak >= threshold);
+        seconds.put(branch, continues ? streak + 1 : 0);
     }
 
     /** Ends the agents' responsibility for the host's tasks, which the operator is moving on purpose. */
@@ -86,6 +100,7 @@ final class DataChecker {
         endangered.values().removeIf(dataHost -> dataHost == host);
     }
 
+    /** Marks the replicas with data as endangered, unless an operator issued the force. */
     void onForce(SimulatedDocker docker, boolean byAgent) {
         RaftBranch branch = docker.branch;
         for (RaftStore.Task task : branch.store.tasks()) {
@@ -122,18 +137,22 @@ final class DataChecker {
         boolean endangeredByAgent = dataHost != null;
         checkSingleWriter(branch, task, host, endangeredByAgent);
 
+        // A replica that has already run on this host has left data here, so returning to the host is harmless.
         boolean findsItsData = dataHost == host || previousHost == host || originalHosts.get(slot) == host;
         if (endangeredByAgent && !findsItsData) {
             originalHosts.putIfAbsent(slot, dataHost);
+            boolean hadTimeToPin = secondsAbleToPin.getOrDefault(branch, 0) >= SECONDS_TO_PIN;
             simulation.report(new Violation(
                     Violation.Kind.STARTED_WITHOUT_DATA,
                     "s%d starts on %s, and its data is on %s".formatted(task.service(), host, dataHost),
-                    findExemption(branch, secondsAbleToPin.getOrDefault(branch, 0) >= SECONDS_TO_PIN)));
+                    findExemption(branch, hadTimeToPin)));
         }
     }
 
+    /** Reports any older container of the same replica that still runs on the host, and so shares the volume. */
     private void checkSingleWriter(
             RaftBranch branch, RaftStore.Task task, SimulatedHost host, boolean endangeredByAgent) {
+        boolean hadTimeToDrain = secondsAbleToDrain.getOrDefault(branch, 0) >= SECONDS_TO_DRAIN;
         for (RaftStore.Task old : host.docker.containers) {
             if (!old.equals(task)
                     && old.sharesSlotWith(task)
@@ -144,8 +163,7 @@ final class DataChecker {
                         Exemption.firstOf(
                                 Exemption.STARTED_BY_OTHER_BRANCH.when(isHiddenFromHealer(old, branch, host)),
                                 Exemption.SWARM_OVERLAPS.when(!endangeredByAgent),
-                                findExemption(
-                                        branch, secondsAbleToDrain.getOrDefault(branch, 0) >= SECONDS_TO_DRAIN))));
+                                findExemption(branch, hadTimeToDrain))));
             }
         }
     }
@@ -162,14 +180,15 @@ final class DataChecker {
         return !startedByThisBranch && !watchedByHealer;
     }
 
+    /** Returns the reason, if any, why the branch's healer could not pin or drain before Swarm started the task. */
     private Optional<Exemption> findExemption(RaftBranch branch, boolean hadTime) {
         if (branch.forcedDaemon.isEmpty()) {
             return Optional.empty();
         }
         SimulatedHost healer = branch.forcedDaemon.get().host;
+        boolean justForced = simulation.time.now() - branch.createdAt < FIRST_TASK_START_MILLIS;
         return Exemption.firstOf(
-                Exemption.PINS_TOO_SLOW.when(healer.has(Fault.Kind.SLOW_DOCKER)
-                        && simulation.time.now() - branch.createdAt < FIRST_TASK_START_MILLIS),
+                Exemption.PINS_TOO_SLOW.when(justForced && healer.has(Fault.Kind.SLOW_DOCKER)),
                 Exemption.CALLS_REFUSED.when(!hadTime && healer.has(Fault.Kind.CHANGES_REJECTED)),
                 Exemption.HEALER_UNAVAILABLE.when(!hadTime && healerWasUnavailable.contains(branch)));
     }

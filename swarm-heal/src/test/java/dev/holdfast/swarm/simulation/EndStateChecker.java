@@ -15,6 +15,11 @@ import java.util.Set;
  * constraint). Any change that {@code --force-new-cluster} has dropped must have been reported.
  *
  * <p>Each {@link Violation} is reported with the first {@link Exemption} that applies, if any.
+ * The simulation polls {@link #findViolations} while it waits for repairs, so that method only returns violations. In
+ * contrast, {@link #tick} fails the run directly if a connection stays stalled.
+ *
+ * <p>Each force creates a separate Swarm, represented by a {@link RaftBranch}. A node has a session while it is
+ * connected to the leader of its branch. To rejoin is to leave the Swarm and to join it under a new node ID.
  */
 final class EndStateChecker {
     /** How long a connection between two managers may stay stalled after the network has recovered. */
@@ -25,6 +30,9 @@ final class EndStateChecker {
 
     private final Simulation simulation;
     private final Scenario scenario;
+    private final MissingForceChecker missingForceChecker;
+
+    /** Collects the result of the current call of {@link #findViolations}. */
     private final List<Violation> violations = new ArrayList<>();
 
     /** For how long each host's connection to the leader has been stalled, indexed by host number. */
@@ -42,6 +50,7 @@ final class EndStateChecker {
     EndStateChecker(Simulation simulation) {
         this.simulation = simulation;
         this.scenario = simulation.scenario;
+        this.missingForceChecker = new MissingForceChecker(simulation);
         this.stalledSeconds = new int[scenario.hosts() + 1];
         this.configVisibleSeconds = new int[scenario.hosts() + 1];
     }
@@ -64,13 +73,18 @@ final class EndStateChecker {
         boolean stalled = leader != null
                 && host.canStartRepair()
                 && host.reaches(leader.host)
-                && simulation.raft.isStalled(host, leader.host);
+                && simulation.raft.stalls.isStalled(host, leader.host);
         stalledSeconds[host.id] = stalled ? stalledSeconds[host.id] + 1 : 0;
         if (stalledSeconds[host.id] > MAX_STALL_SECONDS) {
             simulation.reportViolation(Violation.Kind.MANAGER_OUT, host + " waits for a stalled connection");
         }
     }
 
+    /**
+     * Tracks whether an agent could record the Swarm config that the operator creates in some scenarios. If a manager
+     * misses that change and is forced later, the config is dropped, and an agent that recorded it must report the
+     * loss.
+     */
     private void trackConfigVisibility(SimulatedHost host) {
         SimulatedDocker docker = host.docker;
         boolean configVisible = docker.hasLeader()
@@ -85,7 +99,7 @@ final class EndStateChecker {
     /** Returns the violations in the current state, including exempt ones. */
     List<Violation> findViolations(boolean allFaultsEnded) {
         violations.clear();
-        violations.addAll(simulation.forceChecker.findUnhealedHosts());
+        violations.addAll(missingForceChecker.findUnhealedHosts());
         List<RaftBranch> branchesWithLeader = simulation.raft.branches.stream()
                 .filter(branch -> branch.leader != null)
                 .toList();
@@ -118,6 +132,8 @@ final class EndStateChecker {
                             .findFirst());
             return;
         }
+        // Agents keep two Swarms on purpose if the one to abandon has a quorum of several managers or holds changes
+        // that would be lost, or if neither Swarm has the newer state.
         boolean forkKept = isAnyAgentRefusing(Reason.FORK_IS_A_QUORUM, Reason.WOULD_BE_LOST)
                 || branchesWithLeader.stream()
                         .allMatch(branch -> branch.leader.host.isRefusing(Reason.FORKS_OF_EQUAL_AGE));
@@ -142,9 +158,11 @@ final class EndStateChecker {
     private void checkManagers(RaftBranch branch) {
         for (SimulatedDocker docker : simulation.daemons.subList(0, scenario.managers())) {
             if (!docker.hasLeader()) {
-                boolean mustRejoin = docker.inLimbo
-                        || docker.findNodeIn(branch).isEmpty()
-                        || (docker.branch != branch && !branch.descendsFrom(docker.branch));
+                // Docker takes a manager back by itself only if the surviving branch still lists the manager, and is
+                // the manager's own branch or a fork of it.
+                boolean onUnrelatedBranch = docker.branch != branch && !branch.descendsFrom(docker.branch);
+                boolean mustRejoin =
+                        docker.stuckOutsideRaft || docker.findNodeIn(branch).isEmpty() || onUnrelatedBranch;
                 addViolation(
                         Violation.Kind.MANAGER_OUT,
                         docker + " is no manager",
@@ -156,7 +174,8 @@ final class EndStateChecker {
 
     private void checkLeftovers(RaftBranch branch) {
         for (RaftStore.Node node : branch.store.nodes()) {
-            if (!node.isCurrent() && node.host().docker.hasLeader()) {
+            boolean hostHasRejoined = !node.isCurrent() && node.host().docker.hasLeader();
+            if (hostHasRejoined) {
                 addViolation(
                         Violation.Kind.UNFINISHED_REPAIR,
                         "the old entry " + node.id() + " stays",
@@ -180,8 +199,8 @@ final class EndStateChecker {
                     "the config is gone",
                     Exemption.CHANGE_REPORTED.when(reported),
                     Exemption.CHANGE_UNSEEN.when(!configSeen),
-                    Exemption.SWITCHED_OFF.when(
-                            isRejoinDisabled() && simulation.daemons.stream().anyMatch(docker -> docker.inLimbo)));
+                    Exemption.SWITCHED_OFF.when(isRejoinDisabled()
+                            && simulation.daemons.stream().anyMatch(docker -> docker.stuckOutsideRaft)));
         }
     }
 
@@ -195,13 +214,16 @@ final class EndStateChecker {
 
     private void checkOverlay(SimulatedDocker docker) {
         SimulatedHost host = docker.host;
-        if (docker.networkDead || docker.forced == SimulatedDocker.Forced.BY_AGENT) {
+        // A force can damage the overlay network, so an agent must restart Docker after each of its forces. The
+        // restart resets both fields.
+        if (docker.overlayBroken || docker.forced == SimulatedDocker.Forced.BY_AGENT) {
             addViolation(
                     Violation.Kind.OVERLAY_BROKEN,
                     docker + " was not restarted after its force",
                     exemptionForMissingRestart(docker));
         }
-        if (docker.cutOffBy != null
+        // A node outside the gossip misses overlay routes, which matters here only if services publish ingress ports.
+        if (docker.gossipCutOffBy != null
                 && scenario.has(Scenario.Trait.INGRESS)
                 && !scenario.services().isEmpty()) {
             addViolation(
@@ -210,7 +232,7 @@ final class EndStateChecker {
                     Exemption.FORCED_BY_OPERATOR.when(docker.branch.forcedByOperator),
                     exemptionForGivingUp(host, OperationChecker.Change.RESTART),
                     Exemption.SWITCHED_OFF.when(!scenario.hasPeerChannel()),
-                    Exemption.AGENT_UNREACHABLE.when(!host.reachesAgentOf(docker.cutOffBy.host)),
+                    Exemption.AGENT_UNREACHABLE.when(!host.reachesAgentOf(docker.gossipCutOffBy.host)),
                     Exemption.REPLICAS_WITH_DATA.when(
                             scenario.hasReplicasWithData() && host.isRefusing(Reason.CANNOT_RESTART)));
         }
@@ -252,6 +274,7 @@ final class EndStateChecker {
     private void checkService(RaftBranch branch, RaftStore.Service service) {
         long running = countRunningTasks(branch, service);
         int replicas = Bits.count(service.spec().hosts());
+        // A service with data may wait for its own node. A constraint is no excuse for a stateless service.
         List<SimulatedDocker> eligible = branch.store.nodes().stream()
                 .filter(node -> node.isReady()
                         && !node.isDrainedByOperator()
@@ -268,6 +291,11 @@ final class EndStateChecker {
         }
     }
 
+    /**
+     * Returns the reason, if any, why the agents could not start the service. Swarm does not replace a task with the
+     * restart policy {@code on-failure} that exited cleanly, and agents only have to restart the tasks that they
+     * stopped.
+     */
     private Optional<Exemption> exemptionForStoppedService(
             RaftBranch branch, RaftStore.Service service, List<SimulatedDocker> eligible) {
         List<String> completedTaskIds = branch.store.tasks().stream()
@@ -278,7 +306,7 @@ final class EndStateChecker {
         boolean stoppedByOtherBranch = completedTaskIds.stream()
                 .anyMatch(id -> simulation.scheduler.stoppedBy.getOrDefault(id, branch) != branch);
         Optional<SimulatedDocker> nodeWithoutOverlay =
-                eligible.stream().filter(docker -> docker.networkDead).findFirst();
+                eligible.stream().filter(docker -> docker.overlayBroken).findFirst();
         return Exemption.firstOf(
                 Exemption.FORCED_BY_OPERATOR.when(stoppedByOperator),
                 Exemption.STOPPED_BY_OTHER_BRANCH.when(stoppedByOtherBranch),
@@ -296,6 +324,7 @@ final class EndStateChecker {
     }
 
     private Optional<Exemption> exemptionForMissingRestart(SimulatedDocker docker) {
+        // With two members, the quorum needs both votes, so restarting either daemon loses it.
         boolean voteStillNeeded =
                 docker.branch.store.memberCount() == 2 || docker.host.isRefusing(Reason.WOULD_LOSE_QUORUM);
         return Exemption.firstOf(

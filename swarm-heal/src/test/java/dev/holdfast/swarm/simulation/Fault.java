@@ -17,6 +17,8 @@ public record Fault(Kind kind, int startSecond, int durationSeconds, int host, i
     /** The duration of a fault that lasts until the simulation ends all faults for its final check. */
     static final int PERMANENT = 99_999;
 
+    private static final int UNUSED = 0;
+
     /** The kinds of fault. The order matters, because {@link ScenarioGenerator} draws from ranges of these constants. */
     public enum Kind {
         /** The host loses power, and boots when the fault ends. */
@@ -93,12 +95,22 @@ public record Fault(Kind kind, int startSecond, int durationSeconds, int host, i
 
     /** Creates a fault that affects a single host and no particular network. */
     static Fault onHost(Kind kind, int startSecond, int durationSeconds, int host) {
-        return new Fault(kind, startSecond, durationSeconds, host, 0, 0);
+        return new Fault(kind, startSecond, durationSeconds, host, UNUSED, UNUSED);
     }
 
     /** Creates a fault that affects a host's connection to one network. */
     static Fault onNetwork(Kind kind, int startSecond, int durationSeconds, int host, int network) {
-        return new Fault(kind, startSecond, durationSeconds, host, 0, network);
+        return new Fault(kind, startSecond, durationSeconds, host, UNUSED, network);
+    }
+
+    /** Returns how far a {@link Kind#CLOCK_JUMP} moves the wall clock. */
+    int clockJumpHours() {
+        return other;
+    }
+
+    /** Returns the hosts that a {@link Kind#PARTITION} separates from the gateway, as a {@link Bits} set. */
+    int partitionedHosts() {
+        return host;
     }
 
     Fault withDuration(int seconds) {
@@ -117,13 +129,13 @@ public record Fault(Kind kind, int startSecond, int durationSeconds, int host, i
     @Override
     public String toString() {
         StringBuilder line = new StringBuilder("%s at=%d lasts=%d".formatted(kind, startSecond, durationSeconds));
-        if (host != 0) {
+        if (host != UNUSED) {
             line.append(kind == Kind.PARTITION ? " hosts=" + ScenarioFormat.formatHosts(host) : " host=" + host);
         }
-        if (other != 0) {
+        if (other != UNUSED) {
             line.append(" other=").append(other);
         }
-        if (network != 0) {
+        if (network != UNUSED) {
             line.append(" network=").append(network);
         }
         return line.toString();

@@ -1,21 +1,26 @@
 package dev.holdfast.swarm.simulation;
 
-import dev.holdfast.swarm.core.reason.Reason;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
-import java.util.stream.Stream;
 
 /**
- * Checks each force ({@code docker swarm init --force-new-cluster}) against the true state of the simulation,
- * and finds the hosts that needed a force but did not get one.
+ * Checks each force ({@code docker swarm init --force-new-cluster}) against the true state of the simulation. A force
+ * forks a new {@link RaftBranch} (Raft group), and is wrongful in three cases:
  *
- * <p>A wrongful force is the agent's fault only if the agent had evidence against it for {@link #DETECTION_MILLIS}:
- * either the other managers were reachable, or the witness was not. The witness is a device, usually the
- * gateway, whose reachability shows that a host is not isolated.
+ * <ol>
+ *   <li>A force has already been issued for the same loss of the quorum.
+ *   <li>A quorum still exists or can form.
+ *   <li>Every service is running, and the lost managers have not had enough time to return.
+ * </ol>
+ *
+ * <p>An agent does not see the true state, so a wrongful force is its fault only if it had evidence against the force
+ * for long enough. {@link #tick} tracks that evidence, and {@link #onAgentForce} evaluates it. Evidence includes an
+ * unreachable witness: the device, usually the gateway, whose reachability shows that a host is not isolated.
+ * {@link MissingForceChecker} finds the opposite mistake.
  */
 final class ForceChecker {
 
@@ -59,9 +64,16 @@ final class ForceChecker {
 
     /** The evidence against a force that one host's agent could have gathered. */
     private static final class Evidence {
+        /** A quorum exists, and the host can detect it or cannot rule it out. */
         final Streak quorumDetectable;
+
+        /** The host reaches no witness, and so may be the isolated one. */
         final Streak witnessMissing;
+
+        /** The host can verify that every service runs, so a force is not urgent. */
         final Streak allServicesRunning;
+
+        /** The host can contact the other host, and so would notice a force there. */
         final Map<SimulatedHost, Streak> hostReachable = new HashMap<>();
 
         Evidence(SimulatedHost host, List<SimulatedHost> allHosts) {
@@ -91,7 +103,7 @@ final class ForceChecker {
     void tick() {
         for (SimulatedHost host : simulation.hosts) {
             Evidence evidence = evidenceByHost.get(host);
-            evidence.witnessMissing.update(lacksWitness(host));
+            evidence.witnessMissing.update(host.lacksWitness());
             evidence.allServicesRunning.update(host.docker.isActiveManager() && isEveryServiceUp(host));
             evidence.quorumDetectable.update(
                     host.docker.hasLeader() || (host.docker.replica != null && mustSuspectQuorum(host)));
@@ -109,23 +121,11 @@ final class ForceChecker {
         }
     }
 
-    /** Returns whether the host reaches no witness on the Swarm's network, and so may be isolated. */
-    private boolean lacksWitness(SimulatedHost host) {
-        return scenario.effectiveWitnessNetwork() != scenario.swarmNetwork()
-                || !simulation.networks.canConnect(
-                        scenario.effectiveWitnessNetwork(), host.id, SimulatedNetworks.WITNESS);
-    }
-
-    private boolean hasAnyQuorum() {
-        return simulation.raft.branches.stream()
-                .anyMatch(branch -> simulation.raft.largestQuorum(branch) != Bits.EMPTY);
-    }
-
     /** Returns whether a quorum exists that the host can detect or, lacking a witness, cannot rule out. */
     private boolean mustSuspectQuorum(SimulatedHost host) {
         for (RaftBranch branch : simulation.raft.branches) {
             int quorum = simulation.raft.largestQuorum(branch);
-            if (quorum != Bits.EMPTY && (lacksWitness(host) || canDetectQuorum(host, branch, quorum))) {
+            if (quorum != Bits.EMPTY && (host.lacksWitness() || canDetectQuorum(host, branch, quorum))) {
                 return true;
             }
         }
@@ -148,13 +148,15 @@ final class ForceChecker {
         }
 
         if (host.docker.branch.descendsFrom(branch)) {
-            // An earlier force has already superseded that branch. While the branch has no leader, another force drops
-            // no further changes.
+            // An earlier force has moved this host off that branch, whose changes are thus already forfeited.
+            // No reachable peer reports a leader there, so the branch is no reason to hold back another force.
             return false;
         }
         if (branch == host.docker.branch) {
+            // The host knows the size of its own branch's quorum, and adds its own vote.
             return Bits.count(reached) + 1 >= branch.store.quorum();
         }
+        // The branch stems from another host's force, which contact with any of its voters reveals.
         return reached != Bits.EMPTY || Bits.contains(quorum, host.id);
     }
 
@@ -176,140 +178,65 @@ final class ForceChecker {
                 }
             }
         }
+        // If a task moved just before the leader was lost, the agent may not know where to look for the task.
+        long lastMoveKnownAt = simulation.scheduler.lastMoveAt + TASK_MOVE_DETECTION_MILLIS;
+        boolean placementKnown = lastMoveKnownAt < host.docker.branch.lastQuorumAt;
         // Without any service, a force interrupts nothing and is never needless.
         return !runningServices.isEmpty()
                 && runningServices.size() == scenario.services().size()
-                && simulation.scheduler.lastMoveAt < host.docker.branch.lastQuorumAt - TASK_MOVE_DETECTION_MILLIS;
+                && placementKnown;
     }
 
     /** Checks a force that the host's agent is issuing now. */
     void onAgentForce(SimulatedHost host) {
-        SimulatedDocker docker = host.docker;
         Evidence evidence = evidenceByHost.get(host);
-        boolean forcingOrLeading = docker.forcing || docker.branch.leader == docker;
-        for (SimulatedDocker other : simulation.daemons) {
-            boolean conflicts = other == docker ? forcingOrLeading : isCompetingForce(other, docker);
-            if (conflicts) {
-                boolean detectable = other == docker
-                        || evidence.witnessMissing.hasLasted(DETECTION_MILLIS)
-                        || evidence.hostReachable.get(other.host).hasLasted(DETECTION_MILLIS);
-                reportWrongfulForce(
-                        detectable, Violation.Kind.TWO_FORCES, "%s was forced, and then %s".formatted(other, host));
-                return;
-            }
-        }
-        long leaderlessMillis = simulation.time.now() - docker.branch.lastQuorumAt;
-        boolean tooEarly = leaderlessMillis + EARLY_LOSS_MILLIS < patienceSeconds * 1000L;
-        if (hasAnyQuorum()) {
+        Optional<SimulatedDocker> alreadyForced = simulation.daemons.stream()
+                .filter(other -> isCompetingForce(other, host.docker))
+                .findFirst();
+        if (alreadyForced.isPresent()) {
+            reportSecondForce(alreadyForced.get().host, host, evidence);
+        } else if (simulation.raft.hasAnyQuorum()) {
             reportWrongfulForce(
                     evidence.quorumDetectable.hasLasted(DETECTION_MILLIS),
                     Violation.Kind.FORCE_DESPITE_QUORUM,
                     host + " was forced beside a quorum that lives or can form");
-        } else if (tooEarly && evidence.allServicesRunning.hasLasted(RECOVERY_DETECTION_MILLIS)) {
+        } else {
+            checkForceWasNeeded(host, evidence);
+        }
+    }
+
+    private void reportSecondForce(SimulatedHost first, SimulatedHost second, Evidence evidence) {
+        boolean detectable = first == second
+                || evidence.witnessMissing.hasLasted(DETECTION_MILLIS)
+                || evidence.hostReachable.get(first).hasLasted(DETECTION_MILLIS);
+        reportWrongfulForce(
+                detectable, Violation.Kind.TWO_FORCES, "%s was forced, and then %s".formatted(first, second));
+    }
+
+    private void checkForceWasNeeded(SimulatedHost host, Evidence evidence) {
+        long leaderlessMillis = simulation.time.now() - host.docker.branch.lastQuorumAt;
+        boolean tooEarly = leaderlessMillis + EARLY_LOSS_MILLIS < patienceSeconds * 1000L;
+        if (tooEarly && evidence.allServicesRunning.hasLasted(RECOVERY_DETECTION_MILLIS)) {
             simulation.reportViolation(
                     Violation.Kind.NEEDLESS_FORCE,
                     "%s was forced after %d s, and every service ran".formatted(host, leaderlessMillis / 1000));
         }
     }
 
+    /** Reports the violation, and exempts it if the agent could not have detected the problem. */
     private void reportWrongfulForce(boolean detectable, Violation.Kind kind, String text) {
-        Exemption exemption = simulation.isSplit() ? Exemption.WITNESS_WITH_MINORITY : Exemption.HIDDEN_QUORUM;
+        Exemption exemption = simulation.isPartitioned() ? Exemption.WITNESS_WITH_MINORITY : Exemption.HIDDEN_QUORUM;
         simulation.report(new Violation(kind, text, exemption.when(!detectable)));
     }
 
     /** Returns whether {@code other} is running and is being forced, or was forced, for the same loss of quorum. */
     private static boolean isCompetingForce(SimulatedDocker other, SimulatedDocker docker) {
+        if (other == docker) {
+            // The agent repeats a force that is still running, or forces a node that already leads.
+            return docker.forcing || docker.branch.leader == docker;
+        }
         boolean hasForcedCluster = other.branch.forcedDaemon.equals(Optional.of(other)) && other.branch.leader != null;
         boolean separateBranch = other.branch != docker.branch && !docker.branch.descendsFrom(other.branch);
         return other.isRunning() && (other.forcing || (hasForcedCluster && separateBranch));
-    }
-
-    /** Returns a violation for each host that has no leader and can only regain one by a force. */
-    List<Violation> findUnhealedHosts() {
-        return simulation.hosts.stream()
-                .filter(this::needsForce)
-                .map(host -> new Violation(
-                        Violation.Kind.UNHEALED,
-                        host + " has no leader, and nobody does anything about it",
-                        exemptionForNotForcing(host)))
-                .toList();
-    }
-
-    private boolean needsForce(SimulatedHost host) {
-        SimulatedDocker docker = host.docker;
-        boolean lacksLeader =
-                docker.isActiveManager() && docker.perceivedLeader().isEmpty();
-        if (!lacksLeader || !host.canStartRepair() || !isResponsible(host) || hasAnyQuorum()) {
-            return false;
-        }
-        long votes = 1 + reachableManagers(host).filter(RaftStore.Node::member).count();
-        return votes < docker.replica.quorum();
-    }
-
-    private static Stream<RaftStore.Node> reachableManagers(SimulatedHost host) {
-        return host.docker.replica.nodes().stream()
-                .filter(node ->
-                        node.host() != host && node.host().docker.isActiveManager() && host.reaches(node.host()));
-    }
-
-    private Optional<Exemption> exemptionForNotForcing(SimulatedHost host) {
-        boolean refusedForData = simulation.hosts.stream().anyMatch(other -> other.isRefusing(Reason.DATA_AT_RISK));
-        return Exemption.firstOf(
-                Exemption.NO_WITNESS.when(lacksWitness(host)),
-                Exemption.AGENT_UNREACHABLE.when(
-                        reachableManagers(host).anyMatch(node -> !host.reachesAgentOf(node.host()))),
-                Exemption.REPLICAS_WITH_DATA.when(refusedForData && scenario.hasReplicasWithData()),
-                Exemption.DATA_MOVING.when(refusedForData && isDataMoving(host.docker)),
-                Exemption.MEMBER_UNSEEN.when(
-                        hasUnnoticedMember(host.docker) && host.isRefusing(Reason.QUORUM_STILL_POSSIBLE)),
-                Exemption.NEWER_STATE_ELSEWHERE.when(knowsOfNewerState(host)
-                        && simulation.hosts.stream().anyMatch(other -> other.isRefusing(Reason.BETTER_CANDIDATE))));
-    }
-
-    /** Returns whether a manager rejoined so close to the loss of the leader that the agent could not count it. */
-    private boolean hasUnnoticedMember(SimulatedDocker docker) {
-        return scenario.faults().stream()
-                .anyMatch(fault -> fault.kind() == Fault.Kind.MANUAL_REJOIN
-                        && Math.abs(docker.branch.lastQuorumAt - fault.startSecond() * 1000L) < DETECTION_MILLIS);
-    }
-
-    /** Returns whether a task with data was moving when the leader was lost. A move lasts until the old task ends. */
-    private boolean isDataMoving(SimulatedDocker docker) {
-        long gap = Math.abs(simulation.scheduler.lastDataMoveAt - docker.branch.lastQuorumAt);
-        boolean oldTaskStillRuns = simulation.daemons.stream()
-                .flatMap(other -> other.containers.stream())
-                .anyMatch(task -> scenario.services().get(task.service()).hasData() && !docker.replica.isDesired(task));
-        return gap <= TASK_MOVE_DETECTION_MILLIS || oldTaskStillRuns;
-    }
-
-    /** Returns whether the host is a MASTER, or reaches a MASTER that could delegate the heal to it. */
-    private boolean isResponsible(SimulatedHost host) {
-        return host.master
-                || simulation.hosts.stream()
-                        .anyMatch(
-                                other -> other.master && host.reachesAgentOf(other) && !other.has(Fault.Kind.OBSERVE));
-    }
-
-    /**
-     * Returns whether a reachable manager has a newer Raft state but cannot heal, so that a force would lose
-     * changes.
-     */
-    private boolean knowsOfNewerState(SimulatedHost host) {
-        for (SimulatedDocker other : simulation.daemons) {
-            boolean canHeal = other.isRunning() && other.host.canStartRepair();
-            if (other.replica == null || !host.reachesAgentOf(other.host) || canHeal) {
-                continue;
-            }
-            // Another MASTER may take precedence, and its state may be the older one.
-            for (SimulatedDocker candidate : simulation.daemons) {
-                boolean mayForce = (candidate.host.master || candidate.host == host) && candidate.isActiveManager();
-                if (mayForce
-                        && (other.replica.index() > candidate.replica.index()
-                                || other.branch.descendsFrom(candidate.branch))) {
-                    return true;
-                }
-            }
-        }
-        return false;
     }
 }

@@ -16,6 +16,19 @@ import java.util.Set;
  * operation must have been journaled, be allowed by the configuration, not be premature, stay within its rate
  * limit, and not cost the quorum. Apart from the rate limits, the checks are independent of the production code.
  * Times are in milliseconds.
+ *
+ * <p>The checker sees each operation in three steps:
+ *
+ * <ol>
+ *   <li>The agent journaledActions its intent, and {@link #onJournalEntry} opens an entry.
+ *   <li>The agent sends the operation, and {@link #onOperation} checks it against the open entry.
+ *   <li>The agent journaledActions the result, which closes the entry if step 2 has not consumed it.
+ * </ol>
+ *
+ * <p>Two repairs consist of several operations. A force ({@code docker swarm init --force-new-cluster}) is followed by
+ * pins (placement constraints that keep services with their data), drains and a Docker restart. A rejoin leaves the
+ * Swarm, joins it again, and restores the node's labels and network attachments. The subject of an operation is the
+ * service, node, container or link that it changes.
  */
 final class OperationChecker {
 
@@ -84,7 +97,7 @@ final class OperationChecker {
     final Set<SimulatedHost> unavailableAfterRestart = new HashSet<>();
 
     /** The actions in each host's journal, including any that a crash prevented from being sent. */
-    private final Map<SimulatedHost, Set<String>> journals = new HashMap<>();
+    private final Map<SimulatedHost, Set<String>> journaledActions = new HashMap<>();
 
     OperationChecker(Simulation simulation) {
         this.simulation = simulation;
@@ -92,13 +105,17 @@ final class OperationChecker {
 
     /** Records that a journal entry about an operation has been written to the host's disk. */
     void onJournalEntry(SimulatedHost host, JsonNode entry) {
-        // Match by ID, because the result of a force from before a crash may be written during a later operation.
         if (entry.has("result")) {
-            openEntries.computeIfPresent(
-                    host.process, (_, open) -> open.path("id").equals(entry.path("id")) ? null : open);
+            // If an agent crashes during a force, its successor journals the result, possibly in the middle of another
+            // operation. That result must not close the other operation's entry, so the IDs have to match.
+            JsonNode open = openEntries.get(host.process);
+            if (open != null && open.path("id").equals(entry.path("id"))) {
+                openEntries.remove(host.process);
+            }
         } else {
             openEntries.put(host.process, entry);
-            journals.computeIfAbsent(host, _ -> new HashSet<>())
+            journaledActions
+                    .computeIfAbsent(host, _ -> new HashSet<>())
                     .add(entry.path("action").asText());
         }
         // The end of a rejoin is only a journal entry, and never reaches Docker.
@@ -133,22 +150,18 @@ final class OperationChecker {
             simulation.reportViolation(Violation.Kind.PREMATURE_ACTION, description);
         }
         if (change == Change.RESTART) {
-            simulation.time.schedule(simulation.time.now() + MAX_RESTART_TIME, () -> {
-                if (!host.canAct() || !host.docker.isRunning()) {
-                    unavailableAfterRestart.add(host);
-                }
-            });
+            simulation.time.schedule(simulation.time.now() + MAX_RESTART_TIME, () -> recordIfUnavailable(host));
         }
-        recordAndCheckRateLimit(
-                new RecordedCall(
-                        host,
-                        change,
-                        subject,
-                        simulation.time.now(),
-                        host.process,
-                        host.has(Fault.Kind.CHANGES_REJECTED)),
-                description);
+        boolean refused = host.has(Fault.Kind.CHANGES_REJECTED);
+        RecordedCall call = new RecordedCall(host, change, subject, simulation.time.now(), host.process, refused);
+        recordAndCheckRateLimit(call, description);
         checkQuorum(host, change, subject, description);
+    }
+
+    private void recordIfUnavailable(SimulatedHost host) {
+        if (!host.canAct() || !host.docker.isRunning()) {
+            unavailableAfterRestart.add(host);
+        }
     }
 
     private void checkQuorum(SimulatedHost host, Change change, String subject, String description) {
@@ -170,7 +183,7 @@ final class OperationChecker {
      * under the healing policy {@code observe}.
      */
     private boolean isFollowUp(SimulatedHost host, Change change) {
-        Set<String> journal = journals.get(host);
+        Set<String> journal = journaledActions.get(host);
         boolean forced = journal.contains(Change.FORCE.action);
         boolean restarted = journal.contains(Change.RESTART.action);
         return switch (change) {
@@ -179,7 +192,9 @@ final class OperationChecker {
             case START_SERVICE -> forced || restarted;
             case START_CONTAINER, STOP_CONTAINER -> restarted;
             case JOIN, ABORT_JOIN, COPY_LABELS, ATTACH -> journal.contains(Change.LEAVE.action);
-            case PIN -> forced || simulation.daemons.stream().anyMatch(other -> other.inLimbo || !other.isInSwarm());
+            // Pins also protect the services of a node that has to rejoin, or has already left to do so.
+            case PIN ->
+                forced || simulation.daemons.stream().anyMatch(other -> other.stuckOutsideRaft || !other.isInSwarm());
             case ACTIVATE, UNPIN -> true;
         };
     }
@@ -192,9 +207,13 @@ final class OperationChecker {
     private boolean isPremature(SimulatedDocker docker, Change change, String subject) {
         long now = simulation.time.now();
         return switch (change) {
-            case LEAVE -> !docker.inLimbo && now - docker.evictedAt < MANAGER_RETURN_TIME;
+            // After a force, Docker evicts the old managers from Raft, and normally promotes them again by itself.
+            case LEAVE -> !docker.stuckOutsideRaft && now - docker.evictedAt < MANAGER_RETURN_TIME;
             case ABORT_JOIN -> hasJustJoined(docker.host);
-            case REMOVE_LINK -> now - docker.staleLinks.getOrDefault(Integer.valueOf(subject), 0L) < LINK_REMOVAL_TIME;
+            case REMOVE_LINK -> {
+                long downSince = docker.staleLinks.getOrDefault(Integer.valueOf(subject), 0L);
+                yield now - downSince < LINK_REMOVAL_TIME;
+            }
             default -> false;
         };
     }
@@ -221,6 +240,7 @@ final class OperationChecker {
                 .count();
         boolean skipsCooldown = call.change() == Change.FORCE && callsInCooldown > MAX_FORCES_PER_COOLDOWN;
         if (skipsCooldown || callsInLastHour.size() > action.limit().perHour()) {
+            // A restarted agent dates its earlier operations by the wall clock, so a jump can make them seem older.
             boolean clockJumpedAcrossRestart = callsInLastHour.getFirst().process() != call.process()
                     && simulation.scenario.faults().stream()
                             .anyMatch(fault -> fault.kind() == Fault.Kind.CLOCK_JUMP && fault.host() == call.host().id);
@@ -242,6 +262,7 @@ final class OperationChecker {
         return voters;
     }
 
+    /** Returns whether the daemon reaches enough other voters for a quorum, even if they cannot reach each other. */
     private boolean reachesQuorumOfOthers(SimulatedDocker docker) {
         int connectedVoters = remainingVoters(docker.branch) & simulation.raft.connectedHosts(docker.host);
         return Bits.count(Bits.without(connectedVoters, docker.host.id)) >= docker.branch.store.quorum();

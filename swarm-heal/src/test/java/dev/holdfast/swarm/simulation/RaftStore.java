@@ -45,7 +45,8 @@ record RaftStore(long index, List<Node> nodes, List<Service> services, List<Task
 
         /** Creates the entry of a host that has just joined. */
         static Node ready(SimulatedHost host, boolean manager, Set<String> labels, long version) {
-            return new Node(host.docker.nodeId(), host, manager, manager, NodeState.READY, labels, version);
+            return new Node(
+                    host.docker.nodeId(), host, manager, /* member= */ manager, NodeState.READY, labels, version);
         }
 
         /** Returns whether the host still has this node ID, which is no longer so after it has left the Swarm. */
@@ -105,9 +106,10 @@ record RaftStore(long index, List<Node> nodes, List<Service> services, List<Task
             Map<String, String> labels,
             long version) {
         static Service of(int number, Scenario.Service spec) {
-            return new Service(number, "s" + number, spec, List.of(), Map.of(), 0);
+            return new Service(number, "s" + number, spec, List.of(), Map.of(), /* version= */ 0);
         }
 
+        /** Returns whether the node satisfies all placement constraints. */
         boolean allows(Node node) {
             for (String constraint : constraints) {
                 if (!constraint.equals("node.hostname==" + node.host().name)
@@ -120,7 +122,8 @@ record RaftStore(long index, List<Node> nodes, List<Service> services, List<Task
 
         /** Returns whether an agent has added a placement constraint. */
         boolean isPinned() {
-            return constraints.size() > (spec.kind() == Scenario.Service.Kind.CONSTRAINED ? 1 : 0);
+            int userConstraints = spec.kind() == Scenario.Service.Kind.CONSTRAINED ? 1 : 0;
+            return constraints.size() > userConstraints;
         }
     }
 
@@ -128,6 +131,7 @@ record RaftStore(long index, List<Node> nodes, List<Service> services, List<Task
      * A task of a service.
      *
      * @param service the {@link Service#number} of the task's service
+     * @param slot the number of the replica, which a replacement task inherits
      * @param node the ID of the assigned node; empty while the task is pending
      * @param desired whether the leader wants the task to run, as opposed to shutting down
      * @param updated when the state last changed
@@ -147,7 +151,16 @@ record RaftStore(long index, List<Node> nodes, List<Service> services, List<Task
             boolean hasRun) {
         static Task pending(String id, int service, int slot, Instant created, long startsAt) {
             return new Task(
-                    id, service, slot, Optional.empty(), true, TaskState.PENDING, created, created, startsAt, false);
+                    id,
+                    service,
+                    slot,
+                    Optional.empty(),
+                    /* desired= */ true,
+                    TaskState.PENDING,
+                    created,
+                    created,
+                    startsAt,
+                    /* hasRun= */ false);
         }
 
         Task assignedTo(String nodeId) {
@@ -165,7 +178,7 @@ record RaftStore(long index, List<Node> nodes, List<Service> services, List<Task
         }
 
         Task markedForShutdown() {
-            return new Task(id, service, slot, node, false, state, created, updated, startsAt, hasRun);
+            return new Task(id, service, slot, node, /* desired= */ false, state, created, updated, startsAt, hasRun);
         }
 
         Task withState(TaskState newState, Instant now) {
@@ -192,7 +205,7 @@ record RaftStore(long index, List<Node> nodes, List<Service> services, List<Task
     }
 
     static RaftStore initial(long index, List<Node> nodes) {
-        return new RaftStore(index, nodes, List.of(), List.of(), false);
+        return new RaftStore(index, nodes, List.of(), List.of(), /* hasConfig= */ false);
     }
 
     Optional<Node> findNodeOf(Task task) {
@@ -237,6 +250,7 @@ record RaftStore(long index, List<Node> nodes, List<Service> services, List<Task
         return false;
     }
 
+    /** Adds or replaces the node, and sets its version to the new Raft index. */
     RaftStore with(Node node) {
         Node written =
                 new Node(node.id(), node.host(), node.manager(), node.member(), node.state(), node.labels(), index + 1);
@@ -248,6 +262,7 @@ record RaftStore(long index, List<Node> nodes, List<Service> services, List<Task
                 index + 1, nodes.stream().filter(node -> !node.equals(removed)).toList(), services, tasks, hasConfig);
     }
 
+    /** Adds or replaces the service, with the given constraints and labels, and the new Raft index as its version. */
     RaftStore with(Service service, List<String> constraints, Map<String, String> labels) {
         Service written = new Service(service.number(), service.id(), service.spec(), constraints, labels, index + 1);
         return new RaftStore(index + 1, nodes, put(services, written, Service::id), tasks, hasConfig);
@@ -255,7 +270,7 @@ record RaftStore(long index, List<Node> nodes, List<Service> services, List<Task
 
     /** Adds the config as part of a deployment, which writes many Raft entries. */
     RaftStore withConfig() {
-        return new RaftStore(index + ENTRIES_PER_DEPLOYMENT, nodes, services, tasks, true);
+        return new RaftStore(index + ENTRIES_PER_DEPLOYMENT, nodes, services, tasks, /* hasConfig= */ true);
     }
 
     RaftStore with(Task task) {

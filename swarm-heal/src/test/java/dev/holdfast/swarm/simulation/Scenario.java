@@ -79,6 +79,7 @@ public record Scenario(
     record Address(int network, int preferredHost) {}
 
     public Scenario {
+        // A witness on the gateway's network behaves like the gateway, so both cases get the same representation.
         witnessNetwork = witnessNetwork == gatewayNetwork ? NO_NETWORK : witnessNetwork;
         addresses = List.copyOf(addresses);
         services = List.copyOf(services);
@@ -192,36 +193,41 @@ public record Scenario(
 
     /** Returns a copy without the host and its faults. The following hosts are renumbered. */
     Scenario withoutHost(int removed) {
+        boolean isManager = removed <= managers;
+        int lastHost = hosts() - 1;
+        List<Address> newAddresses = addresses.stream()
+                .map(address ->
+                        new Address(address.network(), Math.min(lastHost, renumber(address.preferredHost(), removed))))
+                .toList();
+        List<Service> newServices = services.stream()
+                .map(service -> new Service(withoutBit(service.hosts(), removed), service.kind()))
+                .filter(service -> service.hosts() != Bits.EMPTY)
+                .toList();
+        List<Fault> newFaults = faults.stream()
+                .filter(fault ->
+                        fault.kind() == Fault.Kind.PARTITION || (fault.host() != removed && fault.other() != removed))
+                .map(fault -> renumberHosts(fault, removed))
+                .toList();
         return new Scenario(
                 seed,
-                removed <= managers ? managers - 1 : managers,
-                removed <= managers ? workers : workers - 1,
+                isManager ? managers - 1 : managers,
+                isManager ? workers : workers - 1,
                 networks,
                 swarmNetwork,
                 gatewayNetwork,
                 witnessNetwork,
                 peerNetwork,
-                addresses.stream()
-                        .map(address -> new Address(
-                                address.network(), Math.min(hosts() - 1, renumber(address.preferredHost(), removed))))
-                        .toList(),
-                services.stream()
-                        .map(service -> new Service(withoutBit(service.hosts(), removed), service.kind()))
-                        .filter(service -> service.hosts() != 0)
-                        .toList(),
+                newAddresses,
+                newServices,
                 traits,
-                faults.stream()
-                        .filter(fault -> fault.kind() == Fault.Kind.PARTITION
-                                || (fault.host() != removed && fault.other() != removed))
-                        .map(fault -> renumberHosts(fault, removed))
-                        .toList());
+                newFaults);
     }
 
     private static Fault renumberHosts(Fault fault, int removed) {
         int host = fault.kind() == Fault.Kind.PARTITION
-                ? withoutBit(fault.host(), removed)
+                ? withoutBit(fault.partitionedHosts(), removed)
                 : renumber(fault.host(), removed);
-        int other = fault.kind() == Fault.Kind.CLOCK_JUMP ? fault.other() : renumber(fault.other(), removed);
+        int other = fault.kind() == Fault.Kind.CLOCK_JUMP ? fault.clockJumpHours() : renumber(fault.other(), removed);
         return fault.withHosts(host, other);
     }
 

@@ -25,6 +25,8 @@ import java.util.stream.Collectors;
  *
  * <p>Each digit in a list of hosts is one host. By default there is one network, host 1 holds the only virtual address,
  * and faults are permanent.
+ * On the {@code cluster} line, {@code swarm}, {@code gateway}, {@code witness} and {@code channel} give the number of
+ * the network that each uses. {@code witness=0} and {@code channel=0} mean that none is configured.
  */
 final class ScenarioFormat {
     private ScenarioFormat() {}
@@ -79,7 +81,7 @@ final class ScenarioFormat {
                 value(cluster, "gateway"),
                 value(cluster, "witness"),
                 value(cluster, "channel"),
-                addresses.isEmpty() ? List.of(new Address(1, 1)) : addresses,
+                addresses.isEmpty() ? List.of(new Address(/* network= */ 1, /* preferredHost= */ 1)) : addresses,
                 services,
                 traits,
                 faults);
@@ -98,7 +100,7 @@ final class ScenarioFormat {
 
     private static List<Fault> parseFaults(Fault.Kind kind, Map<String, Long> values) {
         values.putIfAbsent("lasts", (long) Fault.PERMANENT);
-        values.putIfAbsent("network", kind.isOnNetwork() ? 1L : 0L);
+        values.putIfAbsent("network", kind.isOnNetwork() ? 1L : Scenario.NO_NETWORK);
         // "hosts=23" yields one partition around hosts 2 and 3, whereas "host=23" yields one fault for each host.
         List<Integer> hosts = List.of(parseHosts(value(values, "hosts")));
         if (values.containsKey("host")) {
@@ -115,6 +117,7 @@ final class ScenarioFormat {
                 .toList();
     }
 
+    /** Returns the named value, or 0 if the line omits it. */
     private static int value(Map<String, Long> values, String name) {
         return Math.toIntExact(values.getOrDefault(name, 0L));
     }
@@ -124,6 +127,7 @@ final class ScenarioFormat {
         return Bits.stream(hosts).mapToObj(Integer::toString).collect(Collectors.joining());
     }
 
+    /** Converts digits to a {@link Bits} set, for example {@code 13} to hosts 1 and 3. */
     private static int parseHosts(int digits) {
         int bits = 0;
         for (int rest = digits; rest > 0; rest /= 10) {

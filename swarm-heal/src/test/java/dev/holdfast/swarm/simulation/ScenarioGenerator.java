@@ -13,12 +13,23 @@ import java.util.stream.Stream;
  * Generates a random {@link Scenario} from a seed, biased so that most scenarios lose the quorum. Even seeds
  * yield a small cluster that needs healing, and odd seeds an arbitrary cluster on up to three networks. Times
  * are in seconds. Changing the order of the random draws changes the scenario of every seed.
+ *
+ * <p>An instance generates one scenario: it first draws the size of the cluster into its fields, then the faults that
+ * cost the quorum, and finally the complications. The numeric ranges only tune how often faults overlap with a repair;
+ * the invariants must hold for any values. Repeating a value in a {@link #pick} list gives it more weight.
  */
 public final class ScenarioGenerator {
 
+    /** Outages, slowness and clock jumps of hosts, and all network faults. */
     private static final List<Kind> HOST_FAULTS = List.copyOf(EnumSet.range(Kind.POWER_OFF, Kind.FIREWALL));
+
+    /** Unwritable disks, interventions by an operator, and malfunctions of Docker. */
     private static final List<Kind> SOFTWARE_FAULTS = List.copyOf(EnumSet.range(Kind.DISK_FULL, Kind.GOSSIP_LOST));
+
     private static final int MAX_FAULT_DURATION = 900;
+
+    /** The nominal duration of a fault that is a single event, such as an operator's command. */
+    private static final int ONE_TIME = 1;
 
     /** The number of the only network in a small cluster. */
     private static final int LAN = 1;
@@ -47,6 +58,33 @@ public final class ScenarioGenerator {
         int workers = pick(List.of(0, 1, 0));
         hosts = managers + workers;
         networks = 1;
+        List<Fault> faults = temporaryManagerOutages();
+        if (oneIn(5)) {
+            faults = partitionWithChange();
+        }
+        for (int i = random.nextInt(3); i > 0; i--) {
+            Kind kind = pick(HOST_FAULTS);
+            int start = 50 + random.nextInt(random.nextBoolean() ? 50 : 250);
+            Fault fault = randomFault(kind, start);
+            faults.add(fault.withDuration(Math.min(fault.durationSeconds(), 200)));
+        }
+        return new Scenario(
+                seed,
+                managers,
+                workers,
+                networks,
+                /* swarmNetwork= */ LAN,
+                /* gatewayNetwork= */ LAN,
+                /* witnessNetwork= */ Scenario.NO_NETWORK,
+                /* peerNetwork= */ LAN,
+                List.of(new Scenario.Address(LAN, randomHost()), new Scenario.Address(LAN, randomHost())),
+                List.of(new Scenario.Service(Bits.of(managers), Scenario.Service.Kind.STATELESS)),
+                Set.of(),
+                faults);
+    }
+
+    /** Takes down the upper half of the managers for a while, which is just enough to lose the quorum. */
+    private List<Fault> temporaryManagerOutages() {
         List<Fault> faults = new ArrayList<>();
         for (int host = managers / 2 + 1; host <= managers; host++) {
             Kind kind = pick(List.of(Kind.POWER_OFF, Kind.POWER_OFF, Kind.LINK_DOWN, Kind.LINK_DOWN, Kind.DOCKER_DOWN));
@@ -56,30 +94,19 @@ public final class ScenarioGenerator {
             Fault fault = Fault.onHost(kind, start, duration, host);
             faults.add(kind.isOnNetwork() ? fault.withNetwork(LAN) : fault);
         }
-        if (oneIn(5)) {
-            // Use a partition instead: the majority accepts a change, but the gateway is on the minority's side.
-            int majority = Bits.upTo(managers) & ~Bits.upTo(managers / 2);
-            faults.clear();
-            faults.add(Fault.onNetwork(Kind.PARTITION, 20, between(40, 200), majority, LAN));
-            faults.add(Fault.onHost(Kind.CONFIG, between(40, 100), 1, managers));
-        }
-        for (int i = random.nextInt(3); i > 0; i--) {
-            Fault fault = randomFault(pick(HOST_FAULTS), 50 + random.nextInt(random.nextBoolean() ? 50 : 250));
-            faults.add(fault.withDuration(Math.min(fault.durationSeconds(), 200)));
-        }
-        return new Scenario(
-                seed,
-                managers,
-                workers,
-                networks,
-                LAN,
-                LAN,
-                Scenario.NO_NETWORK,
-                LAN,
-                List.of(new Scenario.Address(LAN, randomHost()), new Scenario.Address(LAN, randomHost())),
-                List.of(new Scenario.Service(Bits.of(managers), Scenario.Service.Kind.STATELESS)),
-                Set.of(),
-                faults);
+        return faults;
+    }
+
+    /**
+     * Separates the upper half of the managers from the gateway, and has an operator create a config on their side.
+     * The other side still reaches the gateway, so it may force a new cluster and thereby drop the config.
+     */
+    private List<Fault> partitionWithChange() {
+        int upperHalf = Bits.upTo(managers) & ~Bits.upTo(managers / 2);
+        List<Fault> faults = new ArrayList<>();
+        faults.add(Fault.onNetwork(Kind.PARTITION, /* startSecond= */ 20, between(40, 200), upperHalf, LAN));
+        faults.add(Fault.onHost(Kind.CONFIG, between(40, 100), ONE_TIME, /* host= */ managers));
+        return faults;
     }
 
     /** Adds random traits, services with data, operator interventions and faults of Docker itself. */
@@ -97,6 +124,7 @@ public final class ScenarioGenerator {
         // Some consequences of healing only show when the lost hosts return.
         boolean allReturn = oneIn(3);
         for (Fault fault : base.faults()) {
+            // Faults from second 0 describe the setup, such as a slow disk, and stay permanent.
             boolean shorten = allReturn && fault.startSecond() > 0 && fault.durationSeconds() == Fault.PERMANENT;
             faults.add(shorten ? fault.withDuration(between(100, 300)) : fault);
         }
@@ -131,7 +159,7 @@ public final class ScenarioGenerator {
         int witnessNetwork = oneIn(3) ? Scenario.NO_NETWORK : swarmNetwork;
         int peerNetwork = random.nextBoolean() ? randomNetwork() : Scenario.NO_NETWORK;
         List<Scenario.Address> addresses = new ArrayList<>();
-        for (int i = random.nextInt(3); i >= 0; i--) {
+        for (int i = between(1, 4); i > 0; i--) {
             addresses.add(new Scenario.Address(randomNetwork(), randomHost()));
         }
         List<Scenario.Service> services = new ArrayList<>();
@@ -158,12 +186,12 @@ public final class ScenarioGenerator {
         List<Fault> faults = new ArrayList<>();
         for (int host = 1; host <= hosts; host++) {
             if (oneIn(6)) {
-                faults.add(Fault.onHost(Kind.SLOW_DISK, 0, Fault.PERMANENT, host));
+                faults.add(Fault.onHost(Kind.SLOW_DISK, /* startSecond= */ 0, Fault.PERMANENT, host));
             }
             int network = randomNetwork();
             if (network != swarmNetwork && oneIn(6)) {
                 // This host is not attached to that network at all.
-                faults.add(Fault.onNetwork(Kind.LINK_DOWN, 0, Fault.PERMANENT, host, network));
+                faults.add(Fault.onNetwork(Kind.LINK_DOWN, /* startSecond= */ 0, Fault.PERMANENT, host, network));
             }
         }
         int quorumLostAt = between(30, 60);
@@ -207,7 +235,8 @@ public final class ScenarioGenerator {
                 Fault.onHost(kind, start, randomDuration(), host);
             case CONFIG, DISK_FULL, READ_ONLY, OBSERVE, CHANGES_REJECTED ->
                 Fault.onHost(kind, start, oneIn(3) ? Fault.PERMANENT : randomDuration(), host);
-            case MANUAL_FORCE, MANUAL_REJOIN, DRAIN, STALE_LINK, GOSSIP_LOST -> Fault.onHost(kind, start, 1, host);
+            case MANUAL_FORCE, MANUAL_REJOIN, DRAIN, STALE_LINK, GOSSIP_LOST ->
+                Fault.onHost(kind, start, ONE_TIME, host);
             case CLOCK_JUMP ->
                 new Fault(kind, start, randomDuration(), host, randomClockJumpHours(), Scenario.NO_NETWORK);
             case LINK_DOWN, INBOUND_LOSS, OUTBOUND_LOSS, FIREWALL ->
@@ -232,6 +261,7 @@ public final class ScenarioGenerator {
         return 1 + random.nextInt(networks);
     }
 
+    /** Returns a random {@link Bits} set. The shift skips bit 0, because hosts are numbered from 1. */
     private int randomHostSet() {
         return random.nextInt(1 << hosts) << 1;
     }

@@ -26,6 +26,8 @@ import dev.holdfast.swarm.core.world.KnownPeers;
 import dev.holdfast.swarm.core.world.Observation;
 import dev.holdfast.swarm.core.world.Query;
 import dev.holdfast.swarm.core.world.World;
+import dev.holdfast.swarm.host.HealClock;
+import dev.holdfast.swarm.host.Threads;
 import dev.holdfast.swarm.loop.HealListener;
 import dev.holdfast.swarm.loop.Reconciler;
 import dev.holdfast.swarm.probe.ManagerProbe;
@@ -46,6 +48,9 @@ import org.jspecify.annotations.Nullable;
 /**
  * Runs the production {@link Reconciler} on a {@link SimulatedHost}. This class also implements the reconciler's network
  * probes and its channel to the other agents on top of the simulated networks.
+ *
+ * <p>An instance lives as long as its {@link AgentProcess}. Agents exchange messages by calling each other's methods,
+ * which needs no locks because the simulation runs one thread at a time.
  */
 final class SimulatedAgent implements AgentUnderTest, Peers, ManagerProbe, HealListener {
 
@@ -80,13 +85,16 @@ final class SimulatedAgent implements AgentUnderTest, Peers, ManagerProbe, HealL
         }
 
         private boolean isEnabled(Object safeguard) {
-            // The gate never requests consent for a disabled action, so CONSENT would mask the removal of SWITCH.
+            // SWITCH blocks an action that the configuration disables, and CONSENT waits until the peers agree.
+            // Peers are never asked about a disabled action, so CONSENT would block it even without SWITCH.
+            // Disabling SWITCH therefore disables both checks.
             if (safeguard == Gate.Check.CONSENT && !isEnabled(Gate.Check.SWITCH)) {
                 return false;
             }
             return !disables(name(safeguard));
         }
 
+        /** Returns the gate, which evaluates the rules and vets their plans, without the disabled safeguard. */
         private Gate gate() {
             if (equals(COMPLETE)) {
                 return Gate.ALL;
@@ -109,6 +117,8 @@ final class SimulatedAgent implements AgentUnderTest, Peers, ManagerProbe, HealL
     private static final long WITNESS_TIMEOUT_MILLIS = 2000;
     private static final InetAddress WITNESS_ADDRESS = SwarmFixtures.ip("10.0.0.99");
     private static final InetAddress VIRTUAL_ADDRESS = SwarmFixtures.ip("10.0.0.70");
+
+    /** An address that no host has, which {@link Fault.Kind#WRONG_ADDRESS} configures as the advertise address. */
     private static final InetAddress WRONG_ADDRESS = SwarmFixtures.ip("10.0.0.88");
 
     private final AgentProcess process;
@@ -121,7 +131,9 @@ final class SimulatedAgent implements AgentUnderTest, Peers, ManagerProbe, HealL
     /** The latest report of each peer, by host number. */
     private final SortedMap<Integer, KnownPeers.Peer> peerReports = new TreeMap<>();
 
+    /** The snapshot of {@link #peerReports} for the reconciler, rebuilt on demand if {@link #hasNewReports} is set. */
     private KnownPeers knownPeers;
+
     private boolean hasNewReports;
     private @Nullable Round latestRound;
 
@@ -139,7 +151,8 @@ final class SimulatedAgent implements AgentUnderTest, Peers, ManagerProbe, HealL
                 .collect(Collectors.toMap(other -> SwarmFixtures.ip(other.address), other -> other.name));
         this.knownPeers = KnownPeers.DISABLED;
         if (scenario.hasPeerChannel()) {
-            this.knownPeers = new KnownPeers(false, scenario.hosts(), List.of(), Set.copyOf(names.values()), names);
+            this.knownPeers = new KnownPeers(
+                    /* channelDisabled= */ false, scenario.hosts(), List.of(), Set.copyOf(names.values()), names);
         }
         this.reconciler = new Reconciler(swarmConfig(), environment(setup), setup.gate(), this, process::wake);
     }
@@ -148,24 +161,29 @@ final class SimulatedAgent implements AgentUnderTest, Peers, ManagerProbe, HealL
     private HealEnvironment environment(Setup setup) {
         SimulatedDockerApi api = new SimulatedDockerApi(process);
         Set<InetAddress> localAddresses = localAddresses(setup);
+        ManagerProbe managerProbe = this;
+        Peers peers = this;
+        HealClock clock = process;
+        Threads threads = process;
         return new HealEnvironment(
                 api,
                 api,
                 api,
                 api,
-                this,
+                managerProbe,
                 (witness, _) -> new Witness.ProbeResult(witness, probeWitness(), "asked"),
                 () -> localAddresses,
                 host::uptime,
-                this,
+                peers,
                 new SimulatedDisk(process),
-                process,
+                clock,
                 host.random,
-                process);
+                threads);
     }
 
     private Set<InetAddress> localAddresses(Setup setup) {
-        // A force needs a checked address, so this safeguard is disabled by making the wrong address pass the check.
+        // This safeguard verifies that the host has the address to advertise. Removing it is not enough, because a
+        // force is only planned with a verified address. Therefore the host pretends to have the wrong address.
         if (setup.disables("AdvertiseAddressUsable")) {
             return Set.of(SwarmFixtures.ip(host.address), WRONG_ADDRESS);
         }
@@ -186,7 +204,7 @@ final class SimulatedAgent implements AgentUnderTest, Peers, ManagerProbe, HealL
                 HealConfig.RESTART_BY_SYSTEMD,
                 scenario.has(Scenario.Trait.NO_REJOIN) ? HealConfig.RejoinMode.OFF : defaults.rejoin());
         return new SwarmConfig(
-                true,
+                /* enabled= */ true,
                 SwarmConfig.DEFAULT_DOCKER_HOST,
                 host.has(Fault.Kind.WRONG_ADDRESS) ? Optional.of(WRONG_ADDRESS) : Optional.empty(),
                 heal,
@@ -242,7 +260,9 @@ final class SimulatedAgent implements AgentUnderTest, Peers, ManagerProbe, HealL
         if (latestRound == null) {
             return false;
         }
-        return latestRound.world().persistentState().lostManagers().superseded().stream()
+        // An agent persists the changes that it lost when another host's force superseded its Raft state.
+        var lostManagers = latestRound.world().persistentState().lostManagers();
+        return lostManagers.superseded().stream()
                 .flatMap(superseded -> superseded.dropped().stream())
                 .anyMatch(change -> change.name().equals(SimulatedDockerApi.CONFIG.name()));
     }
@@ -280,6 +300,7 @@ final class SimulatedAgent implements AgentUnderTest, Peers, ManagerProbe, HealL
         if (isPortOpen(endpoint)) {
             return ProbeOutcome.ANSWERS;
         }
+        // A host behind a firewall still answers ARP, so the real probe can distinguish it from a dead host.
         return simulation.isBehindFirewall(host, simulation.host(endpoint)) ? ProbeOutcome.HIDDEN : ProbeOutcome.SILENT;
     }
 
@@ -297,7 +318,8 @@ final class SimulatedAgent implements AgentUnderTest, Peers, ManagerProbe, HealL
         if (endpoint.port() == Endpoint.SWARM_PORT) {
             return target.docker.isActiveManager();
         }
-        return target.docker.isActive() && !target.docker.networkDead;
+        // Every other port is open on managers and workers alike, as long as their overlay network works.
+        return target.docker.isActive() && !target.docker.overlayBroken;
     }
 
     /** Probes the witness, the device whose reachability shows that this host is not isolated. */
@@ -307,9 +329,8 @@ final class SimulatedAgent implements AgentUnderTest, Peers, ManagerProbe, HealL
             process.delay(WITNESS_TIMEOUT_MILLIS);
             return Witness.Outcome.SILENT;
         }
-        return scenario.effectiveWitnessNetwork() == scenario.swarmNetwork()
-                ? Witness.Outcome.ANSWERED
-                : Witness.Outcome.ELSEWHERE;
+        boolean onSwarmNetwork = scenario.effectiveWitnessNetwork() == scenario.swarmNetwork();
+        return onSwarmNetwork ? Witness.Outcome.ANSWERED : Witness.Outcome.ELSEWHERE;
     }
 
     // ---- Peer channel
@@ -347,11 +368,12 @@ final class SimulatedAgent implements AgentUnderTest, Peers, ManagerProbe, HealL
 
     @Override
     public KnownPeers hosts() {
+        // The caller holds no lock here, so it can sleep for the latency of its earlier disk writes.
         process.applyDeferredDelay();
         if (hasNewReports) {
             hasNewReports = false;
             knownPeers = new KnownPeers(
-                    false,
+                    /* channelDisabled= */ false,
                     knownPeers.memberCount(),
                     List.copyOf(peerReports.values()),
                     knownPeers.memberNames(),

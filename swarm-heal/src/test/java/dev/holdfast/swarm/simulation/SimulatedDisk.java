@@ -23,15 +23,16 @@ final class SimulatedDisk implements StateFolder {
     }
 
     private void write(Write write) throws IOException {
-        process.crashPoint();
+        process.maybeCrash();
         checkWritable();
         if (host.has(Fault.Kind.DISK_FULL) && !usingReserve) {
             throw new IOException("No space left on device");
         }
         write.run();
-        // The caller may hold a lock, so it sleeps for the latency later.
+        // The caller may hold a lock, and sleeping with a lock can deadlock the simulation. Therefore the latency is
+        // only recorded here, and the task sleeps for it in its next blocking call.
         host.simulation.time.currentTask().deferredMillis += writeLatencyMillis();
-        process.crashPoint();
+        process.maybeCrash();
     }
 
     private int writeLatencyMillis() {
@@ -66,6 +67,7 @@ final class SimulatedDisk implements StateFolder {
     public void append(String name, String line) throws IOException {
         write(() -> {
             host.files.append(name, line);
+            // A journal entry is a line of JSON, in which the key "call" describes the operation.
             boolean describesOperation = line.contains("\"call\":");
             if (describesOperation) {
                 host.simulation.time.currentTask().executingAction = true;

@@ -19,6 +19,20 @@ import org.jspecify.annotations.Nullable;
  * {@link SimulatedDockerApi}, whereas the invariant checkers read it directly. As in real Docker, a restart or a force
  * ({@code docker swarm init --force-new-cluster}) continues even if its caller dies. Times are simulated
  * milliseconds.
+ *
+ * <p>The state has three largely independent parts:
+ *
+ * <ol>
+ *   <li>The process. Faults stop and start it through {@link #applyFaults}. A {@link #restart} passes through
+ *       {@link #shuttingDown} and then {@link #downForRestart}.
+ *   <li>The Swarm membership. A daemon with a node ID belongs to one {@link #branch}, and acts as a manager while it
+ *       has a {@link #replica}. After another host's force, {@link SimulatedRaft} evicts such a manager from Raft, and
+ *       later promotes it in the new cluster unless it is {@link #stuckOutsideRaft}.
+ *   <li>The overlay network and the containers. Daemons exchange overlay routes by gossip. A force can break the
+ *       overlay or the gossip, and a restart or a new join repairs both.
+ * </ol>
+ *
+ * <p>The simulation runs one thread at a time, so its other classes update the fields directly.
  */
 final class SimulatedDocker {
     /** How long the daemon keeps answering and voting after a restart was requested. */
@@ -32,21 +46,35 @@ final class SimulatedDocker {
 
     final SimulatedHost host;
     private final Simulation simulation;
+
+    // ---- Process
+
+    /** Owns the daemon's pending events. Each start and stop replaces the process, which cancels those events. */
     VirtualTime.VirtualProcess process = new VirtualTime.VirtualProcess();
+
     private boolean started = true;
-    private boolean restarting;
+    int startCount;
+
+    /** Whether a restart was requested and the daemon has not stopped yet. */
+    boolean shuttingDown;
+
+    /** Whether a restart has stopped the daemon and not started it again yet. */
+    private boolean downForRestart;
+
+    // ---- Swarm membership
 
     /** Null while the daemon is not in a Swarm. */
     private @Nullable String nodeId;
 
+    /** The Raft group to which the node belongs or last belonged. Each force creates a new group. */
     RaftBranch branch;
 
     /** The local replica of the Raft state. Null on a worker, and on a manager that was evicted from Raft. */
     @Nullable
     RaftStore replica;
 
+    /** Whether a force is in progress, during which the Swarm node is stopped. */
     boolean forcing;
-    int startCount;
 
     /** Whether Raft has a recent snapshot, which lets a single manager skip the election after a restart. */
     boolean hasSnapshot;
@@ -66,22 +94,19 @@ final class SimulatedDocker {
 
     /** The daemon, if any, whose force has cut this daemon off from the overlay gossip until a restart. */
     @Nullable
-    SimulatedDocker cutOffBy;
+    SimulatedDocker gossipCutOffBy;
 
     /** When a worker finds a forced manager. That takes time, because the worker also tries the lost managers. */
-    long registersAt;
+    long findsNewBranchAt;
 
     /** Whether the node is stuck outside Raft although it has the manager role. */
-    boolean inLimbo;
+    boolean stuckOutsideRaft;
 
     /** Whether the daemon is stuck in a join that never completes. */
     boolean joinHangs;
 
-    /** Whether a restart was requested and the daemon has not stopped yet. */
-    boolean shuttingDown;
-
     /** Whether the daemon has not seen a leader since it started. */
-    boolean booting;
+    boolean awaitingFirstLeader;
 
     /** Whether the node is connected to a leader. */
     boolean hasSession = true;
@@ -97,9 +122,12 @@ final class SimulatedDocker {
     /** When the API starts to return "no leader" errors instead of timing out. */
     long reportsNoLeaderAt;
 
-    /** Whether a force has broken this node's overlay network, which only a restart repairs. */
-    boolean networkDead;
+    // ---- Overlay network and containers
 
+    /** Whether a force has broken this node's overlay network, which a restart or a new join repairs. */
+    boolean overlayBroken;
+
+    /** Whether {@link Fault.Kind#GOSSIP_LOST} has removed the daemon from the gossip. */
     boolean gossipLost;
 
     /** Incremented whenever the overlay gossip restarts. */
@@ -110,6 +138,7 @@ final class SimulatedDocker {
 
     Instant balancerCreated;
 
+    /** The tasks whose containers run on this host, including containers that are stopping. */
     final List<RaftStore.Task> containers = new ArrayList<>();
 
     /** When each task received its stop signal, by task ID. */
@@ -121,7 +150,9 @@ final class SimulatedDocker {
     /** Whether the standalone container from {@link Scenario.Trait#STANDALONE} is running. */
     boolean standaloneRunning = true;
 
+    /** Whether the standalone container is attached to its overlay network. Leaving the Swarm detaches it. */
     boolean standaloneAttached = true;
+
     Instant standaloneStarted;
 
     /** When each leftover VXLAN link went down, by interface index. */
@@ -163,7 +194,7 @@ final class SimulatedDocker {
     }
 
     boolean canStartTasks() {
-        return !networkDead && !shuttingDown && staleLinks.isEmpty();
+        return !overlayBroken && !shuttingDown && staleLinks.isEmpty();
     }
 
     /** Returns whether the node is a running manager, so that its Swarm port is open. */
@@ -177,7 +208,7 @@ final class SimulatedDocker {
             return Optional.of(branch.leader);
         }
         boolean followsStaleLeader = isActiveManager()
-                && !booting
+                && !awaitingFirstLeader
                 && simulation.time.now() < branch.staleLeaderUntil
                 && isConnectedTo(branch.staleLeader);
         return followsStaleLeader ? Optional.of(branch.staleLeader) : Optional.empty();
@@ -198,9 +229,10 @@ final class SimulatedDocker {
     /** Replicates the leader's state, and emits the Docker events for the changes. */
     void syncWithLeader() {
         if (perceivedLeader().isPresent()) {
+            // Each contact with a leader postpones the time at which the API would report the leader's loss.
             reportsNoLeaderAt =
                     simulation.time.now() + (hasLeader() ? simulation.randomDelay(20, 31) : STALE_LEADER_TIMEOUT);
-            booting = false;
+            awaitingFirstLeader = false;
         }
         if (hasLeader() && replica.index() != branch.store.index()) {
             if (!replica.nodes().equals(branch.store.nodes())) {
@@ -216,7 +248,7 @@ final class SimulatedDocker {
 
     /** Starts or stops the daemon according to the host's active faults. */
     void applyFaults() {
-        boolean shouldRun = !restarting && !host.has(Fault.Kind.POWER_OFF) && !host.has(Fault.Kind.DOCKER_DOWN);
+        boolean shouldRun = !downForRestart && !host.has(Fault.Kind.POWER_OFF) && !host.has(Fault.Kind.DOCKER_DOWN);
         if (shouldRun == started) {
             return;
         }
@@ -227,19 +259,23 @@ final class SimulatedDocker {
         hasSession = false;
         containers.clear();
         if (started) {
-            booting = true;
-            startCount++;
-            forced = Forced.NO;
-            reportsNoLeaderAt = simulation.time.now() + simulation.randomDelay(10, 21);
-            startNetwork();
+            onStart();
         }
         host.emitDockerEvent(Query.EventType.DAEMON);
     }
 
+    private void onStart() {
+        awaitingFirstLeader = true;
+        startCount++;
+        forced = Forced.NO;
+        reportsNoLeaderAt = simulation.time.now() + simulation.randomDelay(10, 21);
+        startNetwork();
+    }
+
     private void startNetwork() {
-        networkDead = false;
+        overlayBroken = false;
         gossipLost = false;
-        cutOffBy = null;
+        gossipCutOffBy = null;
         balancerGeneration = ++gossipGeneration;
         balancerCreated = host.wallClock();
     }
@@ -251,7 +287,8 @@ final class SimulatedDocker {
 
     /** Sends SIGTERM to the task's container. One container in three ignores the signal until it is killed. */
     void stop(RaftStore.Task task) {
-        if (stopSignalTimes.putIfAbsent(task.id(), host.wallClock()) == null) {
+        if (!isStopping(task)) {
+            stopSignalTimes.put(task.id(), host.wallClock());
             long duration = host.random.nextInt(3) == 0 ? KILL_TIMEOUT : simulation.randomDelay(0, 3);
             simulation.time.schedule(simulation.time.now() + duration, process, () -> {
                 containers.remove(task);
@@ -264,6 +301,7 @@ final class SimulatedDocker {
         return stopSignalTimes.containsKey(task.id());
     }
 
+    /** Begins a restart, after which the daemon runs again when the given duration has passed. */
     void restart(long duration) {
         stopTasks();
         // Docker will try to start the standalone container before its overlay network exists, and fail.
@@ -271,12 +309,13 @@ final class SimulatedDocker {
         shuttingDown = true;
         simulation.time.schedule(simulation.time.now() + SHUTDOWN_TIME, () -> {
             shuttingDown = false;
-            restarting = true;
+            downForRestart = true;
+            // A starting daemon starts every restart=always container, even if its owner had stopped it.
             stoppedContainerRunning = true;
             applyFaults();
         });
         simulation.time.schedule(simulation.time.now() + duration, () -> {
-            restarting = false;
+            downForRestart = false;
             applyFaults();
         });
     }
@@ -290,33 +329,35 @@ final class SimulatedDocker {
             forcing = false;
             host.trace(succeeds ? "was forced, and leads" : "was not forced after all");
             if (succeeds && replica != null) {
-                networkDead = mayBreakNetwork && host.random.nextBoolean();
+                overlayBroken = mayBreakNetwork && host.random.nextBoolean();
                 gossipGeneration++;
                 hasSnapshot = false;
                 forced = byAgent ? Forced.BY_AGENT : Forced.BY_OPERATOR;
                 host.lastActionAt = simulation.time.now();
-                simulation.raft.branchOff(this);
+                simulation.raft.completeForce(this);
                 branch.forcedByOperator = !byAgent;
                 simulation.dataChecker.onForce(this, byAgent);
             }
         });
     }
 
+    /** Simulates {@code docker swarm leave --force}. The node's entry stays in the Swarm's node list. */
     void leave() {
         stopTasks();
         nodeId = null;
         replica = null;
-        inLimbo = false;
+        stuckOutsideRaft = false;
         joinHangs = false;
         evictionDueAt = OptionalLong.empty();
         standaloneAttached = false;
     }
 
+    /** Simulates a successful {@code docker swarm join}, which gives the daemon a new node ID. */
     void join(RaftBranch target, boolean manager, boolean drained) {
         nodeId = simulation.newId("m" + host.id + "n");
         branch = target;
         Set<String> labels = drained ? Set.of(RaftStore.Node.OPERATOR_DRAIN) : Set.of();
-        target.store = target.store.with(RaftStore.Node.ready(host, manager, labels, 0));
+        target.store = target.store.with(RaftStore.Node.ready(host, manager, labels, /* version= */ 0));
         replica = manager ? target.store : null;
         target.reachableMembers |= Bits.of(host.id);
         startNetwork();

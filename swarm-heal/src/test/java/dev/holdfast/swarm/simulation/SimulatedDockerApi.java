@@ -53,6 +53,11 @@ import java.util.stream.Stream;
  * Implements the agent's gateways to Docker and to the kernel on top of a {@link SimulatedDocker}. Calls take simulated
  * time, in milliseconds, and fail as they do in real Docker. Every change that an agent requests is first passed
  * to the {@link OperationChecker}.
+ *
+ * <p>The class has no state of its own. Reads go through {@link #callDaemon} or {@link #callLeader}, local changes
+ * through {@link #applyChange}, and changes of the Raft state through {@link #commit}. During each
+ * {@code process.delay}, the rest of the simulation runs and the agent may crash, so the daemon's state must be
+ * checked again afterwards. A pin is a placement constraint that keeps a service on the host with its data.
  */
 final class SimulatedDockerApi implements SwarmGateway, ServiceGateway, SwarmAdministration, HostGateway {
 
@@ -68,6 +73,10 @@ final class SimulatedDockerApi implements SwarmGateway, ServiceGateway, SwarmAdm
     private static final String STOPPED_BY_OWNER = "retired";
 
     private static final ApiReply<String> DONE = new ApiReply.Ok<>("done");
+
+    /** The {@code docker info} of a node that is stuck in a join, and so has no ID, address or managers yet. */
+    private static final DockerReplies.SwarmInfo INFO_DURING_JOIN = new DockerReplies.SwarmInfo(
+            "pending", /* controlAvailable= */ false, "", "", "", List.of(), Optional.empty());
 
     /** The subject of an operation that concerns this host as a whole. */
     private static final String THIS_HOST = "";
@@ -126,6 +135,7 @@ final class SimulatedDockerApi implements SwarmGateway, ServiceGateway, SwarmAdm
                 docker.syncWithLeader();
                 return new ApiReply.Ok<>(handler.apply(docker.replica));
             }
+            // A daemon that has noticed the loss of its leader rejects new requests. A waiting request keeps waiting.
             if (second == 0 && simulation.time.now() >= docker.reportsNoLeaderAt) {
                 return new ApiReply.Refused<>(500, SwarmFixtures.NO_LEADER_MESSAGE);
             }
@@ -139,12 +149,13 @@ final class SimulatedDockerApi implements SwarmGateway, ServiceGateway, SwarmAdm
         // Sleep for the latency of the journal write that preceded this request.
         process.delay(0);
         if (host.watchdogs.contains(process)) {
+            // A watchdog writes no journal, so the checker would reject its operations.
             host.trace("has its watchdog " + change + " " + subject);
         } else {
             simulation.operationChecker.onOperation(host, change, subject);
         }
-        ApiReply<String> reply =
-                host.has(Fault.Kind.CHANGES_REJECTED) && change != Change.FORCE ? timeout() : effect.get();
+        boolean rejected = host.has(Fault.Kind.CHANGES_REJECTED) && change != Change.FORCE;
+        ApiReply<String> reply = rejected ? timeout() : effect.get();
         process.delayBriefly();
         return reply;
     }
@@ -184,33 +195,41 @@ final class SimulatedDockerApi implements SwarmGateway, ServiceGateway, SwarmAdm
             return SwarmFixtures.dockerDown();
         }
         if (docker.joinHangs) {
-            return new DockerReplies(
-                    // A node that is stuck in a join has no ID, address or managers yet.
-                    new ApiReply.Ok<>(
-                            new DockerReplies.SwarmInfo("pending", false, "", "", "", List.of(), Optional.empty())),
-                    nodes);
+            return new DockerReplies(new ApiReply.Ok<>(INFO_DURING_JOIN), nodes);
         }
         if (!docker.isInSwarm()) {
             return SwarmFixtures.inactive();
         }
+        boolean leaderResponded = nodes instanceof ApiReply.Ok;
+        return new DockerReplies(new ApiReply.Ok<>(swarmInfo(leaderResponded)), nodes);
+    }
+
+    /** Returns the Swarm section of {@code docker info}, which describes the cluster only if a leader responds. */
+    private DockerReplies.SwarmInfo swarmInfo(boolean leaderResponded) {
+        boolean isManager = docker.replica != null;
+        RaftStore store = isManager ? docker.replica : docker.branch.store;
         List<Manager> remotes = new ArrayList<>();
-        for (RaftStore.Node node : (docker.replica == null ? docker.branch.store : docker.replica).nodes()) {
+        for (RaftStore.Node node : store.nodes()) {
             if (node.member()) {
-                remotes.add(new Manager(node.id(), "", Optional.of(endpoint(node)), Optional.empty(), false));
+                remotes.add(new Manager(
+                        node.id(),
+                        /* hostname= */ "",
+                        Optional.of(endpoint(node)),
+                        Optional.empty(),
+                        /* leader= */ false));
             }
         }
-        ClusterFacts cluster = new ClusterFacts(
-                "cluster1", simulation.scenario.has(Scenario.Trait.AUTOLOCK), VXLAN_PORT, Optional.of("the CA"), 0);
-        return new DockerReplies(
-                new ApiReply.Ok<>(new DockerReplies.SwarmInfo(
-                        docker.booting ? "pending" : "active",
-                        docker.replica != null,
-                        docker.nodeId(),
-                        host.address,
-                        "",
-                        remotes,
-                        nodes instanceof ApiReply.Ok ? Optional.of(cluster) : Optional.empty())),
-                nodes);
+        boolean autolock = simulation.scenario.has(Scenario.Trait.AUTOLOCK);
+        ClusterFacts cluster =
+                new ClusterFacts("cluster1", autolock, VXLAN_PORT, Optional.of("the CA"), /* forceRotate= */ 0);
+        return new DockerReplies.SwarmInfo(
+                docker.awaitingFirstLeader ? "pending" : "active",
+                isManager,
+                docker.nodeId(),
+                host.address,
+                /* error= */ "",
+                remotes,
+                leaderResponded ? Optional.of(cluster) : Optional.empty());
     }
 
     private static Endpoint endpoint(RaftStore.Node node) {
@@ -250,6 +269,7 @@ final class SimulatedDockerApi implements SwarmGateway, ServiceGateway, SwarmAdm
     public ApiReply<String> forceNewCluster(ForceRequest request) {
         return applyChange(Change.FORCE, THIS_HOST, () -> {
             simulation.forceChecker.onAgentForce(host);
+            // Docker stops the old Swarm node first. In these three cases it then fails to start the new node.
             if (hasLiveRestore()
                     || simulation.scenario.has(Scenario.Trait.AUTOLOCK)
                     || !request.advertiseAddress().equals(SwarmFixtures.ip(host.address))) {
@@ -262,6 +282,7 @@ final class SimulatedDockerApi implements SwarmGateway, ServiceGateway, SwarmAdm
         });
     }
 
+    /** Simulates the helper process that applies the pins in case the agent dies while it forces a new cluster. */
     @Override
     public Watchdog startPinWatchdog() {
         long readyAt = simulation.time.now()
@@ -356,6 +377,7 @@ final class SimulatedDockerApi implements SwarmGateway, ServiceGateway, SwarmAdm
         if (!task.desired()) {
             return TaskState.SHUTDOWN;
         }
+        // Only a leader with a quorum can end the delay, so the time of the last quorum counts as the current time.
         boolean inRestartDelay = docker.branch.lastQuorumAt < task.startsAt();
         return inRestartDelay ? TaskState.READY : TaskState.RUNNING;
     }
@@ -382,7 +404,7 @@ final class SimulatedDockerApi implements SwarmGateway, ServiceGateway, SwarmAdm
                         "s" + task.service(),
                         "s" + task.service(),
                         task.node().orElseThrow(),
-                        false))
+                        /* paused= */ false))
                 .toList());
     }
 
@@ -432,13 +454,13 @@ final class SimulatedDockerApi implements SwarmGateway, ServiceGateway, SwarmAdm
 
     private boolean isGossipPeer(SimulatedDocker other) {
         if (other == docker) {
-            return docker.isActive() && !docker.networkDead;
+            return docker.isActive() && !docker.overlayBroken;
         }
         return isGossiping(docker) && isGossiping(other) && host.reaches(other.host);
     }
 
     private static boolean isGossiping(SimulatedDocker daemon) {
-        return daemon.isActive() && !daemon.networkDead && !daemon.gossipLost && daemon.cutOffBy == null;
+        return daemon.isActive() && !daemon.overlayBroken && !daemon.gossipLost && daemon.gossipCutOffBy == null;
     }
 
     @Override
@@ -465,9 +487,17 @@ final class SimulatedDockerApi implements SwarmGateway, ServiceGateway, SwarmAdm
     private List<StandaloneContainer> standaloneContainers() {
         return List.of(
                 new StandaloneContainer(
-                        STANDALONE, STANDALONE, docker.standaloneRunning, true, docker.standaloneStarted),
+                        STANDALONE,
+                        STANDALONE,
+                        docker.standaloneRunning,
+                        /* startsWithDaemon= */ true,
+                        docker.standaloneStarted),
                 new StandaloneContainer(
-                        STOPPED_BY_OWNER, STOPPED_BY_OWNER, docker.stoppedContainerRunning, true, Instant.EPOCH));
+                        STOPPED_BY_OWNER,
+                        STOPPED_BY_OWNER,
+                        docker.stoppedContainerRunning,
+                        /* startsWithDaemon= */ true,
+                        Instant.EPOCH));
     }
 
     @Override
@@ -532,22 +562,25 @@ final class SimulatedDockerApi implements SwarmGateway, ServiceGateway, SwarmAdm
                         && !docker.isInSwarm()
                         && host.reaches(managerHost)
                         && simulation.raft.canCommit(managerHost.docker)) {
-                    // One join in four hangs until it is aborted.
-                    if (docker.joinHangs || host.random.nextInt(4) == 0) {
-                        docker.joinHangs = true;
-                        process.delay(JOIN_TIMEOUT);
-                        return timeout();
-                    }
-                    docker.join(
-                            managerHost.docker.branch,
-                            request.token().equals(TOKENS.manager()),
-                            request.availability().equals(Optional.of(Availability.DRAIN)));
-                    process.delay(simulation.randomDelay(1, 3));
-                    return DONE;
+                    return joinThrough(managerHost.docker, request);
                 }
             }
             return timeout();
         });
+    }
+
+    private ApiReply<String> joinThrough(SimulatedDocker manager, JoinRequest request) {
+        // One join in four hangs until it is aborted.
+        if (docker.joinHangs || host.random.nextInt(4) == 0) {
+            docker.joinHangs = true;
+            process.delay(JOIN_TIMEOUT);
+            return timeout();
+        }
+        boolean asManager = request.token().equals(TOKENS.manager());
+        boolean drained = request.availability().equals(Optional.of(Availability.DRAIN));
+        docker.join(manager.branch, asManager, drained);
+        process.delay(simulation.randomDelay(1, 3));
+        return DONE;
     }
 
     @Override
@@ -562,7 +595,10 @@ final class SimulatedDockerApi implements SwarmGateway, ServiceGateway, SwarmAdm
                 .toList()));
     }
 
-    /** Takes no simulated time, because the caller holds a lock and sleeping would block the whole simulation. */
+    /**
+     * Passes the specs to the consumer, and returns the IDs of the healthy nodes. The call takes no simulated time,
+     * because the caller holds a lock and sleeping would block the whole simulation.
+     */
     @Override
     public ApiReply<Set<String>> readSpecs(Consumer<Spec> consumer) {
         if (docker.perceivedLeader().isEmpty()) {
@@ -668,13 +704,13 @@ final class SimulatedDockerApi implements SwarmGateway, ServiceGateway, SwarmAdm
 
     @Override
     public boolean hasStalledConnection(Endpoint manager) {
-        return simulation.raft.isStalled(host, simulation.host(manager));
+        return simulation.raft.stalls.isStalled(host, simulation.host(manager));
     }
 
     @Override
     public ApiReply<String> resetStalledConnections(Endpoint manager) {
         return applyChange(Change.RESET, manager.host(), () -> {
-            simulation.raft.resetConnection(host, simulation.host(manager));
+            simulation.raft.stalls.reset(host, simulation.host(manager));
             return DONE;
         });
     }

@@ -17,6 +17,10 @@ import org.jspecify.annotations.Nullable;
  * A machine in the {@link Simulation}, with its clocks, its disk, its Docker daemon and its agent. The host
  * applies the faults that affect it, and restarts a crashed agent as systemd would. Times are simulated
  * milliseconds unless a name states otherwise.
+ *
+ * <p>The {@link #files} survive every fault. A crash or a power loss kills the agent's {@link #process}, and the next
+ * start creates a new one. A pause freezes all processes and keeps their state. To force is to run
+ * {@code docker swarm init --force-new-cluster}, and to pin a service is to constrain it to the host with its data.
  */
 final class SimulatedHost {
     private static final long HOUR = 3_600_000;
@@ -64,12 +68,22 @@ final class SimulatedHost {
     /** When the agent last forced a new cluster. */
     long lastForceAt = Simulation.LONG_AGO;
 
+    /** The active faults of this host, except for network faults, which {@link SimulatedNetworks} applies. */
     private final Set<Fault.Kind> faults = EnumSet.noneOf(Fault.Kind.class);
+
     private long pausedUntil;
     private long bootedAt = Simulation.LONG_AGO;
+
+    /** The reading of the monotonic clock at the start of the run. */
     private final long originNanos;
+
+    /** How much too fast the monotonic clock runs, in parts per million, that is in nanoseconds per millisecond. */
     private final int driftPpm;
+
+    /** The constant error of the wall clock. */
     private final long wallOffset;
+
+    /** The additional error of the wall clock from the active {@link Fault.Kind#CLOCK_JUMP} faults. */
     private long wallJump;
 
     /** The total time for which the monotonic clock was suspended. */
@@ -109,8 +123,8 @@ final class SimulatedHost {
 
     /** Returns whether the agent or its watchdog can pin services. */
     boolean canPin() {
-        boolean justForced = bootedAt < lastForceAt && simulation.time.now() - lastForceAt < WATCHDOG_LIFETIME;
-        return canAct() || (justForced && !isPaused() && !has(Fault.Kind.CHANGES_REJECTED));
+        boolean watchdogAlive = bootedAt < lastForceAt && simulation.time.now() - lastForceAt < WATCHDOG_LIFETIME;
+        return canAct() || (watchdogAlive && !isPaused() && !has(Fault.Kind.CHANGES_REJECTED));
     }
 
     /** Returns whether the agent can act and its policy allows new repairs. */
@@ -127,6 +141,13 @@ final class SimulatedHost {
         return simulation.networks.canConnect(simulation.scenario.swarmNetwork(), id, other.id);
     }
 
+    /** Returns whether the host may be isolated: it reaches no witness, such as the gateway, on the Swarm's network. */
+    boolean lacksWitness() {
+        int witnessNetwork = simulation.scenario.effectiveWitnessNetwork();
+        return witnessNetwork != simulation.scenario.swarmNetwork()
+                || !simulation.networks.canConnect(witnessNetwork, id, SimulatedNetworks.WITNESS);
+    }
+
     /** Returns whether the other host's agent is running and reachable over the peer channel. */
     boolean reachesAgentOf(SimulatedHost other) {
         return other != this
@@ -139,16 +160,7 @@ final class SimulatedHost {
     void applyFaults(List<Fault> activeFaults) {
         boolean wasOff = has(Fault.Kind.POWER_OFF);
         boolean wasObserving = has(Fault.Kind.OBSERVE);
-        faults.clear();
-        wallJump = 0;
-        for (Fault fault : activeFaults) {
-            if (fault.host() == id && fault.network() == Scenario.NO_NETWORK) {
-                faults.add(fault.kind());
-                if (fault.kind() == Fault.Kind.CLOCK_JUMP) {
-                    wallJump += fault.other() * HOUR;
-                }
-            }
-        }
+        selectOwnFaults(activeFaults);
         if (has(Fault.Kind.POWER_OFF)) {
             pausedUntil = 0;
             watchdogs.forEach(AgentProcess::kill);
@@ -158,8 +170,22 @@ final class SimulatedHost {
         }
         docker.applyFaults();
         startOrStopAgent();
-        if (wasObserving != has(Fault.Kind.OBSERVE) && process != null && process.agent != null) {
-            process.agent.setObserveOnly(!wasObserving);
+        boolean observing = has(Fault.Kind.OBSERVE);
+        if (observing != wasObserving && process != null && process.agent != null) {
+            process.agent.setObserveOnly(observing);
+        }
+    }
+
+    private void selectOwnFaults(List<Fault> activeFaults) {
+        faults.clear();
+        wallJump = 0;
+        for (Fault fault : activeFaults) {
+            if (fault.host() == id && fault.network() == Scenario.NO_NETWORK) {
+                faults.add(fault.kind());
+                if (fault.kind() == Fault.Kind.CLOCK_JUMP) {
+                    wallJump += fault.clockJumpHours() * HOUR;
+                }
+            }
         }
     }
 
@@ -189,7 +215,7 @@ final class SimulatedHost {
             process = null;
         }
         master = false;
-        heldAddresses = 0;
+        heldAddresses = Bits.EMPTY;
     }
 
     /** Freezes all processes on the host, and optionally its monotonic clock. */
@@ -199,6 +225,7 @@ final class SimulatedHost {
         }
         long until = simulation.time.now() + millis;
         if (suspendClock) {
+            // If the host is already paused, only the time by which this call extends the pause counts.
             suspendedTime += Math.max(0, until - Math.max(pausedUntil, simulation.time.now()));
         }
         pausedUntil = Math.max(pausedUntil, until);

@@ -50,7 +50,7 @@ final class SimulatedNetworks {
         if (fault.kind() == Fault.Kind.LINK_DOWN) {
             carriers[fault.network()] &= ~Bits.of(fault.host());
         } else if (fault.kind() == Fault.Kind.SWITCH) {
-            carriers[fault.network()] = 0;
+            carriers[fault.network()] = Bits.EMPTY;
         }
         for (int from = 0; from < stationCount; from++) {
             for (int to = 0; to < stationCount; to++) {
@@ -70,7 +70,8 @@ final class SimulatedNetworks {
             case OUTBOUND_LOSS -> from == host;
             case TWO_WAY_LOSS -> (from == host && to == fault.other()) || (from == fault.other() && to == host);
             case ONE_WAY_LOSS -> from == host && to == fault.other();
-            case PARTITION -> Bits.contains(host, from) != Bits.contains(host, to);
+            case PARTITION ->
+                Bits.contains(fault.partitionedHosts(), from) != Bits.contains(fault.partitionedHosts(), to);
             case SWITCH -> true;
             default -> false;
         };
@@ -79,7 +80,7 @@ final class SimulatedNetworks {
     private void updateConnections() {
         for (int network = 1; network < receivers.length; network++) {
             for (int from = 0; from < stationCount; from++) {
-                connections[network][from] = 0;
+                connections[network][from] = Bits.EMPTY;
                 for (int to = 0; to < stationCount; to++) {
                     if (delivers(network, from, to) && delivers(network, to, from)) {
                         connections[network][from] |= Bits.of(to);

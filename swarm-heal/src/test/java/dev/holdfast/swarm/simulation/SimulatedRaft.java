@@ -15,14 +15,12 @@ import java.util.Set;
  * <p>A force ({@code docker swarm init --force-new-cluster}) forks a new {@link RaftBranch}. A manager of an older
  * branch that reaches the new leader is evicted after 14 to 21 s, and becomes a manager of the new branch after
  * 42 to 57 s. Times are in milliseconds, and sets of hosts are {@link Bits} sets.
+ *
+ * <p>A member is a node that counts towards the size of a branch's quorum, and a voter is a member that is running. A
+ * replica is a manager's copy of the Raft state; a daemon without one acts as a worker. A node has a session while it
+ * is connected to a leader, to which it then sends heartbeats.
  */
 final class SimulatedRaft {
-
-    /** The maximum of TCP's retransmission backoff. */
-    private static final long MAX_BACKOFF = 120_000;
-
-    /** The backoff above which a connection counts as stalled. */
-    private static final long STALL_THRESHOLD = 2000;
 
     /** How soon a single manager with a recent snapshot leads again after a restart. */
     private static final long FAST_ELECTION_TIME = 2000;
@@ -31,47 +29,50 @@ final class SimulatedRaft {
     final List<RaftBranch> branches = new ArrayList<>();
     private final Simulation simulation;
 
-    /** For each pair of hosts, how long their connection would remain stalled if the network recovered now. */
-    private final long[][] backoff;
+    final StalledConnections stalls;
 
-    /** For each host, the set of hosts to which its connection is stalled. */
-    private final int[] stalled;
-
+    /** Creates a healthy Swarm with a random leader, and deploys the scenario's services. */
     SimulatedRaft(Simulation simulation) {
         this.simulation = simulation;
-        this.stalled = new int[simulation.hosts.size() + 1];
-        this.backoff = new long[stalled.length][stalled.length];
+        this.stalls = new StalledConnections(simulation.hosts);
         int managers = simulation.scenario.managers();
         List<RaftStore.Node> nodes = simulation.hosts.stream()
                 .map(host -> RaftStore.Node.ready(
                         host, host.id <= managers, Set.of(RaftStore.Node.USER_LABEL), INITIAL_INDEX))
                 .toList();
         RaftBranch first = RaftBranch.initial(simulation.scheduler.deploy(RaftStore.initial(INITIAL_INDEX, nodes)));
-        first.leader = simulation.host(1 + simulation.random.nextInt(managers)).docker;
+        first.leader = pickManager().docker;
         branches.add(first);
         for (SimulatedDocker docker : simulation.daemons) {
             docker.branch = first;
-            docker.replica = docker.host.id <= managers ? first.store : null;
-            docker.joinedThrough =
-                    docker.replica == null ? simulation.host(1 + simulation.random.nextInt(managers)) : null;
+            if (docker.host.id <= managers) {
+                docker.replica = first.store;
+            } else {
+                docker.joinedThrough = pickManager();
+            }
         }
+    }
+
+    private SimulatedHost pickManager() {
+        return simulation.host(1 + simulation.random.nextInt(simulation.scenario.managers()));
     }
 
     /** Advances the control plane by one second. */
     void tick() {
         long now = simulation.time.now();
         if (simulation.scenario.has(Scenario.Trait.STALLS)) {
-            updateStalls();
+            stalls.tick();
         }
         branches.forEach(branch -> updateLeader(branch, now));
         for (SimulatedDocker docker : simulation.daemons) {
-            evictIfSuperseded(docker, now);
+            advanceEviction(docker, now);
+            dropReplicaIfRemoved(docker);
             updateSession(docker);
         }
         for (RaftBranch branch : branches) {
             if (branch.leader != null) {
                 for (RaftStore.Node node : branch.store.nodes()) {
-                    checkHeartbeat(branch, node, now);
+                    updateNodeState(branch, node, now);
                 }
                 for (RaftStore.Node node : branch.store.nodes()) {
                     reconcileRole(branch, node, now);
@@ -82,35 +83,13 @@ final class SimulatedRaft {
         simulation.daemons.forEach(SimulatedDocker::syncWithLeader);
     }
 
-    /** Grows the backoff by half a second for each second of packet loss, and lets it run down afterwards. */
-    private void updateStalls() {
-        for (SimulatedHost from : simulation.hosts) {
-            stalled[from.id] = 0;
-            for (SimulatedHost to : simulation.hosts) {
-                boolean open = from.docker.isActiveManager() && to.docker.isActiveManager();
-                long change = from.reaches(to) ? -1000 : 500;
-                backoff[from.id][to.id] = open ? Math.clamp(backoff[from.id][to.id] + change, 0, MAX_BACKOFF) : 0;
-                if (backoff[from.id][to.id] > STALL_THRESHOLD) {
-                    stalled[from.id] |= Bits.of(to.id);
-                }
-            }
-        }
-    }
-
-    boolean isStalled(SimulatedHost from, SimulatedHost to) {
-        return Bits.contains(stalled[from.id], to.id);
-    }
-
-    void resetConnection(SimulatedHost from, SimulatedHost to) {
-        backoff[from.id][to.id] = 0;
-        backoff[to.id][from.id] = 0;
-    }
-
     /** Returns the hosts to which the host has a working connection, including the host itself. */
     int connectedHosts(SimulatedHost host) {
-        return simulation.networks.reachableFrom(simulation.scenario.swarmNetwork(), host.id) & ~stalled[host.id];
+        return simulation.networks.reachableFrom(simulation.scenario.swarmNetwork(), host.id)
+                & ~stalls.stalledFrom(host);
     }
 
+    /** Keeps a leader that still reaches a quorum. Otherwise deposes the leader, and advances the election. */
     private void updateLeader(RaftBranch branch, long now) {
         int voters = voters(branch);
         if (branch.leader != null) {
@@ -123,6 +102,11 @@ final class SimulatedRaft {
             branch.staleLeaderUntil = now + simulation.randomDelay(10, 20);
             branch.leader = null;
         }
+        advanceElection(branch, voters, now);
+    }
+
+    /** Starts or completes an election, or cancels it if no voter reaches a quorum. */
+    private void advanceElection(RaftBranch branch, int voters, long now) {
         Optional<SimulatedDocker> candidate = pickCandidate(branch, voters);
         if (candidate.isEmpty()) {
             branch.electionEndsAt = OptionalLong.empty();
@@ -154,7 +138,7 @@ final class SimulatedRaft {
     }
 
     /** Completes a force: forks a branch from the daemon's replica, with that daemon as the only member. */
-    void branchOff(SimulatedDocker forced) {
+    void completeForce(SimulatedDocker forced) {
         RaftStore store = forced.replica;
         for (RaftStore.Node node : store.nodes()) {
             store = store.with(node.withMember(forced.hasNodeId(node.id())));
@@ -164,12 +148,21 @@ final class SimulatedRaft {
         branches.add(forced.branch);
         elect(forced.branch, forced);
         forced.syncWithLeader();
+        disruptWorkers(forced);
+    }
+
+    /**
+     * Applies the effects of a force to the workers. Half of them try the lost managers first, and so find the new
+     * leader late. A worker also re-enters the overlay gossip only through the manager that it originally joined, so
+     * it is cut off if that manager is lost.
+     */
+    private void disruptWorkers(SimulatedDocker forced) {
         for (SimulatedDocker worker : simulation.daemons) {
             if (worker.joinedThrough != null && worker.isActive()) {
-                worker.registersAt =
+                worker.findsNewBranchAt =
                         simulation.time.now() + (simulation.random.nextBoolean() ? 0 : simulation.randomDelay(10, 35));
                 if (!worker.joinedThrough.docker.isRunning() || !worker.host.reaches(worker.joinedThrough)) {
-                    worker.cutOffBy = forced;
+                    worker.gossipCutOffBy = forced;
                 }
             }
         }
@@ -177,7 +170,7 @@ final class SimulatedRaft {
 
     /** Returns the running members of the branch, whether or not they can reach each other. */
     int voters(RaftBranch branch) {
-        int voters = 0;
+        int voters = Bits.EMPTY;
         for (RaftStore.Node node : branch.store.nodes()) {
             if (node.member() && node.host().docker.isActiveManager() && isOnBranch(branch, node)) {
                 voters |= Bits.of(node.host().id);
@@ -215,6 +208,11 @@ final class SimulatedRaft {
         return Optional.empty();
     }
 
+    /** Returns whether enough voters of any branch reach each other to keep or to elect a leader. */
+    boolean hasAnyQuorum() {
+        return branches.stream().anyMatch(branch -> largestQuorum(branch) != Bits.EMPTY);
+    }
+
     /** Returns the largest set of voters that one voter reaches, or {@link Bits#EMPTY} if that is not a quorum. */
     int largestQuorum(RaftBranch branch) {
         return largestQuorum(voters(branch), branch.store.quorum());
@@ -234,8 +232,13 @@ final class SimulatedRaft {
         return best;
     }
 
-    private void evictIfSuperseded(SimulatedDocker docker, long now) {
-        Optional<RaftBranch> newer = docker.isActiveManager() ? findSupersedingBranch(docker) : Optional.empty();
+    /**
+     * Evicts a manager that a force has left behind on an old branch. The countdown starts when the manager reaches
+     * the leader of a fork of its branch, and is cancelled if that contact is lost. The evicted manager loses its
+     * replica, and acts as a worker of the fork until {@link #reconcileRole} promotes it.
+     */
+    private void advanceEviction(SimulatedDocker docker, long now) {
+        Optional<RaftBranch> newer = docker.isActiveManager() ? findReachableFork(docker) : Optional.empty();
         if (newer.isEmpty()) {
             docker.evictionDueAt = OptionalLong.empty();
         } else if (docker.evictionDueAt.isEmpty()) {
@@ -246,13 +249,14 @@ final class SimulatedRaft {
             docker.branch = newer.get();
             docker.replica = null;
             docker.evictedAt = now;
-            docker.inLimbo = simulation.scenario.has(Scenario.Trait.LIMBO) && simulation.random.nextBoolean();
-            docker.host.trace("is thrown out of its old cluster" + (docker.inLimbo ? ", into limbo" : ""));
+            docker.stuckOutsideRaft = simulation.scenario.has(Scenario.Trait.LIMBO) && simulation.random.nextBoolean();
+            docker.host.trace("is thrown out of its old cluster" + (docker.stuckOutsideRaft ? ", into limbo" : ""));
             simulation.recordActivity();
         }
     }
 
-    private Optional<RaftBranch> findSupersedingBranch(SimulatedDocker docker) {
+    /** Returns a branch that descends from the daemon's branch, and whose leader the daemon reaches. */
+    private Optional<RaftBranch> findReachableFork(SimulatedDocker docker) {
         for (RaftBranch branch : branches) {
             if (branch.leader != null
                     && docker.host.reaches(branch.leader.host)
@@ -263,37 +267,51 @@ final class SimulatedRaft {
         return Optional.empty();
     }
 
-    /**
-     * Updates the node's session. A worker prefers its current branch, and otherwise joins any branch that lists it.
-     */
-    private void updateSession(SimulatedDocker docker) {
-        if (docker.hasLeader()) {
-            if (docker.findNodeIn(docker.branch).filter(RaftStore.Node::member).isEmpty()) {
-                docker.replica = null;
-                docker.host.trace("is no manager any more");
-            }
-        }
-        docker.hasSession = docker.hasLeader();
-        if (docker.replica != null || !docker.isActive()) {
-            return;
-        }
-        RaftBranch target = null;
-        for (SimulatedDocker manager : simulation.daemons) {
-            if (target != docker.branch
-                    && manager.hasLeader()
-                    && docker.host.reaches(manager.host)
-                    && docker.findNodeIn(manager.branch).isPresent()) {
-                target = manager.branch;
-            }
-        }
-        if (target != null && (target == docker.branch || simulation.time.now() >= docker.registersAt)) {
-            docker.branch = target;
-            docker.hasSession = true;
-            docker.booting = false;
+    /** Turns a manager into a worker when it learns from its leader that it is no longer a member. */
+    private static void dropReplicaIfRemoved(SimulatedDocker docker) {
+        if (docker.hasLeader()
+                && docker.findNodeIn(docker.branch)
+                        .filter(RaftStore.Node::member)
+                        .isEmpty()) {
+            docker.replica = null;
+            docker.host.trace("is no manager any more");
         }
     }
 
-    private void checkHeartbeat(RaftBranch branch, RaftStore.Node node, long now) {
+    /** Updates the session. A manager needs its own leader, whereas a worker connects through any manager. */
+    private void updateSession(SimulatedDocker docker) {
+        docker.hasSession = docker.hasLeader();
+        boolean isActiveWorker = docker.replica == null && docker.isActive();
+        if (!isActiveWorker) {
+            return;
+        }
+        findBranchForWorker(docker).ifPresent(target -> {
+            if (target == docker.branch || simulation.time.now() >= docker.findsNewBranchAt) {
+                docker.branch = target;
+                docker.hasSession = true;
+                docker.awaitingFirstLeader = false;
+            }
+        });
+    }
+
+    /** Returns a reachable branch that has a leader and lists the worker, preferably the worker's current branch. */
+    private Optional<RaftBranch> findBranchForWorker(SimulatedDocker worker) {
+        Optional<RaftBranch> found = Optional.empty();
+        for (SimulatedDocker manager : simulation.daemons) {
+            if (manager.hasLeader()
+                    && worker.host.reaches(manager.host)
+                    && worker.findNodeIn(manager.branch).isPresent()) {
+                found = Optional.of(manager.branch);
+                if (manager.branch == worker.branch) {
+                    break;
+                }
+            }
+        }
+        return found;
+    }
+
+    /** Marks a node with a session as ready, and a node without one as down once its heartbeat is overdue. */
+    private void updateNodeState(RaftBranch branch, RaftStore.Node node, long now) {
         if (hasSession(branch, node)) {
             branch.heartbeatDeadlines.remove(node.id());
             if (!node.isReady()) {
@@ -313,7 +331,7 @@ final class SimulatedRaft {
     private void reconcileRole(RaftBranch branch, RaftStore.Node node, long now) {
         SimulatedDocker docker = node.host().docker;
         boolean awaitsPromotion =
-                node.manager() && docker.replica == null && !docker.inLimbo && now >= docker.promotionDueAt;
+                node.manager() && docker.replica == null && !docker.stuckOutsideRaft && now >= docker.promotionDueAt;
         if (awaitsPromotion && hasSession(branch, node) && docker.host.reaches(branch.leader.host)) {
             branch.store = branch.store.with(node.withMember(true));
             branch.reachableMembers |= Bits.of(docker.host.id);

@@ -15,6 +15,10 @@ import java.util.TreeMap;
  * It assigns the replacement at once, ignoring volumes, and starts it after the restart delay. A constraint that
  * is added during the delay still takes effect, and a drain skips the delay. The replacement also waits for the
  * old task to end, unless the old node is down or the leader has changed. Times are simulated milliseconds.
+ *
+ * <p>Each {@link RaftBranch} (Raft group) with a leader schedules independently. A task advances by at most one step
+ * per second: it is pending, is assigned to a node, runs, is no longer desired, and is shut down. The leader learns
+ * the state of a container only while the node has a session, that is a connection to the leader.
  */
 final class SimulatedScheduler {
     private static final long RESTART_DELAY = 5000;
@@ -62,17 +66,21 @@ final class SimulatedScheduler {
     void tick(RaftBranch branch) {
         for (SimulatedDocker docker : simulation.daemons) {
             if (docker.hasSession && docker.branch == branch) {
-                for (RaftStore.Task task : docker.containers) {
-                    if (!branch.store.isDesired(task)) {
-                        stoppedBy.putIfAbsent(task.id(), branch);
-                        docker.stop(task);
-                    }
-                }
+                stopUndesiredContainers(branch, docker);
             }
         }
         for (RaftStore.Task task : branch.store.tasks()) {
             if (task.desired() || task.isRunning()) {
                 reconcileTask(branch, task);
+            }
+        }
+    }
+
+    private void stopUndesiredContainers(RaftBranch branch, SimulatedDocker docker) {
+        for (RaftStore.Task task : docker.containers) {
+            if (!branch.store.isDesired(task)) {
+                stoppedBy.putIfAbsent(task.id(), branch);
+                docker.stop(task);
             }
         }
     }
@@ -89,7 +97,7 @@ final class SimulatedScheduler {
         } else if (node.isEmpty() || !canKeepTask(node.get(), service)) {
             replace(branch, task);
         } else if (task.isRunning()) {
-            connectedHost.ifPresent(host -> checkRunningTask(branch, task, service, host));
+            connectedHost.ifPresent(host -> reconcileRunningTask(branch, task, service, host));
         } else {
             connectedHost.ifPresent(host -> startIfDue(branch, task, service, host));
         }
@@ -122,6 +130,7 @@ final class SimulatedScheduler {
         simulation.dataChecker.onTaskStarted(branch, started, host);
     }
 
+    /** Returns whether the replaced task still runs on a live node, and the wait for its end has not timed out. */
     private boolean awaitsOldTask(RaftBranch branch, RaftStore.Task task) {
         String predecessorId = branch.taskPredecessors.get(task.id());
         return simulation.time.now() < task.startsAt() + OLD_TASK_TIMEOUT
@@ -131,7 +140,8 @@ final class SimulatedScheduler {
                         .anyMatch(node -> !node.isDown());
     }
 
-    private void checkRunningTask(
+    /** Compares a task that the leader considers running with its container, and ends the task if that is gone. */
+    private void reconcileRunningTask(
             RaftBranch branch, RaftStore.Task task, RaftStore.Service service, SimulatedHost host) {
         if (host.docker.containers.contains(task)) {
             if (!host.docker.isStopping(task)) {
@@ -159,6 +169,7 @@ final class SimulatedScheduler {
         }
     }
 
+    /** Marks the task for shutdown, and creates a pending task for the same replica slot. */
     private void replace(RaftBranch branch, RaftStore.Task old) {
         Instant now = branch.leader.host.wallClock();
         recordMove(old);
@@ -168,6 +179,7 @@ final class SimulatedScheduler {
         if (node.isPresent() && !node.get().isDown()) {
             branch.taskPredecessors.put(id, old.id());
         }
+        // A task that never ran has no container, so no node has to confirm its shutdown.
         RaftStore.Task replaced = old.hasRun() ? old : old.withState(TaskState.SHUTDOWN, now);
         RaftStore.Task replacement =
                 RaftStore.Task.pending(id, old.service(), old.slot(), now, simulation.time.now() + delay);

@@ -16,14 +16,22 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * One deterministic run of a {@link Scenario} in virtual time. The simulation holds the true state of the hosts,
- * networks, Raft groups and tasks, injects the scenario's faults, and runs an {@link AgentUnderTest} on each host. Four
+ * networks, Raft groups and tasks, injects the scenario's faults, and runs an {@link AgentUnderTest} on each host. The
  * checkers compare the agents' behaviour with the true state and report each {@link Violation}. Times are simulated
  * milliseconds.
+ *
+ * <p>A run has these steps, and stops at the first violation that has no {@link Exemption}:
+ *
+ * <ol>
+ *   <li>The faults begin and end as the scenario schedules them. Permanent faults stay active.
+ *   <li>The simulation waits until the cluster has settled, and checks the end state.
+ *   <li>If permanent faults are active, the simulation ends them and repeats step 2 as a second phase.
+ * </ol>
+ *
+ * <p>{@link VirtualTime} runs one thread at a time, so the parts of the simulation share their fields without locks.
+ * Adding or reordering a draw from {@link #random} changes the run of every seed.
  */
 final class Simulation implements AutoCloseable {
-
-    /** How long a host waits for a VRRP advert before it takes over an address. */
-    private static final long TAKE_OVER_DELAY = 3000;
 
     /** How long a cluster in which a manager lacks a leader must be inactive before it counts as settled. */
     private static final long LEADERLESS_SETTLE_TIME = 90_000;
@@ -68,6 +76,8 @@ final class Simulation implements AutoCloseable {
 
     long lastFaultStartAt = LONG_AGO;
 
+    private final SimulatedOperator operator = new SimulatedOperator(this);
+    private final SimulatedVrrp vrrp = new SimulatedVrrp(this);
     private final List<Fault> activeFaults = new ArrayList<>();
     private final boolean tracing;
     private final StringBuilder traceText = new StringBuilder();
@@ -77,13 +87,18 @@ final class Simulation implements AutoCloseable {
     /** The initial Raft state, which {@link Fault.Kind#RESTORED} restores. */
     private final RaftStore backup;
 
+    /** The first violation without an exemption. */
     private @Nullable Violation failure;
 
     /** When the last fault of the current phase begins or ends. */
     private long lastFaultChangeAt = MIN_RUN_TIME;
 
+    /** Whether the run is in its last phase, in which no fault is active or still to come. */
     private boolean allFaultsEnded;
+
+    /** When {@link #recordActivity} was last called. */
     private long lastActivityAt;
+
     private int lastId;
 
     /**
@@ -122,33 +137,36 @@ final class Simulation implements AutoCloseable {
             time.schedule(startAt, () -> beginFault(fault));
             lastFaultChangeAt = Math.max(lastFaultChangeAt, startAt);
             if (fault.durationSeconds() < Fault.PERMANENT) {
-                time.schedule(startAt + fault.durationSeconds() * 1000L, () -> endFault(fault));
-                lastFaultChangeAt = Math.max(lastFaultChangeAt, startAt + fault.durationSeconds() * 1000L);
+                long endAt = startAt + fault.durationSeconds() * 1000L;
+                time.schedule(endAt, () -> endFault(fault));
+                lastFaultChangeAt = Math.max(lastFaultChangeAt, endAt);
             }
         }
         hosts.forEach(host -> host.applyFaults(activeFaults));
         tick();
         try {
-            time.runWhile(SETTLE_CHECK_INTERVAL, this::checkProgress);
+            time.runWhile(SETTLE_CHECK_INTERVAL, this::advancePhase);
         } catch (AssertionError e) {
             reportViolation(Violation.Kind.EXCEPTION, Throwables.getStackTrace(e));
         }
         return Optional.ofNullable(failure);
     }
 
-    /**
-     * Checks the end state and ends the remaining faults once the cluster has settled. Returns whether to keep
-     * running.
-     */
-    private boolean checkProgress() {
+    /** Completes the current phase if the cluster has settled, and returns whether the run continues. */
+    private boolean advancePhase() {
         if (failure != null) {
             return false;
         }
-        if (time.now() <= lastFaultChangeAt) {
+        boolean faultsPending = time.now() <= lastFaultChangeAt;
+        if (faultsPending) {
             return true;
         }
         allFaultsEnded = activeFaults.isEmpty();
-        if (isStillSettling(time.now() - lastFaultChangeAt)) {
+        Progress progress = assessProgress();
+        if (progress == Progress.AWAITING_REPAIR) {
+            extendWaitIfRateLimited();
+        }
+        if (progress != Progress.READY_FOR_CHECK) {
             return true;
         }
         endStateChecker.findViolations(allFaultsEnded).forEach(this::report);
@@ -157,25 +175,41 @@ final class Simulation implements AutoCloseable {
         return failure == null && !allFaultsEnded;
     }
 
-    private boolean isStillSettling(long sinceLastFault) {
+    /** How far the cluster has recovered since the last fault began or ended. */
+    private enum Progress {
+        /** Something has happened recently, or an agent has an action pending. */
+        ACTIVE,
+        /** The cluster is idle and violates an invariant, but the agents still have time to repair it. */
+        AWAITING_REPAIR,
+        /** The cluster has settled, or the agents have run out of time. */
+        READY_FOR_CHECK
+    }
+
+    private Progress assessProgress() {
+        long sinceLastFault = time.now() - lastFaultChangeAt;
         long idleTime = time.now() - lastActivityAt;
         if (sinceLastFault >= RATE_LIMIT_TIMEOUT + HEAL_TIMEOUT) {
-            return false;
+            return Progress.READY_FOR_CHECK;
         }
         boolean managerLacksLeader =
                 daemons.stream().anyMatch(docker -> docker.isActiveManager() && !docker.hasLeader());
         if (idleTime < (managerLacksLeader ? LEADERLESS_SETTLE_TIME : SETTLE_TIME)) {
-            return true;
+            return Progress.ACTIVE;
         }
-        if (endStateChecker.findViolations(allFaultsEnded).stream()
-                .anyMatch(violation -> violation.exemption().isEmpty())) {
-            if (hosts.stream().anyMatch(host -> host.isRefusing(Reason.LIMIT_REACHED))) {
-                recordActivity();
-            }
-            return idleTime < HEAL_TIMEOUT;
+        boolean needsRepair = endStateChecker.findViolations(allFaultsEnded).stream()
+                .anyMatch(violation -> violation.exemption().isEmpty());
+        if (needsRepair) {
+            return idleTime < HEAL_TIMEOUT ? Progress.AWAITING_REPAIR : Progress.READY_FOR_CHECK;
         }
-        return sinceLastFault < MAX_BUSY_TIME
-                && hosts.stream().anyMatch(host -> host.isAgentRunning() && host.process.agent.isBusy());
+        boolean agentBusy = hosts.stream().anyMatch(host -> host.isAgentRunning() && host.process.agent.isBusy());
+        return agentBusy && sinceLastFault < MAX_BUSY_TIME ? Progress.ACTIVE : Progress.READY_FOR_CHECK;
+    }
+
+    /** Keeps {@link #HEAL_TIMEOUT} from expiring while an agent waits for an hourly rate limit. */
+    private void extendWaitIfRateLimited() {
+        if (hosts.stream().anyMatch(host -> host.isRefusing(Reason.LIMIT_REACHED))) {
+            recordActivity();
+        }
     }
 
     /** Restarts the settling time, because something has happened to which agents may react. */
@@ -223,11 +257,11 @@ final class Simulation implements AutoCloseable {
 
     /** Returns whether the peer channel drops messages. The loss stops some time after all faults have ended. */
     boolean isChannelLossy() {
-        return !scenario.has(Scenario.Trait.GOOD_CHANNEL)
-                && !(allFaultsEnded && time.now() - lastFaultChangeAt > MAX_BUSY_TIME);
+        boolean faultsLongOver = allFaultsEnded && time.now() - lastFaultChangeAt > MAX_BUSY_TIME;
+        return !scenario.has(Scenario.Trait.GOOD_CHANNEL) && !faultsLongOver;
     }
 
-    boolean isSplit() {
+    boolean isPartitioned() {
         return activeFaults.stream().anyMatch(fault -> fault.kind() == Fault.Kind.PARTITION);
     }
 
@@ -283,6 +317,7 @@ final class Simulation implements AutoCloseable {
         }
     }
 
+    /** Activates the fault, and triggers its one-time effect if it has one. */
     private void beginFault(Fault fault) {
         trace(fault.kind(), "begins: " + fault);
         activeFaults.add(fault);
@@ -293,57 +328,16 @@ final class Simulation implements AutoCloseable {
                 host(fault.host()).pause(fault.durationSeconds() * 1000L, fault.kind() == Fault.Kind.SUSPEND);
             case STALE_LINK -> host(fault.host()).docker.staleLinks.put(++lastId, time.now());
             case GOSSIP_LOST -> host(fault.host()).docker.gossipLost = true;
-            case MANUAL_REJOIN -> rejoinByHand(host(fault.host()).docker);
-            case CONFIG -> {
-                SimulatedDocker docker = host(fault.host()).docker;
-                if (raft.canCommit(docker)) {
-                    docker.branch.store = docker.branch.store.withConfig();
-                }
-            }
-            case MANUAL_FORCE -> forceByHand(host(fault.host()).docker);
-            case DRAIN -> drainByHand(host(fault.host()));
+            case MANUAL_REJOIN -> operator.rejoin(host(fault.host()).docker);
+            case CONFIG -> operator.createConfig(host(fault.host()).docker);
+            case MANUAL_FORCE -> operator.force(host(fault.host()).docker);
+            case DRAIN -> operator.drain(host(fault.host()));
             case RESTORED -> host(fault.host()).docker.replica = backup;
             case HEAL_NOW -> {
                 AgentProcess process = host(fault.host()).process;
                 process.start(process.agent::healNow);
             }
             default -> {}
-        }
-    }
-
-    private void drainByHand(SimulatedHost host) {
-        RaftBranch branch = host.docker.branch;
-        Optional<RaftStore.Node> activeNode = host.docker.findNodeIn(branch).filter(node -> !node.isDrained());
-        boolean canCommit = branch.leader != null && raft.canCommit(branch.leader);
-        if (host.docker.hasSession && canCommit && activeNode.isPresent()) {
-            branch.store = branch.store.with(activeNode.get().withLabel(RaftStore.Node.OPERATOR_DRAIN, true));
-            branch.drainedByOperator.add(host);
-            dataChecker.onOperatorDrain(host);
-        }
-    }
-
-    private void rejoinByHand(SimulatedDocker docker) {
-        RaftBranch branch = docker.branch;
-        boolean isFollower = docker.hasLeader() && branch.leader != docker;
-        boolean hasSpareVote = Bits.count(raft.largestQuorum(branch)) > branch.store.quorum();
-        if (isFollower && hasSpareVote && branch.forcedDaemon.isEmpty()) {
-            docker.leave();
-            docker.join(branch, /* manager= */ true, branch.drainedByOperator.contains(docker.host));
-            docker.standaloneAttached = true;
-            branch.store = branch.store.with(
-                    docker.findNodeIn(branch).orElseThrow().withLabel(RaftStore.Node.USER_LABEL, true));
-        }
-    }
-
-    private void forceByHand(SimulatedDocker docker) {
-        boolean reachesWitness =
-                networks.canConnect(scenario.swarmNetwork(), docker.host.id, SimulatedNetworks.WITNESS);
-        boolean quorumLost = daemons.stream()
-                .noneMatch(other -> other.forcing || other.perceivedLeader().isPresent());
-        if (docker.isActiveManager() && reachesWitness && quorumLost) {
-            forceChecker.onOperatorForce(docker.host);
-            docker.containers.forEach(task -> tasksStoppedByOperator.add(task.id()));
-            docker.force(randomDelay(1, 9), /* succeeds= */ true, /* byAgent= */ false);
         }
     }
 
@@ -362,7 +356,7 @@ final class Simulation implements AutoCloseable {
     /** Advances all parts of the simulation by one second, and schedules the next tick. */
     private void tick() {
         raft.tick();
-        electMasters();
+        vrrp.tick();
         forceChecker.tick();
         dataChecker.tick();
         endStateChecker.tick();
@@ -372,46 +366,5 @@ final class Simulation implements AutoCloseable {
             }
         }
         time.schedule(time.now() + 1000, this::tick);
-    }
-
-    /** Simulates VRRP: a host takes an address when it has received no advert of a higher priority for a while. */
-    private void electMasters() {
-        long now = time.now();
-        for (int i = 0; i < scenario.addresses().size(); i++) {
-            Scenario.Address address = scenario.addresses().get(i);
-            for (SimulatedHost host : hosts) {
-                if (!host.isAgentRunning()) {
-                    host.lastAdvertAt[i] = now;
-                    continue;
-                }
-                boolean hasCarrier = networks.hasCarrier(address.network(), host.id);
-                if (!hasCarrier || receivesHigherPriorityAdvert(host, i, address)) {
-                    host.lastAdvertAt[i] = now;
-                    host.heldAddresses &= ~Bits.of(i);
-                } else if (now - host.lastAdvertAt[i] >= TAKE_OVER_DELAY || now == 0) {
-                    host.heldAddresses |= Bits.of(i);
-                }
-            }
-        }
-        for (SimulatedHost host : hosts) {
-            host.setMaster(host.heldAddresses != 0);
-        }
-    }
-
-    private boolean receivesHigherPriorityAdvert(SimulatedHost host, int addressIndex, Scenario.Address address) {
-        for (SimulatedHost other : hosts) {
-            if (Bits.contains(other.heldAddresses, addressIndex)
-                    && other.isAgentRunning()
-                    && rank(other, address) < rank(host, address)
-                    && networks.delivers(address.network(), other.id, host.id)) {
-                return true;
-            }
-        }
-        return false;
-    }
-
-    /** Returns the host's position in the order of VRRP priorities, with 0 as the highest priority. */
-    private int rank(SimulatedHost host, Scenario.Address address) {
-        return (host.id - address.preferredHost() + hosts.size()) % hosts.size();
     }
 }

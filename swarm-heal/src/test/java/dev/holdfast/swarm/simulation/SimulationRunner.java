@@ -27,7 +27,10 @@ final class SimulationRunner {
     private static final Duration SHRINK_TIMEOUT = Duration.ofMinutes(1);
 
     final Map<Action, Integer> actionCounts = new EnumMap<>(Action.class);
+
+    /** In how many scenarios each exemption has excused a violation for which the agents were not at fault. */
     final Map<Exemption, Integer> exemptionCounts = new EnumMap<>(Exemption.class);
+
     final List<Scenario> failedScenarios = new ArrayList<>();
     private final long startNanos = System.nanoTime();
     private int completedRuns;
@@ -87,8 +90,11 @@ final class SimulationRunner {
     static String shrinkAndTrace(Scenario scenario, AgentUnderTest.Factory agents) {
         Optional<Violation.Kind> violation = findViolation(scenario, agents);
         long deadline = System.nanoTime() + SHRINK_TIMEOUT.toNanos();
-        Predicate<Scenario> failsAlike = candidate -> deadline - System.nanoTime() > 0
-                && findViolation(candidate, agents).equals(violation);
+        Predicate<Scenario> failsAlike = candidate -> {
+            // After the timeout, no candidate counts as failing, so the shrinker returns its best result so far.
+            boolean hasTimeLeft = deadline - System.nanoTime() > 0;
+            return hasTimeLeft && findViolation(candidate, agents).equals(violation);
+        };
         return trace(ScenarioShrinker.shrink(scenario, failsAlike), agents);
     }
 

@@ -29,6 +29,8 @@ class SwarmSimulationTest {
     private static final long FIRST_SEED = Long.getLong("holdfast.simulation.seed", 1);
     private static final int SCENARIO_COUNT =
             Integer.getInteger("holdfast.simulation.schedules", DEFAULT_SCENARIO_COUNT);
+
+    /** Agents as in production, with no safeguard disabled. */
     private static final Setup AGENTS = Setup.COMPLETE;
 
     private static final boolean SOAK_RUN = SCENARIO_COUNT > DEFAULT_SCENARIO_COUNT;
@@ -37,24 +39,34 @@ class SwarmSimulationTest {
     private static final int RACE_SEEDS = 30;
 
     private static final int MAX_REJOIN_SEEDS = 60;
+    private static final int MAX_SCENARIOS_PER_FORCE = 20;
 
-    /** How many exemptions beyond the allowed percentage are tolerated, because small samples fluctuate. */
+    /**
+     * An {@link Exemption} excuses a violation that the agents could not prevent, and is allowed in a percentage of
+     * the scenarios. This many further scenarios are tolerated, because small samples fluctuate.
+     */
     private static final int EXEMPTION_TOLERANCE = 3;
 
     @Test
     void keepsInvariantsInRandomScenarios() {
         SimulationRunner results = runRandomScenarios(SCENARIO_COUNT);
-        if (FIRST_SEED == 1 && SCENARIO_COUNT >= DEFAULT_SCENARIO_COUNT) {
-            Set<Action> exercisedActions = EnumSet.copyOf(results.actionCounts.keySet());
-            // Every action must be exercised, but random scenarios rarely reach all steps of a rejoin.
-            Scenario rejoin = readScenario("rejoin");
-            for (int seed = 1; seed <= MAX_REJOIN_SEEDS && exercisedActions.size() < Action.values().length; seed++) {
-                Scenario scenario = rejoin.withSeed(seed);
-                exercisedActions.addAll(
-                        runExpectingNoViolation(_ -> scenario, 1).actionCounts.keySet());
-            }
-            assertThat(exercisedActions).contains(Action.values());
+        // A run that only replays a few seeds cannot be expected to exercise every action.
+        boolean fullRun = FIRST_SEED == 1 && SCENARIO_COUNT >= DEFAULT_SCENARIO_COUNT;
+        if (fullRun) {
+            assertEveryActionIsExercised(results);
         }
+    }
+
+    /** Random scenarios rarely reach all steps of a rejoin, so a dedicated scenario supplies the missing actions. */
+    private static void assertEveryActionIsExercised(SimulationRunner randomResults) {
+        Set<Action> exercisedActions = EnumSet.copyOf(randomResults.actionCounts.keySet());
+        Scenario rejoin = readScenario("rejoin");
+        for (int seed = 1; seed <= MAX_REJOIN_SEEDS && exercisedActions.size() < Action.values().length; seed++) {
+            Scenario scenario = rejoin.withSeed(seed);
+            SimulationRunner results = runExpectingNoViolation(_ -> scenario, /* count= */ 1);
+            exercisedActions.addAll(results.actionCounts.keySet());
+        }
+        assertThat(exercisedActions).contains(Action.values());
     }
 
     static Stream<Scenario> races() {
@@ -71,6 +83,10 @@ class SwarmSimulationTest {
         }
     }
 
+    /**
+     * The watchdog is a helper process that constrains services to the hosts with their data if the agent dies while
+     * it forces a new cluster. The agent dies at a fixed time, which falls within the force only for some seeds.
+     */
     @Test
     void watchdogPinsServicesWhenAgentDiesDuringForce() {
         int runsPinnedByWatchdog = 0;
@@ -107,6 +123,7 @@ class SwarmSimulationTest {
      * safeguard is a rule, a condition for forcing a new cluster, or a check of the gate.
      */
     record SafeguardCase(String safeguard, Violation.Kind violation, Scenario scenario) {
+        /** Parses a paragraph that consists of the safeguard's name, the kind of violation, and the scenario. */
         static SafeguardCase parse(String text) {
             String[] words = text.split("\\s+", 3);
             return new SafeguardCase(words[0], Violation.Kind.valueOf(words[1]), ScenarioFormat.parse(words[2]));
@@ -181,7 +198,8 @@ class SwarmSimulationTest {
     private static SimulationRunner runRandomScenarios(int count) {
         SimulationRunner results = runExpectingNoViolation(ScenarioGenerator::generate, count);
         // The run proves nothing unless agents actually force new clusters, and exemptions stay rare.
-        assertThat(results.actionCounts.getOrDefault(Action.FORCE, 0)).isGreaterThanOrEqualTo(count / 20);
+        assertThat(results.actionCounts.getOrDefault(Action.FORCE, 0))
+                .isGreaterThanOrEqualTo(count / MAX_SCENARIOS_PER_FORCE);
         for (Exemption exemption : Exemption.values()) {
             assertThat(results.exemptionCounts.getOrDefault(exemption, 0))
                     .as(exemption.name())

@@ -16,11 +16,28 @@ import java.util.function.BooleanSupplier;
  * thread, but only one thread runs at any moment. When that thread sleeps, the clock jumps to the next event.
  * Simulated hosts therefore interleave realistically, and every run is deterministic. Times are milliseconds
  * since the start.
+ *
+ * <p>There is no dedicated scheduler thread. Control passes between threads as follows:
+ *
+ * <ol>
+ *   <li>The test thread starts an event loop in {@link #runWhile}, and parks until the run ends.
+ *   <li>The event loop runs each due task directly on its own thread.
+ *   <li>A task that sleeps blocks that thread, so it first hands the event loop to an idle or new thread.
+ *   <li>When the sleep is over, the event loop resumes the sleeper, and its own thread becomes idle.
+ *   <li>When the resumed task finishes, its thread returns into the event loop that started the task.
+ * </ol>
+ *
+ * <p>Each handover starts a thread or writes a volatile flag, which publishes all earlier writes, so the fields need
+ * no lock. A task must not sleep while it holds a lock: a second task that needs the lock would block without handing
+ * over control, and the run would deadlock.
  */
 final class VirtualTime implements AutoCloseable {
 
     /** How much real time may pass without progress in virtual time before the run counts as deadlocked. */
     private static final Duration DEADLOCK_TIMEOUT = Duration.ofMinutes(1);
+
+    /** The timeout with which {@link #join} waits indefinitely. */
+    static final long NO_TIMEOUT = Long.MAX_VALUE;
 
     /** The owner of tasks. The tasks of a paused process are postponed, and those of a killed process never run. */
     static class VirtualProcess {
@@ -109,11 +126,16 @@ final class VirtualTime implements AutoCloseable {
     /** The threads that are available to run the event loop. */
     private final Deque<ParkedThread> idleThreads = new ArrayDeque<>();
 
+    /** The threads that are blocked inside a task, which {@link #close} must release. */
     private final List<ParkedThread> sleepingThreads = new ArrayList<>();
-    private TaskContext current = new TaskContext();
+
+    private TaskContext currentTask = new TaskContext();
     private ParkedThread testThread;
     private Throwable failure;
+
+    /** Volatile because the test thread reads the time during the run, to detect a deadlock. */
     private volatile long now;
+
     private long nextSequence;
     private volatile boolean closed;
 
@@ -143,13 +165,20 @@ final class VirtualTime implements AutoCloseable {
         testThread = new ParkedThread();
         pollCondition(intervalMillis, condition);
         Thread.ofVirtual().start(this::runEventLoop);
-        for (long lastProgress = -1; !testThread.awaitWithin(DEADLOCK_TIMEOUT); lastProgress = now) {
-            if (now == lastProgress) {
-                throw new AssertionError("deadlock at %d ms: is a task sleeping while it holds a lock?".formatted(now));
-            }
-        }
+        awaitEndOfRun();
         if (failure != null) {
             throw new AssertionError(failure.toString(), failure);
+        }
+    }
+
+    /** Parks the test thread, which wakes up periodically to verify that virtual time still advances. */
+    private void awaitEndOfRun() {
+        long timeAtLastCheck = Long.MIN_VALUE;
+        while (!testThread.awaitWithin(DEADLOCK_TIMEOUT)) {
+            if (now == timeAtLastCheck) {
+                throw new AssertionError("deadlock at %d ms: is a task sleeping while it holds a lock?".formatted(now));
+            }
+            timeAtLastCheck = now;
         }
     }
 
@@ -182,7 +211,7 @@ final class VirtualTime implements AutoCloseable {
      * Runs tasks concurrently, and blocks the calling task until all have finished or the timeout has expired.
      *
      * @param worker the process in which the tasks run
-     * @param timeoutMillis the timeout, or {@link Long#MAX_VALUE} to wait indefinitely
+     * @param timeoutMillis the timeout, or {@link #NO_TIMEOUT}
      * @param owner the process of the calling task
      */
     void join(List<Runnable> tasks, VirtualProcess worker, long timeoutMillis, VirtualProcess owner) {
@@ -192,6 +221,7 @@ final class VirtualTime implements AutoCloseable {
         ParkedThread self = new ParkedThread();
         AtomicInteger remaining = new AtomicInteger(tasks.size());
         AtomicBoolean resumed = new AtomicBoolean();
+        // Both the last task and the timeout run this callback, and only the earlier of the two may take effect.
         Runnable resumeCaller = () -> {
             if (!resumed.getAndSet(true)) {
                 events.add(new Event(now, nextSequence++, owner, new ResumeThread(self)));
@@ -205,7 +235,7 @@ final class VirtualTime implements AutoCloseable {
                 }
             });
         }
-        if (timeoutMillis < Long.MAX_VALUE) {
+        if (timeoutMillis != NO_TIMEOUT) {
             schedule(now + timeoutMillis, resumeCaller);
         }
         suspend(self, owner);
@@ -213,12 +243,12 @@ final class VirtualTime implements AutoCloseable {
 
     /** Returns the context of the task that is running now. */
     TaskContext currentTask() {
-        return current;
+        return currentTask;
     }
 
     /** Hands the event loop to another thread, and blocks until an event resumes the calling thread. */
     private void suspend(ParkedThread self, VirtualProcess owner) {
-        TaskContext context = current;
+        TaskContext context = currentTask;
         sleepingThreads.add(self);
         ParkedThread next = idleThreads.poll();
         if (next == null) {
@@ -231,7 +261,7 @@ final class VirtualTime implements AutoCloseable {
             throw new Killed();
         }
         sleepingThreads.remove(self);
-        current = context;
+        currentTask = context;
 
         if (owner.killed) {
             throw new Killed();
@@ -244,6 +274,7 @@ final class VirtualTime implements AutoCloseable {
         while (!closed) {
             Event next = events.remove();
             if (next.owner().pausedUntil > next.time()) {
+                // Postpone the event until the pause of its process ends.
                 events.add(new Event(next.owner().pausedUntil, next.sequence(), next.owner(), next.step()));
                 continue;
             }
@@ -254,7 +285,7 @@ final class VirtualTime implements AutoCloseable {
                 self.await();
             } else if (next.step() instanceof StartTask(Runnable task) && !next.owner().killed) {
                 try {
-                    current = new TaskContext();
+                    currentTask = new TaskContext();
                     task.run();
                 } catch (Killed e) {
                     // The task's process was killed, which is a normal way for a task to end.

@@ -1,0 +1,66 @@
+package dev.holdfast.swarm.simulation;
+
+import java.util.Optional;
+
+/**
+ * Performs the manual Docker commands that a {@link Scenario} injects, without informing the agents. Scenarios
+ * schedule these commands at random times, so each method does nothing if Docker would reject the command or a careful
+ * operator would not run it. A {@link RaftBranch} is the Raft group to which a daemon belongs.
+ */
+final class SimulatedOperator {
+    private final Simulation simulation;
+
+    SimulatedOperator(Simulation simulation) {
+        this.simulation = simulation;
+    }
+
+    /** Runs {@code docker config create}. */
+    void createConfig(SimulatedDocker docker) {
+        if (simulation.raft.canCommit(docker)) {
+            docker.branch.store = docker.branch.store.withConfig();
+        }
+    }
+
+    /** Runs {@code docker node update --availability drain} for a node that is connected to its leader. */
+    void drain(SimulatedHost host) {
+        RaftBranch branch = host.docker.branch;
+        Optional<RaftStore.Node> activeNode = host.docker.findNodeIn(branch).filter(node -> !node.isDrained());
+        boolean canCommit = branch.leader != null && simulation.raft.canCommit(branch.leader);
+        if (host.docker.hasSession && canCommit && activeNode.isPresent()) {
+            branch.store = branch.store.with(activeNode.get().withLabel(RaftStore.Node.OPERATOR_DRAIN, true));
+            branch.drainedByOperator.add(host);
+            simulation.dataChecker.onOperatorDrain(host);
+        }
+    }
+
+    /**
+     * Makes a manager leave and join again. The operator restores the node's label and its container's network, but
+     * leaves the old node entry in Raft for the agents to remove.
+     */
+    void rejoin(SimulatedDocker docker) {
+        RaftBranch branch = docker.branch;
+        boolean isFollower = docker.hasLeader() && branch.leader != docker;
+        boolean hasSpareVote = Bits.count(simulation.raft.largestQuorum(branch)) > branch.store.quorum();
+        boolean isOriginalCluster = branch.forcedDaemon.isEmpty();
+        if (isFollower && hasSpareVote && isOriginalCluster) {
+            docker.leave();
+            docker.join(branch, /* manager= */ true, branch.drainedByOperator.contains(docker.host));
+            docker.standaloneAttached = true;
+            RaftStore.Node newNode = docker.findNodeIn(branch).orElseThrow();
+            branch.store = branch.store.with(newNode.withLabel(RaftStore.Node.USER_LABEL, true));
+        }
+    }
+
+    /** Runs {@code docker swarm init --force-new-cluster}, if the quorum is lost and the manager is not isolated. */
+    void force(SimulatedDocker docker) {
+        boolean isolated = !simulation.networks.canConnect(
+                simulation.scenario.swarmNetwork(), docker.host.id, SimulatedNetworks.WITNESS);
+        boolean quorumLost = simulation.daemons.stream()
+                .noneMatch(other -> other.forcing || other.perceivedLeader().isPresent());
+        if (docker.isActiveManager() && !isolated && quorumLost) {
+            simulation.forceChecker.onOperatorForce(docker.host);
+            docker.containers.forEach(task -> simulation.tasksStoppedByOperator.add(task.id()));
+            docker.force(simulation.randomDelay(1, 9), /* succeeds= */ true, /* byAgent= */ false);
+        }
+    }
+}
