@@ -32,12 +32,8 @@ record AlertMessage(
 
     /** Truncates the texts and replaces control characters, because parts of the texts come from other hosts. */
     AlertMessage {
-        title = Printable.line(truncate(title, MAX_TITLE_LENGTH));
-        text = Printable.lines(truncate(text, MAX_TEXT_LENGTH));
-    }
-
-    static String truncate(String text, int length) {
-        return text.length() <= length ? text : text.substring(0, length - 3) + "...";
+        title = Printable.line(Printable.truncate(title, MAX_TITLE_LENGTH));
+        text = Printable.lines(Printable.truncate(text, MAX_TEXT_LENGTH));
     }
 
     /** Returns title and text together, for receivers that have no field for a title. */

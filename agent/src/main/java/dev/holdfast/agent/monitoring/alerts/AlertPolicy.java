@@ -18,11 +18,21 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Decides when this host sends a message to one alert receiver. As in Prometheus Alertmanager, a message
- * describes the current state, and is sent when the open problems have settled and differ from the last message.
+ * describes the current state, so nothing is queued: a retry sends the state at the time of the retry.
  *
- * <p>Every host runs this policy so that any host can take over, but only one of them sends. Nothing is queued:
- * a retry sends the state at the time of the retry. This class does no I/O; {@link Notifier} delivers the
- * messages.
+ * <p>Every host runs this policy so that any host can take over. The hosts learn what was last sent from a
+ * replicated {@link DeliveryReceipt}. On each poll of the cluster, {@link #evaluate} takes these steps:
+ * <ol>
+ * <li>Debounce the findings with {@link OpenProblems}. A problem <em>fires</em> once it has lasted long enough.
+ * <li>Compare the firing problems with the last message. A new error or a notice (a one-off announcement) is
+ * <em>urgent</em>. Any other change waits until the problems have <em>settled</em>, that is, until none is about
+ * to fire or to be resolved.
+ * <li>Return a draft if a message is due, no quiet period is running, and this host is the elected sender.
+ * </ol>
+ *
+ * <p>{@link Notifier} delivers the draft, and then calls {@link #onDelivered} or {@link #onFailure}. This class
+ * does no I/O and is not thread-safe. Polls are five seconds apart, so the short delays end one second before a
+ * poll.
  */
 final class AlertPolicy {
     /** Problems that fire within this time share a message. */
@@ -46,7 +56,11 @@ final class AlertPolicy {
     private final Timestamp started;
     private final OpenProblems problems = new OpenProblems();
     private final Set<String> hostsSeenSinceStart = new HashSet<>();
+
+    /** The hosts that did not respond in the latest poll. */
     private List<String> lostHosts = List.of();
+
+    /** Whether at least half of the hosts were lost in the latest poll, so that this host may be the isolated one. */
     private boolean inMinority;
 
     /** No message is sent before this time, which follows a start, a reconnect or a failed delivery. */
@@ -62,8 +76,9 @@ final class AlertPolicy {
     private Optional<Timestamp> changedSince = Optional.empty();
 
     /**
-     * The ids of the problems in this host's last message, for as long as they are unchanged. They are not sent
-     * again merely because a host with a different view has sent a message since.
+     * The ids of the problems in this host's last message; null once the problems have changed. If two hosts see
+     * different problems and each compared its view with the other's receipt, they would send corrections in turn
+     * forever. Therefore these ids take precedence over the latest receipt.
      */
     private @Nullable Set<Integer> lastSentIds;
 
@@ -88,10 +103,13 @@ final class AlertPolicy {
         }
         Set<Integer> notifiedIds = lastSentIds == null ? history.lastReceipt().problems() : lastSentIds;
         List<Finding> open = firing.stream().filter(problems::isOpen).toList();
-        // A notice or a new error is sent promptly. Any other change waits until the state has settled.
         List<Finding> openErrors = open.stream().filter(OpenProblems::isError).toList();
-        boolean urgent = !history.notices().isEmpty() || !notifiedIds.containsAll(ids(openErrors));
-        boolean changed = !firingIds.equals(notifiedIds) || (history.unreportedOutage() && lostHosts.isEmpty());
+
+        boolean hasNewError = !notifiedIds.containsAll(ids(openErrors));
+        boolean urgent = hasNewError || !history.notices().isEmpty();
+        // A failover can be over before any problem fires. Clients noticed it, so it still gets a message.
+        boolean briefOutageEnded = history.unreportedOutage() && lostHosts.isEmpty();
+        boolean changed = !firingIds.equals(notifiedIds) || briefOutageEnded;
         urgentSince = urgent ? Optional.of(urgentSince.orElse(now)) : Optional.empty();
         changedSince = changed ? Optional.of(changedSince.orElse(now)) : Optional.empty();
 
@@ -102,7 +120,8 @@ final class AlertPolicy {
         Set<Integer> notices = history.notices().stream()
                 .map(notice -> DeliveryReceipt.id(notice.key()))
                 .collect(Collectors.toSet());
-        // A message with only notices resolves nothing, so the end of an incident still gets its own message.
+        // If a message with only notices recorded the open problems, a problem that has just ended would count as
+        // reported, and would get no resolution. Therefore its receipt repeats the previous problems.
         boolean onlyNotices = urgent && notifiedIds.containsAll(ids(open));
         DeliveryReceipt receipt;
         if (onlyNotices) {
@@ -116,6 +135,7 @@ final class AlertPolicy {
     }
 
     private boolean isDue(List<Finding> firing, AlertHistory history, Timestamp now) {
+        // Errors tend to clear one by one while the cluster recovers. Waiting avoids a message for each of them.
         boolean errorsMayClear = history.recovering() && firing.stream().anyMatch(OpenProblems::isError);
         boolean settled = problems.isSettled() && !now.isBefore(settledAfter) && !errorsMayClear;
         return hasLasted(urgentSince, GROUP_WAIT, now)
@@ -128,8 +148,11 @@ final class AlertPolicy {
     }
 
     /**
-     * Returns whether the latest message reported as down both this host and every host that this host cannot reach.
-     * Without the second condition, two hosts that cannot reach each other would correct each other forever.
+     * Returns whether this host must correct the latest message, which reported it as down. That happens when this
+     * host returns from a suspend, with its own problems unchanged.
+     *
+     * <p>The message must also list every host that this host cannot reach. Otherwise two hosts that cannot reach
+     * each other would correct each other forever.
      */
     private boolean wasReportedDown(ClusterView cluster, AlertHistory history) {
         return Stream.concat(Stream.of(cluster.self()), lostHosts.stream())
@@ -139,8 +162,9 @@ final class AlertPolicy {
 
     private void trackHosts(ClusterView cluster, Timestamp now) {
         List<String> lostNow = cluster.lostHosts();
-        if (inMinority && !lostNow.containsAll(lostHosts)) {
-            // A host is back. This host may have been the isolated one, so discard what it observed meanwhile.
+        boolean aHostIsBack = !lostNow.containsAll(lostHosts);
+        if (inMinority && aHostIsBack) {
+            // This host may have been the isolated one, so discard what it observed meanwhile.
             problems.clear();
             quietUntil = now.plus(RECONNECT_TIME);
             settledAfter = now.plus(OpenProblems.RESOLVE_DELAY);
@@ -152,7 +176,7 @@ final class AlertPolicy {
 
     /**
      * Returns whether this host is the sender: the first host by name that has this receiver and no delivery
-     * failure.
+     * failure. If all have a failure, they take turns. All hosts compute the same result from the same reports.
      */
     private boolean isSender(ClusterView cluster, AlertHistory history) {
         List<HostReport> candidates = cluster.respondingHosts().stream()
@@ -187,9 +211,11 @@ final class AlertPolicy {
     }
 
     /**
-     * Returns whether the caller must probe the receiver, and call {@link #onFailure} if it is unreachable. After a
-     * partition, a host reaches the receiver sooner than its peers. Without the retry delay it would then report the
-     * peers as lost.
+     * Returns whether the caller must test the connection to the receiver, and call {@link #onFailure} if that
+     * fails.
+     *
+     * <p>When an unplugged host is plugged in again, it reaches the receiver some seconds before its peers, and
+     * would report them as lost. Each failed test renews the quiet period, which then outlasts those seconds.
      */
     boolean needsProbe() {
         return inMinority && !isIdle();

@@ -178,7 +178,14 @@ final class AlertSender {
                         "HOLDFAST_JSON",
                         JsonCodec.writeVerbatim(message)));
         List<ScriptResult> results = new ArrayList<>();
-        ScriptRunner.run(program.command(), input, Optional.empty(), program.writers(), false, timeout, results::add);
+        ScriptRunner.run(
+                program.command(),
+                input,
+                /* user= */ Optional.empty(),
+                program.writers(),
+                /* mayForce= */ false,
+                timeout,
+                results::add);
         return results.stream()
                 .filter(result -> !result.isSuccess())
                 .map(result -> new DeliveryFailure(Reason.COMMAND_FAILED, result.describe(), result.stderrLines()))

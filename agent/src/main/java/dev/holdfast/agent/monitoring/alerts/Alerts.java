@@ -99,18 +99,18 @@ public final class Alerts {
                 List.of(),
                 Instant.now(),
                 host);
-        List<TestResult> trials = new ArrayList<>();
+        List<TestResult> results = new ArrayList<>();
         for (Notifier notifier : List.of(webhook, program)) {
             Optional<? extends AlertsConfig.Receiver> receiver = notifier.receiver();
             if (receiver.isPresent()) {
                 Optional<DeliveryFailure> failure = notifier.deliver(receiver.get(), message);
-                trials.add(new TestResult(
+                results.add(new TestResult(
                         receiver.get().toString(),
                         failure.map(DeliveryFailure::toString),
                         failure.map(DeliveryFailure::output).orElse(List.of())));
             }
         }
-        return new TestResults(trials);
+        return new TestResults(results);
     }
 
     /** Returns the combined delivery statistics of both receivers. */

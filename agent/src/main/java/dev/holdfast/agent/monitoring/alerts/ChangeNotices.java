@@ -2,6 +2,7 @@ package dev.holdfast.agent.monitoring.alerts;
 
 import dev.holdfast.agent.cluster.peers.Membership;
 import dev.holdfast.agent.monitoring.history.HistoryRecorder;
+import dev.holdfast.config.AlertsConfig;
 import dev.holdfast.config.HoldfastConfig;
 import dev.holdfast.config.loader.EffectiveSettings;
 import dev.holdfast.swarm.core.peer.ClusterSetting;
@@ -29,13 +30,15 @@ public final class ChangeNotices {
     public static void announce(
             Membership.Change change, HoldfastConfig config, HistoryRecorder history, Alerts alerts) {
         noticesByKey(change).forEach(history::recordNotice);
-        findReplacedUrlToNotify(change)
-                .flatMap(EffectiveSettings.of(config, MemberList.EMPTY)::withIfValid)
-                .flatMap(former -> former.alerts().webhook())
-                .ifPresent(former -> alerts.notifyFormerReceiver(
-                        former,
-                        config.node(),
-                        describe(change.after().setting(SettingKey.ALERTS).orElseThrow())));
+        // The old URL is only a stored setting now. Applying it to the configuration yields the webhook as it was.
+        EffectiveSettings fileSettings = EffectiveSettings.of(config, MemberList.EMPTY);
+        Optional<AlertsConfig.Webhook> formerWebhook = findReplacedUrlToNotify(change)
+                .flatMap(fileSettings::withIfValid)
+                .flatMap(formerConfig -> formerConfig.alerts().webhook());
+        formerWebhook.ifPresent(former -> alerts.notifyFormerReceiver(
+                former,
+                config.node(),
+                describe(change.after().setting(SettingKey.ALERTS).orElseThrow())));
     }
 
     /** Returns the text of each notice, under a key that is the same on all hosts. */
@@ -58,6 +61,7 @@ public final class ChangeNotices {
         return notices;
     }
 
+    /** Returns whether another host has joined. A host that joins again gets an entry with a higher generation. */
     private static boolean isNewRemoteMember(Membership.Change change, Member member) {
         long previousGeneration =
                 change.before().entry(member.name()).map(Member::generation).orElse(0L);
@@ -82,6 +86,7 @@ public final class ChangeNotices {
         return notifier.equals(localName(change));
     }
 
+    /** Returns this host's name, which a change always lists first. */
     private static String localName(Membership.Change change) {
         return change.runningAgents().getFirst();
     }

@@ -21,6 +21,7 @@ import java.util.stream.Stream;
  * @param linkDown whether all interfaces that VRRP uses on this host are down
  */
 record ClusterView(ClusterReport report, boolean linkDown) {
+    /** Returns the name of this host, which is the first in every report. */
     String self() {
         return report.agents().getFirst().name();
     }
@@ -75,7 +76,8 @@ record ClusterView(ClusterReport report, boolean linkDown) {
     }
 
     /**
-     * Returns whether a recently forced new cluster has a leader and a working network, while hosts are still lost.
+     * Returns whether Holdfast has just restored the Swarm without the lost hosts: it has recently run
+     * {@code docker swarm init --force-new-cluster}, and the Swarm has a leader and a working network again.
      */
     boolean isRepaired(AlertHistory history) {
         return history.recentlyForced()

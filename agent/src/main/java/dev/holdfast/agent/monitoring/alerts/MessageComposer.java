@@ -40,11 +40,13 @@ record MessageComposer(ClusterView cluster, AlertHistory history, List<Finding> 
         if (!history.notices().isEmpty() && newProblem.isEmpty()) {
             return composeNotice(lines);
         }
-        if (!hasErrors && (newProblem.isEmpty() || history.lastReceipt().hasErrors())) {
+        // The end of the last error is reported as a resolution even if a new warning has appeared.
+        boolean hadErrors = history.lastReceipt().hasErrors();
+        if (!hasErrors && (newProblem.isEmpty() || hadErrors)) {
             return composeResolution(lines);
         }
         Finding mainProblem = newProblem.orElseGet(problems::getFirst);
-        describeProblems(mainProblem, lines);
+        appendProblems(mainProblem, lines);
         return newMessage(
                 AlertMessage.Kind.PROBLEM,
                 OpenProblems.isError(mainProblem) ? Event.Level.ERROR : Event.Level.WARNING,
@@ -55,7 +57,7 @@ record MessageComposer(ClusterView cluster, AlertHistory history, List<Finding> 
     private AlertMessage composeNotice(List<String> lines) {
         Event notice = findForce().orElse(history.notices().getLast());
         if (!problems.isEmpty()) {
-            describeProblems(problems.getFirst(), lines);
+            appendProblems(problems.getFirst(), lines);
         }
         String title = findForce().isPresent() ? notice.host() + " is repairing the Swarm" : firstClause(notice.text());
         return newMessage(AlertMessage.Kind.NOTICE, notice.kind().level(), title, lines);
@@ -75,10 +77,12 @@ record MessageComposer(ClusterView cluster, AlertHistory history, List<Finding> 
         }
         lines.addAll(toSentences(history.endings().stream().map(Event::text)));
         lines.addAll(describeAddresses());
+        // An error may have affected clients in a way that was not measured, so "no outage" requires that none ended.
+        boolean onlyHostsReturned = !history.endings().isEmpty()
+                && history.endings().stream().noneMatch(event -> event.kind() == Event.Kind.ERROR_OVER);
         if (history.clientWait().isPositive()) {
             lines.add("Clients waited up to " + formatClientWait() + ".");
-        } else if (!history.endings().isEmpty()
-                && history.endings().stream().noneMatch(event -> event.kind() == Event.Kind.ERROR_OVER)) {
+        } else if (onlyHostsReturned) {
             lines.add("Holdfast saw no outage for clients.");
         }
         lines.addAll(toSentences(problems.stream().map(finding -> "Still open: " + TextFormat.textWithHost(finding))));
@@ -95,7 +99,8 @@ record MessageComposer(ClusterView cluster, AlertHistory history, List<Finding> 
         return TextFormat.duration(history.clientWait().plusMillis(999));
     }
 
-    private void describeProblems(Finding mainProblem, List<String> lines) {
+    /** Appends the lost hosts, the other problems, the impact on clients, the planned repair and the next step. */
+    private void appendProblems(Finding mainProblem, List<String> lines) {
         List<String> lost = cluster.lostHosts();
         if (!lost.isEmpty()) {
             lines.add(cluster.self() + " gets no answer from " + TextFormat.joinWithAnd(lost) + ".");
@@ -109,7 +114,8 @@ record MessageComposer(ClusterView cluster, AlertHistory history, List<Finding> 
                 .filter(finding -> finding.code() != FindingCode.HOST_SILENT)
                 .map(TextFormat::textWithHost)));
         List<String> impacts = toSentences(problems.stream().flatMap(finding -> Advice.impact(finding).stream()));
-        lines.addAll(impacts.isEmpty() && findForce().isEmpty() ? describeAddresses() : impacts);
+        boolean clientsUnaffected = impacts.isEmpty() && findForce().isEmpty();
+        lines.addAll(clientsUnaffected ? describeAddresses() : impacts);
         describeRepair().ifPresent(lines::add);
         lines.add(describeNextStep(mainProblem));
     }
@@ -124,6 +130,7 @@ record MessageComposer(ClusterView cluster, AlertHistory history, List<Finding> 
     /** Returns what Holdfast does about a lost quorum, or empty if no repair is needed or under way. */
     private Optional<String> describeRepair() {
         if (cluster.isRepaired(history) && problems.stream().anyMatch(OpenProblems::isMissingService)) {
+            // The repair is over, so do not promise that the services that are still missing will be back soon.
             return Optional.empty();
         }
         if (findForce().isPresent()) {
@@ -168,11 +175,13 @@ record MessageComposer(ClusterView cluster, AlertHistory history, List<Finding> 
      * be stale by the time the message is read.
      */
     private String describeNextStep(Finding mainProblem) {
+        // For an error, the advice addresses its root cause, such as the lost host behind a missing service.
         Finding cause = cluster.report().problems().stream()
                 .filter(root ->
                         OpenProblems.isError(mainProblem) && root.flatten().anyMatch(mainProblem::equals))
                 .findFirst()
                 .orElse(mainProblem);
+        // A finding without a host comes from the comparison of all hosts' reports.
         boolean betweenHosts = cause.host().isEmpty()
                 || cause.effects().stream().anyMatch(effect -> effect.code() == FindingCode.HOST_SILENT);
         if (betweenHosts && cause.remedy().size() == 1) {
@@ -227,7 +236,7 @@ record MessageComposer(ClusterView cluster, AlertHistory history, List<Finding> 
     }
 
     private static String toSentence(String text) {
-        return Printable.line(AlertMessage.truncate(text.endsWith(".") ? text : text + ".", MAX_LINE_LENGTH));
+        return Printable.line(Printable.truncate(text.endsWith(".") ? text : text + ".", MAX_LINE_LENGTH));
     }
 
     private AlertMessage newMessage(AlertMessage.Kind kind, Event.Level level, String title, List<String> lines) {

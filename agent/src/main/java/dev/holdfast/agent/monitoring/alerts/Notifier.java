@@ -17,9 +17,18 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Sends alerts to one receiver (a webhook or a command). A background job feeds each cluster update to the
- * {@link AlertPolicy}, delivers the resulting message, and records a receipt in the history. Successes and
- * failures are counted for the status.
+ * Sends alerts to one receiver (a webhook or a command). For each cluster update, a background job:
+ * <ol>
+ * <li>asks the {@link AlertPolicy} whether this host should send a message;
+ * <li>if this host may be cut off, <em>probes</em> the receiver by opening a connection, and postpones all
+ * messages if that fails;
+ * <li>delivers the message, and records a receipt in the replicated history, so that no host repeats it.
+ * </ol>
+ *
+ * <p>Only one host of the cluster sends: the first by name whose {@link #status} shows no failure. Recording a
+ * failure here therefore passes the role to the next host.
+ *
+ * <p>Thread-safe. The lock is never held during a probe or a delivery.
  */
 final class Notifier {
     private static final Logger LOG = LoggerFactory.getLogger(Notifier.class);
@@ -27,15 +36,29 @@ final class Notifier {
 
     private final HistoryRecorder history;
     private final Scheduler.Job job;
+
+    /** The newest update that the job has not taken yet. Older updates are dropped. */
     private final AtomicReference<@Nullable ClusterView> pendingUpdate = new AtomicReference<>();
+
     private volatile Optional<? extends Receiver> receiver = Optional.empty();
     private volatile boolean idle = true;
+
+    /** Used only by the job. Null while no receiver is configured. */
     private @Nullable AlertPolicy policy;
+
+    // The remaining fields are guarded by this.
+
+    /** Why the latest delivery to the current receiver failed; null if it did not. */
+    private @Nullable DeliveryFailure deliveryFailure;
+
+    /** When a delivery last failed, on the logical clock that the hosts' histories share. */
     private long failedAtMillis;
-    private Map<String, String> failureByReceiver = Map.of();
+
+    /** Why the probe for the latest update failed; null if it passed or was not needed. */
     private @Nullable DeliveryFailure probeFailure;
-    private long delivered;
-    private long failed;
+
+    private long deliveredCount;
+    private long failedCount;
 
     Notifier(String name, HistoryRecorder history, Scheduler scheduler) {
         this.history = history;
@@ -46,10 +69,11 @@ final class Notifier {
     synchronized void setReceiver(Optional<? extends Receiver> newReceiver) {
         if (!newReceiver.equals(receiver)) {
             receiver = newReceiver;
-            failureByReceiver = Map.of();
+            deliveryFailure = null;
         }
     }
 
+    /** Hands the cluster's latest state to the job. Never blocks. */
     void update(ClusterView cluster) {
         pendingUpdate.set(cluster);
         job.wake();
@@ -67,25 +91,25 @@ final class Notifier {
             return;
         }
         if (policy == null) {
-            policy = new AlertPolicy(target.get().toString(), now());
+            policy = new AlertPolicy(configKey(target.get()), now());
         }
         sendIfDue(policy, target.get(), cluster);
     }
 
     private void sendIfDue(AlertPolicy activePolicy, Receiver target, ClusterView cluster) throws InterruptedException {
-        AlertHistory alertHistory = history.alertHistory(target.toString());
+        AlertHistory alertHistory = history.alertHistory(configKey(target));
         Optional<AlertPolicy.Draft> draft = activePolicy.evaluate(cluster, alertHistory, now());
         idle = activePolicy.isIdle();
-        Optional<DeliveryFailure> probeResult =
+        Optional<DeliveryFailure> failedProbe =
                 activePolicy.needsProbe() ? AlertSender.probe(target, TIMEOUT) : Optional.empty();
-        updateFailures(alertHistory.lastSentMillis(), probeResult);
-        if (probeResult.isPresent()) {
+        updateFailures(alertHistory.lastSentMillis(), failedProbe);
+        if (failedProbe.isPresent()) {
             activePolicy.onFailure(now());
         } else if (draft.isPresent()) {
             Optional<DeliveryFailure> failure = deliver(target, draft.get().message());
             if (failure.isEmpty()) {
                 activePolicy.onDelivered(draft.get());
-                history.recordDelivery(target.toString(), draft.get().receipt());
+                history.recordDelivery(configKey(target), draft.get().receipt());
             } else {
                 activePolicy.onFailure(now());
             }
@@ -96,10 +120,10 @@ final class Notifier {
      * Stores the probe's result. Clears a delivery failure once any host has delivered a later message, so that this
      * host can be the sender again.
      */
-    private synchronized void updateFailures(long sentMillis, Optional<DeliveryFailure> probeResult) {
-        probeFailure = probeResult.orElse(null);
-        if (sentMillis > failedAtMillis) {
-            failureByReceiver = Map.of();
+    private synchronized void updateFailures(long lastSentByAnyHostMillis, Optional<DeliveryFailure> failedProbe) {
+        probeFailure = failedProbe.orElse(null);
+        if (lastSentByAnyHostMillis > failedAtMillis) {
+            deliveryFailure = null;
         }
     }
 
@@ -108,15 +132,15 @@ final class Notifier {
         Optional<DeliveryFailure> failure = AlertSender.send(target, message, TIMEOUT);
         synchronized (this) {
             if (failure.isEmpty()) {
-                delivered++;
+                deliveredCount++;
                 LOG.info("Message sent by {}: {}", target, message.title());
             } else {
-                failed++;
-                failedAtMillis = history.alertHistory(target.toString()).clockMillis();
+                failedCount++;
+                failedAtMillis = history.alertHistory(configKey(target)).clockMillis();
             }
+            // A replaced webhook gets one last message, whose result says nothing about the current receiver.
             if (receiver.equals(Optional.of(target))) {
-                failureByReceiver = failure.map(cause -> Map.of(target.toString(), cause.toString()))
-                        .orElse(Map.of());
+                deliveryFailure = failure.orElse(null);
             }
         }
         return failure;
@@ -126,17 +150,25 @@ final class Notifier {
         return receiver;
     }
 
+    /** Returns whether, as of the latest update, no message is pending or likely to become due. */
     boolean isIdle() {
         return idle;
     }
 
+    /** Returns the counters and the current failure, which the other hosts read in order to elect the sender. */
     synchronized AlertStatus status() {
-        List<String> keys = receiver.map(Object::toString).stream().toList();
-        Map<String, String> failing = failureByReceiver;
-        if (probeFailure != null && !keys.isEmpty()) {
-            failing = Map.of(keys.getFirst(), probeFailure.toString());
+        List<String> keys = receiver.map(Notifier::configKey).stream().toList();
+        DeliveryFailure failure = probeFailure != null ? probeFailure : deliveryFailure;
+        Map<String, String> failing = Map.of();
+        if (failure != null && !keys.isEmpty()) {
+            failing = Map.of(keys.getFirst(), failure.toString());
         }
-        return new AlertStatus(keys, delivered, failed, failing);
+        return new AlertStatus(keys, deliveredCount, failedCount, failing);
+    }
+
+    /** Returns the key, such as {@code alerts.url}, that identifies the receiver on all hosts. */
+    private static String configKey(Receiver target) {
+        return target.toString();
     }
 
     private static Timestamp now() {

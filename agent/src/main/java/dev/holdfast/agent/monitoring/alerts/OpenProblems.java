@@ -15,9 +15,17 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Debounces the cluster's findings for {@link AlertPolicy}. As in Prometheus, a problem <em>fires</em> once it
- * has lasted for a delay that depends on its type. It is resolved once it has been absent for {@link #RESOLVE_DELAY}.
- * A finding that is merely an effect of another finding is <em>silenced</em> and does not fire.
+ * Debounces the cluster's findings for {@link AlertPolicy}. As in Prometheus, a problem goes through stages:
+ * <ol>
+ * <li>It is <em>pending</em> from the first report that has it. While it is <em>silenced</em>, usually because
+ * it is a mere effect of another problem, it stays pending.
+ * <li>It <em>fires</em>, and so belongs in a message, once it has lasted for a delay that depends on its type.
+ * <li>It is <em>absent</em> while the reports lack it. It keeps firing, so that flapping causes no messages.
+ * <li>It is <em>resolved</em>, and forgotten, once it has been absent for {@link #RESOLVE_DELAY}.
+ * </ol>
+ *
+ * <p>The cluster is <em>recovering</em> for two minutes after a host was lost or returned, or the Swarm was
+ * repaired. Reports are five seconds apart, so the short delays end one second before a report. Not thread-safe.
  */
 final class OpenProblems {
     /** How long a problem must be absent to be resolved. A shorter gap does not restart the firing delay either. */
@@ -49,6 +57,10 @@ final class OpenProblems {
             this.finding = finding;
             this.since = since;
         }
+
+        boolean isResolved(Timestamp now) {
+            return absentSince != null && now.since(absentSince).compareTo(RESOLVE_DELAY) >= 0;
+        }
     }
 
     /** Returns an id that ignores who found the problem: the same fault on several hosts is one problem. */
@@ -64,36 +76,46 @@ final class OpenProblems {
         problems.clear();
     }
 
+    /** Advances all problems with the cluster's latest report. */
     void update(ClusterView cluster, AlertHistory history, Timestamp now) {
+        trackReportedProblems(cluster, history, now);
+        trackAbsentProblems(cluster.lostHosts(), now);
+        if (cluster.isRepaired(history) && !cluster.hasFinding(FindingCode.SERVICES_UNKNOWN)) {
+            fireMissingServices(now);
+        }
+    }
+
+    private void trackReportedProblems(ClusterView cluster, AlertHistory history, Timestamp now) {
         idsInLatestReport.clear();
         List<String> lostHosts = cluster.lostHosts();
         for (Finding cause : cluster.report().problems()) {
             for (Finding finding : cause.flatten().toList()) {
                 // A message that gets delivered need not report that deliveries fail.
-                if (finding.code() == FindingCode.ALERTS_FAILING || !idsInLatestReport.add(id(finding))) {
+                if (finding.code() == FindingCode.ALERTS_FAILING || idsInLatestReport.contains(id(finding))) {
                     continue;
                 }
+                idsInLatestReport.add(id(finding));
                 Problem problem = problems.computeIfAbsent(id(finding), _ -> new Problem(finding, now));
                 problem.finding = finding;
                 problem.absentSince = null;
                 problem.silenced = isSilenced(finding, cause, lostHosts, history);
+                // After a restart, a problem in the last message fires at once. Otherwise it would look resolved.
                 boolean alreadySent = history.lastReceipt().problems().contains(id(finding));
                 boolean delayElapsed = !problem.since.isWithin(firingDelay(finding, cluster, history), now);
                 problem.firing |= alreadySent || (delayElapsed && !problem.silenced);
             }
         }
+    }
+
+    private void trackAbsentProblems(List<String> lostHosts, Timestamp now) {
         problems.forEach((id, problem) -> {
             // While hosts are lost, a warning may be missing only because no host can detect it, so keep it open.
-            boolean unknown = problem.firing && !isError(problem.finding) && !lostHosts.isEmpty();
-            if (!idsInLatestReport.contains(id) && !unknown && problem.absentSince == null) {
+            boolean undetectable = problem.firing && !isError(problem.finding) && !lostHosts.isEmpty();
+            if (!idsInLatestReport.contains(id) && !undetectable && problem.absentSince == null) {
                 problem.absentSince = now;
             }
         });
-        problems.values()
-                .removeIf(problem -> problem.absentSince != null && !problem.absentSince.isWithin(RESOLVE_DELAY, now));
-        if (cluster.isRepaired(history) && !cluster.hasFinding(FindingCode.SERVICES_UNKNOWN)) {
-            fireMissingServices(now);
-        }
+        problems.values().removeIf(problem -> problem.isResolved(now));
     }
 
     /** Fires all services that a repair has not restored together, so that they share one early message. */
@@ -102,11 +124,13 @@ final class OpenProblems {
                 .filter(problem ->
                         isMissingService(problem.finding) && !problem.silenced && problem.absentSince == null)
                 .toList();
-        if (missing.stream().noneMatch(problem -> problem.since.isWithin(ERROR_DELAY, now))) {
+        boolean allOutlastedDelay = missing.stream().noneMatch(problem -> problem.since.isWithin(ERROR_DELAY, now));
+        if (allOutlastedDelay) {
             missing.forEach(problem -> problem.firing = true);
         }
     }
 
+    /** Returns whether a particular service lacks tasks, or waits for the lost host that has its data. */
     static boolean isMissingService(Finding finding) {
         return finding.code() == FindingCode.WAITS_FOR_HOST
                 || (finding.code() == FindingCode.SERVICES_NOT_WHOLE
@@ -114,8 +138,10 @@ final class OpenProblems {
     }
 
     /**
-     * Returns whether a finding must not fire. An effect fires only if it is an error with an additional impact on
-     * clients. After the loss of a host, warnings are silenced until the cluster has recovered.
+     * Returns whether a finding must not fire. An unreachable host always fires. A root cause fires too, unless it
+     * is a warning just after the loss of a host. An effect fires only if it adds an error to its cause.
+     *
+     * @param cause the root cause of the finding, which may be the finding itself
      */
     private static boolean isSilenced(Finding finding, Finding cause, List<String> lostHosts, AlertHistory history) {
         if (finding.code() == FindingCode.HOST_SILENT) {
@@ -124,15 +150,21 @@ final class OpenProblems {
         // A refused repair needs an operator, even if it follows from the loss of a host.
         boolean needsOperator = finding.code() == FindingCode.REPAIR_REFUSED
                 && (cause.code() == FindingCode.HOST_SILENT || cause.code() == FindingCode.NODE_DOWN);
-        if (id(finding) == id(cause) || needsOperator) {
+        boolean isRootCause = id(finding) == id(cause);
+        if (isRootCause || needsOperator) {
             return !isError(finding) && !lostHosts.isEmpty() && history.recovering();
         }
+        return !addsErrorToCause(finding, cause, lostHosts);
+    }
+
+    /** Returns whether an effect is an error that means an outage for clients, or that concerns a further subject. */
+    private static boolean addsErrorToCause(Finding finding, Finding cause, List<String> lostHosts) {
         boolean subjectIsCovered = finding.subject().equals(cause.subject())
                 || lostHosts.contains(finding.subject())
                 || cause.effects().stream()
                         .anyMatch(other ->
                                 other.code().isOutage() && other.subject().equals(finding.subject()));
-        return !isError(finding) || (subjectIsCovered && !finding.code().isOutage());
+        return isError(finding) && (finding.code().isOutage() || !subjectIsCovered);
     }
 
     private static Duration firingDelay(Finding finding, ClusterView cluster, AlertHistory history) {

@@ -33,9 +33,15 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.ThreadLocalRandom;
 
 /**
- * One run of the firewall test that {@link FirewallProbes} describes, on the host where {@code holdfast doctor} was
- * started. It exchanges test packets with all other hosts concurrently, and collects the packets that were lost and the
- * traffic that could not be tested.
+ * One run of the firewall test, on the host where {@code holdfast doctor} was started. It collects the test
+ * packets that were lost, and the traffic that could not be tested.
+ *
+ * <p>Each other host is tested on its own thread, in rounds:
+ * <ol>
+ * <li>This host asks the other agent, over the peer channel, to send the packets that have not arrived here.
+ * <li>The reply lists which of this host's packets have arrived there.
+ * <li>This host sends the missing packets and waits briefly.
+ * </ol>
  */
 final class FirewallMeasurement {
     private static final Duration REQUEST_TIMEOUT = Duration.ofSeconds(2);
@@ -48,8 +54,12 @@ final class FirewallMeasurement {
     private final FirewallProbePlan plan;
     private final Peers peers;
     private final List<LostPacket> lost = new CopyOnWriteArrayList<>();
-    private final Set<String> unmeasured = new ConcurrentSkipListSet<>();
-    private final Set<String> measured = ConcurrentHashMap.newKeySet();
+
+    /** Sentences for the operator on what could not be tested, and why. */
+    private final Set<String> untestedNotes = new ConcurrentSkipListSet<>();
+
+    /** The deduplication keys of the traffic that was tested with at least one host. */
+    private final Set<String> testedKeys = ConcurrentHashMap.newKeySet();
 
     FirewallMeasurement(FirewallProbePlan plan, Peers peers) {
         this.plan = plan;
@@ -77,22 +87,24 @@ final class FirewallMeasurement {
                 linkLocal.forEach(peer -> threads.execute(() -> measureHost(name, List.of(peer))));
             });
         }
-        if (unmeasured.isEmpty()) {
+        // If a host could not be tested, that already explains any untested traffic.
+        if (untestedNotes.isEmpty()) {
             reportUntestedTraffic(specs);
         }
         return new Report(
-                lost.stream().sorted(Comparator.comparing(LostPacket::address)).toList(), List.copyOf(unmeasured));
+                lost.stream().sorted(Comparator.comparing(LostPacket::address)).toList(), List.copyOf(untestedNotes));
     }
 
     private void reportUntestedTraffic(List<InstanceSpec> specs) {
         for (InstanceSpec spec : specs) {
             RequiredTraffic adverts = RequiredTraffic.ofAdverts(spec);
-            if (!measured.contains(deduplicationKey(adverts, plan.ifindex(spec), spec.family()))) {
-                unmeasured.add(adverts.describe() + " on " + spec.interfaceName() + ": no other agent is known there");
+            if (!testedKeys.contains(deduplicationKey(adverts, plan.ifindex(spec), spec.family()))) {
+                untestedNotes.add(
+                        adverts.describe() + " on " + spec.interfaceName() + ": no other agent is known there");
             }
         }
-        if (!plan.swarmTraffic().stream().allMatch(traffic -> measured.contains(traffic.id()))) {
-            unmeasured.add("the Swarm's ports: no other agent is known in its network");
+        if (!plan.swarmTraffic().stream().allMatch(traffic -> testedKeys.contains(traffic.id()))) {
+            untestedNotes.add("the Swarm's ports: no other agent is known in its network");
         }
     }
 
@@ -116,19 +128,20 @@ final class FirewallMeasurement {
 
     private void measureHost(String name, List<InetAddress> addresses) {
         if (addresses.isEmpty()) {
-            unmeasured.add("packets to and from " + name + ": it has no known address in this host's networks");
+            untestedNotes.add("packets to and from " + name + ": it has no known address in this host's networks");
         }
         Set<String> tried = new HashSet<>();
         for (InetAddress remote : addresses) {
             try {
                 InetAddress local = plan.sourceAddressFor(remote);
                 Map<RequiredTraffic, ProbePacket> packets = plan.packets(local, remote);
+                // A host may have several addresses. Keep only the traffic that no earlier address has covered.
                 packets.entrySet().removeIf(entry -> !tried.add(deduplicationKey(entry.getKey(), entry.getValue())));
                 if (!packets.isEmpty()) {
                     exchange(name, local, remote, packets);
                 }
             } catch (IOException | SystemCallException e) {
-                unmeasured.add("packets to and from " + name + ": that needs an agent at "
+                untestedNotes.add("packets to and from " + name + ": that needs an agent at "
                         + toIpAddress(remote) + ", port "
                         + plan.config().peers().listen().getPort() + " (" + e.getMessage() + ")");
             } catch (InterruptedException e) {
@@ -160,6 +173,7 @@ final class FirewallMeasurement {
                                 wanted),
                         REQUEST_TIMEOUT);
                 if (reply.equals(FirewallProbes.OTHER_HOST) && remote.isLinkLocalAddress()) {
+                    // Every agent is tried for a link-local address, and this agent does not have it.
                     return;
                 }
                 if (!(reply instanceof Probed remoteReport)) {
@@ -187,10 +201,10 @@ final class FirewallMeasurement {
             Probed remoteReport) {
         packets.forEach((traffic, packet) -> {
             if (find(remoteReport, traffic.id()).isEmpty()) {
-                unmeasured.add(traffic.describe() + ": " + remoteName + " does not expect them at " + address);
+                untestedNotes.add(traffic.describe() + ": " + remoteName + " does not expect them at " + address);
                 return;
             }
-            measured.add(deduplicationKey(traffic, packet));
+            testedKeys.add(deduplicationKey(traffic, packet));
             for (boolean inbound : List.of(true, false)) {
                 String from = inbound ? remoteName : plan.config().node();
                 String to = inbound ? plan.config().node() : remoteName;
@@ -208,7 +222,7 @@ final class FirewallMeasurement {
                 if (errno == 0 || Errno.EPERM.is(errno) || Errno.ENOBUFS.is(errno)) {
                     lost.add(new LostPacket(traffic, from, to, address, inbound, Errno.EPERM.is(errno)));
                 } else {
-                    unmeasured.add(traffic.describe() + ": " + from + " can't send them: " + Errno.describe(errno));
+                    untestedNotes.add(traffic.describe() + ": " + from + " can't send them: " + Errno.describe(errno));
                 }
             }
         });

@@ -40,6 +40,9 @@ record FirewallProbePlan(HoldfastConfig config, Optional<SwarmSnapshot> swarm, L
     /** The kernel's interface index for "unspecified". */
     private static final int ANY_INTERFACE = 0;
 
+    private static final int NO_PORT = 0;
+    private static final int NO_PADDING = 0;
+
     /** Returns whether the address belongs to another host in a local subnet, a unicast VRRP peer, or a Swarm node. */
     boolean isAllowedTarget(InetAddress remote) {
         IpAddress address = toIpAddress(remote);
@@ -118,7 +121,7 @@ record FirewallProbePlan(HoldfastConfig config, Optional<SwarmSnapshot> swarm, L
     }
 
     private static ProbePacket vrrpPacket(int ifindex, IpAddress source, IpAddress destination) {
-        return new ProbePacket(Linux.IPPROTO_VRRP, 0, 0, ifindex, source, destination);
+        return new ProbePacket(Linux.IPPROTO_VRRP, NO_PORT, NO_PADDING, ifindex, source, destination);
     }
 
     private Map<RequiredTraffic, ProbePacket> tcpAndUdpPackets(InetAddress local, InetAddress remote)
@@ -136,7 +139,7 @@ record FirewallProbePlan(HoldfastConfig config, Optional<SwarmSnapshot> swarm, L
         int maxSize = nic == null ? MAX_PACKET_BYTES : Math.min(MAX_PACKET_BYTES, nic.getMTU());
         Map<RequiredTraffic, ProbePacket> packets = new LinkedHashMap<>();
         for (RequiredTraffic traffic : ports) {
-            int paddedSize = traffic.large() ? maxSize : 0;
+            int paddedSize = traffic.large() ? maxSize : NO_PADDING;
             packets.put(
                     traffic,
                     new ProbePacket(

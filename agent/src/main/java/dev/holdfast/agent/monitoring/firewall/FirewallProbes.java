@@ -76,6 +76,7 @@ public final class FirewallProbes {
             ProbeSession session = sessions.get(key);
             if (session == null) {
                 if (request.round() != 0) {
+                    // Only round 0 opens a session, so this measurement's session has expired.
                     return refused("too-late");
                 }
                 if (sessions.size() >= MAX_SESSIONS) {

@@ -87,18 +87,25 @@ public record AddressMove(
                 .findFirst()
                 .or(() -> first.peerAddress.map(IpAddress::toString));
         if (first.taken) {
+            // Clients wait only if a known MASTER has stopped advertising. A planned hand-over leaves no gap.
             boolean failover = first.reason == TransitionReason.MASTER_DOWN && peer.isPresent();
             Duration clientWait = failover ? first.sinceLastAdvert : Duration.ZERO;
             String text = self + " takes " + vipText + first.describeTakeOver(peer);
             return List.of(new LocalEvent(
                     LocalEvent.Phase.ONE_OFF, Event.Kind.ADDRESS_MOVED, key, text, age, clientWait, Optional.empty()));
         }
+        return first.toReleaseEvents(self, peer, vipText, key, age);
+    }
+
+    /** Returns up to two events: why this host gave up the addresses, and which host has them now. */
+    private List<LocalEvent> toReleaseEvents(
+            String self, Optional<String> peer, String vipText, String key, Duration age) {
         List<LocalEvent> events = new ArrayList<>();
-        first.describeReleaseCause().ifPresent(cause -> {
+        describeReleaseCause().ifPresent(cause -> {
             String text = self + " gives up " + vipText + ": " + cause;
             events.add(new LocalEvent(LocalEvent.Phase.ONE_OFF, Event.Kind.ADDRESS_RELEASED, key, text, age));
         });
-        if (peer.isPresent() && YIELD_REASONS.contains(first.reason)) {
+        if (peer.isPresent() && YIELD_REASONS.contains(reason)) {
             String text = self + " leaves " + vipText + " to " + peer.get();
             events.add(new LocalEvent(LocalEvent.Phase.YIELD, Event.Kind.ADDRESS_MOVED, key, text, age));
         }

@@ -49,8 +49,14 @@ public record AlertHistory(
     private static final Set<Event.Kind> DISTURBANCES =
             EnumSet.of(Event.Kind.HOST_LOST, Event.Kind.HOST_BACK, Event.Kind.FORCED, Event.Kind.ACTED);
 
-    /** Extracts the history of one receiver. {@code now} is on the logical clock of the event log. */
-    static AlertHistory of(Timeline timeline, String receiver, long now) {
+    /**
+     * A summary of the messages to one receiver. The times are on the logical clock, and 0 before the first message.
+     *
+     * @param incidentStart the time after which the events of the latest incident were written
+     */
+    private record Deliveries(DeliveryReceipt last, long lastSent, long incidentStart, Set<Integer> sentNoticeIds) {}
+
+    private static Deliveries replayReceipts(Timeline timeline, String receiver) {
         DeliveryReceipt last = DeliveryReceipt.INITIAL;
         long lastSent = 0;
         long incidentStart = 0;
@@ -67,9 +73,17 @@ public record AlertHistory(
                 sentNoticeIds.addAll(last.notices());
             }
         }
+        return new Deliveries(last, lastSent, incidentStart, sentNoticeIds);
+    }
+
+    /** Extracts the history of one receiver. {@code now} is on the logical clock of the event log. */
+    static AlertHistory of(Timeline timeline, String receiver, long now) {
+        Deliveries deliveries = replayReceipts(timeline, receiver);
         long oldest = now - MAX_AGE.toMillis();
-        long unreportedSince = Math.max(lastSent, oldest);
-        List<Timeline.Item> incident = timeline.itemsAfter(last.hasErrors() ? incidentStart : unreportedSince);
+        long unreportedSince = Math.max(deliveries.lastSent(), oldest);
+        // A resolution sums up the whole incident. Any other message covers only the time since the last message.
+        boolean incidentOpen = deliveries.last().hasErrors();
+        List<Timeline.Item> incident = timeline.itemsAfter(incidentOpen ? deliveries.incidentStart() : unreportedSince);
         List<String> cutOffHosts = findCutOffHosts(timeline, incident);
         boolean unreportedOutage = timeline.itemsAfter(unreportedSince).stream().anyMatch(AlertHistory::endsOutage);
         boolean recovering = timeline.itemsAfter(now - RECOVERY_TIME.toMillis()).stream()
@@ -77,9 +91,9 @@ public record AlertHistory(
         boolean recentlyForced = timeline.itemsAfter(now - FORCE_EFFECT_WINDOW.toMillis()).stream()
                 .anyMatch(item -> isNotice(item) && item.event().kind() == Event.Kind.FORCED);
         return new AlertHistory(
-                last,
-                lastSent,
-                findUnsentNotices(timeline.itemsAfter(oldest), sentNoticeIds),
+                deliveries.last(),
+                deliveries.lastSent(),
+                findUnsentNotices(timeline.itemsAfter(oldest), deliveries.sentNoticeIds()),
                 findEndings(incident, cutOffHosts),
                 cutOffHosts,
                 longestClientWait(incident),
@@ -109,6 +123,7 @@ public record AlertHistory(
                 .toList();
     }
 
+    /** Omits outages and isolated hosts, for which a message has sentences of their own. */
     private static List<Event> findEndings(List<Timeline.Item> incident, List<String> cutOffHosts) {
         return incident.stream()
                 .filter(item -> item.clientWait().isZero())

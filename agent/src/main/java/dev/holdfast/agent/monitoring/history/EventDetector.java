@@ -1,42 +1,37 @@
 package dev.holdfast.agent.monitoring.history;
 
-import dev.holdfast.swarm.api.ServiceGateway;
-import dev.holdfast.swarm.core.cluster.StandaloneContainer;
-import dev.holdfast.swarm.core.cluster.SwarmService;
-import dev.holdfast.swarm.core.plan.Action;
-import dev.holdfast.swarm.core.plan.Operation;
-import dev.holdfast.swarm.core.plan.Result;
-import dev.holdfast.swarm.core.reason.Reason;
 import dev.holdfast.swarm.core.time.Timestamp;
-import dev.holdfast.swarm.core.world.ActionHistory;
-import dev.holdfast.swarm.core.world.TaskMap;
-import dev.holdfast.swarm.core.world.World;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.Set;
-import java.util.stream.Collectors;
 
 /**
- * Compares each {@link HostSnapshot} with the event log and returns the events that are new: problems that have
- * started or ended, and operations that the healer has run. Problem changes are debounced. Because the
- * comparison is with the log, a restarted agent records nothing twice. This class does no I/O.
+ * Compares each {@link HostSnapshot} with the event log, and returns the events that the log lacks:
+ * <ol>
+ * <li>{@link ProblemDetector} lists the problems that have started or ended. Such a change is <em>pending</em>
+ * until every snapshot has shown it for its debounce time, and then becomes an event.
+ * <li>{@link OperationEvents} adds the repairs that the healer has run.
+ * </ol>
+ *
+ * <p>The caller must write the events to the log before the next call. Because the comparison is with the log, a
+ * restarted agent records nothing twice. This class does no I/O and is not thread-safe.
  */
 final class EventDetector {
     /** Grace period after a restart, before open problems count as resolved. */
     private static final Duration RESTART_GRACE = Duration.ofSeconds(90);
 
-    /** Older operations are ignored, because their entries may have been evicted from the log. */
-    private static final Duration MAX_OPERATION_AGE = Duration.ofHours(1);
-
     private final Timestamp started;
+    private final OperationEvents operations = new OperationEvents();
+
+    /** The keys of the open problems that this agent process has recorded, rather than one before a restart. */
     private final Set<String> keysRecordedInThisRun = new HashSet<>();
+
+    /** When each pending change first appeared. A change that one snapshot lacks starts over. */
     private Map<PendingChange, Timestamp> pendingSince = Map.of();
-    private Set<String> recordedOperationKeys = Set.of();
 
     /** Identifies a change that is being debounced. A {@code hidden} change has no text for the history. */
     private record PendingChange(LocalEvent.Phase phase, String key, boolean hidden) {}
@@ -51,177 +46,40 @@ final class EventDetector {
         Map<PendingChange, Timestamp> stillPending = new HashMap<>();
         Map<String, LogEntry> openProblems = timeline.openProblemsOn(snapshot.self());
         keysRecordedInThisRun.retainAll(openProblems.keySet());
-        for (ProblemDetector.Change change :
-                ProblemDetector.findChanges(snapshot.withoutUnstartedMembers(timeline), openProblems)) {
+        List<ProblemDetector.Change> changes =
+                ProblemDetector.findChanges(snapshot.withoutUnstartedMembers(timeline), openProblems);
+        for (ProblemDetector.Change change : changes) {
             LocalEvent event = change.event();
-            PendingChange id =
-                    new PendingChange(event.phase(), event.key(), event.text().isEmpty());
+            PendingChange id = new PendingChange(event.phase(), event.key(), event.isHidden());
             Timestamp since = pendingSince.getOrDefault(id, snapshot.now());
-            if (since.isWithin(change.debounce(), snapshot.now()) || mayBeFoundAgain(change, snapshot.now())) {
+            boolean debouncing = since.isWithin(change.debounce(), snapshot.now());
+            if (debouncing || mayBeFoundAgain(change, snapshot.now())) {
                 stillPending.put(id, since);
             } else {
-                // An event without a known age is dated to its first detection, before the debounce.
+                // An event that has not been backdated to its cause is dated to its first detection.
+                boolean alreadyBackdated = !event.age().isZero();
                 events.add(
-                        event.age().isZero() ? event.backdatedBy(snapshot.now().since(since)) : event);
+                        alreadyBackdated
+                                ? event
+                                : event.backdatedBy(snapshot.now().since(since)));
                 keysRecordedInThisRun.add(event.key());
             }
         }
         pendingSince = stillPending;
-        snapshot.world().ifPresent(world -> events.addAll(findNewOperations(snapshot, world, timeline)));
+        snapshot.world().ifPresent(world -> events.addAll(operations.collectNew(snapshot, world, timeline)));
         return events;
     }
 
     /**
-     * Returns whether a problem of the previous run may seem resolved only because this run has not detected it yet.
+     * Returns whether the change is an end that a restart may have faked. A restarted agent has no findings until
+     * its checks have run again, so the problems from before the restart seem to be over.
      */
     private boolean mayBeFoundAgain(ProblemDetector.Change change, Timestamp now) {
-        return change.event().phase() == LocalEvent.Phase.END
-                && !change.debounce().isZero()
-                && !keysRecordedInThisRun.contains(change.event().key())
-                && started.isWithin(RESTART_GRACE, now);
-    }
-
-    /** Returns events for the new operations in the heal journal, including one that a crash has interrupted. */
-    private List<LocalEvent> findNewOperations(HostSnapshot snapshot, World world, Timeline timeline) {
-        List<LocalEvent> events = new ArrayList<>();
-        Set<String> recentKeys = new HashSet<>();
-        for (ActionHistory.Entry entry : world.history().entries()) {
-            if (!entry.wasExecuted() || !entry.endedAt().isWithin(MAX_OPERATION_AGE, snapshot.now())) {
-                continue;
-            }
-            String key = entry.action().label() + "/" + Long.toHexString(entry.id());
-            recentKeys.add(key);
-            if (isNew(key, timeline)) {
-                events.addAll(toEvents(entry, key, snapshot, world));
-            }
-            for (Operation.ServicePin pin : findWatchdogPins(entry, world)) {
-                String pinKey = key + "/" + pin.serviceId();
-                recentKeys.add(pinKey);
-                if (isNew(pinKey, timeline)) {
-                    String text = snapshot.self() + " pins " + Operation.ServicePin.describe(List.of(pin)) + ": "
-                            + Reason.KEEP_WITH_DATA.text();
-                    Duration age = snapshot.now().since(entry.endedAt());
-                    events.add(new LocalEvent(LocalEvent.Phase.ONE_OFF, Event.Kind.ACTED, pinKey, text, age));
-                }
-            }
-        }
-        recordedOperationKeys = recentKeys;
-        return events;
-    }
-
-    private static List<LocalEvent> toEvents(
-            ActionHistory.Entry entry, String key, HostSnapshot snapshot, World world) {
-        Event.Kind kind = entry.action() == Action.FORCE ? Event.Kind.FORCED : Event.Kind.ACTED;
-        Duration age = snapshot.now().since(entry.startedAt());
-        LocalEvent event =
-                new LocalEvent(LocalEvent.Phase.ONE_OFF, kind, key, describeEntry(snapshot.self(), entry, world), age);
-        if (entry.operation() instanceof Operation.Force force && force.hasUnnamedVolumes()) {
-            String text = snapshot.self()
-                    + " keeps its tasks' old unnamed volumes in stopped containers. List them with docker ps -a -f label="
-                    + ServiceGateway.KEPT_LABEL + "; that label has the command that deletes them";
-            return List.of(
-                    event, new LocalEvent(LocalEvent.Phase.ONE_OFF, Event.Kind.ACTED, key + "/volumes", text, age));
-        }
-        return List.of(event);
-    }
-
-    private boolean isNew(String key, Timeline timeline) {
-        return !recordedOperationKeys.contains(key)
-                && timeline.entries().stream()
-                        .noneMatch(entry -> entry.event().key().equals(key));
-    }
-
-    /**
-     * Returns the pins (placement constraints that keep a service on its data's node) that the watchdog process has
-     * added after a forced new cluster. The watchdog writes no journal, so these are the planned pins that exist
-     * although the agent has not added them.
-     */
-    private static List<Operation.ServicePin> findWatchdogPins(ActionHistory.Entry entry, World world) {
-        if (!(entry.operation() instanceof Operation.Force force)
-                || !entry.endedAt().isWithin(AlertHistory.FORCE_EFFECT_WINDOW, world.now())) {
-            return List.of();
-        }
-        return force.pins().stream()
-                .filter(pin -> findService(pin.serviceId(), world)
-                        .filter(SwarmService::isPinned)
-                        .isPresent())
-                .filter(pin -> !wasAddedByAgent(pin, world.history().after(entry)))
-                .toList();
-    }
-
-    private static boolean wasAddedByAgent(Operation.ServicePin pin, ActionHistory history) {
-        return history.entries().stream()
-                .anyMatch(entry -> entry.result() != Result.FAILURE
-                        && entry.operation() instanceof Operation.Pin operation
-                        && operation.pins().contains(pin));
-    }
-
-    private static Optional<SwarmService> findService(String id, World world) {
-        return world.persistentState().taskMap().services().stream()
-                .map(TaskMap.Service::spec)
-                .filter(spec -> spec.id().equals(id))
-                .findFirst();
-    }
-
-    /** Returns a container's name from the Docker restart that recorded it, or else its short id. */
-    private static String containerName(String id, World world) {
-        return world.history().executed(Action.RESTART_ENGINE).reversed().stream()
-                .flatMap(entry -> ((Operation.RestartDocker) entry.operation()).containers().stream())
-                .filter(container -> container.id().equals(id))
-                .map(StandaloneContainer::name)
-                .findFirst()
-                .orElse("%.12s".formatted(id));
-    }
-
-    /** Returns the history's sentence for a journal entry. An empty text hides the event. */
-    private static String describeEntry(String self, ActionHistory.Entry entry, World world) {
-        String description = describeOperation(entry.operation(), world);
-        // The final steps of a repair are retried at once, and a lasting failure is reported as a refusal.
-        if (description.isEmpty()
-                || (entry.result() == Result.FAILURE && entry.action().step() == Action.Step.FINISHES)) {
-            return "";
-        }
-        return self + " " + description
-                + switch (entry.result()) {
-                    case FAILURE -> ", but the call fails: " + entry.message();
-                    case UNKNOWN -> "; the agent ends before it learns the result";
-                    default -> ": " + entry.act().reason().text();
-                };
-    }
-
-    /** Returns a verb phrase for the operation. It is empty for minor steps, which the history does not show. */
-    private static String describeOperation(Operation operation, World world) {
-        String subject = operation.subject();
-        String node = world.persistentState().taskMap().hostOf(subject);
-        return switch (operation) {
-            case Operation.Force force when force.pins().isEmpty() -> "forces a new cluster, which restarts its tasks";
-            case Operation.Force force ->
-                "forces a new cluster, which restarts its tasks and needs pins for "
-                        + Operation.ServicePin.describe(force.pins());
-            case Operation.RestartDocker _ -> "restarts Docker";
-            case Operation.StopContainer _ -> "stops the container " + containerName(subject, world);
-            case Operation.StartContainer _ -> "starts the container " + containerName(subject, world);
-            case Operation.StartService _ ->
-                "starts the service "
-                        + findService(subject, world).map(SwarmService::name).orElse(subject);
-            case Operation.RemoveLink _ -> "removes the link " + subject;
-            case Operation.Reconnect _ -> "resets its connection to " + subject;
-            case Operation.Leave _ -> "leaves the Swarm";
-            case Operation.Join _ -> "joins the Swarm";
-            case Operation.Demote _ -> "demotes " + node;
-            case Operation.Remove _ -> "removes the node " + node;
-            case Operation.Pin pin -> "pins " + Operation.ServicePin.describe(pin.pins());
-            case Operation.Unpin unpin -> "unpins " + Operation.ServicePin.describe(unpin.pins());
-            case Operation.Drain drain ->
-                drain.nodeIds().stream()
-                        .map(world.persistentState().taskMap()::hostOf)
-                        .collect(Collectors.joining(", ", "drains ", ""));
-            case Operation.Activate _ -> "makes the node " + node + " active again";
-            case Operation.Snapshot _,
-                    Operation.AbortJoin _,
-                    Operation.Label _,
-                    Operation.Attach _,
-                    Operation.EndRejoin _ -> "";
-        };
+        boolean isEnd = change.event().phase() == LocalEvent.Phase.END;
+        // An end without a debounce rests on positive evidence, such as a report from the host that was lost.
+        boolean isProven = change.debounce().isZero();
+        boolean predatesRestart = !keysRecordedInThisRun.contains(change.event().key());
+        boolean justRestarted = started.isWithin(RESTART_GRACE, now);
+        return isEnd && !isProven && predatesRestart && justRestarted;
     }
 }

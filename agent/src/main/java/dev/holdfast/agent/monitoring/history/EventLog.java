@@ -2,6 +2,7 @@ package dev.holdfast.agent.monitoring.history;
 
 import dev.holdfast.swarm.core.time.Timestamp;
 import java.time.Duration;
+import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -40,7 +41,12 @@ final class EventLog {
     /** The smallest change of the wall clock that counts as a step rather than as measurement noise. */
     private static final Duration MIN_CLOCK_STEP = Duration.ofSeconds(2);
 
+    /**
+     * Identifies this agent process. A run's entries are replicated in order, so its latest time shows what a log
+     * lacks.
+     */
     private final String runId;
+
     private final Supplier<Timestamp> timeSource;
     private final Timestamp started;
     private final NavigableSet<LogEntry> entries = new TreeSet<>(LogEntry.BY_LOGICAL_TIME);
@@ -48,8 +54,12 @@ final class EventLog {
     /** How far the wall clock has been stepped, for example by NTP, since this log was created. */
     private Duration clockStep = Duration.ZERO;
 
-    private long clockAtStart;
+    /** The logical clock is this offset plus the monotonic time since {@link #started}. It only ever grows. */
+    private long clockOffset;
+
+    /** The logical time of this run's latest entry. Each entry gets a later time, even within one millisecond. */
     private long lastWriteTime;
+
     private Timeline timeline = Timeline.of(List.of());
 
     /**
@@ -78,12 +88,14 @@ final class EventLog {
      */
     synchronized List<LogEntry> write(String host, List<LocalEvent> events) {
         Timestamp now = timeSource.get();
-        Duration step = Duration.between(started.wall().plus(now.since(started)), now.wall())
-                .truncatedTo(ChronoUnit.MILLIS);
+        Instant wallWithoutSteps = started.wall().plus(now.since(started));
+        Duration step = Duration.between(wallWithoutSteps, now.wall()).truncatedTo(ChronoUnit.MILLIS);
+        boolean steppedAgain = step.minus(clockStep).abs().compareTo(MIN_CLOCK_STEP) >= 0;
         List<LocalEvent> toWrite = new ArrayList<>(events);
-        if (step.minus(clockStep).abs().compareTo(MIN_CLOCK_STEP) >= 0) {
+        if (steppedAgain) {
             clockStep = step;
-            toWrite.add(new LocalEvent(LocalEvent.Phase.ONE_OFF, Event.Kind.ACTED, "clock", "", Duration.ZERO));
+            toWrite.add(new LocalEvent(
+                    LocalEvent.Phase.ONE_OFF, Event.Kind.ACTED, "clock", LocalEvent.HIDDEN, Duration.ZERO));
         }
         List<LogEntry> written = new ArrayList<>();
         for (LocalEvent event : toWrite) {
@@ -102,8 +114,8 @@ final class EventLog {
     /** Advances the logical clock to at least the given time, and returns the clock's new value. */
     private long advanceClock(long atLeast) {
         long elapsedMillis = timeSource.get().since(started).toMillis();
-        clockAtStart = Math.max(clockAtStart, Math.clamp(atLeast, 0, MAX_CLOCK) - elapsedMillis);
-        return Math.max(clockAtStart + elapsedMillis, lastWriteTime);
+        clockOffset = Math.max(clockOffset, Math.clamp(atLeast, 0, MAX_CLOCK) - elapsedMillis);
+        return Math.max(clockOffset + elapsedMillis, lastWriteTime);
     }
 
     /** Merges entries into the log, ignoring invalid ones, and evicts the oldest entries beyond the limits. */
@@ -114,14 +126,23 @@ final class EventLog {
             return;
         }
         long _ = advanceClock(entries.getLast().logicalTime());
-        Map<String, Integer> counts = new HashMap<>();
-        entries.descendingSet().removeIf(entry -> counts.merge(entry.host(), 1, Integer::sum) > MAX_ENTRIES_PER_HOST);
-        while (entries.size() > MAX_ENTRIES) {
-            entries.removeFirst();
-        }
+        evictOldest();
         List<LogEntry> kept = List.copyOf(entries);
         if (!kept.equals(timeline.entries())) {
             timeline = Timeline.of(kept);
+        }
+    }
+
+    private void evictOldest() {
+        Map<String, Integer> countByHost = new HashMap<>();
+        for (LogEntry entry : List.copyOf(entries.descendingSet())) {
+            int rankFromNewest = countByHost.merge(entry.host(), 1, Integer::sum);
+            if (rankFromNewest > MAX_ENTRIES_PER_HOST) {
+                entries.remove(entry);
+            }
+        }
+        while (entries.size() > MAX_ENTRIES) {
+            entries.removeFirst();
         }
     }
 
@@ -156,7 +177,8 @@ final class EventLog {
                 return false;
             }
             request = handleSync(reply.get());
-            if (request.entries().isEmpty() && reply.get().entries().size() < MAX_ENTRIES_PER_MESSAGE) {
+            boolean peerHasSentAll = reply.get().entries().size() < MAX_ENTRIES_PER_MESSAGE;
+            if (request.entries().isEmpty() && peerHasSentAll) {
                 return true;
             }
         }

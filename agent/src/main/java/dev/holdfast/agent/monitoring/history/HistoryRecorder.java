@@ -36,9 +36,19 @@ import org.jspecify.annotations.Nullable;
 /**
  * Records the cluster's history, which {@code holdfast history}, the status page and the alerts read.
  *
- * <p>Each host writes its own address moves ({@link AddressMove}) and observations ({@link EventDetector}) to its
- * {@link EventLog}. A background job saves the log to disk and replicates it to the other hosts, so that all
- * hosts derive the same {@link Timeline}. Nothing is written or sent while nothing changes.
+ * <p>Each host writes its own address moves ({@link AddressMove}) and observations ({@link EventDetector}) to
+ * its {@link EventLog}, and replicates the log, so that all hosts derive the same {@link Timeline}. A background
+ * job does this work in three phases:
+ * <ol>
+ * <li>After {@link #start}, it loads the log from disk and <em>catches up</em> with another host. This host's
+ * clock may be wrong after a boot, and the other host's logical clock puts the new entries in order.
+ * <li>It records the agent's start. Then, whenever it is woken, it records the queued moves and the latest
+ * snapshot, and saves and replicates the log if that has changed.
+ * <li>After {@link #stop}, it records the remaining moves and the agent's stop, and ends.
+ * </ol>
+ *
+ * <p>All public methods may be called on any thread. Only the job uses the file, the detector and the plain
+ * mutable fields.
  */
 public final class HistoryRecorder implements AutoCloseable {
 
@@ -165,8 +175,14 @@ public final class HistoryRecorder implements AutoCloseable {
             log.merge(file.load());
         }
         boolean stopping = stoppedAt != null;
-        if (startRecorded || stopping || tryCatchUp()) {
-            log.write(hostName.get(), collectEvents(stopping));
+        boolean mayWrite = startRecorded || stopping;
+        if (!mayWrite) {
+            // Replication works in both directions, so this fetches the other hosts' entries.
+            saveAndReplicate();
+            mayWrite = isCatchUpOver();
+        }
+        if (mayWrite) {
+            log.write(hostName.get(), drainEvents(stopping));
             saveAndReplicate();
         }
         if (stopping) {
@@ -175,15 +191,14 @@ public final class HistoryRecorder implements AutoCloseable {
         }
     }
 
-    /** Attempts a synchronization, and returns whether this agent may start to write its own entries. */
-    private boolean tryCatchUp() {
-        saveAndReplicate();
-        return !syncedHosts.isEmpty()
-                || peers.get().hosts().channelDisabled()
-                || !started.isWithin(CATCH_UP_TIMEOUT, HealClock.system().timestamp());
+    private boolean isCatchUpOver() {
+        boolean timedOut =
+                !started.isWithin(CATCH_UP_TIMEOUT, HealClock.system().timestamp());
+        return !syncedHosts.isEmpty() || peers.get().hosts().channelDisabled() || timedOut;
     }
 
-    private List<LocalEvent> collectEvents(boolean stopping) {
+    /** Removes the due moves and the pending snapshot from their queues, and converts them to events. */
+    private List<LocalEvent> drainEvents(boolean stopping) {
         String host = hostName.get();
         HostSnapshot snapshot = pendingSnapshot.getAndSet(null);
         Timestamp now = HealClock.system().timestamp();
@@ -231,6 +246,7 @@ public final class HistoryRecorder implements AutoCloseable {
         List<String> unsyncedHosts =
                 reachableHosts().filter(host -> !syncedHosts.contains(host)).toList();
         if (!unsyncedHosts.isEmpty()) {
+            // Synchronize with all hosts concurrently, and remember those with which it succeeded.
             unsyncedHosts.stream()
                     .gather(Gatherers.mapConcurrent(
                             unsyncedHosts.size(), host -> Optional.of(host).filter(this::syncWith)))

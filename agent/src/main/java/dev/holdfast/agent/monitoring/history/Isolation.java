@@ -31,13 +31,13 @@ record Isolation(String host, long from, long to, boolean networkWide) {
                 continue;
             }
             long end = findEnd(start, entries);
-            long from = start.eventTime() - SLACK_MILLIS;
+            long earliest = start.eventTime() - SLACK_MILLIS;
+            // The proof: meanwhile, another host recorded the loss of this host, or of all hosts.
             List<LogEntry> lossesOnOtherHosts = losses.stream()
-                    .filter(entry -> !entry.host().equals(start.host())
-                            && entry.logicalTime() > from
-                            && entry.logicalTime() < end)
-                    .filter(entry -> isAboutTotalContactLoss(entry)
-                            || entry.event().key().equals(LocalEvent.HOST_LOST_PREFIX + start.host()))
+                    .filter(entry -> !entry.host().equals(start.host()))
+                    .filter(entry -> entry.logicalTime() > earliest && entry.logicalTime() < end)
+                    .filter(entry ->
+                            isAboutTotalContactLoss(entry) || entry.event().isAboutLossOf(start.host()))
                     .toList();
             if (!lossesOnOtherHosts.isEmpty()) {
                 isolations.add(new Isolation(
@@ -50,6 +50,7 @@ record Isolation(String host, long from, long to, boolean networkWide) {
         return isolations;
     }
 
+    /** Returns when the host recorded that it had contact again, or {@link Long#MAX_VALUE} if it has not yet. */
     private static long findEnd(LogEntry start, List<LogEntry> entries) {
         return entries.stream()
                 .filter(entry -> entry.logicalTime() > start.logicalTime()
@@ -62,7 +63,7 @@ record Isolation(String host, long from, long to, boolean networkWide) {
 
     /** Returns whether the entry records that its writer lost or regained contact with all other hosts. */
     static boolean isAboutTotalContactLoss(LogEntry entry) {
-        return entry.event().key().equals(LocalEvent.ALL_HOSTS_LOST_PREFIX + entry.host());
+        return entry.event().key().equals(LocalEvent.allHostsLostKey(entry.host()));
     }
 
     /** Returns whether the isolated host recorded the entry's event during this period. */

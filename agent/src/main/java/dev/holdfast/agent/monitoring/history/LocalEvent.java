@@ -11,7 +11,7 @@ import java.util.Optional;
  * {@link Timeline} merges those of all hosts into the {@link Event}s that operators see.
  *
  * @param key identifies the subject, as {@code TYPE/NAME}; the start and the end of a problem share a key
- * @param text the sentence for the history; an event with an empty text is tracked but not shown
+ * @param text the sentence for the history, or {@link #HIDDEN}
  * @param age the time between the event and its being written to the log
  * @param clientWait for a failover, how long the virtual address was unreachable; otherwise zero
  * @param receipt present if the event records the delivery of an alert to the receiver named by {@code key}
@@ -24,14 +24,12 @@ record LocalEvent(
         Duration age,
         Duration clientWait,
         Optional<DeliveryReceipt> receipt) {
-    /** Key prefix for the loss of a host, followed by the name of the lost host. */
-    static final String HOST_LOST_PREFIX = "host/";
+    /** The text of an event that is tracked and replicated, but not shown in the history. */
+    static final String HIDDEN = "";
 
-    /** Key prefix for the loss of contact with all other hosts, followed by the name of the observing host. */
-    static final String ALL_HOSTS_LOST_PREFIX = "alone/";
-
-    /** Key prefix for a service that waits for the node with its data, followed by the service's name. */
-    static final String SERVICE_WAITS_PREFIX = FindingCode.WAITS_FOR_HOST.label() + "/";
+    private static final String HOST_LOST_PREFIX = "host/";
+    private static final String ALL_HOSTS_LOST_PREFIX = "alone/";
+    private static final String SERVICE_WAITS_PREFIX = FindingCode.WAITS_FOR_HOST.label() + "/";
 
     /** The key of an outage of services. */
     static final String SERVICE_OUTAGE_KEY = "services";
@@ -52,8 +50,8 @@ record LocalEvent(
     }
 
     LocalEvent {
-        key = truncate(key, MAX_KEY_LENGTH);
-        text = truncate(text, MAX_TEXT_LENGTH);
+        key = Printable.line(Printable.truncate(key, MAX_KEY_LENGTH));
+        text = Printable.line(Printable.truncate(text, MAX_TEXT_LENGTH));
     }
 
     LocalEvent(Phase phase, Event.Kind kind, String key, String text, Duration age) {
@@ -66,16 +64,60 @@ record LocalEvent(
 
     static LocalEvent delivered(String receiver, DeliveryReceipt receipt) {
         return new LocalEvent(
-                Phase.ONE_OFF, Event.Kind.NOTICE, receiver, "", Duration.ZERO, Duration.ZERO, Optional.of(receipt));
+                Phase.ONE_OFF,
+                Event.Kind.NOTICE,
+                receiver,
+                HIDDEN,
+                /* age= */ Duration.ZERO,
+                /* clientWait= */ Duration.ZERO,
+                Optional.of(receipt));
     }
 
-    private static String truncate(String text, int length) {
-        return Printable.line(text.length() <= length ? text : text.substring(0, length - 3) + "...");
+    /** Returns the key of the problem that one host is unreachable. */
+    static String hostLostKey(String lostHost) {
+        return HOST_LOST_PREFIX + lostHost;
+    }
+
+    /** Returns the key of the problem that a host has lost contact with all other hosts at once. */
+    static String allHostsLostKey(String observer) {
+        return ALL_HOSTS_LOST_PREFIX + observer;
+    }
+
+    boolean isHidden() {
+        return text.equals(HIDDEN);
+    }
+
+    boolean isAboutLossOf(String host) {
+        return key.equals(hostLostKey(host));
+    }
+
+    boolean isAboutLossOfAllHosts() {
+        return key.startsWith(ALL_HOSTS_LOST_PREFIX);
+    }
+
+    /** Returns whether the event is about a service that waits for the lost node that has its data. */
+    boolean isAboutWaitForDataNode() {
+        return key.startsWith(SERVICE_WAITS_PREFIX);
+    }
+
+    /** Returns whether this host took over a virtual address from a MASTER that had stopped advertising. */
+    boolean isFailover() {
+        return clientWait.isPositive();
+    }
+
+    /** Returns the TYPE part of the key. For a finding, that is the label of its code. */
+    String keyType() {
+        return key.replaceFirst("/.*", "");
+    }
+
+    /** Returns the NAME part of the key, such as a host or a service. */
+    String subject() {
+        return key.substring(key.indexOf('/') + 1);
     }
 
     /** Returns the code of the finding that the key names, or {@link FindingCode#OTHER}. */
     FindingCode code() {
-        return FindingCode.fromLabel(key.replaceFirst("/.*", ""));
+        return FindingCode.fromLabel(keyType());
     }
 
     LocalEvent backdatedBy(Duration time) {

@@ -1,5 +1,7 @@
 package dev.holdfast.agent.monitoring.history;
 
+import static dev.holdfast.agent.monitoring.history.LocalEvent.HIDDEN;
+
 import dev.holdfast.agent.monitoring.history.Event.Kind;
 import dev.holdfast.agent.runtime.text.TextFormat;
 import dev.holdfast.swarm.core.cluster.CheckResult;
@@ -38,16 +40,22 @@ import java.util.stream.Stream;
 
 /**
  * Compares a {@link HostSnapshot} with the problems that are open in the history, and finds those that have
- * started or ended: lost hosts, a lost quorum, stopped services, and {@link Finding}s. Each change comes with a
- * debounce time, which {@link EventDetector} applies. A <em>force</em> is
- * {@code docker swarm init --force-new-cluster}.
+ * started or ended: lost hosts, a lost quorum, stopped services, and {@link Finding}s. An instance serves one
+ * call of {@link #findChanges}:
+ * <ol>
+ * <li>The {@code detect} and {@code add} methods collect the current problems, by key.
+ * <li>A current problem that is not open has started.
+ * <li>An open problem that is not current may have ended, or may just be undetectable now: without a leader,
+ * Docker lists neither nodes nor services. The {@code end} methods return empty to keep it open.
+ * </ol>
+ *
+ * <p>Each change has a <em>debounce</em>, the time for which {@link EventDetector} must see it before recording
+ * it, and an <em>age</em>, by which its event is backdated. A {@code HIDDEN} event opens or closes a problem
+ * without appearing in the history. A <em>force</em> is {@code docker swarm init --force-new-cluster}.
  */
 final class ProblemDetector {
     private static final String QUORUM_KEY = "quorum";
     private static final String MANAGERS_KEY = "managers";
-
-    /** An event with this text opens or closes a problem without appearing in the history. */
-    private static final String HIDDEN = "";
 
     /** Snapshots are five seconds apart, so this debounce requires one confirming snapshot. */
     private static final Duration SHORT_DEBOUNCE = Duration.ofSeconds(4);
@@ -103,24 +111,29 @@ final class ProblemDetector {
         detector.detectLostHosts();
         snapshot.round().ifPresent(detector::detectSwarmProblems);
         snapshot.findings().forEach(detector::addFinding);
-        Map<Kind, Integer> counts = new EnumMap<>(Kind.class);
-        openProblems.values().forEach(entry -> counts.merge(entry.event().kind(), 1, Integer::sum));
-        List<Change> changes = new ArrayList<>();
-        for (Change change : detector.currentProblems.values()) {
-            Kind kind = change.event().kind();
-            if (openProblems.containsKey(change.event().key())) {
-                continue;
-            }
-            boolean overLimit = CAPPED_KINDS.contains(kind) && counts.merge(kind, 1, Integer::sum) > MAX_OPEN_PER_KIND;
-            if (!overLimit) {
-                changes.add(change);
-            }
-        }
+        List<Change> changes = new ArrayList<>(detector.findStarts());
         openProblems.values().stream()
                 .map(LogEntry::event)
                 .filter(start -> !detector.currentProblems.containsKey(start.key()))
                 .forEach(start -> detector.findEnd(start).ifPresent(changes::add));
         return changes;
+    }
+
+    private List<Change> findStarts() {
+        Map<Kind, Integer> counts = new EnumMap<>(Kind.class);
+        openProblems.values().forEach(entry -> counts.merge(entry.event().kind(), 1, Integer::sum));
+        List<Change> starts = new ArrayList<>();
+        for (Change change : currentProblems.values()) {
+            if (openProblems.containsKey(change.event().key())) {
+                continue;
+            }
+            Kind kind = change.event().kind();
+            int count = counts.merge(kind, 1, Integer::sum);
+            if (!CAPPED_KINDS.contains(kind) || count <= MAX_OPEN_PER_KIND) {
+                starts.add(change);
+            }
+        }
+        return starts;
     }
 
     private void addProblem(Kind kind, String key, String text, Duration age, Duration debounce) {
@@ -132,14 +145,14 @@ final class ProblemDetector {
         if (hasLostAllHostsAtOnce()) {
             String text = self + " has lost contact with all other hosts (" + Excerpt.join(", ", unreachableHosts)
                     + "): they are down, or it is cut off";
-            addLostHost(LocalEvent.ALL_HOSTS_LOST_PREFIX + self, unreachableHosts.getFirst(), text);
+            addLostHost(LocalEvent.allHostsLostKey(self), unreachableHosts.getFirst(), text);
             return;
         }
         for (String host : unreachableHosts) {
             String state = wasStopped(host)
                     ? " is away: its agent was stopped"
                     : " is lost: " + self + " hears nothing from it";
-            addLostHost(LocalEvent.HOST_LOST_PREFIX + host, host, host + state);
+            addLostHost(LocalEvent.hostLostKey(host), host, host + state);
         }
     }
 
@@ -148,8 +161,7 @@ final class ProblemDetector {
         boolean mayBeIsolated = unreachableHosts.size() > 1 || (snapshot.linkDown() && !unreachableHosts.isEmpty());
         return mayBeIsolated
                 && unreachableHosts.equals(snapshot.members())
-                && unreachableHosts.stream()
-                        .noneMatch(host -> openProblems.containsKey(LocalEvent.HOST_LOST_PREFIX + host));
+                && unreachableHosts.stream().noneMatch(host -> openProblems.containsKey(LocalEvent.hostLostKey(host)));
     }
 
     private void addLostHost(String key, String host, String text) {
@@ -183,11 +195,11 @@ final class ProblemDetector {
         Optional<Timed<DockerState.PollResult>> poll = world.docker().lastPoll();
         Optional<ActionHistory.Entry> force = findCurrentForce(world.history());
         if (poll.isPresent() && world.docker().is(SwarmState.NO_LEADER) && snapshot.isSwarmLeaderless()) {
-            addLostQuorum(
-                    round,
-                    snapshot.now().since(poll.get().unchangedSince()),
-                    force.isPresent() ? Duration.ZERO : quorumDebounce());
+            Duration leaderlessFor = snapshot.now().since(poll.get().unchangedSince());
+            // A force is about to end the loss of the quorum, which a debounce would then hide.
+            addLostQuorum(round, leaderlessFor, force.isPresent() ? Duration.ZERO : quorumDebounce());
         } else if (!unreachableHosts.isEmpty() && !world.nodes().stream().allMatch(SwarmNode::isReady)) {
+            // The quorum has survived the loss of a host, but the tasks on its node are gone.
             timeSinceFirstLoss()
                     .ifPresent(age -> addServiceOutage(findServicesWithMissingTasks(world), age, Duration.ZERO));
         }
@@ -286,6 +298,7 @@ final class ProblemDetector {
         }
     }
 
+    /** Returns whether the service is reported as a separate problem, and so is left out of the general outage. */
     private boolean hasOwnError(String service) {
         return hasFinding(FindingCode.WAITS_FOR_HOST, service)
                 || LEADER_ONLY_CODES.stream().anyMatch(code -> openProblems.containsKey(code.label() + "/" + service));
@@ -296,6 +309,7 @@ final class ProblemDetector {
                 .anyMatch(finding -> finding.code() == code && finding.subject().equals(service));
     }
 
+    /** Adds why the healer does not force. Its routine waits, for the hold time or for fresh data, are no problem. */
     private void addHealRefusal(Plan plan) {
         String key = "heal/" + plan.reasonLabel() + "@" + self;
         switch (plan) {
@@ -334,6 +348,7 @@ final class ProblemDetector {
         };
         // The hosts share their settings and so tend to have the same warnings. Their key therefore omits the host.
         String key = kind == Kind.TO_DO ? code.label() + "/" + finding.subject() : finding.key();
+        // An outage causes many warnings that end with it, so no new warning (TO_DO) is opened meanwhile.
         boolean warningDuringOutage =
                 kind == Kind.TO_DO && (!unreachableHosts.isEmpty() || snapshot.isSwarmLeaderless());
         if ((isCoveredByOtherEvent(finding) || warningDuringOutage) && !openProblems.containsKey(key)) {
@@ -342,8 +357,8 @@ final class ProblemDetector {
         String text = code == FindingCode.SWARM_NO_LEADER
                 ? self + " has no contact with a leader of the Swarm"
                 : TextFormat.textWithHost(finding);
-        // Swarm is slow to mark a node as down, so backdate the wait to the loss, unless an open outage covers that
-        // time.
+        // Swarm is slow to mark a node as down, so a service's wait for its data node is detected late. Backdate the
+        // wait to the loss of the host, unless an open outage already covers that time.
         Duration age = code == FindingCode.WAITS_FOR_HOST && !openProblems.containsKey(LocalEvent.SERVICE_OUTAGE_KEY)
                 ? timeSinceFirstLoss().orElse(Duration.ZERO)
                 : Duration.ZERO;
@@ -359,8 +374,12 @@ final class ProblemDetector {
         return switch (finding.code()) {
             case DOCKER_DOWN, WAITS_FOR_HOST -> MEDIUM_DEBOUNCE;
             case SWARM_NO_LEADER -> LONG_DEBOUNCE;
-            default ->
-                LEADER_ONLY_CODES.contains(finding.code()) || finding.host().isEmpty() ? LONG_DEBOUNCE : SHORT_DEBOUNCE;
+            default -> {
+                boolean foundByComparingHosts = finding.host().isEmpty();
+                yield LEADER_ONLY_CODES.contains(finding.code()) || foundByComparingHosts
+                        ? LONG_DEBOUNCE
+                        : SHORT_DEBOUNCE;
+            }
         };
     }
 
@@ -378,25 +397,27 @@ final class ProblemDetector {
     private Optional<Change> findEnd(LocalEvent start) {
         String key = start.key();
         return switch (start.kind()) {
-            case HOST_LOST -> endHostLoss(key);
+            case HOST_LOST -> endHostLoss(start);
             case QUORUM_LOST -> endQuorumLoss(key);
             case SERVICES_DOWN -> snapshot.isSwarmLeaderless() ? Optional.empty() : endServiceOutage();
             case FORCED ->
                 key.equals(MANAGERS_KEY) ? endManagerRemoval() : ended(Kind.FORCED, key, HIDDEN, LONG_DEBOUNCE);
-            case TO_DO -> endWarning(key);
-            case ERROR -> endError(key, start.code());
+            case TO_DO -> endWarning(start);
+            case ERROR -> endError(start);
             default -> ended(start.kind(), key, HIDDEN, LONG_DEBOUNCE);
         };
     }
 
-    private Optional<Change> endHostLoss(String key) {
-        if (key.startsWith(LocalEvent.ALL_HOSTS_LOST_PREFIX)) {
+    private Optional<Change> endHostLoss(LocalEvent start) {
+        String key = start.key();
+        if (start.isAboutLossOfAllHosts()) {
             String text = unreachableHosts.equals(snapshot.members()) ? HIDDEN : self + " hears other hosts again";
             // A starting agent has no members until its peer channel is open.
             return ended(Kind.HOST_BACK, key, text, snapshot.members().isEmpty() ? MEDIUM_DEBOUNCE : Duration.ZERO);
         }
-        String host = subjectOf(key);
-        if (!snapshot.members().contains(host)) {
+        String host = start.subject();
+        boolean removedFromCluster = !snapshot.members().contains(host);
+        if (removedFromCluster) {
             return ended(Kind.HOST_BACK, key, HIDDEN, MEDIUM_DEBOUNCE);
         }
         return ended(Kind.HOST_BACK, key, host + " is back", Duration.ZERO);
@@ -408,41 +429,40 @@ final class ProblemDetector {
         }
         boolean hasLeader = snapshot.anyPeerReports(SwarmState.HAS_LEADER)
                 || snapshot.world().filter(World::hasLeader).isPresent();
+        // If no host has a leader, this host has left the Swarm, which ends the problem without a recovery.
         String text = hasLeader ? "the Swarm has a leader again, as " + self + " sees" : HIDDEN;
         return ended(Kind.QUORUM_BACK, key, text, Duration.ZERO);
     }
 
-    private Optional<Change> endWarning(String key) {
+    private Optional<Change> endWarning(LocalEvent start) {
         if (snapshot.isSwarmLeaderless()) {
             return Optional.empty();
         }
         return ended(
-                Kind.DONE, key, "the warning " + labelOf(key) + " is over (" + subjectOf(key) + ")", LONG_DEBOUNCE);
+                Kind.DONE,
+                start.key(),
+                "the warning " + start.keyType() + " is over (" + start.subject() + ")",
+                LONG_DEBOUNCE);
     }
 
-    private Optional<Change> endError(String key, FindingCode code) {
-        if (snapshot.isSwarmLeaderless() && LEADER_ONLY_CODES.contains(code)) {
+    private Optional<Change> endError(LocalEvent start) {
+        if (snapshot.isSwarmLeaderless() && LEADER_ONLY_CODES.contains(start.code())) {
             return Optional.empty();
         }
-        String subject = subjectOf(key);
-        if (!key.startsWith(LocalEvent.SERVICE_WAITS_PREFIX)) {
-            String text = "the error " + labelOf(key) + " is over (" + subject.replace("@", " on ") + ")";
+        String key = start.key();
+        String subject = start.subject();
+        if (!start.isAboutWaitForDataNode()) {
+            String text = "the error " + start.keyType() + " is over (" + subject.replace("@", " on ") + ")";
             return ended(Kind.ERROR_OVER, key, text, MEDIUM_DEBOUNCE);
         }
         if (hasFinding(FindingCode.SERVICES_NOT_WHOLE, subject)) {
+            // The service no longer waits for its node, but still lacks tasks, so its clients are still waiting.
             return Optional.empty();
         }
         return ended(Kind.ERROR_OVER, key, "the service " + subject + " no longer waits for its host", MEDIUM_DEBOUNCE);
     }
 
-    private static String labelOf(String key) {
-        return key.replaceFirst("/.*", "");
-    }
-
-    private static String subjectOf(String key) {
-        return key.substring(key.indexOf('/') + 1);
-    }
-
+    /** Ends the problem that a force has opened, once every node with the manager role is a healthy Raft member. */
     private Optional<Change> endManagerRemoval() {
         List<SwarmNode> managers = snapshot.world().stream()
                 .flatMap(world -> world.nodes().stream())
@@ -458,6 +478,7 @@ final class ProblemDetector {
         return ended(Kind.MANAGERS_BACK, MANAGERS_KEY, text, MEDIUM_DEBOUNCE);
     }
 
+    /** Ends the outage once the services run again, apart from those that are reported as separate problems. */
     private Optional<Change> endServiceOutage() {
         Optional<ServiceHealth> checked =
                 snapshot.world().filter(World::hasLeader).flatMap(ServiceHealth::of);

@@ -19,9 +19,19 @@ import java.util.stream.Stream;
 
 /**
  * Merges the {@link EventLog} entries of all hosts into the history that operators see, with one {@link Event}
- * for each occurrence. If several hosts observe a problem, the first host to detect it supplies the start event,
- * and the last host to see it resolved supplies the end event. What a host observed during an {@link Isolation}
- * is left out. Immutable once built.
+ * for each occurrence. {@link #of} replays the entries in order; afterwards the timeline is immutable.
+ *
+ * <p>If several hosts observe a problem, the first host to detect it supplies the start event, and the last host
+ * to see it resolved supplies the end event. What a host observed while it was cut off from all other hosts (an
+ * {@link Isolation}) is left out.
+ *
+ * <p>A host's wall clock may be wrong, so the hosts also share a logical clock in milliseconds. An entry is
+ * often written some seconds after its event. Each entry therefore has three times:
+ * <ul>
+ * <li>{@link LogEntry#logicalTime}: when it was written, on the logical clock. This orders the replay.
+ * <li>{@link LogEntry#eventTime}: when the event happened, on the logical clock. This orders the history.
+ * <li>{@link #wallTimeOf}: when the event happened, on the writer's wall clock. This is displayed.
+ * </ul>
  */
 final class Timeline {
     /** If one host takes an address and another yields it within this time, both entries describe the same move. */
@@ -31,18 +41,29 @@ final class Timeline {
     private static final long CLOCK_TOLERANCE_MILLIS = 5_000;
 
     private final List<LogEntry> entries;
-    private final Map<String, Duration> clockStepByRun = new HashMap<>();
     private final List<Isolation> isolations;
     private final List<Item> items = new ArrayList<>();
+
+    /** For each run (agent process), how far its wall clock had been stepped in total by its last entry. */
+    private final Map<String, Duration> clockStepByRun = new HashMap<>();
+
+    /** The notices shown so far. Several hosts may record the same notice. */
     private final Set<String> noticeKeys = new HashSet<>();
+
+    /** The hosts whose agent has recorded a start, and no stop since. */
     private final Set<String> runningAgents = new HashSet<>();
+
+    /** The latest move shown for each virtual address, by event key. */
     private final Map<String, LogEntry> lastMoves = new HashMap<>();
 
     /** The open problems by host and key. The value is the entry, of any host, that first reported the problem. */
     private final Map<String, Map<String, LogEntry>> openProblems = new TreeMap<>();
 
-    /** Maps the start of a service's wait for its data node to the start of the outage during which the wait began. */
-    private final Map<LogEntry, LogEntry> outages = new HashMap<>();
+    /**
+     * A service may go down in a general outage, and then keep waiting for the node with its data. Its clients have
+     * waited since the outage began, so this maps the start of such a wait to the start of that outage.
+     */
+    private final Map<LogEntry, LogEntry> outageStartByWait = new HashMap<>();
 
     /** An event, the log entry that reported it, and how long clients were without service because of it. */
     record Item(LogEntry source, Event event, Duration clientWait) {}
@@ -80,8 +101,7 @@ final class Timeline {
     /** Returns whether the agent of that host is known to have run. */
     boolean hasAgentRun(String host) {
         return entries.stream()
-                .anyMatch(entry ->
-                        entry.host().equals(host) || entry.event().key().equals(LocalEvent.HOST_LOST_PREFIX + host));
+                .anyMatch(entry -> entry.host().equals(host) || entry.event().isAboutLossOf(host));
     }
 
     /** Returns the start entries of the problems that are still open on a host, by key. */
@@ -98,46 +118,50 @@ final class Timeline {
     }
 
     private void addItem(LogEntry entry, String text, Duration clientWait) {
-        if (!text.isEmpty()) {
+        if (!text.equals(LocalEvent.HIDDEN)) {
             LocalEvent event = entry.event();
             items.add(new Item(
                     entry, new Event(wallTimeOf(entry), event.kind(), event.key(), entry.host(), text), clientWait));
         }
     }
 
+    /** Returns the isolation of the entry's writer during which the event happened, if there was one. */
     Optional<Isolation> isolationOf(LogEntry entry) {
         return isolations.stream().filter(isolation -> isolation.covers(entry)).findFirst();
     }
 
     /**
-     * Returns whether the entry is an observation or a failover by an isolated host, which no client noticed. The
-     * other actions of an isolated host did take place, and are kept.
+     * Returns whether the entry only reflects that its writer was cut off. Such a host sees problems everywhere,
+     * takes the virtual address, and yields it on its return, all unnoticed by clients. Its other actions, and the
+     * record of the isolation itself, are real.
      */
-    private boolean isUnreliable(LogEntry entry) {
+    private boolean isArtifactOfIsolation(LogEntry entry) {
         LocalEvent event = entry.event();
-        boolean observation = event.phase() == LocalEvent.Phase.START
+        boolean mayBeCausedByIsolation = event.phase() == LocalEvent.Phase.START
                 || event.phase() == LocalEvent.Phase.YIELD
-                || event.clientWait().isPositive();
-        return observation
+                || event.isFailover();
+        return mayBeCausedByIsolation
                 && !Isolation.isAboutTotalContactLoss(entry)
                 && isolationOf(entry).isPresent();
     }
 
     private void processOneOff(LogEntry entry) {
-        if (isUnreliable(entry)) {
+        if (isArtifactOfIsolation(entry)) {
             return;
         }
         LocalEvent event = entry.event();
         String text = event.text();
         switch (event.kind()) {
             case NOTICE -> {
-                if (!noticeKeys.add(event.key())) {
+                boolean isFirstCopy = noticeKeys.add(event.key());
+                if (!isFirstCopy) {
                     return;
                 }
             }
             case AGENT_STOPPED -> runningAgents.remove(entry.host());
             case AGENT_STARTED -> {
-                if (!runningAgents.add(entry.host())) {
+                boolean wasStopped = runningAgents.add(entry.host());
+                if (!wasStopped) {
                     text += "; its last run ended without a stop, as in a power loss or a crash";
                 }
             }
@@ -162,57 +186,69 @@ final class Timeline {
 
     private void processStart(LogEntry entry) {
         // If another host has already reported the problem, this host shares that start entry.
-        LogEntry first = findOpenOnReachableHosts(entry)
-                .filter(start -> !isUnreliable(start) && !isUnreliable(entry))
+        LogEntry firstReport = findOpenOnReachableHosts(entry)
+                .filter(start -> !isArtifactOfIsolation(start) && !isArtifactOfIsolation(entry))
                 .findFirst()
                 .orElse(entry);
         openProblems
                 .computeIfAbsent(entry.host(), _ -> new TreeMap<>())
-                .put(entry.event().key(), first);
+                .put(entry.event().key(), firstReport);
+        boolean isFirstReport = firstReport.equals(entry);
         LogEntry outage = openProblemsOn(entry.host()).get(LocalEvent.SERVICE_OUTAGE_KEY);
-        if (outage != null && first.equals(entry) && entry.event().key().startsWith(LocalEvent.SERVICE_WAITS_PREFIX)) {
-            outages.put(entry, outage);
+        if (outage != null && isFirstReport && entry.event().isAboutWaitForDataNode()) {
+            outageStartByWait.put(entry, outage);
         }
         if (Isolation.isAboutTotalContactLoss(entry) && isolationOf(entry).isPresent()) {
+            // The writer could not know whether the others were down. Their entries have since shown that they ran.
             addItem(entry, entry.host() + " is cut off from the other hosts", Duration.ZERO);
-        } else if (first.equals(entry) && !isUnreliable(entry)) {
+        } else if (isFirstReport && !isArtifactOfIsolation(entry)) {
             addItem(entry, entry.event().text(), Duration.ZERO);
         }
     }
 
     private void processEnd(LogEntry entry) {
         LocalEvent event = entry.event();
-        LogEntry first =
+        LogEntry firstReport =
                 openProblems.computeIfAbsent(entry.host(), _ -> new TreeMap<>()).remove(event.key());
-        // The problem ends only when the last reachable host that had it reports its end.
-        if (first == null
-                || isUnreliable(first)
-                || findOpenOnReachableHosts(entry).anyMatch(first::equals)) {
+        if (firstReport == null || isArtifactOfIsolation(firstReport)) {
+            // No start is waiting for this end: it was evicted, closed by another host, or never shown.
+            return;
+        }
+        boolean stillOpenElsewhere = findOpenOnReachableHosts(entry).anyMatch(firstReport::equals);
+        if (stillOpenElsewhere) {
             return;
         }
         // Close the problem on unreachable hosts too.
-        openProblems.values().forEach(problems -> problems.remove(event.key(), first));
-        if (event.text().isEmpty()) {
-            // The loss of a host ends without a text if the host was removed from the cluster. Drop its open problems.
-            openProblems.keySet().removeIf(host -> event.key().equals(LocalEvent.HOST_LOST_PREFIX + host));
-            return;
-        }
-        LogEntry start = outages.getOrDefault(first, first);
-        Duration duration = Duration.between(wallTimeOf(start), wallTimeOf(entry));
-        long logicalMillis = entry.eventTime() - start.eventTime();
-        boolean clocksDisagree =
-                duration.isNegative() || Math.abs(logicalMillis - duration.toMillis()) > CLOCK_TOLERANCE_MILLIS;
-        if (clocksDisagree) {
-            addItem(entry, event.text(), Duration.ZERO);
-        } else if (endsOutage(entry)) {
-            addItem(entry, event.text() + "; clients waited up to " + TextFormat.duration(duration), duration);
+        openProblems.values().forEach(problems -> problems.remove(event.key(), firstReport));
+        if (event.isHidden()) {
+            // If the loss of a host ends with a hidden event, that host was removed from the cluster. It will never
+            // report the end of its own problems, so drop them.
+            openProblems.keySet().removeIf(event::isAboutLossOf);
         } else {
-            addItem(entry, event.text() + ", after " + TextFormat.duration(duration), Duration.ZERO);
+            addEndWithDuration(outageStartByWait.getOrDefault(firstReport, firstReport), entry);
         }
     }
 
+    /** Shows the end of a problem. The two entries may come from hosts whose wall clocks differ. */
+    private void addEndWithDuration(LogEntry start, LogEntry end) {
+        LocalEvent event = end.event();
+        Duration duration = Duration.between(wallTimeOf(start), wallTimeOf(end));
+        long logicalMillis = end.eventTime() - start.eventTime();
+        boolean clocksDisagree =
+                duration.isNegative() || Math.abs(logicalMillis - duration.toMillis()) > CLOCK_TOLERANCE_MILLIS;
+        if (clocksDisagree) {
+            addItem(end, event.text(), Duration.ZERO);
+        } else if (endsOutage(end)) {
+            addItem(end, event.text() + "; clients waited up to " + TextFormat.duration(duration), duration);
+        } else {
+            addItem(end, event.text() + ", after " + TextFormat.duration(duration), Duration.ZERO);
+        }
+    }
+
+    /** Returns whether clients had no service during the problem that this entry ends. */
     private boolean endsOutage(LogEntry entry) {
         if (Isolation.isAboutTotalContactLoss(entry)) {
+            // One isolated host is replaced by the others. If all were isolated, the network itself was down.
             return isolationOf(entry).filter(Isolation::networkWide).isPresent();
         }
         return entry.event().kind() == Event.Kind.SERVICES_BACK
@@ -225,9 +261,9 @@ final class Timeline {
      */
     private Stream<LogEntry> findOpenOnReachableHosts(LogEntry entry) {
         Set<String> writerProblems = openProblemsOn(entry.host()).keySet();
-        boolean writerIsAlone = writerProblems.contains(LocalEvent.ALL_HOSTS_LOST_PREFIX + entry.host());
+        boolean writerIsAlone = writerProblems.contains(LocalEvent.allHostsLostKey(entry.host()));
         Predicate<String> isReachable =
-                host -> !writerIsAlone && !writerProblems.contains(LocalEvent.HOST_LOST_PREFIX + host);
+                host -> !writerIsAlone && !writerProblems.contains(LocalEvent.hostLostKey(host));
         return openProblems.keySet().stream()
                 .filter(host -> host.equals(entry.host()) || isReachable.test(host))
                 .flatMap(host ->
@@ -239,9 +275,10 @@ final class Timeline {
      * clock boots with a stale time until NTP sets it.
      */
     private Instant wallTimeOf(LogEntry entry) {
+        Duration totalStep = clockStepByRun.getOrDefault(entry.runId(), Duration.ZERO);
+        Duration stepSinceWrite = totalStep.minus(entry.clockStep());
         return entry.writtenAt()
-                .plus(clockStepByRun.getOrDefault(entry.runId(), Duration.ZERO))
-                .minus(entry.clockStep())
+                .plus(stepSinceWrite)
                 .minusMillis(entry.event().age().toMillis())
                 .truncatedTo(ChronoUnit.MILLIS);
     }

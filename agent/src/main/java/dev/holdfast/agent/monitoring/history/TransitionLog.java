@@ -82,6 +82,7 @@ public final class TransitionLog implements EngineListener {
                 to,
                 reason.text(),
                 detail.isEmpty() ? "" : " (" + detail + ")");
+        // Holding the address of a single service does not make this host responsible for healing the Swarm.
         if (!ServiceRouters.isServiceRouter(instance.name())) {
             mastership.onStateEntered(instance.id(), to);
         }
@@ -93,14 +94,14 @@ public final class TransitionLog implements EngineListener {
             InstanceSpec instance,
             boolean taken,
             TransitionReason reason,
-            Optional<IpAddress> other,
-            Duration silence) {
+            Optional<IpAddress> peerAddress,
+            Duration sinceLastAdvert) {
         history.accept(new AddressMove(
                 instance.addresses(),
                 taken,
                 reason,
-                other,
-                silence,
+                peerAddress,
+                sinceLastAdvert,
                 () -> describeFailingTrackers(instance.name(), reason),
                 System.nanoTime()));
     }
@@ -117,6 +118,7 @@ public final class TransitionLog implements EngineListener {
                 .collect(Collectors.joining("; "));
     }
 
+    /** Returns whether the health check causes a FAULT, lowers the priority, or fails to add its positive weight. */
     private static boolean isFailing(TrackerEffect effect) {
         boolean withholdsBonus = effect.weight() > 0 && effect.points() == 0;
         return effect.fault() || effect.points() < 0 || withholdsBonus;

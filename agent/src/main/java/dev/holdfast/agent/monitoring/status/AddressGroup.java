@@ -14,7 +14,6 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Predicate;
-import java.util.stream.Stream;
 
 /**
  * A group of virtual addresses that fail over together, with the VRRP instances on all hosts that can hold them.
@@ -55,6 +54,7 @@ public record AddressGroup(List<String> addresses, List<Member> members) {
     public static List<AddressGroup> of(List<ClusterReport.Agent> agents) {
         record MemberId(String host, String instance) {}
 
+        // Addresses with exactly the same members form a group.
         Map<String, List<Member>> byAddress = membersByAddress(agents);
         Map<List<MemberId>, AddressGroup> groups = new LinkedHashMap<>();
         for (String address : byAddress.keySet().stream().sorted(BY_ADDRESS).toList()) {
@@ -75,13 +75,18 @@ public record AddressGroup(List<String> addresses, List<Member> members) {
             Set<String> addressesOfAgent = new HashSet<>();
             for (InstanceReport instance : agent.instances()) {
                 Member member = new Member(agent, instance);
-                Stream.concat(instance.vips().addresses().stream(), instance.vips().excludedAddresses().stream())
-                        .map(vip -> normalize(vip, member))
-                        .filter(vip -> byAddress.size() < MAX_ADDRESSES || byAddress.containsKey(vip))
-                        .filter(addressesOfAgent::add)
-                        .forEach(vip -> byAddress
-                                .computeIfAbsent(vip, _ -> new ArrayList<>())
-                                .add(member));
+                List<String> vips = new ArrayList<>(instance.vips().addresses());
+                vips.addAll(instance.vips().excludedAddresses());
+                for (String vip : vips) {
+                    String address = normalize(vip, member);
+                    boolean withinLimit = byAddress.size() < MAX_ADDRESSES || byAddress.containsKey(address);
+                    if (withinLimit && !addressesOfAgent.contains(address)) {
+                        addressesOfAgent.add(address);
+                        byAddress
+                                .computeIfAbsent(address, _ -> new ArrayList<>())
+                                .add(member);
+                    }
+                }
             }
         }
         return byAddress;

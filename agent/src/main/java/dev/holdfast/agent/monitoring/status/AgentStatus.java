@@ -67,9 +67,9 @@ public record AgentStatus(
     /**
      * The configuration in use.
      *
-     * @param file the path of the configuration file
+     * @param file the path of the configuration file; an empty string until the agent has applied a configuration
      * @param warnings the warnings that {@code holdfast check} prints for the file
-     * @param reloadError the first error in the file, if the latest reload was rejected
+     * @param reloadError why the latest reload was rejected, or the first error in the file as it is on disk now
      */
     public record Configuration(String file, List<ConfigWarning> warnings, Optional<String> reloadError) {
         /** Copies the list. */

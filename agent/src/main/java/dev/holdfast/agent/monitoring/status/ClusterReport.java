@@ -194,9 +194,12 @@ public record ClusterReport(
         return agents.subList(1, agents.size());
     }
 
-    /** Returns the path of this host's configuration file, or empty if the local agent has delivered no status. */
+    /**
+     * Returns the path of this host's configuration file. It is empty if the local agent has delivered no status, or
+     * is still starting and has not applied a file yet.
+     */
     public Optional<String> configFile() {
-        return agents.getFirst().status().map(report -> report.config().file());
+        return agents.getFirst().status().map(report -> report.config().file()).filter(file -> !file.isEmpty());
     }
 
     /** Returns all findings as a flat stream of causes and effects. */

@@ -31,20 +31,22 @@ public final class ClusterStatusText {
         Stream<List<String>> hosts = report.agents().stream()
                 .sorted(Comparator.comparing(ClusterStatusText::address, AddressGroup.BY_ADDRESS))
                 .map(agent -> List.of(agent.name(), address(agent), formatState(agent, clock)));
+        String serviceAddresses = report.agents()
+                .getFirst()
+                .status()
+                .map(HostStatusText::formatServiceAddresses)
+                .orElse("");
+        String swarm = selectSwarmSource(report.agents(), clock.instant())
+                .map(source -> formatSwarm(source, report.agents()))
+                .orElse("");
         return TextFormat.table(List.of("ADDRESS", "HOST", "SINCE", "NEXT"), addressRows(report.agents(), clock))
-                + report.agents()
-                        .getFirst()
-                        .status()
-                        .map(HostStatusText::formatServiceAddresses)
-                        .orElse("") + "\n"
+                + serviceAddresses + "\n"
                 + TextFormat.table(List.of("HOST", "ADDRESS", "STATE"), hosts)
                 + formatJoinHint(report)
-                + TextFormat.prefixIfPresent("\n", TextFormat.findings(report.problems()))
-                + selectSwarmSource(report.agents(), clock.instant())
-                        .map(source -> formatSwarm(source, report.agents()))
-                        .orElse("");
+                + TextFormat.prefixIfPresent("\n", TextFormat.findings(report.problems())) + swarm;
     }
 
+    /** Explains why no other host is listed. Returns nothing if others are listed, or if a problem explains it. */
     private static String formatJoinHint(ClusterReport report) {
         Agent local = report.agents().getFirst();
         if (local.lacksPeerChannel()) {
@@ -131,6 +133,7 @@ public final class ClusterStatusText {
                 .filter(agent -> agent.swarm()
                         .filter(swarm -> !swarm.is(SwarmState.INACTIVE))
                         .isPresent())
+                // False sorts before true.
                 .min(Comparator.comparing((Agent agent) -> hasUnreliableView(agent, now))
                         .thenComparing(agent -> !agent.swarm().orElseThrow().master()));
     }

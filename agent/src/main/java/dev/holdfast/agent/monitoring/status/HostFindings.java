@@ -38,7 +38,10 @@ import java.util.stream.Stream;
  * {@link ClusterFindings} adds the problems that involve several hosts.
  */
 public final class HostFindings {
-    /** The instance of a service address that appears within this time after the agent's start is not a new one. */
+    /**
+     * A service address is a virtual address that follows a service's containers. If its VRRP instance appears
+     * within this time after the agent's start, the address existed before, and gets no {@link #DEPLOYMENT_GRACE}.
+     */
     private static final Duration STARTUP_TIME = Duration.ofSeconds(10);
 
     /** How long a new service address may lack a container before that is a problem. */
@@ -159,6 +162,7 @@ public final class HostFindings {
                 .filter(this::isRewrittenByNat)
                 .findFirst()
                 .ifPresent(sender -> addNatProblem(vrrp.spec(), sender));
+        // A stale signature points to a wrong clock, which is reported separately below.
         vrrp.refused().stream()
                 .filter(sender -> !isRewrittenByNat(sender) && sender.reason() != RejectReason.HMAC_STALE)
                 .findFirst()

@@ -14,22 +14,23 @@ import java.util.List;
  * @param members the cluster members that are in maintenance
  */
 public record MaintenanceStatus(boolean includesThisHost, List<Member> members) {
-    /** All hosts are in service. */
-    public static final MaintenanceStatus ALL_IN_SERVICE = new MaintenanceStatus(false, List.of());
-
     /**
      * Returns whether a finding of this host is an expected consequence of the maintenance.
      *
      * @param nodes the Swarm's nodes, needed because the Swarm may know a member under another name
      */
     boolean explains(Finding finding, List<SwarmNode> nodes) {
-        if (includesThisHost && isLocal(finding.code())) {
+        if (includesThisHost && concernsOnlyReportingHost(finding.code())) {
             return true;
         }
+        boolean anyHostInMaintenance = includesThisHost || !members.isEmpty();
         return switch (finding.code()) {
-            case NO_MANAGER_MAY_FAIL, SERVICES_UNKNOWN -> includesThisHost || !members.isEmpty();
+            // With a host switched off, the Swarm may have no manager to spare, and its service checks may be
+            // incomplete.
+            case NO_MANAGER_MAY_FAIL, SERVICES_UNKNOWN -> anyHostInMaintenance;
+            // These findings name a node, and are expected only if that node is the one in maintenance.
             case NODE_DOWN, NETWORK_BROKEN ->
-                members.stream().anyMatch(member -> isNamed(member, finding.subject(), nodes));
+                members.stream().anyMatch(member -> isKnownAs(member, finding.subject(), nodes));
             default -> false;
         };
     }
@@ -38,8 +39,9 @@ public record MaintenanceStatus(boolean includesThisHost, List<Member> members) 
      * Returns whether the code concerns only this host. Cluster-wide problems are still reported during maintenance,
      * because this host may be the only one left.
      */
-    private static boolean isLocal(FindingCode code) {
+    private static boolean concernsOnlyReportingHost(FindingCode code) {
         return switch (code) {
+            // These describe the reporting host's own Docker daemon, network or ports, whatever their scope is.
             case DOCKER_DOWN,
                     SWARM_NODE_SICK,
                     NETWORK_BROKEN,
@@ -47,11 +49,13 @@ public record MaintenanceStatus(boolean includesThisHost, List<Member> members) 
                     PORTS_SILENT,
                     ADDRESS_UNUSABLE,
                     HTTP_CLOSED -> true;
+            // For the rest the scope decides: CLUSTER means that all hosts report one and the same problem.
             default -> code.scope() != FindingCode.Scope.CLUSTER;
         };
     }
 
-    private static boolean isNamed(Member member, String name, List<SwarmNode> nodes) {
+    /** Returns whether the name is the member's own, or the host name of a Swarm node at one of its addresses. */
+    private static boolean isKnownAs(Member member, String name, List<SwarmNode> nodes) {
         return member.name().equals(name)
                 || nodes.stream()
                         .anyMatch(node -> node.hostname().equals(name)

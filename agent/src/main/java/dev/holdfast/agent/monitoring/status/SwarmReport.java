@@ -120,7 +120,10 @@ public record SwarmReport(
                 .isPresent();
     }
 
-    /** Returns whether the host is forcing, or is only waiting for the configured hold time or for fresh data. */
+    /**
+     * Returns whether the policy allows repairs, and the host is forcing or is only waiting for the configured hold
+     * time or for fresh data.
+     */
     public boolean isAboutToForce() {
         boolean waitsBriefly = forcePlan.hasReason(Reason.HOLD) || forcePlan.hasReason(Reason.STALE_EVIDENCE);
         return policy.repairsAutomatically() && (forcePlan.kind().runs(Action.FORCE) || waitsBriefly);

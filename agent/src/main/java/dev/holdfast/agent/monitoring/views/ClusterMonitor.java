@@ -32,7 +32,13 @@ public final class ClusterMonitor {
     private final HistoryRecorder history;
     private final Alerts alerts;
     private final FindingLog log = new FindingLog();
+
+    // The host job writes these two fields, and the cluster job reads them.
+
+    /** Whether all hosts are reporting and there are no errors. */
     private volatile boolean healthy;
+
+    /** Whether all interfaces that VRRP uses on this host are down. */
     private volatile boolean linkDown;
 
     public ClusterMonitor(StatusService statusService, HistoryRecorder history, Alerts alerts) {

@@ -91,6 +91,7 @@ public final class ClusterStatusCollector {
                     .withUnreachableReason(UnreachableReason.NOT_STARTED);
         }
         Agent agent = Agent.unreachable(peer.host(), peer.name(), error);
+        // The peer's heartbeats arrive over its own connection, but this host cannot connect to the peer.
         if (isReporting(peer) && !peer.connected()) {
             return agent.withUnreachableReason(UnreachableReason.ONE_WAY);
         }

@@ -177,12 +177,15 @@ public final class StatusService implements StatusSource {
     private List<InetAddress> ownAddresses() {
         Set<InetAddress> virtual = config.get().swarm().vips();
         return LocalAddresses.ofThisHost().current().stream()
-                .filter(address -> !virtual.contains(address)
-                        && !members.get().allows(address)
-                        && !address.isLinkLocalAddress()
-                        && !address.isLoopbackAddress())
+                .filter(address -> !virtual.contains(address) && !isServiceAddress(address))
+                .filter(address -> !address.isLinkLocalAddress() && !address.isLoopbackAddress())
                 .sorted(Comparator.comparing(InetAddress::getHostAddress))
                 .toList();
+    }
+
+    /** Returns whether the cluster allows a service's containers to claim the address. */
+    private boolean isServiceAddress(InetAddress address) {
+        return members.get().allows(address);
     }
 
     /** Returns the names of the interfaces that VRRP runs on, assigns addresses to, or tracks. */

@@ -5,6 +5,7 @@ import dev.holdfast.agent.monitoring.status.AddressGroup.Member;
 import dev.holdfast.agent.monitoring.status.VrrpReport;
 import dev.holdfast.config.TrackerKind;
 import dev.holdfast.swarm.core.cluster.SwarmState;
+import dev.holdfast.vrrp.fsm.RouterSettings;
 import dev.holdfast.vrrp.fsm.TimerMath;
 import dev.holdfast.vrrp.fsm.VrrpState;
 import dev.holdfast.vrrp.policy.RiseFall;
@@ -22,7 +23,10 @@ import java.util.stream.Stream;
 
 /**
  * Predicts which host would hold a group of virtual addresses after a simulated loss, by applying VRRP's
- * election rules to the reported instances. Part of {@link WhatIf}.
+ * election rules to the group's members (one VRRP instance on each host). Part of {@link WhatIf}.
+ *
+ * <p>A <em>tracker</em> is a health check of an instance. When it fails, the instance loses the tracker's weight
+ * from its priority or, if the weight is 0, enters FAULT and cannot hold the addresses.
  *
  * @param holders the hosts that would hold the addresses; several if they could not reach each other
  * @param afterMillis the maximum duration of the failover; 0 if there is none, or if it depends on Docker
@@ -30,53 +34,67 @@ import java.util.stream.Stream;
  */
 public record AddressForecast(List<String> addresses, List<String> holders, long afterMillis, String text) {
 
-    /** The priority of an address owner, which tracker weights do not change. */
-    private static final int OWNER_PRIORITY = 255;
-
+    /** Returns the forecast of the first special case that applies, or else that of an ordinary election. */
     static AddressForecast of(AddressGroup group, SimulatedLoss loss, boolean losesQuorum) {
         if (group.addresses().stream().allMatch(loss::isOnLostNetwork)) {
             return heldBy(group, List.of(), "no client can reach it, because its network is down.");
         }
         List<Member> eligible =
                 group.members().stream().filter(member -> canHold(member, loss)).toList();
-        // An instance that survives the loss of its interface receives no advertisements, and so becomes MASTER.
-        List<String> masters = eligible.stream()
-                .filter(member -> member.instance().state() == VrrpState.MASTER
-                        || loss.isInterfaceLost(
-                                member.agent(), member.instance().config().interfaceName()))
+        return predictSplitBrain(group, eligible, loss)
+                .or(() -> predictExternalMaster(group, loss))
+                .or(() -> losesQuorum && eligible.isEmpty() ? predictRecoveryFromFault(group, loss) : Optional.empty())
+                .orElseGet(() -> predictElection(group, eligible, loss));
+    }
+
+    /** Covers the case that several hosts would be MASTER at once. */
+    private static Optional<AddressForecast> predictSplitBrain(
+            AddressGroup group, List<Member> eligible, SimulatedLoss loss) {
+        List<String> masters = findMastersWithoutElection(eligible, loss);
+        if (masters.size() < 2) {
+            return Optional.empty();
+        }
+        String outcome = String.join(" and ", masters) + " hold it at once, because they can't hear each other.";
+        return Optional.of(heldBy(group, masters, outcome));
+    }
+
+    /** Covers a surviving MASTER that is known only from its adverts, such as a host that still runs keepalived. */
+    private static Optional<AddressForecast> predictExternalMaster(AddressGroup group, SimulatedLoss loss) {
+        return group.advertisingMaster()
+                .filter(master -> group.membersIn(VrrpState.MASTER).isEmpty() && !loss.isLost(master))
+                .map(master -> heldBy(group, List.of(master), "stays on " + master + "."));
+    }
+
+    /**
+     * Covers a lost quorum with no host left that can hold the addresses. Without a leader, the Swarm tracker checks
+     * "only Docker itself", and ignores a closed port or a drained node. A host that was in FAULT for such a reason can
+     * then become MASTER and heal the Swarm.
+     */
+    private static Optional<AddressForecast> predictRecoveryFromFault(AddressGroup group, SimulatedLoss loss) {
+        String when = " when Docker reports the lost quorum, because only Docker itself counts then.";
+        return findHostThatRecovers(group, loss).map(host -> heldBy(group, List.of(host), "moves to " + host + when));
+    }
+
+    private static AddressForecast predictElection(AddressGroup group, List<Member> eligible, SimulatedLoss loss) {
+        List<Member> candidates = findCandidates(eligible, loss);
+        if (!candidates.isEmpty()) {
+            return failover(group, candidates, loss);
+        }
+        List<String> masters = findMastersWithoutElection(eligible, loss);
+        String outcome = masters.isEmpty() ? "no host can take it." : "stays on " + masters.getFirst() + ".";
+        return heldBy(group, masters, outcome);
+    }
+
+    /** Returns the hosts that are MASTER now, or would become MASTER because no advert could reach them any more. */
+    private static List<String> findMastersWithoutElection(List<Member> eligible, SimulatedLoss loss) {
+        return eligible.stream()
+                .filter(member -> member.instance().state() == VrrpState.MASTER || losesVrrpInterface(member, loss))
                 .map(Member::host)
                 .toList();
-        if (masters.size() > 1) {
-            return heldBy(
-                    group,
-                    masters,
-                    String.join(" and ", masters) + " hold it at once, because they can't hear each other.");
-        }
-        Optional<String> externalMaster = group.advertisingMaster()
-                .filter(master -> group.membersIn(VrrpState.MASTER).isEmpty() && !loss.isLost(master));
-        if (externalMaster.isPresent()) {
-            return heldBy(group, List.of(externalMaster.get()), "stays on " + externalMaster.get() + ".");
-        }
-        Optional<String> healer = findHostThatRecovers(group, loss);
-        if (losesQuorum && eligible.isEmpty() && healer.isPresent()) {
-            return heldBy(
-                    group,
-                    List.of(healer.get()),
-                    "moves to " + healer.get()
-                            + " when Docker reports the lost quorum, because only Docker itself counts then.");
-        }
-        List<Member> candidates = findCandidates(eligible, loss);
-        if (candidates.isEmpty()) {
-            return heldBy(
-                    group,
-                    masters,
-                    masters.isEmpty() ? "no host can take it." : "stays on " + masters.getFirst() + ".");
-        }
-        return failover(group, candidates, loss);
     }
 
     private static AddressForecast heldBy(AddressGroup group, List<String> holders, String outcome) {
-        return new AddressForecast(group.addresses(), holders, 0, group.describe() + ": " + outcome);
+        return new AddressForecast(group.addresses(), holders, /* afterMillis= */ 0, group.describe() + ": " + outcome);
     }
 
     private static AddressForecast failover(AddressGroup group, List<Member> candidates, SimulatedLoss loss) {
@@ -124,13 +142,10 @@ public record AddressForecast(List<String> addresses, List<String> holders, long
         return !loss.isLost(member.host())
                 && (member.instance().state() == VrrpState.MASTER
                         || member.instance().state() == VrrpState.BACKUP)
-                && syncGroup(member).noneMatch(instance -> losesInterface(instance, loss));
+                && syncGroup(member).noneMatch(instance -> entersFault(instance, loss));
     }
 
-    /**
-     * Returns whether the member would leave FAULT once the Swarm has no leader. {@code track.swarm} then ignores a
-     * closed port and a drained node, so that some host can become MASTER and heal the Swarm.
-     */
+    /** Returns whether the member is a surviving manager that only its Swarm tracker keeps in FAULT. */
     private static boolean recoversWithoutLeader(Member member, SimulatedLoss loss) {
         boolean onlySwarmTrackerFails = member.instance().faults().size() == 1
                 && member.instance().trackers().stream()
@@ -142,18 +157,21 @@ public record AddressForecast(List<String> addresses, List<String> holders, long
         return !loss.isLost(member.host())
                 && onlySwarmTrackerFails
                 && isWorkingManager
-                && syncGroup(member).noneMatch(instance -> losesInterface(instance, loss));
+                && syncGroup(member).noneMatch(instance -> entersFault(instance, loss));
     }
 
-    /** Returns whether a lost interface would put the member into FAULT, as a tracker with weight 0 does. */
-    private static boolean losesInterface(Member member, SimulatedLoss loss) {
-        return (member.instance().config().trackInterface()
-                        && loss.isInterfaceLost(
-                                member.agent(), member.instance().config().interfaceName()))
+    /** Returns whether the member would lose an interface that it requires: its own, or one tracked with weight 0. */
+    private static boolean entersFault(Member member, SimulatedLoss loss) {
+        boolean requiresVrrpInterface = member.instance().config().trackInterface();
+        return (requiresVrrpInterface && losesVrrpInterface(member, loss))
                 || lostWeights(member, loss).anyMatch(weight -> weight == 0);
     }
 
-    /** Returns the member itself and the other instances of its sync group. */
+    private static boolean losesVrrpInterface(Member member, SimulatedLoss loss) {
+        return loss.isInterfaceLost(member.agent(), member.instance().config().interfaceName());
+    }
+
+    /** Returns the member itself and the other instances of its sync group, which all enter FAULT if one does. */
     private static Stream<Member> syncGroup(Member member) {
         Set<String> names = new HashSet<>(Set.of(member.instance().name()));
         member.agent().status().stream()
@@ -167,9 +185,11 @@ public record AddressForecast(List<String> addresses, List<String> holders, long
     }
 
     private static int priorityAfterLoss(Member member, SimulatedLoss loss) {
-        if (member.priority() == OWNER_PRIORITY) {
-            return OWNER_PRIORITY;
+        // Trackers do not change the priority of the address owner.
+        if (member.priority() == RouterSettings.OWNER_PRIORITY) {
+            return RouterSettings.OWNER_PRIORITY;
         }
+        // A failure adds a negative weight or withdraws a positive one, so both lower the priority.
         int penalty = lostWeights(member, loss).map(Math::abs).sum();
         return Math.max(1, member.priority() - penalty);
     }

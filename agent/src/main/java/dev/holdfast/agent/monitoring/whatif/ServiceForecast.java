@@ -95,6 +95,7 @@ public record ServiceForecast(String name, Outcome outcome, String text) {
             if (!keepsQuorum && !healed) {
                 return create(service, Outcome.NO_LEADER, "stops until the Swarm has a leader again.");
             }
+            // Swarm itself moves a service away from its local volumes. Only a heal adds a constraint against that.
             boolean wouldLeaveData = service.spec().canMoveAwayFromData();
             if (healed && wouldLeaveData) {
                 return create(service, Outcome.WAITS, "stops and waits for its host, which has its data.");

@@ -55,7 +55,7 @@ final class SimulatedLoss {
         addAliases(hosts);
     }
 
-    /** Adds all aliases of the lost hosts, transitively: a group id or address links an agent to its Swarm node. */
+    /** Adds all aliases of the lost hosts, transitively: a shared id or address links an agent to its Swarm node. */
     private void addAliases(List<List<String>> hosts) {
         int previousSize;
         do {

@@ -140,10 +140,10 @@ public record WhatIf(
             if (!agent.isResponding() && !loss.isLost(host)) {
                 notes.add(host + " is not responding, so it does not count as a host that can take an address.");
             }
-            if (managers.isEmpty()
-                    && agent.swarm()
-                            .flatMap(swarm -> swarm.membership().nodeId())
-                            .isPresent()) {
+            boolean isInSwarm =
+                    agent.swarm().flatMap(swarm -> swarm.membership().nodeId()).isPresent();
+            // Managers are listed only while some agent sees a leader.
+            if (managers.isEmpty() && isInSwarm) {
                 notes.add("No agent sees a leader of the Swarm now. Ask a manager: sudo holdfast heal status");
             }
             if (agent.instances().stream()
@@ -160,6 +160,11 @@ public record WhatIf(
         if (!servicesKnown && !managers.isEmpty()) {
             notes.add("This host can't list the services. To see what becomes of them, run this on a manager.");
         }
+        addNotesOnCurrentProblems(cluster, notes);
+        return notes;
+    }
+
+    private static void addNotesOnCurrentProblems(ClusterReport cluster, Set<String> notes) {
         cluster.findings().forEach(finding -> {
             switch (finding.code()) {
                 case TWO_MASTERS, ADDRESS_CONFLICT, ADVERTS_REFUSED ->
@@ -171,7 +176,6 @@ public record WhatIf(
                 default -> {}
             }
         });
-        return notes;
     }
 
     private static String withRemedy(String text, Finding finding) {

@@ -35,6 +35,11 @@ public final class Printable {
         return lines(text).replace('\n', '?').replace('\t', '?');
     }
 
+    /** Shortens text to at most {@code maxLength} characters, of which the last three are dots. Does not sanitize. */
+    public static String truncate(String text, int maxLength) {
+        return text.length() <= maxLength ? text : text.substring(0, maxLength - 3) + "...";
+    }
+
     /** Sanitizes text like {@link #line}, and truncates it after {@value #MAX_CHARACTERS} characters. */
     public static String shortLine(String text) {
         return line(text.length() <= MAX_CHARACTERS ? text : text.substring(0, MAX_CHARACTERS) + "...");

@@ -17,57 +17,78 @@ import java.util.List;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /**
- * Tests which alerts a {@link SimulatedCluster} of three hosts sends. Each test runs a series of periods, given in
- * seconds, with different faults. The cluster is healthy before the first period and after the last.
+ * Tests which alerts a {@link SimulatedCluster} of the hosts a, b and c sends.
+ *
+ * <p>{@code cluster.run(seconds, faults)} lets time pass with exactly those faults. The cluster is healthy at
+ * first, and recovers before the messages are checked, so most tests end with a resolution. The sender is the
+ * first running host by name without a failed delivery. The title for a simulated problem is its code, such as
+ * "no-master".
+ *
+ * <p>The durations are chosen against these delays of the policy, which polls every 5 s:
+ * <ul>
+ * <li>A lost host is reported after about 15 s, an error after 45 s, and a warning after 2 min.
+ * <li>For 2 min after a host was lost or returned, most errors also need 2 min.
+ * <li>A problem is resolved once it has been absent for 30 s.
+ * </ul>
  */
 class AlertPolicyTest {
+    private static final int TOO_SHORT_FOR_HOST_ALERT = 10;
+    private static final int TOO_SHORT_FOR_ERROR = 35;
+    private static final int TOO_SHORT_FOR_WARNING = 90;
+    private static final int ENOUGH_FOR_ERROR = 60;
+    private static final int ENOUGH_FOR_ANY_ALERT = 600;
+
+    private static final Fault NO_LEADER = problem(FindingCode.SWARM_NO_LEADER, "swarm");
+    private static final Fault NO_MASTER_ERROR = problem(FindingCode.NO_MASTER, "vip");
+    private static final Fault UNPINNED_DATA_WARNING = problem(FindingCode.DATA_NOT_PINNED, "db");
+
     private final SimulatedCluster cluster = new SimulatedCluster();
 
     @Test
     void sendsNothingInHealthyCluster() {
-        cluster.run(600);
+        cluster.run(ENOUGH_FOR_ANY_ALERT);
 
         assertThat(cluster.recover()).isEmpty();
     }
 
     @Test
     void ignoresAgentRestart() {
-        cluster.run(10, poweredOff("a"));
+        cluster.run(TOO_SHORT_FOR_HOST_ALERT, poweredOff("a"));
 
         assertThat(cluster.recover()).isEmpty();
     }
 
     @Test
     void ignoresMissingTasksDuringDeployment() {
-        cluster.run(35, problem(FindingCode.SERVICES_NOT_WHOLE, "web"));
+        cluster.run(TOO_SHORT_FOR_ERROR, missingTasks("web"));
 
         assertThat(cluster.recover()).isEmpty();
     }
 
     @Test
     void ignoresTransientWarning() {
-        cluster.run(90, problem(FindingCode.DATA_PINNED, "db"));
+        cluster.run(TOO_SHORT_FOR_WARNING, problem(FindingCode.DATA_PINNED, "db"));
 
         assertThat(cluster.recover()).isEmpty();
     }
 
     @Test
     void reportsUnpluggedHostOnlyFromTheMajority() {
+        Fault nodeDownSeenByB = problemOn("b", FindingCode.NODE_DOWN, "a");
+        Fault noLeaderSeenByA = problemOn("a", FindingCode.SWARM_NO_LEADER, "swarm");
         cluster.history("b").recordFailover();
         cluster.run(25, unplugged("a"));
-        cluster.run(
-                200,
-                unplugged("a"),
-                problemOn("b", FindingCode.NODE_DOWN, "a"),
-                problemOn("a", FindingCode.SWARM_NO_LEADER, "swarm"));
-        cluster.run(10, cutOffFromPeers("a"));
-        cluster.run(
-                60, problemOn("b", FindingCode.NODE_DOWN, "a"), problemOn("a", FindingCode.SWARM_NO_LEADER, "swarm"));
+        cluster.run(200, unplugged("a"), nodeDownSeenByB, noLeaderSeenByA);
 
-        assertMessages(errorFrom("b", "a is down"), resolvedFrom("a"));
+        // Plugged in again, a reaches the receiver before its peers. It must not report them as down.
+        cluster.run(10, cutOffFromPeers("a"));
+        // Docker takes longer to reconnect than the agents do.
+        cluster.run(60, nodeDownSeenByB, noLeaderSeenByA);
+
+        recoverAndAssertMessages(errorFrom("b", "a is down"), resolvedFrom("a"));
     }
 
     @Test
@@ -75,29 +96,31 @@ class AlertPolicyTest {
         cluster.history("b").recordFailover();
         cluster.run(5, unplugged("a"));
 
-        assertMessages(resolvedFrom("a"));
+        recoverAndAssertMessages(resolvedFrom("a"));
     }
 
     @Test
     void sendsOnlyResolutionAfterSwitchOutage() {
-        cluster.run(70, unplugged("a", "b", "c"), problem(FindingCode.SWARM_NO_LEADER, "swarm"));
+        cluster.run(70, unplugged("a", "b", "c"), NO_LEADER);
+        // The switch is back. The receiver is reachable first, then the peers, and finally the Swarm has a leader.
         cluster.run(10, cutOffFromPeers("a", "b", "c"));
-        cluster.run(60, problem(FindingCode.SWARM_NO_LEADER, "swarm"));
+        cluster.run(60, NO_LEADER);
 
-        assertMessages(resolvedFrom("a"));
+        recoverAndAssertMessages(resolvedFrom("a"));
     }
 
     @Test
     void reportsLossRepairAndResolutionOfQuorum() {
-        cluster.run(40, poweredOff("a", "b"), problem(FindingCode.SWARM_NO_LEADER, "swarm"));
+        cluster.run(40, poweredOff("a", "b"), NO_LEADER);
         cluster.history("c").recordForce();
+        // The forced new cluster restarts Docker on c. Neither that nor the nodes that are down may cause a message.
         cluster.run(30, poweredOff("a", "b"), problem(FindingCode.DOCKER_DOWN, "c"));
-        cluster.run(
-                300, poweredOff("a", "b"), problem(FindingCode.NODE_DOWN, "a"), problem(FindingCode.NODE_DOWN, "b"));
+        cluster.run(300, poweredOff("a", "b"), nodeDown("a"), nodeDown("b"));
+        // The hosts return one by one, and the old leader briefly still claims to lead.
         cluster.run(20, poweredOff("b"));
         cluster.run(90, problem(FindingCode.TWO_LEADERS, "swarm"));
 
-        assertMessages(
+        recoverAndAssertMessages(
                 errorFrom("c", "2 of 3 hosts are down"),
                 warningFrom("c", "c is repairing the Swarm"),
                 resolvedFrom("a"));
@@ -106,22 +129,18 @@ class AlertPolicyTest {
     @Test
     void reportsServiceWhoseDataIsOnLostHost() {
         cluster.run(30, poweredOff("a"));
-        cluster.run(
-                300,
-                poweredOff("a"),
-                problem(FindingCode.NODE_DOWN, "a"),
-                problem(FindingCode.SERVICES_NOT_WHOLE, "db"),
-                problem(FindingCode.WAITS_FOR_HOST, "db"));
+        // Swarm notices the loss. Of its three effects, only the outage of db deserves a second message.
+        cluster.run(300, poweredOff("a"), nodeDown("a"), missingTasks("db"), waitsForDataNode("db"));
 
-        assertMessages(errorFrom("b", "a is down"), errorFrom("b", "waits-for-host"), resolvedFrom("a"));
+        recoverAndAssertMessages(errorFrom("b", "a is down"), errorFrom("b", "waits-for-host"), resolvedFrom("a"));
     }
 
     @Test
     void reportsPartialRecovery() {
-        cluster.run(60, poweredOff("a", "b"));
+        cluster.run(ENOUGH_FOR_ERROR, poweredOff("a", "b"));
         cluster.run(300, poweredOff("b"));
 
-        assertMessages(
+        recoverAndAssertMessages(
                 errorFrom("c", "2 of 3 hosts are down"),
                 errorFrom("a", "Partly resolved, but b is down"),
                 resolvedFrom("a"));
@@ -129,90 +148,99 @@ class AlertPolicyTest {
 
     @Test
     void reportsRepeatedLossOfTheSameHost() {
-        cluster.run(60, poweredOff("a"));
+        cluster.run(ENOUGH_FOR_ERROR, poweredOff("a"));
         cluster.run(200);
-        cluster.run(60, poweredOff("a"));
+        cluster.run(ENOUGH_FOR_ERROR, poweredOff("a"));
 
-        assertMessages(errorFrom("b", "a is down"), resolvedFrom("a"), errorFrom("b", "a is down"), resolvedFrom("a"));
+        recoverAndAssertMessages(
+                errorFrom("b", "a is down"), resolvedFrom("a"), errorFrom("b", "a is down"), resolvedFrom("a"));
     }
 
     @Test
     void reportsServiceAddressWithoutContainer() {
-        cluster.run(600, problem(FindingCode.ADDRESS_NOT_SERVED, "dns"));
+        cluster.run(ENOUGH_FOR_ANY_ALERT, problem(FindingCode.ADDRESS_NOT_SERVED, "dns"));
 
-        assertMessages(errorFrom("a", "address-not-served"), resolvedFrom("a"));
+        recoverAndAssertMessages(errorFrom("a", "address-not-served"), resolvedFrom("a"));
     }
 
     @Test
     void reportsFlappingErrorOnce() {
-        cluster.run(20, problem(FindingCode.NO_MASTER, "vip"));
+        // Each gap is too short to resolve the error, so the three periods count as one.
+        cluster.run(20, NO_MASTER_ERROR);
         cluster.run(20);
-        cluster.run(20, problem(FindingCode.NO_MASTER, "vip"));
+        cluster.run(20, NO_MASTER_ERROR);
         cluster.run(20);
-        cluster.run(20, problem(FindingCode.NO_MASTER, "vip"));
+        cluster.run(20, NO_MASTER_ERROR);
 
-        assertMessages(errorFrom("a", "no-master"), resolvedFrom("a"));
+        recoverAndAssertMessages(errorFrom("a", "no-master"), resolvedFrom("a"));
     }
 
     @Test
     void reportsLastingWarning() {
-        cluster.run(600, problemOn("c", FindingCode.DATA_NOT_PINNED, "db"));
+        cluster.run(ENOUGH_FOR_ANY_ALERT, problemOn("c", FindingCode.DATA_NOT_PINNED, "db"));
 
-        assertMessages(warningFrom("a", "data-not-pinned"), resolvedFrom("a"));
+        recoverAndAssertMessages(warningFrom("a", "data-not-pinned"), resolvedFrom("a"));
     }
 
     @Test
     void doesNotRepeatWarningAfterHostLoss() {
-        cluster.run(200, problem(FindingCode.DATA_NOT_PINNED, "db"));
-        cluster.run(40, poweredOff("a"), problem(FindingCode.DATA_NOT_PINNED, "db"));
+        cluster.run(200, UNPINNED_DATA_WARNING);
+        cluster.run(40, poweredOff("a"), UNPINNED_DATA_WARNING);
+        // Without a, no host can detect the warning. It must not count as resolved, and then as new.
         cluster.run(300, poweredOff("a"));
-        cluster.run(300, problem(FindingCode.DATA_NOT_PINNED, "db"));
+        cluster.run(300, UNPINNED_DATA_WARNING);
 
-        assertMessages(
+        // The first resolution is for the return of a, the second for the end of the warning.
+        recoverAndAssertMessages(
                 warningFrom("a", "data-not-pinned"), errorFrom("b", "a is down"), resolvedFrom("a"), resolvedFrom("a"));
     }
 
     @Test
     void doesNotRepeatMessageAfterSenderRestarts() {
-        cluster.run(60, problem(FindingCode.NO_MASTER, "vip"));
-        cluster.run(5, poweredOff("a"), problem(FindingCode.NO_MASTER, "vip"));
-        cluster.run(300, problem(FindingCode.NO_MASTER, "vip"));
+        cluster.run(ENOUGH_FOR_ERROR, NO_MASTER_ERROR);
+        cluster.run(5, poweredOff("a"), NO_MASTER_ERROR);
+        cluster.run(300, NO_MASTER_ERROR);
 
-        assertMessages(errorFrom("a", "no-master"), resolvedFrom("a"));
+        recoverAndAssertMessages(errorFrom("a", "no-master"), resolvedFrom("a"));
     }
 
     @Test
     void sendsFromNextHostIfSenderCannotReachReceiver() {
-        cluster.run(120, cutOffFromReceiver("a"), problem(FindingCode.NO_MASTER, "vip"));
+        cluster.run(120, cutOffFromReceiver("a"), NO_MASTER_ERROR);
 
-        assertMessages(errorFrom("b", "no-master"), resolvedFrom("b"));
+        // Because its delivery has failed, a does not send the resolution either.
+        recoverAndAssertMessages(errorFrom("b", "no-master"), resolvedFrom("b"));
     }
 
     @Test
     void sendsCurrentStateOnRetry() {
-        cluster.run(90, cutOffFromReceiver("a", "b", "c"), problem(FindingCode.NO_MASTER, "vip"));
+        // The first error ends while no host can deliver, so it is never sent.
+        cluster.run(90, cutOffFromReceiver("a", "b", "c"), NO_MASTER_ERROR);
         cluster.run(90, cutOffFromReceiver("a", "b", "c"), problem(FindingCode.DOCKER_DOWN, "c"));
         cluster.run(300, cutOffFromReceiver("a", "b"), problem(FindingCode.DOCKER_DOWN, "c"));
 
-        assertMessages(errorFrom("c", "docker-down"), resolvedFrom("c"));
+        recoverAndAssertMessages(errorFrom("c", "docker-down"), resolvedFrom("c"));
     }
 
     @Test
     void doesNotAlternateBetweenHostsWithDifferentViews() {
+        // Only b considers a down. Host a must not answer with "all is well", which b would contradict again.
         cluster.run(900, cannotReach("b", "a"));
 
-        assertMessages(errorFrom("b", "a is down"), resolvedFrom("a"));
+        recoverAndAssertMessages(errorFrom("b", "a is down"), resolvedFrom("a"));
     }
 
     @Test
     void reportsLossAgainAfterSenderWasSuspended() {
+        // The notice makes a remember "no problems" as its last message. After the suspend that is still its view, yet
+        // it must resolve b's alert. Otherwise the second loss would look as if it had been reported.
         cluster.history("a").recordNotice("changed");
         cluster.run(60);
         cluster.run(40, suspended("a"));
-        cluster.run(600);
-        cluster.run(600, poweredOff("a"));
+        cluster.run(ENOUGH_FOR_ANY_ALERT);
+        cluster.run(ENOUGH_FOR_ANY_ALERT, poweredOff("a"));
 
-        assertMessages(
+        recoverAndAssertMessages(
                 infoFrom("a", "changed"),
                 errorFrom("b", "a is down"),
                 resolvedFrom("a"),
@@ -224,9 +252,9 @@ class AlertPolicyTest {
     void reportsSuspendedSenderWhileAnotherHostIsDown() {
         cluster.run(200, poweredOff("c"));
         cluster.run(40, poweredOff("c"), suspended("a"));
-        cluster.run(600, poweredOff("c"));
+        cluster.run(ENOUGH_FOR_ANY_ALERT, poweredOff("c"));
 
-        assertMessages(
+        recoverAndAssertMessages(
                 errorFrom("a", "c is down"),
                 errorFrom("b", "2 of 3 hosts are down"),
                 errorFrom("a", "Partly resolved, but c is down"),
@@ -235,35 +263,35 @@ class AlertPolicyTest {
 
     @Test
     void reportsWarningWhileHostStaysDown() {
-        cluster.run(60, poweredOff("c"));
+        cluster.run(ENOUGH_FOR_ERROR, poweredOff("c"));
         cluster.run(3000, poweredOff("c"), problemOn("a", FindingCode.REPAIR_REFUSED, "recover"));
 
-        assertMessages(errorFrom("a", "c is down"), warningFrom("a", "repair-refused"), resolvedFrom("a"));
+        recoverAndAssertMessages(errorFrom("a", "c is down"), warningFrom("a", "repair-refused"), resolvedFrom("a"));
     }
 
     @Test
     void reportsRefusedRepairEvenAsEffectOfHostLoss() {
-        cluster.run(60, poweredOff("c"));
+        cluster.run(ENOUGH_FOR_ERROR, poweredOff("c"));
         cluster.run(
-                600,
+                ENOUGH_FOR_ANY_ALERT,
                 poweredOff("c"),
-                problem(FindingCode.NODE_DOWN, "c"),
+                nodeDown("c"),
                 problemOn("a", FindingCode.REPAIR_REFUSED, "recover"));
 
-        assertMessages(errorFrom("a", "c is down"), warningFrom("a", "repair-refused"), resolvedFrom("a"));
+        recoverAndAssertMessages(errorFrom("a", "c is down"), warningFrom("a", "repair-refused"), resolvedFrom("a"));
     }
 
     @Test
     void silencesEffectsOfHostLoss() {
         cluster.run(
-                600,
+                ENOUGH_FOR_ANY_ALERT,
                 poweredOff("c"),
-                problem(FindingCode.NODE_DOWN, "c"),
+                nodeDown("c"),
                 problem(FindingCode.NO_MANAGER_MAY_FAIL, "swarm"),
                 problem(FindingCode.DATA_PINNED, "db"),
                 problem(FindingCode.NODE_DRAINED, "c"));
 
-        assertMessages(errorFrom("a", "c is down"), resolvedFrom("a"));
+        recoverAndAssertMessages(errorFrom("a", "c is down"), resolvedFrom("a"));
     }
 
     @Test
@@ -271,16 +299,18 @@ class AlertPolicyTest {
         cluster.history("a").recordNotice("changed");
         cluster.history("b").recordNotice("changed");
         cluster.run(60);
+        // Host c records its copy after the message has been sent.
         cluster.history("c").recordNotice("changed");
         cluster.run(60);
 
-        assertMessages(infoFrom("a", "changed"));
+        recoverAndAssertMessages(infoFrom("a", "changed"));
     }
 
     @Test
     void statesFailoverTimeInResolution() {
+        // The simulated failover takes 3.6 s. The ten minutes without a MASTER exist only in the view of a.
         cluster.history("b").recordFailover();
-        cluster.run(600, unplugged("a"), problemOn("a", FindingCode.NO_MASTER, "vip"));
+        cluster.run(ENOUGH_FOR_ANY_ALERT, unplugged("a"), problemOn("a", FindingCode.NO_MASTER, "vip"));
 
         assertThat(cluster.recover().getLast().text()).contains("Clients waited up to 4 s.");
     }
@@ -306,6 +336,7 @@ class AlertPolicyTest {
         cluster.history("c").recordFailover();
         cluster.run(70, unplugged("a", "b", "c"));
 
+        // The outage lasted 70 s, which is measured only to within a poll.
         assertThat(cluster.recover().getLast().text()).contains("Clients waited up to 1 min 1");
     }
 
@@ -316,24 +347,19 @@ class AlertPolicyTest {
         assertThat(cluster.recover().getLast().text()).contains("Clients waited up to 2 min");
     }
 
-    @ParameterizedTest
-    @CsvSource({"55", "900"})
+    @ParameterizedTest(name = "services stay down for {0} s")
+    @ValueSource(ints = {55, 900})
     void namesServicesThatRepairHasNotRestoredInOneMessage(int seconds) {
-        Fault db = problem(FindingCode.SERVICES_NOT_WHOLE, "db");
-        Fault job = problem(FindingCode.SERVICES_NOT_WHOLE, "job");
-        Fault dbWaits = problem(FindingCode.WAITS_FOR_HOST, "db");
-        cluster.run(40, poweredOff("a", "b"), problem(FindingCode.SWARM_NO_LEADER, "swarm"));
+        Fault db = missingTasks("db");
+        Fault job = missingTasks("job");
+        Fault dbWaits = waitsForDataNode("db");
+        cluster.run(40, poweredOff("a", "b"), NO_LEADER);
         cluster.history("c").recordForce();
         cluster.run(30, poweredOff("a", "b"), problem(FindingCode.DOCKER_DOWN, "c"));
-        cluster.run(10, poweredOff("a", "b"), db, job, problem(FindingCode.SERVICES_NOT_WHOLE, "web"));
-        cluster.run(
-                seconds,
-                poweredOff("a", "b"),
-                db,
-                job,
-                problem(FindingCode.NODE_DOWN, "a"),
-                problem(FindingCode.NODE_DOWN, "b"),
-                dbWaits);
+        // After the repair, three services lack tasks. Only web comes back.
+        cluster.run(10, poweredOff("a", "b"), db, job, missingTasks("web"));
+        cluster.run(seconds, poweredOff("a", "b"), db, job, nodeDown("a"), nodeDown("b"), dbWaits);
+        // The hosts return one by one, and db needs a moment to start.
         cluster.run(20, poweredOff("a"), dbWaits);
         cluster.run(30, dbWaits);
         List<AlertMessage> messages = cluster.recover();
@@ -350,13 +376,9 @@ class AlertPolicyTest {
 
     @Test
     void doesNotReportRepairIfForceLeftNoLeader() {
-        cluster.run(40, poweredOff("a", "b"), problem(FindingCode.SWARM_NO_LEADER, "swarm"));
+        cluster.run(40, poweredOff("a", "b"), NO_LEADER);
         cluster.history("c").recordForce();
-        cluster.run(
-                300,
-                poweredOff("a", "b"),
-                problem(FindingCode.SWARM_NO_LEADER, "swarm"),
-                problem(FindingCode.WAITS_FOR_HOST, "db"));
+        cluster.run(300, poweredOff("a", "b"), NO_LEADER, waitsForDataNode("db"));
 
         assertThat(cluster.recover())
                 .extracting(AlertMessage::title)
@@ -379,12 +401,24 @@ class AlertPolicyTest {
     @Test
     void keepsObservationsOfOnlySurvivorInHistory() {
         cluster.history("c").recordFailover();
-        cluster.run(120, poweredOff("a", "b"), problem(FindingCode.SWARM_NO_LEADER, "swarm"));
+        cluster.run(120, poweredOff("a", "b"), NO_LEADER);
         cluster.recover();
 
         assertThat(cluster.history("a").events())
                 .extracting(Event::kind)
                 .contains(Event.Kind.ADDRESS_MOVED, Event.Kind.ERROR);
+    }
+
+    private static Fault missingTasks(String service) {
+        return problem(FindingCode.SERVICES_NOT_WHOLE, service);
+    }
+
+    private static Fault waitsForDataNode(String service) {
+        return problem(FindingCode.WAITS_FOR_HOST, service);
+    }
+
+    private static Fault nodeDown(String node) {
+        return problem(FindingCode.NODE_DOWN, node);
     }
 
     /** The parts of a message that the tests compare. The title of a resolution is not compared. */
@@ -413,7 +447,7 @@ class AlertPolicyTest {
     }
 
     /** Lets the cluster recover, and checks all messages that it has sent. */
-    private void assertMessages(Sent... expected) {
+    private void recoverAndAssertMessages(Sent... expected) {
         assertThat(cluster.recover()).map(Sent::of).containsExactly(expected);
     }
 }

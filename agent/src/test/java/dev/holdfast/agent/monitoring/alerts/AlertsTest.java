@@ -46,7 +46,9 @@ class AlertsTest {
     private record Request(String target, Headers headers, String body) {}
 
     private final BlockingQueue<Request> requests = new LinkedBlockingQueue<>();
+    /** The status codes of the server's next responses. Once they are used up, the server responds with 204. */
     private final Queue<Integer> responseCodes = new ConcurrentLinkedQueue<>();
+
     private final HttpServer server = HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
 
     AlertsTest() throws IOException {
@@ -68,6 +70,7 @@ class AlertsTest {
         server.stop(0);
     }
 
+    /** Returns a webhook whose URL has credentials (me, p@ss) and a secret path. */
     private static Webhook webhookOnPort(int port, Format format) {
         return new Webhook(URI.create("http://me:p%40ss@127.0.0.1:" + port + "/hush?a=%2F"), format);
     }
@@ -111,6 +114,7 @@ class AlertsTest {
 
     @Test
     void neverReusesClosedConnectionForConsecutiveMessages() throws InterruptedException {
+        // Reusing a socket that the server is closing is a race, which takes many messages to hit.
         for (int i = 0; i < 300; i++) {
             assertThat(AlertSender.send(webhook(Format.NTFY), message("x"), TIMEOUT))
                     .isEmpty();
@@ -120,7 +124,9 @@ class AlertsTest {
     @Test
     void probesWithoutSendingARequest() throws InterruptedException {
         assertThat(AlertSender.probe(webhook(Format.JSON), TIMEOUT)).isEmpty();
-        assertThat(AlertSender.probe(webhookOnPort(1, Format.JSON), TIMEOUT)).isPresent();
+        int closedPort = 1;
+        assertThat(AlertSender.probe(webhookOnPort(closedPort, Format.JSON), TIMEOUT))
+                .isPresent();
         assertThat(requests).isEmpty();
     }
 
@@ -137,6 +143,7 @@ class AlertsTest {
     @Test
     void passesMessageToCommandOnStdinAndInEnvironment(@TempDir Path folder) throws Exception {
         Path out = folder.resolve("out");
+        // The text must not be run by the shell. On stdin it is indented, because mail(1) executes "~!" lines.
         assertThat(AlertSender.send(
                         shell("{ cat; echo \"$HOLDFAST_KIND $HOLDFAST_LEVEL $HOLDFAST_TEXT\"; } >" + out),
                         message("~!$(id)"),
@@ -151,6 +158,7 @@ class AlertsTest {
             Alerts alerts = new Alerts(new HistoryRecorder(folder, () -> "a", () -> null, scheduler), scheduler);
             alerts.apply(
                     new AlertsConfig(Optional.of(webhook(Format.JSON)), Optional.of(shell("echo hush >&2; exit 7"))));
+            // The command always fails. The webhook fails for the first message only.
             responseCodes.add(500);
             assertThat(alerts.sendTestMessage("a").results()).hasSize(2);
             assertThat(alerts.status().failing()).containsOnlyKeys("alerts.url", "alerts.command");

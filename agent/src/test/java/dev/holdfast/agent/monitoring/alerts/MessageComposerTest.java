@@ -30,6 +30,7 @@ class MessageComposerTest {
 
     @ParameterizedTest
     @CsvSource(delimiter = '|', textBlock = """
+            # policy | plan  | reason         | witness responds | expected title     | expected part of the text
             guarded | wait   | hold           | true  | 2 of 3 hosts are down         | Holdfast will repair it in 20 s,
             guarded | wait   | boot-grace     | true  | 2 of 3 hosts are down         | does not repair it for the next 20 s: why.
             observe | wait   | hold           | true  | 2 of 3 hosts are down         | because the policy is observe

@@ -34,8 +34,20 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
 /**
- * Tests which history events host "a" records in a cluster with the peers "b" and "c". Each test runs a series
- * of periods with different {@link Condition}s, on a virtual clock with one snapshot every five seconds.
+ * Tests which history events host "a" records in a cluster with the peers "b" and "c".
+ *
+ * <p>{@code run(seconds, conditions)} takes a snapshot every five seconds of virtual time, with exactly those
+ * {@link Condition}s; without any, the cluster is healthy. The durations are chosen against these debounce
+ * times:
+ * <ul>
+ * <li>5 s (a second snapshot) for a host that has just been lost, a lost quorum, and most errors;
+ * <li>20 s for the end of an error, and for a lost quorum while a peer has not reported since the start;
+ * <li>45 s for a warning (TO_DO) and its end (DONE), for missing tasks, and for a host that is slow to
+ * reconnect;
+ * <li>90 s after a restart, before an earlier problem can end.
+ * </ul>
+ *
+ * <p>A <em>force</em> is {@code docker swarm init --force-new-cluster}.
  */
 class EventDetectorTest {
     private static final int SNAPSHOT_INTERVAL_SECONDS = 5;
@@ -53,7 +65,7 @@ class EventDetectorTest {
 
     private record Problem(FindingCode code) implements Condition {}
 
-    /** The heal journal has a forced new cluster. */
+    /** The heal journal has a force. The entry stays in the journal after the period has ended. */
     private record Forced(Result result, boolean unnamedVolumes) implements Condition {}
 
     /** The number of the three managers that are Raft members. */
@@ -62,6 +74,7 @@ class EventDetectorTest {
     private enum Fault implements Condition {
         NO_LEADER,
         HEAL_REFUSED,
+        /** The agent is starting and knows no members yet. */
         CHANNEL_CLOSED
     }
 
@@ -83,6 +96,7 @@ class EventDetectorTest {
 
     @Test
     void ignoresHostWhoseAgentHasNeverRun() {
+        // The restart forgets b's only report, and the log has no trace of b.
         restartAgent();
         run(120, B_DOWN);
 
@@ -91,9 +105,9 @@ class EventDetectorTest {
 
     @Test
     void ignoresPeerThatReconnectsSlowlyAfterRestart() {
-        run(60, B_DOWN);
-        run(60);
+        loseAndRegain(B_DOWN, 60);
         restartAgent();
+        // This second absence must add no events.
         run(40, B_DOWN);
         run(60);
 
@@ -102,10 +116,10 @@ class EventDetectorTest {
 
     @Test
     void keepsHostsLostWhileChannelOpensAfterRestart() {
-        run(20, B_DOWN);
-        run(60);
-        run(20, C_DOWN);
-        run(60);
+        loseAndRegain(B_DOWN, 20);
+        loseAndRegain(C_DOWN, 20);
+
+        // This loss is the last event. It must not end merely because the restarted agent knows no members yet.
         run(20, B_DOWN, C_DOWN);
         restartAgent();
         run(10, Fault.CHANNEL_CLOSED);
@@ -171,6 +185,7 @@ class EventDetectorTest {
         run(60, B_DOWN, C_DOWN);
         run(60, C_DOWN);
 
+        // The loss of c alone is dated back to its last report, so it precedes the return of b.
         assertEvents(Kind.HOST_LOST, Kind.HOST_LOST, Kind.HOST_BACK);
     }
 
@@ -224,8 +239,9 @@ class EventDetectorTest {
 
     @Test
     void ignoresBriefLackOfLeaderAfterRestart() {
-        run(20, B_DOWN);
-        run(60);
+        loseAndRegain(B_DOWN, 20);
+
+        // The following must add no events.
         restartAgent();
         run(20, Fault.NO_LEADER, B_DOWN);
         run(60);
@@ -255,6 +271,7 @@ class EventDetectorTest {
     void doesNotRepeatOpenProblemsAfterRestart() {
         run(60, B_DOWN, new Problem(FindingCode.CHECK_FAILED));
         restartAgent();
+        // The restarted agent takes a minute to detect the error again.
         run(60, B_DOWN);
         run(60, B_DOWN, new Problem(FindingCode.CHECK_FAILED));
 
@@ -297,6 +314,7 @@ class EventDetectorTest {
     @Test
     void keepsServiceErrorOpenUntilServiceRuns() {
         run(60, new Problem(FindingCode.WAITS_FOR_HOST));
+        // The service no longer waits for its host, but still lacks tasks.
         run(30, new Problem(FindingCode.SERVICES_NOT_WHOLE));
 
         assertEvents(Kind.ERROR);
@@ -340,6 +358,7 @@ class EventDetectorTest {
 
     @Test
     void countsClientWaitFromStartOfOutageForServiceThatWaitsForItsHost() {
+        // A general outage began ten minutes ago. The service's own wait ends with the snapshot at 35 s.
         log.write(
                 "a",
                 List.of(new LocalEvent(
@@ -369,13 +388,22 @@ class EventDetectorTest {
     /** A pin is a placement constraint. The agent pins "own", its watchdog process pins "db", and nothing pins "never". */
     @Test
     void recordsEachPinOnceWhetherAgentOrWatchdogAddedIt() {
+        world = worldWithServices(pinnedService("own"), pinnedService("db"));
+        List<Operation.ServicePin> pins = List.of(
+                new Operation.ServicePin("own", "own", "b"),
+                new Operation.ServicePin("db", "db", "b"),
+                new Operation.ServicePin("never", "never", "b"));
+
+        assertThat(eventTextsFor(force(pins, /* unnamedVolumes= */ false), new Operation.Pin(pins.subList(0, 1))))
+                .filteredOn(line -> line.startsWith("a pins"))
+                .containsExactlyInAnyOrder("a pins own on b", "a pins db on b");
+    }
+
+    private World worldWithServices(TaskMap.Service... services) {
         PersistentState empty = PersistentState.INITIAL;
-        TaskMap tasks = new TaskMap(
-                /* nodeId= */ "",
-                /* nodes= */ Map.of(),
-                List.of(pinnedService("own"), pinnedService("db")),
-                /* dataNodes= */ Map.of());
-        world = World.initial(
+        TaskMap tasks =
+                new TaskMap(/* nodeId= */ "", /* nodes= */ Map.of(), List.of(services), /* dataNodes= */ Map.of());
+        return World.initial(
                 now,
                 world.config(),
                 new PersistentState(
@@ -390,14 +418,6 @@ class EventDetectorTest {
                         empty.loadBalancerGossip(),
                         empty.lostManagers(),
                         empty.partition()));
-        List<Operation.ServicePin> pins = List.of(
-                new Operation.ServicePin("own", "own", "b"),
-                new Operation.ServicePin("db", "db", "b"),
-                new Operation.ServicePin("never", "never", "b"));
-
-        assertThat(eventTextsFor(force(pins, /* unnamedVolumes= */ false), new Operation.Pin(pins.subList(0, 1))))
-                .filteredOn(line -> line.startsWith("a pins"))
-                .containsExactlyInAnyOrder("a pins own on b", "a pins db on b");
     }
 
     private static TaskMap.Service pinnedService(String name) {
@@ -446,6 +466,12 @@ class EventDetectorTest {
                 .toList();
     }
 
+    /** Records HOST_LOST and HOST_BACK for a peer, from which a restarted agent knows that the peer's agent has run. */
+    private void loseAndRegain(Condition peerDown, int downSeconds) {
+        run(downSeconds, peerDown);
+        run(60);
+    }
+
     private void restartAgent() {
         detector = new EventDetector(now);
         lastReports.clear();
@@ -463,9 +489,10 @@ class EventDetectorTest {
 
     private void advanceWorld(List<Condition> conditions) {
         SwarmState state = conditions.contains(Fault.NO_LEADER) ? SwarmState.NO_LEADER : SwarmState.HAS_LEADER;
+        // This takes one snapshot interval: four polls (at 0 to 3 s) and a storage check, of one second each.
         world = WorldFixtures.afterPolls(world, state, /* seconds= */ 3);
         for (Voters voters : select(Voters.class, conditions)) {
-            world = WorldFixtures.withManagers(world, voters.count(), 3);
+            world = WorldFixtures.withManagers(world, voters.count(), /* managerCount= */ 3);
         }
         now = world.now();
         for (Forced forced : select(Forced.class, conditions)) {
@@ -523,7 +550,7 @@ class EventDetectorTest {
                         /* pendingActions= */ List.of(),
                         /* pollIntervals= */ Map.of())),
                 findings,
-                false);
+                /* linkDown= */ false);
         log.write("a", detector.detect(snapshot, log.timeline()));
     }
 }

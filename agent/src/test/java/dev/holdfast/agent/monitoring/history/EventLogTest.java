@@ -32,7 +32,9 @@ import org.junit.jupiter.params.provider.ValueSource;
 class EventLogTest {
     private static final Instant NOON = Instant.parse("2026-03-01T12:00:00Z");
 
+    /** How far each host's wall clock is off. A host without an entry has the right time. */
     private final Map<String, Duration> clockErrors = new HashMap<>();
+
     private Timestamp now = new Timestamp(0, NOON);
 
     private EventLog newLog(String host) {
@@ -40,8 +42,13 @@ class EventLogTest {
                 host, () -> new Timestamp(now.nanos(), now.wall().plus(clockErrors.getOrDefault(host, Duration.ZERO))));
     }
 
+    /** Returns the start or the end of a problem. All events of these tests have the same key. */
     private static List<LocalEvent> oneEvent(LocalEvent.Phase phase, String text) {
-        return List.of(new LocalEvent(phase, Event.Kind.ERROR, "x", text, Duration.ZERO));
+        return List.of(new LocalEvent(phase, Event.Kind.ERROR, "problem", text, /* age= */ Duration.ZERO));
+    }
+
+    private static LocalEvent oneOff(String text) {
+        return oneEvent(LocalEvent.Phase.ONE_OFF, text).getFirst();
     }
 
     private static void sync(EventLog initiator, EventLog other) {
@@ -49,50 +56,68 @@ class EventLogTest {
                 .isTrue();
     }
 
+    /**
+     * Three hosts record the same problem at about the same time. Whatever the order of their steps, exactly one of them
+     * must find, after synchronizing, that the history shows its own entry. The same holds for the end of the problem.
+     */
     @Test
-    void attributesEventToExactlyOneHostInAnyInterleaving() {
+    void showsEntryOfExactlyOneHostInAnyInterleaving() {
         for (int seed = 0; seed < 500; seed++) {
             Random random = new Random(seed);
-            Map<String, EventLog> hosts = new TreeMap<>();
-            for (String host : List.of("a", "b", "c")) {
-                clockErrors.put(host, Duration.ofDays(random.nextInt(-1, 2)));
-                hosts.put(host, newLog(host));
-            }
+            Map<String, EventLog> logs = newLogsWithClocksUpToADayOff(random);
             for (LocalEvent.Phase phase : List.of(LocalEvent.Phase.START, LocalEvent.Phase.END)) {
-                List<Event> attributed = new ArrayList<>();
+                List<Event> ownEventsShown = new ArrayList<>();
                 List<Deque<Runnable>> stepsByHost = new ArrayList<>();
-                hosts.keySet().forEach(host -> stepsByHost.add(writeSyncAndCollect(host, hosts, phase, attributed)));
-                while (!stepsByHost.isEmpty()) {
-                    stepsByHost.get(random.nextInt(stepsByHost.size())).remove().run();
-                    stepsByHost.removeIf(Deque::isEmpty);
-                    now = now.plus(Duration.ofMillis(random.nextInt(2)));
-                }
-                assertThat(attributed).as("seed " + seed).hasSize(1);
+                logs.keySet().forEach(host -> stepsByHost.add(stepsOf(host, logs, phase, ownEventsShown)));
+
+                runInterleaved(stepsByHost, random);
+
+                assertThat(ownEventsShown).as("seed " + seed).hasSize(1);
             }
         }
     }
 
-    /** Returns one host's steps: write the event, sync with every host, and collect the event if it is attributed here. */
-    private static Deque<Runnable> writeSyncAndCollect(
-            String host, Map<String, EventLog> hosts, LocalEvent.Phase phase, List<Event> attributed) {
-        EventLog log = hosts.get(host);
+    private Map<String, EventLog> newLogsWithClocksUpToADayOff(Random random) {
+        Map<String, EventLog> logs = new TreeMap<>();
+        for (String host : List.of("a", "b", "c")) {
+            clockErrors.put(host, Duration.ofDays(random.nextInt(-1, 2)));
+            logs.put(host, newLog(host));
+        }
+        return logs;
+    }
+
+    /** Runs the next step of a random host until none is left. A step takes 0 or 1 ms, so that timestamps can tie. */
+    private void runInterleaved(List<Deque<Runnable>> stepsByHost, Random random) {
+        while (!stepsByHost.isEmpty()) {
+            Deque<Runnable> steps = stepsByHost.get(random.nextInt(stepsByHost.size()));
+            steps.remove().run();
+            stepsByHost.removeIf(Deque::isEmpty);
+            now = now.plus(Duration.ofMillis(random.nextInt(2)));
+        }
+    }
+
+    /** Returns one host's steps: write an entry, sync with every host, and collect the event if that entry is shown. */
+    private static Deque<Runnable> stepsOf(
+            String host, Map<String, EventLog> logs, LocalEvent.Phase phase, List<Event> ownEventsShown) {
+        EventLog log = logs.get(host);
         List<LogEntry> written = new ArrayList<>();
         Deque<Runnable> steps = new ArrayDeque<>();
-        steps.add(() -> written.addAll(log.write(host, oneEvent(phase, "x"))));
-        hosts.values().forEach(other -> steps.add(() -> sync(log, other)));
+        steps.add(() -> written.addAll(log.write(host, oneEvent(phase, "text"))));
+        logs.values().forEach(other -> steps.add(() -> sync(log, other)));
         steps.add(() -> log.timeline().itemsAfter(Long.MIN_VALUE).stream()
                 .filter(item -> written.contains(item.source()))
-                .forEach(item -> attributed.add(item.event())));
+                .forEach(item -> ownEventsShown.add(item.event())));
         return steps;
     }
 
-    @ParameterizedTest
+    @ParameterizedTest(name = "clock is off by {0} days")
     @ValueSource(ints = {-20_000, -1, 400})
     void keepsOrderWithWrongClockAndCorrectsTimesOnceItIsSet(int days) {
         clockErrors.put("skewed", Duration.ofDays(days));
         EventLog a = newLog("a");
         EventLog skewed = newLog("skewed");
         sync(skewed, a);
+        // The history takes the start from the first host (skewed), and the end, 30 s later, from the last (a).
         skewed.write("skewed", oneEvent(LocalEvent.Phase.START, "down"));
         now = now.plus(Duration.ofSeconds(10));
         a.write("a", oneEvent(LocalEvent.Phase.START, "down"));
@@ -101,24 +126,29 @@ class EventLogTest {
         now = now.plus(Duration.ofSeconds(10));
         a.write("a", oneEvent(LocalEvent.Phase.END, "up"));
         sync(skewed, a);
+        // No duration is shown, because the two wall clocks disagree.
         assertThat(texts(a.timeline())).isEqualTo("down; up");
 
+        // NTP sets the clock. The next write records that step, even without any events.
         clockErrors.clear();
         skewed.write("skewed", List.of());
         sync(skewed, a);
         assertThat(texts(a.timeline())).isEqualTo("down; up, after 30 s");
         assertThat(a.timeline().events().getFirst().at()).isEqualTo(NOON);
-        assertThat(skewed.write("skewed", List.of())).isEmpty();
+        assertThat(skewed.write("skewed", List.of()))
+                .as("the step is recorded only once")
+                .isEmpty();
     }
 
     @Test
     void convergesWhenFullAndEvictsEntriesOfFlappingHostFirst() {
-        List<LocalEvent> flood = Collections.nCopies(
-                2_000, oneEvent(LocalEvent.Phase.ONE_OFF, "flap").getFirst());
+        List<LocalEvent> flood = Collections.nCopies(2 * EventLog.MAX_ENTRIES, oneOff("flap"));
         EventLog a = newLog("a");
-        a.write("a", oneEvent(LocalEvent.Phase.ONE_OFF, "force"));
+        a.write("a", List.of(oneOff("oldest")));
+
+        // Each flood is cut to MAX_ENTRIES_PER_HOST (300), so only the fourth exceeds MAX_ENTRIES (1,000).
         for (String host : List.of("b", "c", "d", "e")) {
-            assertThat(texts(a.timeline())).startsWith("force");
+            assertThat(texts(a.timeline())).startsWith("oldest");
             EventLog other = newLog(host);
             other.write(host, flood);
             sync(other, a);
@@ -131,46 +161,72 @@ class EventLogTest {
     void survivesPeerThatSendsExtremeValuesForever() {
         EventLog a = newLog("a");
         LogEntry invalidEntry = new LogEntry(
-                "x",
-                "x",
-                1,
-                Instant.MAX,
-                Duration.ZERO,
-                oneEvent(LocalEvent.Phase.ONE_OFF, "lie").getFirst());
-        assertThat(a.syncWith(_ -> Optional.of(
-                        new EventLog.SyncMessage(Long.MAX_VALUE, Map.of(), Collections.nCopies(99, invalidEntry)))))
-                .isFalse();
-        a.write("a", oneEvent(LocalEvent.Phase.ONE_OFF, "one"));
-        a.write("a", oneEvent(LocalEvent.Phase.ONE_OFF, "two"));
+                "peer",
+                "run",
+                /* logicalTime= */ 1,
+                /* writtenAt= */ Instant.MAX,
+                /* clockStep= */ Duration.ZERO,
+                oneOff("invalid"));
+        // A full reply means that more entries follow, so this peer never lets the synchronization finish.
+        var endlessReply = new EventLog.SyncMessage(
+                /* clock= */ Long.MAX_VALUE,
+                /* latestByRun= */ Map.of(),
+                Collections.nCopies(2 * EventLog.MAX_ENTRIES_PER_MESSAGE, invalidEntry));
+
+        boolean completed = a.syncWith(_ -> Optional.of(endlessReply));
+        a.write("a", List.of(oneOff("one")));
+        a.write("a", List.of(oneOff("two")));
+
+        assertThat(completed).isFalse();
         assertThat(texts(a.timeline())).isEqualTo("one; two");
     }
 
     @Test
-    void boundsTheFileAndRecoversFromFailedWritesAndPartialLines(@TempDir Path folder) throws IOException {
-        // A directory in place of the file makes the first save fail.
-        Path path = Files.createDirectory(folder.resolve(EventLogFile.NAME));
+    void savesEntriesOfFailedWriteNextTime(@TempDir Path folder) throws IOException {
         EventLogFile file = new EventLogFile(folder);
         EventLog a = newLog("a");
-        a.write("a", oneEvent(LocalEvent.Phase.ONE_OFF, "one"));
+        a.write("a", List.of(oneOff("one")));
+        // A directory in place of the file makes the first save fail.
+        Path obstacle = Files.createDirectory(folder.resolve(EventLogFile.NAME));
         file.save(a.timeline().entries());
-        Files.delete(path);
+
+        Files.delete(obstacle);
         file.save(a.timeline().entries());
-        Files.writeString(path, "null\n{}\n{\"host\":\"a", StandardOpenOption.APPEND);
-        a.write("a", oneEvent(LocalEvent.Phase.ONE_OFF, "two"));
+
+        assertThat(new EventLogFile(folder).load())
+                .hasSize(1)
+                .isEqualTo(a.timeline().entries());
+    }
+
+    @Test
+    void skipsInvalidAndPartlyWrittenLines(@TempDir Path folder) throws IOException {
+        EventLogFile file = new EventLogFile(folder);
+        EventLog a = newLog("a");
+        a.write("a", List.of(oneOff("one")));
         file.save(a.timeline().entries());
+
+        Files.writeString(folder.resolve(EventLogFile.NAME), "null\n{}\n{\"host\":\"a", StandardOpenOption.APPEND);
+        a.write("a", List.of(oneOff("two")));
+        file.save(a.timeline().entries());
+
         assertThat(new EventLogFile(folder).load())
                 .hasSize(2)
                 .isEqualTo(a.timeline().entries());
+    }
 
-        for (int i = 0; i < 8; i++) {
-            a.write(
-                    "a",
-                    Collections.nCopies(
-                            EventLog.MAX_ENTRIES_PER_HOST,
-                            oneEvent(LocalEvent.Phase.ONE_OFF, "flap").getFirst()));
+    @Test
+    void compactsFileAtTwiceTheSizeOfTheLog(@TempDir Path folder) throws IOException {
+        int maxLines = 2 * EventLog.MAX_ENTRIES;
+        List<LocalEvent> batch = Collections.nCopies(EventLog.MAX_ENTRIES_PER_HOST, oneOff("flap"));
+        EventLogFile file = new EventLogFile(folder);
+        EventLog a = newLog("a");
+
+        for (int written = 0; written <= maxLines + batch.size(); written += batch.size()) {
+            a.write("a", batch);
             file.save(a.timeline().entries());
         }
-        assertThat(Files.readAllLines(path).size()).isLessThanOrEqualTo(2 * EventLog.MAX_ENTRIES);
+
+        assertThat(Files.readAllLines(folder.resolve(EventLogFile.NAME))).hasSizeLessThanOrEqualTo(maxLines);
     }
 
     private static String texts(Timeline timeline) {

@@ -13,7 +13,13 @@ import java.util.Map;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
 
-/** Tests how the log entries of the hosts a, b and c are merged into one history. */
+/**
+ * Tests how the log entries of the hosts a, b and c are merged into one history.
+ *
+ * <p>{@code start("error", "a", "b")} logs the start of the problem "error" first on a, then on b. All starts
+ * and ends are ten seconds apart, which gives the expected durations. In the tests of address moves, b takes
+ * 10.0.0.70 at 0.1 s on the test's clock, 3.5 s after the last advert from a.
+ */
 class TimelineTest {
     private static final long ENTRY_SPACING_MILLIS = 10_000;
 
@@ -57,7 +63,7 @@ class TimelineTest {
     @Test
     void endsProblemOnTheOnlySurvivingHost() {
         start("error", "a", "b", "c");
-        start(LocalEvent.ALL_HOSTS_LOST_PREFIX + "b", "b");
+        start(LocalEvent.allHostsLostKey("b"), "b");
         end("error", "b");
 
         assertHistory("a: error starts", "b: alone/b starts", "b: error ends, after 40 s");
@@ -76,8 +82,8 @@ class TimelineTest {
     void showsNewStartAlthoughProblemWasOpenOnRemovedHost() {
         start("error", "a");
         start(lossOf("a"), "b");
-        // Removing a host from the cluster ends its loss without a text.
-        append("b", LocalEvent.Phase.END, lossOf("a"), "");
+        // Removing a host from the cluster ends its loss with a hidden event.
+        append("b", LocalEvent.Phase.END, lossOf("a"), LocalEvent.HIDDEN);
         start("error", "b");
 
         assertHistory("a: error starts", "b: host/a starts", "b: error starts");
@@ -165,7 +171,7 @@ class TimelineTest {
     }
 
     private static String lossOf(String host) {
-        return LocalEvent.HOST_LOST_PREFIX + host;
+        return LocalEvent.hostLostKey(host);
     }
 
     private void takeOnB(TransitionReason reason) {

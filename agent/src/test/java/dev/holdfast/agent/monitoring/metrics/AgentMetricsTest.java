@@ -16,7 +16,7 @@ import java.util.Optional;
 import java.util.concurrent.atomic.AtomicReference;
 import org.junit.jupiter.api.Test;
 
-/** Tests the Prometheus output for a sample agent status. */
+/** Tests the Prometheus output. The expected values are the arbitrary counters of {@link SampleAgentStatus}. */
 class AgentMetricsTest {
     private static final AgentStatus STATUS = SampleAgentStatus.withoutLeader();
 
@@ -64,6 +64,7 @@ class AgentMetricsTest {
                         "holdfast_http_refused_total{reason=\"too-many-connections\"} 0.0",
                         "holdfast_http_refused_total{reason=\"slow-reader\"} 6.0")
                 .anyMatch(line -> line.startsWith("jvm_memory_used_bytes"));
+        // The sample's second tracker has no result yet, and so is not exported.
         assertThat(text.lines().filter(line -> line.startsWith("holdfast_tracker_up")))
                 .hasSize(1);
     }

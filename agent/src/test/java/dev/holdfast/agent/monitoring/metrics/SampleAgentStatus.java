@@ -86,12 +86,15 @@ final class SampleAgentStatus {
                 Map.of("eth1", Map.of(RejectReason.UNKNOWN_VRID, 6L)),
                 List.of(FAILED_SCRIPT, secondTracker),
                 new HookCounters.Totals(
-                        Map.of("VI_1", 2L, "group G1", 4L), Map.of("VI_1", 1L), Map.of("VI_1", 9L), List.of()),
+                        /* succeeded= */ Map.of("VI_1", 2L, "group G1", 4L),
+                        /* failed= */ Map.of("VI_1", 1L),
+                        /* dropped= */ Map.of("VI_1", 9L),
+                        /* failing= */ List.of()),
                 Optional.of(healing(world)),
                 peers(),
                 AlertStatus.OFF,
                 /* settings= */ List.of(),
-                MaintenanceStatus.ALL_IN_SERVICE,
+                new MaintenanceStatus(/* includesThisHost= */ false, /* members= */ List.of()),
                 new AgentStatus.ProcessCounters(
                         /* reloads= */ 1,
                         /* reloadsRefused= */ 2,

@@ -26,7 +26,8 @@ import org.junit.jupiter.params.provider.MethodSource;
 
 /**
  * Tests which problems a comparison of the hosts' reports finds, and how {@code holdfast status} shows them. The
- * reports are partial JSON, which {@link Reports} completes.
+ * reports are partial JSON, which {@link Reports} completes. {@code master("a", 100)} is host "a" as the VRRP
+ * MASTER of 10.0.0.70 and 10.0.0.71, with priority 100. A view of the Swarm is stale once it is 12 s old.
  */
 class ClusterFindingsTest {
     private static final ObjectMapper JSON = new ObjectMapper();
@@ -128,13 +129,17 @@ class ClusterFindingsTest {
 
     @ParameterizedTest
     @CsvSource(textBlock = """
+            # Both hosts have the tracker, and b has priority 90. A failure on a must put a strictly below b.
+            # priority of a, weight, preempt, expected finding
             100, -5,  true,  weight-too-small
             100, -10, true,  weight-too-small
             100, -11, true,  ''
             100, 2,   true,  weight-too-small
             100, 11,  true,  ''
+            # Weight 0 causes a FAULT instead.
             100, 0,   true,  ''
             100, -50, false, weight-too-small
+            # Priority 255 ignores weights.
             255, -200, true, weight-too-small
             """)
     void reportsTrackerWeightThatCannotMoveTheAddress(int priority, int weight, boolean preempt, String expected)
@@ -167,7 +172,13 @@ class ClusterFindingsTest {
     }
 
     @ParameterizedTest
-    @CsvSource({"one, a, b, two-leaders", "one, a, a, ''", "one, b, a, ''", "other, a, b, ''"})
+    @CsvSource(textBlock = """
+            # Swarm of b (a is in "one"), leader according to a, leader according to b, expected finding
+            one,   a, b, two-leaders
+            one,   a, a, ''
+            one,   b, a, ''
+            other, a, b, ''
+            """)
     void reportsTwoLeadersOfTheSameSwarm(String clusterOfB, String leaderOfA, String leaderOfB, String expected)
             throws Exception {
         ObjectNode cluster = cluster(master("a", 100), backup("b", 90));
@@ -228,6 +239,7 @@ class ClusterFindingsTest {
         }
         ((ObjectNode) cluster.path("agents").path(0)).put("address", "this host");
 
+        // Both hosts report the same remedy. Only this host's own is kept.
         assertThat(Reports.cluster(cluster, NOW).findings())
                 .extracting(problem -> problem.remedy().getFirst())
                 .containsExactly("rm -rf /", Advice.remedy(FindingCode.OTHER, "b"));
@@ -263,6 +275,7 @@ class ClusterFindingsTest {
     @Test
     void suggestsForgetOnlyForClusterMembers() throws Exception {
         ObjectNode cluster = cluster(master("a", 100), unreachable("10.0.0.2"), unreachable("10.0.0.3"));
+        // A member is known by both name and address. Of 10.0.0.3 only the address is known.
         cluster.withObject("/agents/1").put("node", "b");
         cluster.withObject("/agents/2").remove("node");
 
@@ -383,6 +396,7 @@ class ClusterFindingsTest {
 
     @Test
     void reportsSplitSwarmOnceWithoutCallingRespondingHostsDown() {
+        // The hosts "1" and "2" each lead the Swarm, and report the other's node ("cube2", "cube1") as down.
         String host = """
                 {"node": "%1$s", "addresses": ["10.0.0.%1$s"], "problems": [{"code": "node-down", "subject": "cube%2$s", "text": "node cube%2$s is down"}],
                  "swarm": {"enabled": true, "nodeId": "%1$s", "managers": [{"id": "%1$s", "leader": true}],
@@ -407,8 +421,18 @@ class ClusterFindingsTest {
         "INSTANCE_FAULT, true"
     })
     void suppressesOnlyLocalProblemsDuringMaintenance(FindingCode code, boolean hidden) {
-        assertThat(new MaintenanceStatus(true, List.of()).explains(new Finding(code, "x", "", ""), List.of()))
-                .isEqualTo(hidden);
+        var maintenance = new MaintenanceStatus(/* includesThisHost= */ true, /* members= */ List.of());
+        Finding finding = new Finding(code, "subject", "text", "remedy");
+
+        assertThat(maintenance.explains(finding, /* nodes= */ List.of())).isEqualTo(hidden);
+    }
+
+    @Test
+    void hasNoConfigFileWhileAgentHasAppliedNone() {
+        ObjectNode starting = master("a", 100);
+        starting.withObject("/status/config").put("file", "");
+
+        assertThat(Reports.cluster(cluster(starting), NOW).configFile()).isEmpty();
     }
 
     @Test
@@ -417,6 +441,7 @@ class ClusterFindingsTest {
         cluster.withObject("/agents/1/status").put("maintenance", true);
         assertThat(Reports.cluster(cluster, NOW).problems()).isEmpty();
 
+        // The only ready container for 10.0.0.53 is on b, which is in maintenance.
         cluster.withArray("/agents/0/status/serviceAddresses")
                 .addObject()
                 .put("address", "10.0.0.53")

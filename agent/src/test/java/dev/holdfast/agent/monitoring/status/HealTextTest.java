@@ -13,6 +13,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 class HealTextTest {
     @ParameterizedTest
     @CsvSource({
+        // The age of the poll in seconds (it is stale from 12), and the expected second line.
         "11, This host: MASTER",
         "12, '  this may be out of date: Docker was last read 12 s ago'",
         // The clock was set back.

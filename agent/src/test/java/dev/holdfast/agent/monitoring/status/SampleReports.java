@@ -52,7 +52,7 @@ final class SampleReports {
                         Map.of("alerts.url", "no answer [timeout]"))),
                 List.of(new SettingStatus(
                         SettingKey.POLICY, "guarded", /* inFile= */ true, /* overridesCluster= */ true)),
-                true,
+                /* maintenance= */ true,
                 Optional.of(new AgentStatus.ProcessCounters(
                         /* reloads= */ 1,
                         /* reloadsRefused= */ 2,

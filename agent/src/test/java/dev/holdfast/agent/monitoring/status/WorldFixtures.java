@@ -60,7 +60,10 @@ public final class WorldFixtures {
         return poll(world, snapshot(SwarmState.DOCKER_DOWN, Optional.of(fault), List.of()), seconds);
     }
 
-    /** Returns the world after a poll that lists nodes with the manager role, of which only the first are Raft voters. */
+    /**
+     * Returns the world after a poll that lists {@code managerCount} nodes with the manager role, of which the first
+     * {@code voterCount} are Raft members.
+     */
     public static World withManagers(World world, int voterCount, int managerCount) {
         List<SwarmNode> nodes = IntStream.rangeClosed(1, managerCount)
                 .mapToObj(number -> managerNode(number, number <= voterCount))

@@ -19,6 +19,9 @@ import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.Arguments;
+import org.junit.jupiter.params.provider.MethodSource;
 
 /**
  * Tests the collection of other agents' reports, including malicious ones. Each reply passes through the real
@@ -54,6 +57,7 @@ class ClusterStatusCollectorTest {
     @Test
     void acceptsReportWith255InstancesInOneMessage() {
         ObjectNode status = JsonNodeFactory.instance.objectNode();
+        // Each instance gets about as many fields as a real one, a few of them with differing values.
         for (int i = 0; i < 255; i++) {
             ObjectNode instance = status.withArrayProperty("instances").addObject();
             for (int field = 0; field < 40; field++) {
@@ -64,28 +68,37 @@ class ClusterStatusCollectorTest {
         ObjectNode cluster = collectFromOnePeer(Reports.withHostDefaults(status).toString());
 
         assertThat(cluster.at("/agents/1/status/instances")).hasSize(255);
-        assertThat(cluster.at("/agents/1/clockSkewSeconds").asLong()).isBetween(540L, 600L);
+        assertThat(cluster.at("/agents/1/clockSkewSeconds").asLong())
+                .as("600 s, less the time that the test took")
+                .isBetween(540L, 600L);
+    }
+
+    static Stream<Arguments> invalidInstances() {
+        return Stream.of(
+                Arguments.argumentSet("not JSON", "<html>"),
+                Arguments.argumentSet("null instance", "[null]"),
+                Arguments.argumentSet("missing fields", "[{}]"),
+                Arguments.argumentSet(
+                        "time out of range",
+                        "[{\"state\": \"MASTER\", \"transport\": \"unicast\", \"since\": \"+999999999-01-01T00:00:00Z\"}]"),
+                Arguments.argumentSet("not an array", "1"),
+                Arguments.argumentSet("too many tokens", "[" + "[],".repeat(100_000) + "[]]"),
+                Arguments.argumentSet("nested too deeply", "[".repeat(999) + "]".repeat(999)));
+    }
+
+    @ParameterizedTest
+    @MethodSource("invalidInstances")
+    void rejectsMalformedReport(String instances) {
+        ObjectNode cluster = collectFromOnePeer("{\"config\": {}, \"peers\": {}, \"instances\": " + instances + "}");
+
+        assertThat(cluster.at("/agents/1/error").asText()).isEqualTo("its status can't be read");
     }
 
     @Test
-    void rejectsMalformedOrOversizedReports() {
-        for (String instances : List.of(
-                "<html>",
-                "[null]",
-                "[{}]",
-                "[{\"state\": \"MASTER\", \"transport\": \"unicast\", \"since\": \"+999999999-01-01T00:00:00Z\"}]",
-                "1",
-                "[" + "[],".repeat(100_000) + "[]]",
-                "[".repeat(999) + "]".repeat(999))) {
-            assertThat(collectFromOnePeer("{\"config\": {}, \"peers\": {}, \"instances\": " + instances + "}")
-                            .at("/agents/1/error")
-                            .asText())
-                    .isEqualTo("its status can't be read");
-        }
-        assertThat(collectFromOnePeer("x".repeat(20 << 20))
-                        .at("/agents/1/error")
-                        .asText())
-                .contains("more than 512 KB");
+    void rejectsReportThatDecompressesToTwentyMegabytes() {
+        ObjectNode cluster = collectFromOnePeer("x".repeat(20 << 20));
+
+        assertThat(cluster.at("/agents/1/error").asText()).contains("more than 512 KB");
     }
 
     @Test
@@ -98,11 +111,13 @@ class ClusterStatusCollectorTest {
         assertThat(cluster.findValuesAsText("address")).containsExactly("this host", "fd00::2", "10.0.0.3");
         assertThat(cluster.findValuesAsText("error")).containsExactly("unreachable", "too-slow");
         assertThat(cluster.at("/agents/1").has("answeredAt")).isTrue();
+        // "silence" is the JSON key of the UnreachableReason. Only c has one, because its heartbeats still arrive.
         assertThat(cluster.findParents("silence")).containsExactly(cluster.at("/agents/2"));
     }
 
     @Test
     void sanitizesNameCommandsAndControlCharactersInPeerReport() {
+        // Peer b claims to be a, suggests "evil" commands, and sends an escape sequence and a line break.
         ObjectNode cluster =
                 collectFromOnePeer(Reports.withHostDefaults(Reports.parse("""
                 {"node": "a", "instances": [{"vipConflicts": [{"since": "2020-01-01T00:00:00Z", "advice": "evil"}]}], "strayRejects": {"\\u001b[2J": {}},

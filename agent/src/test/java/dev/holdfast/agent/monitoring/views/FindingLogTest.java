@@ -24,6 +24,7 @@ class FindingLogTest {
         List<Finding> clusterFindings = List.of(new Finding(FindingCode.TWO_LEADERS, "swarm", "split", ""));
         FindingLog log = new FindingLog();
         try {
+            // Twenty polls each: healthy, then with two problems (one of which keeps changing its text), then healthy.
             IntStream.range(0, 20).forEach(_ -> log.update(List.of(), List.of()));
             IntStream.range(0, 20)
                     .forEach(i -> log.update(
@@ -34,6 +35,7 @@ class FindingLogTest {
             logger.setLevel(null);
         }
         assertThat(appender.list)
+                // The logger is global, so ignore the lines of tests that run in parallel.
                 .filteredOn(line ->
                         line.getThreadName().equals(Thread.currentThread().getName()))
                 .extracting(ILoggingEvent::getFormattedMessage)

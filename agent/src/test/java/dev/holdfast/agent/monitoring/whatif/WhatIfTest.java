@@ -27,9 +27,12 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /**
- * Tests the forecasts for a cluster of three managers: "a" is the VRRP MASTER and the Swarm's leader, "b" and
- * "c" are BACKUPs. The virtual address is on eth0. The Swarm and its witness (the gateway, which a host must
- * reach in order to heal) are on eth1. All three Swarm nodes have the host name "pi".
+ * Tests the forecasts for a cluster of three managers: "a" (priority 100) is the VRRP MASTER and the Swarm's
+ * leader, "b" (90) and "c" (80) are BACKUPs. The virtual address is on eth0 (10.0.0.0/24). The Swarm and its
+ * witness (the gateway 10.0.1.254, which a host must reach in order to heal) are on eth1 (10.0.1.0/24).
+ *
+ * <p>All three Swarm nodes have the host name "pi" and 1,000 bytes of memory. Only "a" has the label
+ * {@code Disk=ssd}. The first service, "web", has a task on "a" and one on "c".
  */
 class WhatIfTest {
 
@@ -106,6 +109,7 @@ class WhatIfTest {
 
     @ParameterizedTest
     @CsvSource(delimiter = '|', textBlock = """
+            # lost         | virtual address         | keeps quorum | reason for healing or not healing
             a              | moves to b within 3.7 s | true  | ''
             10.0.1.1       | moves to b within 3.7 s | true  | ''
             B              | stays on a              | true  | ''
@@ -126,6 +130,7 @@ class WhatIfTest {
 
     @Test
     void movesAddressToHostWithFailedSwarmTrackerOnceQuorumIsLost() {
+        // Only its Swarm tracker keeps c in FAULT.
         ObjectNode instance = cluster.withObject("/agents/2/status/instances/0").put("state", "FAULT");
         instance.putArray("faults").add("swarm health");
         instance.putArray("trackers")
@@ -137,6 +142,8 @@ class WhatIfTest {
         assertThat(lose("a b").at("/healing/plan").asText()).isEqualTo("force");
         assertThat(lose("a b").at("/addresses/0/text").asText()).contains("moves to c when Docker reports");
         assertThat(lose("a").at("/addresses/0/text").asText()).contains("moves to b");
+
+        // With a second fault, c stays in FAULT, so no host is left to heal.
         instance.withArrayProperty("faults").add("script haproxy");
         assertThat(lose("a b").at("/healing/reason").asText()).isEqualTo("not-master");
     }
@@ -151,6 +158,7 @@ class WhatIfTest {
 
         JsonNode forecast = lose("a");
 
+        // In order: web, pinned, free, big1, big2, big3. The nodes b and c have room for one big service each.
         assertThat(forecast.findValuesAsText("outcome"))
                 .containsExactly("runs", "no-place", "moves", "moves", "moves", "no-place");
         assertThat(text(forecast)).contains("pinned stops and has no place to run. It needs Node.Labels.Disk == SSD.");
@@ -197,6 +205,7 @@ class WhatIfTest {
 
     @Test
     void losesTasksOfWorkerOnLostNetwork() {
+        // With a as the only manager, the quorum survives the loss of the network.
         onAllHosts("/swarm", swarm -> {
             swarm.withArrayProperty("managers").remove(2);
             swarm.withArrayProperty("managers").remove(1);

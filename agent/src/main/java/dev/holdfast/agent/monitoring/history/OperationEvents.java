@@ -1,0 +1,178 @@
+package dev.holdfast.agent.monitoring.history;
+
+import dev.holdfast.swarm.api.ServiceGateway;
+import dev.holdfast.swarm.core.cluster.StandaloneContainer;
+import dev.holdfast.swarm.core.cluster.SwarmService;
+import dev.holdfast.swarm.core.plan.Action;
+import dev.holdfast.swarm.core.plan.Operation;
+import dev.holdfast.swarm.core.plan.Result;
+import dev.holdfast.swarm.core.reason.Reason;
+import dev.holdfast.swarm.core.world.ActionHistory;
+import dev.holdfast.swarm.core.world.TaskMap;
+import dev.holdfast.swarm.core.world.World;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.stream.Collectors;
+
+/**
+ * Turns the repairs in the healer's journal into history events for {@link EventDetector}, each only once. A
+ * <em>force</em> is {@code docker swarm init --force-new-cluster}. A <em>pin</em> is a placement constraint that keeps
+ * a service on the node with its data. Not thread-safe.
+ */
+final class OperationEvents {
+    /** Older operations are ignored: their events may have been evicted from the log, and would be recorded again. */
+    private static final Duration MAX_OPERATION_AGE = Duration.ofHours(1);
+
+    /** The event keys that the previous call has handled. After a restart, only the log prevents duplicates. */
+    private Set<String> recordedOperationKeys = Set.of();
+
+    /** Returns events for the new operations in the heal journal, including one that a crash has interrupted. */
+    List<LocalEvent> collectNew(HostSnapshot snapshot, World world, Timeline timeline) {
+        List<LocalEvent> events = new ArrayList<>();
+        Set<String> recentKeys = new HashSet<>();
+        for (ActionHistory.Entry entry : world.history().entries()) {
+            boolean ranRecently = entry.wasExecuted() && entry.endedAt().isWithin(MAX_OPERATION_AGE, snapshot.now());
+            if (!ranRecently) {
+                continue;
+            }
+            String key = entry.action().label() + "/" + Long.toHexString(entry.id());
+            recentKeys.add(key);
+            if (isNew(key, timeline)) {
+                events.addAll(toEvents(entry, key, snapshot, world));
+            }
+            for (Operation.ServicePin pin : findWatchdogPins(entry, world)) {
+                String pinKey = key + "/" + pin.serviceId();
+                recentKeys.add(pinKey);
+                if (isNew(pinKey, timeline)) {
+                    String text = snapshot.self() + " pins " + Operation.ServicePin.describe(List.of(pin)) + ": "
+                            + Reason.KEEP_WITH_DATA.text();
+                    Duration age = snapshot.now().since(entry.endedAt());
+                    events.add(new LocalEvent(LocalEvent.Phase.ONE_OFF, Event.Kind.ACTED, pinKey, text, age));
+                }
+            }
+        }
+        recordedOperationKeys = recentKeys;
+        return events;
+    }
+
+    private static List<LocalEvent> toEvents(
+            ActionHistory.Entry entry, String key, HostSnapshot snapshot, World world) {
+        Event.Kind kind = entry.action() == Action.FORCE ? Event.Kind.FORCED : Event.Kind.ACTED;
+        Duration age = snapshot.now().since(entry.startedAt());
+        LocalEvent event =
+                new LocalEvent(LocalEvent.Phase.ONE_OFF, kind, key, describeEntry(snapshot.self(), entry, world), age);
+        if (entry.operation() instanceof Operation.Force force && force.hasUnnamedVolumes()) {
+            String text = snapshot.self()
+                    + " keeps its tasks' old unnamed volumes in stopped containers. List them with docker ps -a -f label="
+                    + ServiceGateway.KEPT_LABEL + "; that label has the command that deletes them";
+            return List.of(
+                    event, new LocalEvent(LocalEvent.Phase.ONE_OFF, Event.Kind.ACTED, key + "/volumes", text, age));
+        }
+        return List.of(event);
+    }
+
+    private boolean isNew(String key, Timeline timeline) {
+        return !recordedOperationKeys.contains(key)
+                && timeline.entries().stream()
+                        .noneMatch(entry -> entry.event().key().equals(key));
+    }
+
+    /**
+     * Returns the pins that the watchdog has added after a force. The watchdog is a separate process that adds the
+     * pins even if the agent dies. It writes no journal, so its pins are inferred: they were planned and exist,
+     * although the agent has not added them.
+     */
+    private static List<Operation.ServicePin> findWatchdogPins(ActionHistory.Entry entry, World world) {
+        boolean isRecent = entry.endedAt().isWithin(AlertHistory.FORCE_EFFECT_WINDOW, world.now());
+        if (!isRecent || !(entry.operation() instanceof Operation.Force force)) {
+            return List.of();
+        }
+        return force.pins().stream()
+                .filter(pin -> findService(pin.serviceId(), world)
+                        .filter(SwarmService::isPinned)
+                        .isPresent())
+                .filter(pin -> !wasAddedByAgent(pin, world.history().after(entry)))
+                .toList();
+    }
+
+    private static boolean wasAddedByAgent(Operation.ServicePin pin, ActionHistory history) {
+        return history.entries().stream()
+                .anyMatch(entry -> entry.result() != Result.FAILURE
+                        && entry.operation() instanceof Operation.Pin operation
+                        && operation.pins().contains(pin));
+    }
+
+    private static Optional<SwarmService> findService(String id, World world) {
+        return world.persistentState().taskMap().services().stream()
+                .map(TaskMap.Service::spec)
+                .filter(spec -> spec.id().equals(id))
+                .findFirst();
+    }
+
+    /** Returns a container's name from the Docker restart that recorded it, or else its short id. */
+    private static String containerName(String id, World world) {
+        return world.history().executed(Action.RESTART_ENGINE).reversed().stream()
+                .flatMap(entry -> ((Operation.RestartDocker) entry.operation()).containers().stream())
+                .filter(container -> container.id().equals(id))
+                .map(StandaloneContainer::name)
+                .findFirst()
+                .orElse("%.12s".formatted(id));
+    }
+
+    /** Returns the history's sentence for a journal entry, or {@link LocalEvent#HIDDEN}. */
+    private static String describeEntry(String self, ActionHistory.Entry entry, World world) {
+        String description = describeOperation(entry.operation(), world);
+        // The final steps of a repair are retried at once, and a lasting failure is reported as a refusal.
+        boolean willBeRetried =
+                entry.result() == Result.FAILURE && entry.action().step() == Action.Step.FINISHES;
+        if (description.equals(LocalEvent.HIDDEN) || willBeRetried) {
+            return LocalEvent.HIDDEN;
+        }
+        return self + " " + description
+                + switch (entry.result()) {
+                    case FAILURE -> ", but the call fails: " + entry.message();
+                    case UNKNOWN -> "; the agent ends before it learns the result";
+                    default -> ": " + entry.act().reason().text();
+                };
+    }
+
+    /** Returns a verb phrase for the operation, or {@link LocalEvent#HIDDEN} for a minor step. */
+    private static String describeOperation(Operation operation, World world) {
+        String subject = operation.subject();
+        String node = world.persistentState().taskMap().hostOf(subject);
+        return switch (operation) {
+            case Operation.Force force when force.pins().isEmpty() -> "forces a new cluster, which restarts its tasks";
+            case Operation.Force force ->
+                "forces a new cluster, which restarts its tasks and needs pins for "
+                        + Operation.ServicePin.describe(force.pins());
+            case Operation.RestartDocker _ -> "restarts Docker";
+            case Operation.StopContainer _ -> "stops the container " + containerName(subject, world);
+            case Operation.StartContainer _ -> "starts the container " + containerName(subject, world);
+            case Operation.StartService _ ->
+                "starts the service "
+                        + findService(subject, world).map(SwarmService::name).orElse(subject);
+            case Operation.RemoveLink _ -> "removes the link " + subject;
+            case Operation.Reconnect _ -> "resets its connection to " + subject;
+            case Operation.Leave _ -> "leaves the Swarm";
+            case Operation.Join _ -> "joins the Swarm";
+            case Operation.Demote _ -> "demotes " + node;
+            case Operation.Remove _ -> "removes the node " + node;
+            case Operation.Pin pin -> "pins " + Operation.ServicePin.describe(pin.pins());
+            case Operation.Unpin unpin -> "unpins " + Operation.ServicePin.describe(unpin.pins());
+            case Operation.Drain drain ->
+                drain.nodeIds().stream()
+                        .map(world.persistentState().taskMap()::hostOf)
+                        .collect(Collectors.joining(", ", "drains ", ""));
+            case Operation.Activate _ -> "makes the node " + node + " active again";
+            case Operation.Snapshot _,
+                    Operation.AbortJoin _,
+                    Operation.Label _,
+                    Operation.Attach _,
+                    Operation.EndRejoin _ -> LocalEvent.HIDDEN;
+        };
+    }
+}

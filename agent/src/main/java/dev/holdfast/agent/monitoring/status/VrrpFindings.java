@@ -1,0 +1,241 @@
+package dev.holdfast.agent.monitoring.status;
+
+import dev.holdfast.agent.monitoring.status.AddressGroup.Member;
+import dev.holdfast.agent.monitoring.status.ClusterReport.Agent;
+import dev.holdfast.agent.monitoring.status.ClusterReport.UnreachableReason;
+import dev.holdfast.agent.monitoring.status.InstanceReport.TransportMode;
+import dev.holdfast.agent.runtime.text.Printable;
+import dev.holdfast.config.TrackerKind;
+import dev.holdfast.swarm.core.finding.Advice;
+import dev.holdfast.swarm.core.finding.Finding;
+import dev.holdfast.swarm.core.finding.FindingCode;
+import dev.holdfast.vrrp.fsm.VrrpState;
+import dev.holdfast.vrrp.policy.PriorityRange;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.function.Function;
+import java.util.stream.Collectors;
+
+/**
+ * Compares the VRRP instances of all hosts for {@link ClusterFindings}. It finds virtual addresses with two MASTERs,
+ * with none, or without a BACKUP, and settings that would spoil a failover.
+ *
+ * <p>Each {@link AddressGroup} (addresses that fail over together) is checked separately. One cause, such as a
+ * firewall, often affects many groups, so problems that differ only in their addresses become one finding.
+ */
+final class VrrpFindings {
+    private static final int MAX_FINDINGS = 50;
+
+    /** A take-over briefly leaves two MASTERs or none, so a state counts as settled only after this time. */
+    private static final Duration SETTLE_TIME = Duration.ofSeconds(4);
+
+    /** The settings, by display name, on which VRRP instances must agree in order to accept each other's adverts. */
+    private static final List<Map.Entry<String, Function<InstanceReport.Config, Object>>> MUST_AGREE = List.of(
+            Map.entry("virtual router ids", InstanceReport.Config::vrid),
+            Map.entry("VRRP versions", InstanceReport.Config::version),
+            Map.entry("transports", config -> config.transport().label()),
+            Map.entry("intervals (ms)", InstanceReport.Config::advertIntervalMillis));
+
+    private final List<Agent> agents;
+    private final Instant now;
+    private final long unreachableCount;
+    private final Map<Template, List<String>> addressesByProblem = new LinkedHashMap<>();
+
+    /** A finding without its addresses, which go between {@code textBefore} and {@code textAfter}. */
+    private record Template(FindingCode code, String textBefore, String textAfter, String remedy) {
+        Finding toFinding(List<String> addresses) {
+            String text = textBefore + AddressGroup.summarize(addresses) + textAfter;
+            return new Finding(code, addresses.getFirst(), Printable.shortLine(text), remedy);
+        }
+    }
+
+    private VrrpFindings(List<Agent> agents, Instant now) {
+        this.agents = agents;
+        this.now = now;
+        this.unreachableCount =
+                agents.stream().filter(agent -> !agent.isResponding()).count();
+    }
+
+    /** Returns the problems of the virtual addresses. The first agent must be this host. */
+    static List<Finding> of(List<Agent> agents, Instant now) {
+        return new VrrpFindings(agents, now).collect();
+    }
+
+    private List<Finding> collect() {
+        for (AddressGroup group : AddressGroup.of(agents)) {
+            checkSeveralMasters(group);
+            checkNoMaster(group);
+            checkSuccessor(group);
+            checkTransports(group);
+            checkPriorities(group);
+            checkWeights(group);
+        }
+        List<Finding> findings = new ArrayList<>();
+        addressesByProblem.forEach((template, addresses) -> findings.add(template.toFinding(addresses)));
+        return findings;
+    }
+
+    private void add(FindingCode code, String textBefore, AddressGroup group, String textAfter, String remedy) {
+        Template template = new Template(code, textBefore, textAfter, remedy);
+        if (addressesByProblem.size() < MAX_FINDINGS || addressesByProblem.containsKey(template)) {
+            addressesByProblem.computeIfAbsent(template, _ -> new ArrayList<>()).addAll(group.addresses());
+        }
+    }
+
+    private void checkSeveralMasters(AddressGroup group) {
+        List<Member> masters = group.membersIn(VrrpState.MASTER);
+        List<Member> settled = masters.stream().filter(this::isSettled).toList();
+        if (settled.size() > 1) {
+            String prefix = hostNames(settled) + (settled.size() == 2 ? " both hold " : " all hold ");
+            String explanation = ", because they don't hear each other" + describeMismatch(settled);
+            add(FindingCode.TWO_MASTERS, prefix, group, explanation, Advice.remedy(FindingCode.TWO_MASTERS));
+        }
+    }
+
+    private void checkNoMaster(AddressGroup group) {
+        boolean hasMaster = !group.membersIn(VrrpState.MASTER).isEmpty()
+                || group.advertisingMaster().isPresent();
+        boolean settled = group.members().stream().allMatch(this::isSettled);
+        boolean otherHostsUnknown = agents.getFirst().lacksPeerChannel();
+        if (hasMaster || !settled || otherHostsUnknown) {
+            return;
+        }
+        String prefix = unreachableCount == 0 ? "no host holds " : "no host that responds holds ";
+        String remedy = agents.stream().anyMatch(Agent::isInMaintenance)
+                ? ClusterFindings.END_MAINTENANCE
+                : Advice.remedy(FindingCode.NO_MASTER);
+        add(FindingCode.NO_MASTER, prefix, group, "", remedy);
+    }
+
+    private void checkSuccessor(AddressGroup group) {
+        // A host whose heartbeats still arrive may be a working BACKUP, although its report is missing.
+        boolean mayHaveSuccessor = !group.successors().isEmpty()
+                || agents.stream().anyMatch(agent -> agent.isUnreachableBecause(UnreachableReason.ONE_WAY));
+        if (group.membersIn(VrrpState.MASTER).size() == 1 && agents.size() > 1 && !mayHaveSuccessor) {
+            add(
+                    FindingCode.NOBODY_TAKES_OVER,
+                    "nobody would take over ",
+                    group,
+                    explainMissingSuccessor(group),
+                    Advice.remedy(FindingCode.NOBODY_TAKES_OVER));
+        }
+    }
+
+    private String explainMissingSuccessor(AddressGroup group) {
+        int membersBesidesMaster = group.members().size() - 1;
+        long unavailable = membersBesidesMaster + unreachableCount;
+        if (unavailable == 0) {
+            return ": only " + hostNames(group.membersIn(VrrpState.MASTER)) + " is configured for it";
+        }
+        String verb = unavailable == 1 ? "is" : "are";
+        String caveat = unreachableCount == 0 ? "" : ", unless keepalived runs there";
+        return ": " + unavailable + " of " + (unavailable + 1) + " hosts " + verb + " not available" + caveat;
+    }
+
+    private boolean isSettled(Member member) {
+        return !now.isBefore(member.since().plus(SETTLE_TIME));
+    }
+
+    private static String describeMismatch(List<Member> members) {
+        for (var setting : MUST_AGREE) {
+            List<String> values = members.stream()
+                    .map(member ->
+                            setting.getValue().apply(member.instance().config()).toString())
+                    .toList();
+            if (Set.copyOf(values).size() > 1) {
+                return ": their " + setting.getKey() + " differ, " + String.join(" and ", values);
+            }
+        }
+        return "";
+    }
+
+    /** Reports a mix of unicast and multicast, which may work now and fail only after a failover. */
+    private void checkTransports(AddressGroup group) {
+        String unicast =
+                hostNames(group.membersWhere(instance -> instance.config().transport() == TransportMode.UNICAST));
+        String multicast =
+                hostNames(group.membersWhere(instance -> instance.config().transport() == TransportMode.MULTICAST));
+        if (group.membersIn(VrrpState.MASTER).size() < 2 && !unicast.isEmpty() && !multicast.isEmpty()) {
+            String explanation =
+                    " may not hear each other after a take-over: unicast on " + unicast + ", multicast on " + multicast;
+            add(
+                    FindingCode.CONFIGURATION,
+                    "the hosts of ",
+                    group,
+                    explanation,
+                    editCommand("use unicast on all hosts or on none"));
+        }
+    }
+
+    private void checkPriorities(AddressGroup group) {
+        List<Integer> priorities = group.members().stream()
+                .map(member -> member.instance().config().priority())
+                .distinct()
+                .toList();
+        for (int priority : priorities) {
+            List<Member> equal =
+                    group.membersWhere(instance -> instance.config().priority() == priority);
+            if (equal.size() > 1) {
+                String prefix = hostNames(equal) + " have the same priority for ";
+                String explanation = ", " + priority + ": their addresses decide which of them takes over";
+                add(
+                        FindingCode.DUPLICATE_PRIORITY,
+                        prefix,
+                        group,
+                        explanation,
+                        editCommand("priority, on one of them"));
+            }
+        }
+    }
+
+    /** Reports tracker weights that are too small to ever lower the highest priority below the second highest. */
+    private void checkWeights(AddressGroup group) {
+        List<Member> ranked = group.members().stream()
+                .sorted(Comparator.comparingInt(member -> -priorityRange(member).highest()))
+                .toList();
+        if (ranked.size() < 2 || unreachableCount > 0) {
+            return;
+        }
+        Member first = ranked.getFirst();
+        Member second = ranked.get(1);
+        priorityRange(first)
+                .neverFallsBelow(
+                        first.host(),
+                        priorityRange(second),
+                        second.host(),
+                        second.instance().config().preempt())
+                .ifPresent(explanation -> add(
+                        FindingCode.WEIGHT_TOO_SMALL,
+                        "a failed check can never move ",
+                        group,
+                        ": " + explanation,
+                        editCommand("weight, on all hosts")));
+    }
+
+    /** Returns the priorities that the trackers can cause. A tracked file has no fixed effect, so it is left out. */
+    private static PriorityRange priorityRange(Member member) {
+        return new PriorityRange(
+                member.instance().config().priority(),
+                member.instance().trackers().stream()
+                        .filter(tracker -> tracker.kind() != TrackerKind.FILE)
+                        .map(InstanceReport.Tracker::weight)
+                        .toList());
+    }
+
+    /** Returns the command that edits the configuration. It uses this host's path, because a peer's is untrusted. */
+    private String editCommand(String hint) {
+        String file =
+                agents.getFirst().status().map(local -> local.config().file()).orElse("/etc/holdfast/holdfast.conf");
+        return "sudoedit " + file + "   # " + hint;
+    }
+
+    private static String hostNames(List<Member> members) {
+        return members.stream().map(Member::host).sorted().collect(Collectors.joining(" and "));
+    }
+}
