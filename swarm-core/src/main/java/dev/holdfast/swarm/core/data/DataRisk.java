@@ -47,10 +47,14 @@ public record DataRisk(TaskMap.Service service, List<String> dataHosts, Kind kin
     private static boolean isAtRisk(TaskMap.Service service, TaskMap taskMap) {
         SwarmService spec = service.spec();
         List<String> dataHosts = taskMap.dataNodesOf(service).current();
-        // A service without a data host has never run, so it has no data yet.
-        if (!spec.localData() || spec.replicas() <= 0 || spec.isPinned() || dataHosts.isEmpty()) {
+        // A global service, whose replica count is negative, has tasks that never move.
+        boolean hasMovableReplicas = spec.replicas() > 0;
+        boolean hasNeverRun = dataHosts.isEmpty();
+        if (!spec.localData() || !hasMovableReplicas || spec.isPinned() || hasNeverRun) {
             return false;
         }
+        // If the data hosts are down, the operator can choose to run the service without its data, by removing the pin
+        // or by labelling the data as abandoned. A new pin would undo that choice.
         boolean releasedByOperator = spec.isPinReleased() || dataHosts.stream().allMatch(spec::isDataAbandonedOn);
         boolean dataHostsLost = taskMap.nodes().values().stream()
                 .noneMatch(node -> node.downSince().isEmpty() && dataHosts.contains(node.host()));
@@ -68,8 +72,9 @@ public record DataRisk(TaskMap.Service service, List<String> dataHosts, Kind kin
     /** Returns whether a task that Swarm moves to the node would not find its own data there. */
     private static boolean lacksData(TaskMap.Service service, String node, TaskMap taskMap) {
         List<String> dataHosts = taskMap.dataNodesOf(service).current();
-        return !dataHosts.contains(taskMap.hostOf(node))
-                || (dataHosts.size() > 1 && !fillsEveryNode(service, dataHosts, taskMap));
+        // Each replica has its own volume, so a replica also loses its data by moving to another replica's host.
+        boolean replicasMaySwapHosts = dataHosts.size() > 1 && !fillsEveryNode(service, dataHosts, taskMap);
+        return !dataHosts.contains(taskMap.hostOf(node)) || replicasMaySwapHosts;
     }
 
     /** Returns whether each eligible node has its one allowed replica, so that no replica can move. */
@@ -83,6 +88,7 @@ public record DataRisk(TaskMap.Service service, List<String> dataHosts, Kind kin
 
     /** Returns whether a leader could start the service without its data on one of the given nodes. */
     public boolean mayMoveTo(Set<String> nodes, TaskMap taskMap) {
+        // Swarm never replaces the task of a one-shot service (restart policy "none").
         return !spec().oneShot()
                 && nodes.stream()
                         .anyMatch(node -> taskMap.mayStart(service, node) && lacksData(service, node, taskMap));
@@ -96,12 +102,13 @@ public record DataRisk(TaskMap.Service service, List<String> dataHosts, Kind kin
         return taskMap.nodes().containsKey(dataHosts.getFirst()) ? Kind.HOST_NAME_UNUSABLE : Kind.PINNABLE;
     }
 
-    /** Returns whether the service's own constraints rule out the host. */
+    /** Returns whether the service's own constraints are known to rule out the host. */
     private static boolean constraintsExclude(TaskMap.Service service, String host, TaskMap taskMap) {
         Optional<Set<String>> eligible = service.eligibleNodes();
+        boolean isInSwarm =
+                taskMap.nodes().values().stream().anyMatch(node -> node.host().equals(host));
         return eligible.isPresent()
-                && taskMap.nodes().values().stream()
-                        .anyMatch(node -> node.host().equals(host))
+                && isInSwarm
                 && eligible.get().stream().map(taskMap::hostOf).noneMatch(host::equals);
     }
 

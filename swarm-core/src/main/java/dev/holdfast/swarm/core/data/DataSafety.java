@@ -26,6 +26,9 @@ import java.util.stream.Stream;
  * <p>The gate and the rules call these checks before they act. Each check returns empty if the action is safe,
  * a {@link Plan.Act} with the pins that must be added first, or a {@link Plan.Refuse} if no pin can protect the
  * data.
+ *
+ * <p>One-shot services (restart policy {@code none}) need a pin only when Holdfast starts them, because Swarm never
+ * replaces their tasks.
  */
 public final class DataSafety {
 
@@ -50,9 +53,9 @@ public final class DataSafety {
     /** Checks an action that a rule on this host has proposed. */
     public static Optional<Plan> checkAction(Plan.Act proposed, World world) {
         // A leave is checked by the manager that hands out the join token; see checkLeave.
-        if (!movesTasks(proposed.action())
-                || proposed.action() == Action.LEAVE
-                || proposed.reason() == Reason.ORDERED) {
+        boolean checkedElsewhere = proposed.action() == Action.LEAVE;
+        boolean requestedByOperator = proposed.reason() == Reason.ORDERED;
+        if (!movesTasks(proposed.action()) || checkedElsewhere || requestedByOperator) {
             return Optional.empty();
         }
 
@@ -67,10 +70,18 @@ public final class DataSafety {
         TaskMap taskMap = world.persistentState().taskMap();
         List<DataRisk> risks = DataRisk.findAll(taskMap);
         if (proposed.action().risks().contains(Action.Risk.STARTS_TASKS)) {
-            Predicate<DataRisk> started = risk -> risk.spec().id().equals(proposed.subject());
-            return refuseOrPin(risks, started, started, taskMap);
+            Predicate<DataRisk> isBeingStarted = risk -> risk.spec().id().equals(proposed.subject());
+            return refuseOrPin(risks, /* mustBePinnable= */ isBeingStarted, /* toPin= */ isBeingStarted, taskMap);
         }
-        // The recovery after a force is never refused, because the force has already stopped or abandoned these tasks.
+        return pinBeforeStoppingTasks(proposed, risks, world);
+    }
+
+    /**
+     * Pins the services that may move when the action stops the tasks of the drained nodes, or else of this node. It
+     * never refuses: that would block the recovery after a force, which has already stopped or abandoned these tasks.
+     */
+    private static Optional<Plan> pinBeforeStoppingTasks(Plan.Act proposed, List<DataRisk> risks, World world) {
+        TaskMap taskMap = world.persistentState().taskMap();
         List<String> nodes =
                 proposed.operation() instanceof Operation.Drain drain ? drain.nodeIds() : List.of(taskMap.nodeId());
         // While the only manager restarts, any node may miss its heartbeats and lose its tasks.
@@ -92,21 +103,23 @@ public final class DataSafety {
         TaskMap.Node node = taskMap.nodes().get(nodeId);
         // The tasks of a lost node are replaced whether it leaves or not.
         boolean keepsTasks = node != null && node.downSince().isEmpty();
-        return refuseOrPin(
-                DataRisk.findAll(taskMap),
-                risk -> keepsTasks && risk.service().runningOn().contains(nodeId),
-                risk -> !risk.spec().oneShot() && hasDataOn(risk, nodeId, taskMap),
-                taskMap);
+        Predicate<DataRisk> isStoppedByLeave =
+                risk -> keepsTasks && risk.service().runningOn().contains(nodeId);
+        Predicate<DataRisk> needsPin = risk -> !risk.spec().oneShot() && hasDataOn(risk, nodeId, taskMap);
+        return refuseOrPin(DataRisk.findAll(taskMap), isStoppedByLeave, needsPin, taskMap);
     }
 
     private static boolean hasDataOn(DataRisk risk, String nodeId, TaskMap taskMap) {
         return risk.dataHosts().contains(taskMap.hostOf(nodeId));
     }
 
-    /** Refuses if a {@code stopped} service cannot be pinned, and otherwise pins the services in {@code toPin}. */
+    /**
+     * Refuses if no pin can protect a service that {@code mustBePinnable}. Otherwise pins the services in
+     * {@code toPin}.
+     */
     private static Optional<Plan> refuseOrPin(
-            List<DataRisk> risks, Predicate<DataRisk> stopped, Predicate<DataRisk> toPin, TaskMap taskMap) {
-        return refuseIfUnpinnable(risks.stream().filter(stopped), ". To allow it: ")
+            List<DataRisk> risks, Predicate<DataRisk> mustBePinnable, Predicate<DataRisk> toPin, TaskMap taskMap) {
+        return refuseIfUnpinnable(risks.stream().filter(mustBePinnable), ". To allow it: ")
                 .or(() -> planPins(pinsFor(risks.stream().filter(toPin), taskMap)));
     }
 

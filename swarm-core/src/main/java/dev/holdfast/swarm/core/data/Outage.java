@@ -73,7 +73,14 @@ public record Outage(
     }
 
     private static Outage unknown(Optional<Integer> localContainers) {
-        return new Outage(false, List.of(), 0, localContainers, List.of(), List.of(), List.of());
+        return new Outage(
+                /* known= */ false,
+                /* stoppedServices= */ List.of(),
+                /* runningServices= */ 0,
+                localContainers,
+                /* expectedBack= */ List.of(),
+                /* unschedulable= */ List.of(),
+                /* nonEssential= */ List.of());
     }
 
     private static Outage assess(
@@ -87,12 +94,13 @@ public record Outage(
         int running = 0;
         for (TaskMap.Service service : taskMap.services()) {
             SwarmService spec = service.spec();
+            boolean wasRunning = !service.runningOn().isEmpty();
             // A surviving node starts an assigned task even without a leader.
             boolean wasStartingOnLostNode =
                     !service.startingOn().isEmpty() && Collections.disjoint(service.startingOn(), survivingNodes);
             if (stillRuns.test(service)) {
                 running++;
-            } else if (!service.runningOn().isEmpty() || wasStartingOnLostNode) {
+            } else if (wasRunning || wasStartingOnLostNode) {
                 stopped.add(spec.name());
                 if (!isSchedulable(service, survivingNodes, taskMap)) {
                     unschedulable.add(spec.name());
@@ -102,7 +110,7 @@ public record Outage(
             }
         }
         return new Outage(
-                true,
+                /* known= */ true,
                 stopped,
                 running,
                 localContainers,
@@ -111,7 +119,11 @@ public record Outage(
                 nonEssential);
     }
 
-    /** Returns a test for whether a service has a running task, according to the agents or to the last placement. */
+    /**
+     * Returns a test for whether a service has a running task. That is so if an agent reports the service now, or
+     * did so within the hold time (so that one lost report triggers no force), or if the service last ran on a node
+     * that is alive but reports no services.
+     */
     private static Predicate<TaskMap.Service> stillRuns(World world, SurvivingNodes survivors) {
         String localNodeId = world.persistentState().taskMap().nodeId();
         Set<String> reportedServices =
@@ -162,6 +174,7 @@ public record Outage(
 
     /** Returns whether a leader could start an essential service that has stopped. */
     public boolean needsLeader() {
+        // The two lists are disjoint subsets of the stopped services.
         return stoppedServices.size() > unschedulable.size() + nonEssential.size();
     }
 

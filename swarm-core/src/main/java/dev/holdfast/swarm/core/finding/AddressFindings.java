@@ -56,6 +56,7 @@ public final class AddressFindings {
                 .flatMap(workload -> workload.services().stream());
     }
 
+    /** Checks the claims of all hosts' containers on one address. */
     private static Stream<Finding> checkAddress(ServiceAddress status, World world) {
         String address = status.address();
         List<String> services = ServiceAddress.claimsOn(world, address)
@@ -74,8 +75,10 @@ public final class AddressFindings {
                                     "Give each service its own address in holdfast.address, after: sudo holdfast address allow ADDRESS")));
         }
         State bestState = AddressReport.bestState(ServiceAddress.claimsOn(world, address));
+        // A newly started agent has not yet received the claims of the other hosts.
         boolean agentJustStarted =
                 world.transientState().startedAt().isWithin(KnownPeers.PRESENCE_TIMEOUT, world.now());
+        boolean noContainerCanServe = State.UNHEALTHY.isBetterThan(bestState);
         if (bestState == State.UNHEALTHY) {
             findings.add(new Finding(
                     FindingCode.HEALTH_CHECK_FAILS,
@@ -83,7 +86,7 @@ public final class AddressFindings {
                     "The health check of " + status.service() + " fails on every host. " + address
                             + " stays on a host where it runs, but clients may get no answer.",
                     List.of("docker inspect --format '{{json .State.Health}}' CONTAINER   # shows why it fails")));
-        } else if (State.UNHEALTHY.isBetterThan(bestState) && !agentJustStarted) {
+        } else if (noContainerCanServe && !agentJustStarted) {
             findings.add(new Finding(
                     FindingCode.ADDRESS_NOT_SERVED,
                     address,
@@ -96,6 +99,7 @@ public final class AddressFindings {
         return findings.build();
     }
 
+    /** Checks this host's VRRP instance for one address: whether it can run, and whether this host's ports answer. */
     private static Stream<Finding> checkRouter(Router router, World world) {
         AddressTracking local = world.addressTracking();
         String host = local.agentName();
@@ -110,37 +114,41 @@ public final class AddressFindings {
                             "sudo holdfast address allow " + router.address() + "   # on " + host)));
         }
         return Stream.ofNullable(local.assessments().get(router.address()))
-                .filter(rating -> hasLastingPortFailure(rating.portStatus(), world))
-                .filter(rating -> isExpectedToServe(router, rating, world))
-                .map(rating -> new Finding(
+                .filter(assessment -> hasLastingPortFailure(assessment.portStatus(), world))
+                .filter(assessment -> isExpectedToServe(router, assessment, world))
+                .map(assessment -> new Finding(
                         FindingCode.PORTS_SILENT,
                         host,
-                        host + " leaves " + router.address() + " to another host: " + rating.explanation() + ".",
+                        host + " leaves " + router.address() + " to another host: " + assessment.explanation() + ".",
                         List.of(
                                 "docker ps   # on " + host + ": does the task run?",
                                 "sysctl net.ipv4.ip_forward   # must be 1; also check the firewall")));
     }
 
     private static boolean hasLastingPortFailure(AddressTracking.PortStatus ports, World world) {
-        return ports.comparison() == AddressTracking.PortComparison.BEHIND
-                && !ports.missingPorts().isEmpty()
-                && !ports.since().isWithin(PORT_GRACE_PERIOD, world.now());
+        boolean otherHostServesMorePorts = ports.comparison() == AddressTracking.PortComparison.BEHIND
+                && !ports.missingPorts().isEmpty();
+        boolean inGracePeriod = ports.since().isWithin(PORT_GRACE_PERIOD, world.now());
+        return otherHostServesMorePorts && !inGracePeriod;
     }
 
     /** Returns whether the unreachable ports should answer on this host. */
-    private static boolean isExpectedToServe(Router router, AddressTracking.Assessment rating, World world) {
-        if (rating.owner().isPresent()) {
+    private static boolean isExpectedToServe(Router router, AddressTracking.Assessment assessment, World world) {
+        if (assessment.owner().isPresent()) {
+            // The address follows one service, whose ports answer only where it has a ready container.
             return world.addressTracking().report().claimStateFor(router.address()) == State.READY;
         }
         // Constraints may keep a global service off this node on purpose. Only a manager can read them.
         return !world.docker().is(SwarmState.WORKER)
-                && !rating.portStatus().missingPorts().stream().allMatch(port -> isExcludedByConstraints(port, world));
+                && !assessment.portStatus().missingPorts().stream()
+                        .allMatch(port -> isExcludedByConstraints(port, world));
     }
 
     /** Returns whether services publish the port in host mode, but none of them may run on this node. */
     private static boolean isExcludedByConstraints(int port, World world) {
         Set<String> serviceIds = services(world)
-                .filter(service -> service.ports().contains(new SwarmService.PublishedPort("tcp", port, false)))
+                .filter(service ->
+                        service.ports().contains(new SwarmService.PublishedPort("tcp", port, /* ingress= */ false)))
                 .map(SwarmService::id)
                 .collect(Collectors.toSet());
         return !serviceIds.isEmpty()
@@ -169,13 +177,14 @@ public final class AddressFindings {
         InetAddress literal = InetAddress.ofLiteral(address);
         Optional<Integer> missingPort = container.findUnreachableMainPort(literal);
         // Docker removes the port bindings of a stopping container, so their absence is not a mistake.
-        if (!container.state().isBetterThan(State.STOPPING)
-                || (missingPort.isEmpty() && container.isReachableAt(literal))) {
+        boolean isOutOfService = !container.state().isBetterThan(State.STOPPING);
+        if (isOutOfService || (missingPort.isEmpty() && container.isReachableAt(literal))) {
             return Optional.empty();
         }
         String port = missingPort.map(String::valueOf).orElse("PORT");
         String remedy = "Under ports, write { target: TARGET, published: " + port + ", mode: host }";
-        if (container.taskId().isEmpty()) {
+        boolean isStandaloneContainer = container.taskId().isEmpty();
+        if (isStandaloneContainer) {
             remedy = "Under ports, write \"" + port + ":TARGET\" with no address in front, or with " + address;
         }
         return Optional.of(new Finding(
@@ -213,6 +222,7 @@ public final class AddressFindings {
     private static Stream<Finding> checkService(SwarmService service, Set<String> allowed) {
         String name = service.name();
         if (service.addressLabel().isEmpty()) {
+            // The containers have no address label. Check whether it was put on the service by mistake.
             return Stream.ofNullable(service.labels().get(Claimant.LABEL))
                     .map(
                             _ -> new Finding(

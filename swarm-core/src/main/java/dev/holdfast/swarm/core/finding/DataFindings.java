@@ -46,6 +46,7 @@ public final class DataFindings {
     /** How long after a force no constraint is suggested for a service that Holdfast is about to pin. */
     private static final Duration PIN_GRACE_PERIOD = Duration.ofMinutes(1);
 
+    /** Matches a constraint that selects hosts by their ID, address, name or a label. */
     private static final Pattern HOST_CONSTRAINT =
             Pattern.compile("(?i)\\s*(node\\.(id|ip|hostname)|(node|engine)\\.labels\\.[^=!]+)\\s*==.*");
 
@@ -58,11 +59,16 @@ public final class DataFindings {
             ApiReply<List<TaskContainer>> containers,
             Timestamp now) {
         SwarmConfig config = new SwarmConfig(
-                true, SwarmConfig.DEFAULT_DOCKER_HOST, Optional.empty(), HealConfig.defaults(), Set.of());
+                /* enabled= */ true,
+                SwarmConfig.DEFAULT_DOCKER_HOST,
+                /* advertiseAddress= */ Optional.empty(),
+                HealConfig.defaults(),
+                Set.of());
         return of(World.initial(now, config, PersistentState.INITIAL)
                 .update(new Observation.QueryCompleted<>(
                         new Query.PollDocker(),
-                        new DockerState.PollResult(snapshot, Optional.empty(), false),
+                        new DockerState.PollResult(
+                                snapshot, /* dataFolder= */ Optional.empty(), /* liveRestore= */ false),
                         now,
                         now))
                 .update(new Observation.QueryCompleted<>(new Query.ListTaskContainers(), containers, now, now))
@@ -83,6 +89,10 @@ public final class DataFindings {
         return byCode.values().stream().flatMap(DataFindings::truncate).toList();
     }
 
+    /**
+     * Reports the services that have moved away from their data, wait for the host with their data, or are pinned.
+     * The current data hosts of a service are those where it last ran; the former ones have data from before a move.
+     */
     private static List<Finding> checkPlacements(World world, TaskMap taskMap) {
         // A new leader lists healthy nodes as "unknown" for some seconds, so these nodes count as available.
         List<String> availableHosts = world.nodes().stream()
@@ -197,6 +207,7 @@ public final class DataFindings {
                         + "   # only if it stays Pending although its host is back"));
     }
 
+    /** Returns whether the service is stopped because it is constrained to one data host, which accepts no tasks. */
     private static boolean isWaitingForHost(TaskMap.Service service, TaskMap taskMap) {
         List<String> dataHosts = taskMap.dataNodesOf(service).current();
         boolean stopped = !taskMap.isRunning(service) && !service.spec().oneShot();
@@ -226,24 +237,24 @@ public final class DataFindings {
         return new Finding(FindingCode.WAITS_FOR_HOST, spec.name(), text, remedy);
     }
 
-    /**
-     * Reports a service that has left data on another host. Any {@code docker service update} may restart the
-     * service, so the suggested commands also constrain the service to the chosen host.
-     */
+    /** Reports a service that is back with its original data, but has written to another host's volume meanwhile. */
+    private static Finding returnedFinding(SwarmService spec, DataNodes dataHosts, TaskMap taskMap) {
+        String dataHost = dataHosts.current().getFirst();
+        String options = optionToStayOn(dataHost, spec, taskMap) + abandonOption(dataHosts.former());
+        return new Finding(
+                FindingCode.DATA_LEFT_BEHIND,
+                spec.name(),
+                "Service " + spec.name() + " is back with its data on " + dataHost
+                        + ". What it wrote meanwhile is in a volume on " + String.join(", ", dataHosts.former()) + ".",
+                List.of("copy what you need from there, then:", updateCommand(spec, List.of(), options)));
+    }
+
+    /** Reports a service that has left data on another host. The operator can move it back, or abandon that data. */
     private static Finding movedFinding(SwarmService spec, DataNodes dataHosts, TaskMap taskMap) {
-        String formerHosts = String.join(", ", dataHosts.former());
         if (dataHosts.returned() && dataHosts.current().size() == 1) {
-            String dataHost = dataHosts.current().getFirst();
-            String constraint = hostConstraints(spec).isEmpty() ? constraintOption(dataHost, taskMap) : "";
-            return new Finding(
-                    FindingCode.DATA_LEFT_BEHIND,
-                    spec.name(),
-                    "Service " + spec.name() + " is back with its data on " + dataHost
-                            + ". What it wrote meanwhile is in a volume on " + formerHosts + ".",
-                    List.of(
-                            "copy what you need from there, then:",
-                            updateCommand(spec, List.of(), constraint + abandonOption(dataHosts.former()))));
+            return returnedFinding(spec, dataHosts, taskMap);
         }
+        String formerHosts = String.join(", ", dataHosts.former());
         List<String> remedy = new ArrayList<>();
         String stayOption = "";
 
@@ -252,9 +263,7 @@ public final class DataFindings {
             remedy.add("to go back to the data on " + dataHost + ", without what was written since:");
             remedy.addAll(stepsToMakeAvailable(dataHost, taskMap));
             remedy.add(updateCommand(spec, hostConstraints(spec), constraintOption(dataHost, taskMap)));
-            stayOption = hostConstraints(spec).isEmpty()
-                    ? constraintOption(dataHosts.current().getFirst(), taskMap)
-                    : "";
+            stayOption = optionToStayOn(dataHosts.current().getFirst(), spec, taskMap);
         }
         remedy.add("to go on without the data on " + formerHosts + ":");
         remedy.add(updateCommand(spec, List.of(), stayOption + abandonOption(dataHosts.former())));
@@ -285,11 +294,18 @@ public final class DataFindings {
                 .toList();
     }
 
-    private static String constraintOption(String host, TaskMap taskMap) {
-        return " --constraint-add "
-                + (taskMap.nodes().containsKey(host) ? "node.id==" + host : SwarmService.constraintFor(host));
+    /** Any {@code docker service update} may restart and so move a service, unless it is constrained to its host. */
+    private static String optionToStayOn(String host, SwarmService spec, TaskMap taskMap) {
+        return hostConstraints(spec).isEmpty() ? constraintOption(host, taskMap) : "";
     }
 
+    private static String constraintOption(String host, TaskMap taskMap) {
+        // The task map uses the node ID in place of a host name that is ambiguous or unsafe.
+        boolean isNodeId = taskMap.nodes().containsKey(host);
+        return " --constraint-add " + (isNodeId ? "node.id==" + host : SwarmService.constraintFor(host));
+    }
+
+    /** Returns the option with which the operator gives up the data on the hosts, which ends the finding. */
     private static String abandonOption(List<String> hosts) {
         return " --label-add " + SwarmService.ABANDON_LABEL + "=" + String.join(",", hosts);
     }

@@ -89,6 +89,7 @@ final class DockerFindings {
                     "Run the agent as root, or add its user to the group docker."));
         }
         if (!world.persistentState().everInSwarm()) {
+            // A host that has never been in a Swarm may not use Docker at all.
             return List.of();
         }
         if (Recovery.isInProgress(world)) {

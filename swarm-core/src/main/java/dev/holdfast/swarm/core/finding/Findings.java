@@ -5,6 +5,7 @@ import dev.holdfast.swarm.core.gate.Round;
 import dev.holdfast.swarm.core.plan.Plan;
 import dev.holdfast.swarm.core.reason.Reason;
 import dev.holdfast.swarm.core.rules.Rules;
+import dev.holdfast.swarm.core.time.Timestamp;
 import dev.holdfast.swarm.core.world.World;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -56,15 +57,18 @@ public final class Findings {
         if (rule == Rules.FORCE || !(plan instanceof Plan.Refuse)) {
             return Optional.empty();
         }
-        return Optional.ofNullable(world.transientState().refusals().get(plan.reason()))
-                .filter(since -> !since.isWithin(REFUSAL_GRACE_PERIOD, world.now()))
-                .map(_ -> new Finding(
-                        FindingCode.REPAIR_REFUSED,
-                        rule.label(),
-                        "Holdfast leaves a repair to you (" + rule.label() + "): " + plan.explanation(),
-                        remedy(plan.reason(), world)));
+        Timestamp refusedSince = world.transientState().refusals().get(plan.reason());
+        if (refusedSince == null || refusedSince.isWithin(REFUSAL_GRACE_PERIOD, world.now())) {
+            return Optional.empty();
+        }
+        return Optional.of(new Finding(
+                FindingCode.REPAIR_REFUSED,
+                rule.label(),
+                "Holdfast leaves a repair to you (" + rule.label() + "): " + plan.explanation(),
+                remedy(plan.reason(), world)));
     }
 
+    /** Returns the steps for a manual rejoin if this host lacks a valid join token, and generic advice otherwise. */
     private static List<String> remedy(Reason reason, World world) {
         if (reason != Reason.JOIN_TOKEN_ROTATED && reason != Reason.JOIN_TOKEN_MISSING) {
             return List.of(Advice.remedy(FindingCode.REPAIR_REFUSED));

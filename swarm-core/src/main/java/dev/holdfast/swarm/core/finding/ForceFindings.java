@@ -93,11 +93,14 @@ public final class ForceFindings {
      * restart, so it serves as the indicator.
      */
     static List<Finding> restartPending(World world, String host) {
-        if (world.persistentState().loadBalancerGossip().staleEndpointIds().isEmpty()
-                || Recovery.of(world).isPresent()) {
+        boolean hasStaleLoadBalancer =
+                !world.persistentState().loadBalancerGossip().staleEndpointIds().isEmpty();
+        // While Holdfast's own recovery from the force is under way, the restart is left to that recovery.
+        if (!hasStaleLoadBalancer || Recovery.of(world).isPresent()) {
             return List.of();
         }
-        if (world.history().lastExecuted(Action.FORCE).isEmpty() && !wasForcedManually(world)) {
+        boolean wasForcedByAgent = world.history().lastExecuted(Action.FORCE).isPresent();
+        if (!wasForcedByAgent && !wasForcedManually(world)) {
             return List.of();
         }
         return List.of(new Finding(
@@ -123,6 +126,7 @@ public final class ForceFindings {
             case AUTOLOCK -> "If you can do without the lock: docker swarm update --autolock=false";
             case NO_WITNESS, WITNESS_IS_SELF, WITNESS_ELSEWHERE, WITNESS_SILENT ->
                 "Name a device on the Swarm's network that is always on, such as the router: sudo holdfast set witnesses ADDRESS";
+            // All remaining blockers concern the advertise address.
             default -> "Set swarm.advertise-address to a fixed address of this host.";
         };
     }

@@ -25,7 +25,10 @@ public final class PartitionFindings {
     /** The secret names that are safe to include in a shell command. */
     private static final Pattern SAFE_NAME = Pattern.compile("\\w[\\w.-]*");
 
-    /** A host's report that a force has superseded its Raft state. That host keeps the dropped specs. */
+    /**
+     * A host's report that its Raft state was superseded, that is, replaced with the state of a manager that forced.
+     * The reporting host keeps copies of the specs that Docker has dropped.
+     */
     private record Report(String host, Superseded superseded) {}
 
     private PartitionFindings() {}
@@ -36,8 +39,9 @@ public final class PartitionFindings {
     }
 
     /**
-     * Warns the majority if it has lost a manager together with the witness, the device that a manager must reach
-     * before it may force.
+     * Warns the majority of a rival: a manager that became unreachable together with the witness, the device that a
+     * manager must reach before it may force. If both are on the other side of a partition, the rival takes the
+     * majority for dead and may force.
      */
     private static Optional<Finding> checkPartition(World world) {
         if (!PartitionDetector.hasRival(world) || !world.hasLeader()) {
@@ -71,8 +75,10 @@ public final class PartitionFindings {
                 .flatMap(host -> host.report().healing().forces().superseded().stream()
                         .map(superseded -> new Report(host.name(), superseded)));
         return Stream.concat(local, remote)
+                // A force is not worth reporting if the others had no leader and have lost nothing.
                 .filter(report -> report.superseded().quorumHadLeader()
                         || !report.superseded().dropped().isEmpty())
+                // A report whose changes have not been counted yet ranks last.
                 .max(Comparator.comparing(
                         report -> report.superseded().droppedCount().orElse(-1)))
                 .map(report -> toFinding(report.host(), report.superseded()));

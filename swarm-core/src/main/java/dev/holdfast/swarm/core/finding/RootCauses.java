@@ -62,13 +62,18 @@ public final class RootCauses {
         SAME_HOST
     }
 
-    /** States that a finding with one of the {@code causes} codes can explain the {@code effects} codes. */
+    /**
+     * States that a finding with one of the {@code causes} codes can explain the {@code effects} codes. For example,
+     * the first of the {@link #LINKS} reads: a failure of a host explains NODE_DOWN and NETWORK_BROKEN of the same
+     * host.
+     */
     private record Link(Set<FindingCode> causes, Match match, Set<FindingCode> effects) {
         Link(Set<FindingCode> causes, Match match, FindingCode... effects) {
             this(causes, match, Set.of(effects));
         }
 
         boolean explains(Finding cause, Finding effect, List<Finding> findings) {
+            // Severities are declared from the most severe to the least.
             boolean effectIsMoreSevere = cause.severity().compareTo(effect.severity()) > 0;
             if (!causes.contains(cause.code()) || effectIsMoreSevere) {
                 return false;
@@ -119,11 +124,11 @@ public final class RootCauses {
             // A manual --force-new-cluster is listed under the damage that it has done.
             new Link(Set.of(CHANGES_DROPPED, QUORUM_OVERRULED), Match.ALWAYS, FORCED_BY_OTHERS),
             new Link(Set.of(FORCED_BY_OTHERS), Match.ALWAYS, NO_MANAGER_MAY_FAIL),
-            // Services.
+            // Services. NOT_WHOLE means that tasks are missing; UNREACHED, that clients cannot reach running tasks.
             new Link(Set.of(NETWORK_BROKEN), Match.ALWAYS, SERVICE_UNREACHED, REPAIR_REFUSED),
             new Link(Set.of(SERVICES_NOT_WHOLE), Match.SAME_SUBJECT, SERVICE_UNREACHED),
             new Link(Set.of(SERVICE_UNREACHED), Match.ALWAYS, REPAIR_REFUSED),
-            // Addresses.
+            // Addresses. PORTS_SILENT means that a host gives up an address because its published ports do not answer.
             new Link(Set.of(SERVICES_NOT_WHOLE), Match.ALWAYS, PORTS_SILENT),
             new Link(Set.of(SERVICE_UNREACHED), Match.ALWAYS, PORTS_SILENT),
             new Link(Set.of(ADDRESS_NOT_SERVED), Match.ALWAYS, ADDRESS_LABEL_MISPLACED),
@@ -137,22 +142,8 @@ public final class RootCauses {
      * finding, only the first host's report is kept.
      */
     public static List<Finding> group(List<Finding> reported) {
-        Map<String, Optional<String>> firstHostByKey = new HashMap<>();
-        List<Finding> findings = reported.stream()
-                .flatMap(Finding::flatten)
-                .filter(finding -> firstHostByKey
-                        .computeIfAbsent(finding.key(), _ -> finding.host())
-                        .equals(finding.host()))
-                .distinct()
-                .toList();
-        Map<Finding, Finding> causeByEffect = new HashMap<>();
-        for (Finding effect : findings) {
-            possibleCauses(effect, findings)
-                    // Skip a cause that would close a cycle.
-                    .filter(cause -> !findRoot(cause, causeByEffect).equals(effect))
-                    .findFirst()
-                    .ifPresent(cause -> causeByEffect.put(effect, cause));
-        }
+        List<Finding> findings = flattenAndDeduplicate(reported);
+        Map<Finding, Finding> causeByEffect = findDirectCauses(findings);
         Map<Finding, List<Finding>> effectsByRoot = findings.stream()
                 .filter(causeByEffect::containsKey)
                 .collect(Collectors.groupingBy(finding -> findRoot(finding, causeByEffect)));
@@ -163,6 +154,28 @@ public final class RootCauses {
                 .toList();
     }
 
+    private static List<Finding> flattenAndDeduplicate(List<Finding> reported) {
+        List<Finding> findings = reported.stream().flatMap(Finding::flatten).toList();
+        Map<String, Optional<String>> firstHostByKey = new HashMap<>();
+        findings.forEach(finding -> firstHostByKey.putIfAbsent(finding.key(), finding.host()));
+        return findings.stream()
+                .filter(finding -> finding.host().equals(firstHostByKey.get(finding.key())))
+                .distinct()
+                .toList();
+    }
+
+    /** Maps each finding that has a cause to that cause, which may in turn be the effect of another finding. */
+    private static Map<Finding, Finding> findDirectCauses(List<Finding> findings) {
+        Map<Finding, Finding> causeByEffect = new HashMap<>();
+        for (Finding effect : findings) {
+            possibleCauses(effect, findings)
+                    // Skip a cause that would close a cycle.
+                    .filter(cause -> !findRoot(cause, causeByEffect).equals(effect))
+                    .findFirst()
+                    .ifPresent(cause -> causeByEffect.put(effect, cause));
+        }
+        return causeByEffect;
+    }
     /** Attaches the effects to their cause, and removes the remedies that would mislead the operator. */
     private static Finding attachEffects(Finding cause, List<Finding> effects) {
         if (cause.code() == TWO_LEADERS) {
@@ -203,6 +216,10 @@ public final class RootCauses {
         return Stream.concat(linked, earlierDuplicates);
     }
 
+    /**
+     * Returns whether two findings share one entry. All unreachable hosts do, whereas {@code holdfast doctor} lists
+     * each of its own findings separately.
+     */
     private static boolean isSameFailure(Finding first, Finding second) {
         if (first.code() != second.code() || first.code().scope() == FindingCode.Scope.DOCTOR) {
             return false;

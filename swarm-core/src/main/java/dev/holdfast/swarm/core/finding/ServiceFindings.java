@@ -88,6 +88,10 @@ public final class ServiceFindings {
         };
     }
 
+    /**
+     * Maps a failed check to its finding. SERVICES_NOT_WHOLE means that tasks are missing, and SERVICE_UNREACHED
+     * that clients cannot reach running tasks.
+     */
     private static Key keyOf(CheckResult fault, SwarmSnapshot snapshot) {
         if (fault.state() == CheckResult.State.NOT_KNOWN_YET) {
             return new Key(FindingCode.SERVICES_UNKNOWN, Finding.SWARM);
@@ -130,19 +134,24 @@ public final class ServiceFindings {
                         || service.addressLabel().isPresent()) {
                     continue;
                 }
-                Workload serviceWorkload = new Workload(List.of(service), tasksOf.apply(service), true);
+                Workload serviceWorkload =
+                        new Workload(List.of(service), tasksOf.apply(service), /* includesEndedTasks= */ true);
                 List<String> hosts = hostsRunning(serviceWorkload, snapshot);
-                Set<String> eligible = Placements.of(serviceWorkload, snapshot.nodes())
-                        .eligibleNodes()
-                        .get(service.id());
-                boolean mayRunHere = eligible == null || eligible.contains(snapshot.nodeId());
-                if (service.replicas() > 0 && !hosts.isEmpty() && mayRunHere) {
+                boolean hasReplicas = service.replicas() > 0;
+                if (hasReplicas && !hosts.isEmpty() && mayRunHere(service, serviceWorkload, snapshot)) {
                     descriptions.add("port " + port.port() + " of " + service.name() + " answers only on "
                             + String.join(", ", hosts));
                 }
             }
         }
         return descriptions;
+    }
+
+    /** Returns true unless the service's constraints are known to exclude this node. */
+    private static boolean mayRunHere(SwarmService service, Workload workload, SwarmSnapshot snapshot) {
+        Set<String> eligible =
+                Placements.of(workload, snapshot.nodes()).eligibleNodes().get(service.id());
+        return eligible == null || eligible.contains(snapshot.nodeId());
     }
 
     private static List<String> hostsRunning(Workload workload, SwarmSnapshot snapshot) {

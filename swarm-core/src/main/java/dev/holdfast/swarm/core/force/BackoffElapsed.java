@@ -29,6 +29,7 @@ final class BackoffElapsed implements OverridableCondition {
         }
         int consecutiveForces = ForceAttempts.countConsecutive(world);
         String detail = consecutiveForces + " of " + ForceAttempts.MAX_CONSECUTIVE + " forces made";
+        // The count drops to zero when the cooldown ends, so the time needs no check here.
         if (consecutiveForces >= ForceAttempts.MAX_CONSECUTIVE) {
             return Optional.of(
                     new Plan.Wait(Reason.COOLDOWN, detail, lastForce.endedAt().plus(ForceAttempts.COOLDOWN)));

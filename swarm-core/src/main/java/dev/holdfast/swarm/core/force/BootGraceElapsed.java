@@ -25,11 +25,13 @@ final class BootGraceElapsed implements OverridableCondition {
     @Override
     public Optional<Plan> findObjection(World world) {
         LeaderWait waiting = world.transientState().leaderWait();
+        // Once this agent has seen a leader, the other managers have booted, so the boot time no longer matters.
         Optional<Timestamp> hostBoot = waiting.hadLeader() ? Optional.empty() : findBootTime(world);
+        // Docker reports its node as "pending" from its start until it finds a leader.
         Optional<Timestamp> dockerStart = waiting.startup().pendingSince();
         return Stream.concat(hostBoot.stream(), dockerStart.stream())
                 .max(Timestamp::compareTo)
-                .flatMap(start -> waitForGraceAfter(start, Reason.BOOT_GRACE, "", world));
+                .flatMap(start -> waitForGraceAfter(start, Reason.BOOT_GRACE, /* detailSuffix= */ "", world));
     }
 
     /** Derives the boot time from the host's uptime. The result is never later than the start of this agent. */
@@ -43,7 +45,8 @@ final class BootGraceElapsed implements OverridableCondition {
     /** Returns a wait until {@code boot-grace} after the event, or empty if that time has passed. */
     static Optional<Plan.Wait> waitForGraceAfter(Timestamp event, Reason reason, String detailSuffix, World world) {
         Duration grace = world.config().heal().bootGrace();
-        if (!event.isWithin(grace, world.now())) {
+        boolean graceElapsed = !event.isWithin(grace, world.now());
+        if (graceElapsed) {
             return Optional.empty();
         }
         Timestamp until = event.plus(grace);

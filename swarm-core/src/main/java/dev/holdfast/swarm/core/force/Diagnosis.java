@@ -16,7 +16,8 @@ import java.util.Optional;
 /**
  * A problem of this Swarm node that needs a manual repair, with the shell commands for the operator. Neither
  * waiting nor {@code docker swarm init --force-new-cluster} alone fixes such a problem. A diagnosis appears in
- * the status and the log, and keeps this host from healing.
+ * the status and the log, and keeps this host from healing. In the names of the reasons, COPY is the Raft state on
+ * disk, and ENGINE is Docker.
  *
  * @param reason the kind of problem
  * @param detail text to append to the reason; may be empty
@@ -69,6 +70,7 @@ public record Diagnosis(Reason reason, String detail, List<String> steps) {
         if (snapshot.hasFault(DockerFault.COPY_DAMAGED)) {
             return Optional.of(new Diagnosis(Reason.COPY_DAMAGED, "", replaceRaftStateSteps(facts)));
         }
+        // A firewall can cause such an error too, so it counts only if the address has really changed.
         boolean isAddressFault =
                 snapshot.hasFault(DockerFault.ADDRESS_NOT_REACHED) || snapshot.hasFault(DockerFault.ADDRESS_NOT_LOCAL);
         if (isAddressFault && facts.addressChange().isPresent()) {
@@ -80,6 +82,7 @@ public record Diagnosis(Reason reason, String detail, List<String> steps) {
     private static Optional<Diagnosis> diagnoseWorker(SwarmSnapshot snapshot, NodeFacts facts) {
         boolean wasManager = facts.self().isPresent();
         if (wasManager) {
+            // A failed force can leave a manager running as a worker until Docker restarts.
             return facts.forceFailed() ? Optional.of(dockerStuck()) : Optional.empty();
         }
         return facts.addressChange()
@@ -122,6 +125,10 @@ public record Diagnosis(Reason reason, String detail, List<String> steps) {
                         + "/*   # then free at least 64 MB; container logs are the usual cause"));
     }
 
+    /**
+     * Returns the safest way to get a new certificate: rejoin if a leader exists, else heal on a manager that may have
+     * a newer state, and only as the last resort force here.
+     */
     private static List<String> renewCertificateSteps(NodeFacts facts) {
         String folder = facts.dataFolder() + "/swarm";
         List<String> steps = new ArrayList<>();
@@ -139,6 +146,12 @@ public record Diagnosis(Reason reason, String detail, List<String> steps) {
                             + ": that manager runs, and its copy may be newer. Heal there, then run holdfast heal status here again");
             return steps;
         }
+        steps.addAll(forceWithNewCertificateSteps(facts, folder));
+        return steps;
+    }
+
+    private static List<String> forceWithNewCertificateSteps(NodeFacts facts, String folder) {
+        List<String> steps = new ArrayList<>();
         boolean alone = isOnlyManager(facts);
         String others = facts.otherManagers().isEmpty()
                 ? "the other managers, if there are any"

@@ -29,7 +29,8 @@ public final class ForceAttempts {
         int count = 0;
         Timestamp next = world.now();
         for (ActionHistory.Entry force : world.history().executed(Action.FORCE).reversed()) {
-            if (!force.endedAt().isWithin(COOLDOWN, next)) {
+            boolean cooledDownAfterwards = !force.endedAt().isWithin(COOLDOWN, next);
+            if (cooledDownAfterwards) {
                 break;
             }
             count++;
@@ -54,6 +55,7 @@ public final class ForceAttempts {
         long minNanos = heal.backoffMin().toNanos();
         long maxNanos =
                 (long) Math.min((double) heal.backoffMax().toNanos(), minNanos * Math.pow(2, (double) failures));
-        return Duration.ofNanos(minNanos + Math.floorMod(lastForce.id(), maxNanos - minNanos + 1));
+        long jitterNanos = Math.floorMod(lastForce.id(), maxNanos - minNanos + 1);
+        return Duration.ofNanos(minNanos + jitterNanos);
     }
 }

@@ -117,6 +117,7 @@ public final class ForceConditions {
     }
 
     private static Plan planForce(World world, Reason reason, String evidence) {
+        // AdvertiseAddressUsable is one of the conditions and cannot be overridden, so it has accepted the address.
         if (!(AdvertiseAddressUsable.chooseAddress(world).orElse(null)
                 instanceof AdvertiseAddress.Usable(InetAddress address))) {
             throw new IllegalStateException("no condition asks for the address");

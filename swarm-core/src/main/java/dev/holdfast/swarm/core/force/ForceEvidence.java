@@ -64,6 +64,7 @@ public final class ForceEvidence {
             return List.of();
         }
         boolean hasLeader = world.hasLeader();
+        // A host that has nothing to heal polls slowly.
         boolean idle = hasLeader
                 || world.docker().is(SwarmState.WORKER)
                 || !world.persistentState().everInSwarm();
@@ -75,17 +76,22 @@ public final class ForceEvidence {
             witnessQueries(world).forEach(witness -> requests.add(new PollRequest(witness, interval)));
         }
         if (hasLeader) {
-            // Test the routes over other interfaces now. A failed probe over such a route later counts only if the
-            // route is known to have worked.
-            Set<ProbeHistory.Route> provenRoutes =
-                    world.transientState().probeHistory().provenDetours();
-            for (ProbeHistory.Route route : LocalFacts.of(world).detours()) {
-                if (!provenRoutes.contains(route)) {
-                    requests.add(new PollRequest(new Query.ProbeManager(route.manager()), IDLE_POLL_INTERVAL));
-                }
-            }
+            requests.addAll(probesOfUnprovenDetours(world));
         }
         return List.copyOf(requests);
+    }
+
+    /**
+     * Returns probes for the detours, the routes to managers that bypass the Swarm's interface. After a loss, a failed
+     * probe over a detour counts only if the detour is known to have worked, so each is tested in advance.
+     */
+    private static List<PollRequest> probesOfUnprovenDetours(World world) {
+        Set<ProbeHistory.Route> provenRoutes =
+                world.transientState().probeHistory().provenDetours();
+        return LocalFacts.of(world).detours().stream()
+                .filter(route -> !provenRoutes.contains(route))
+                .map(route -> new PollRequest(new Query.ProbeManager(route.manager()), IDLE_POLL_INTERVAL))
+                .toList();
     }
 
     /** Returns whether the local facts were read after the last change of Docker's state and the host's addresses. */
@@ -160,6 +166,7 @@ public final class ForceEvidence {
         boolean isFormerEntryOfThisHost =
                 !manager.id().equals(world.nodeId()) && isSameHost(manager, world.nodeId(), world);
         if (isFormerEntryOfThisHost) {
+            // A probe would reach this host's own daemon, whose vote would then count twice.
             return Liveness.SILENT;
         }
         if (world.transientState().operatorRequest() == OperatorRequest.HEAL && isUnverifiedListener(manager, world)) {
@@ -184,14 +191,16 @@ public final class ForceEvidence {
             return false;
         }
         Endpoint endpoint = manager.endpoint().get();
-        boolean lacksCertificate =
-                !world.result(new Query.VerifyManagerCertificate(endpoint)).orElse(true);
-        return lacksCertificate
-                && world.result(new Query.ProbeManager(endpoint))
-                        .filter(probe -> probe.direct() == ProbeOutcome.ANSWERS
-                                || probe.reachedBy().stream().noneMatch(world::isManagerAgent))
-                        .filter(ProbeHistory.ProbeResult::isReachable)
-                        .isPresent();
+        boolean failedVerification =
+                world.result(new Query.VerifyManagerCertificate(endpoint)).equals(Optional.of(false));
+        ProbeHistory.ProbeResult probe =
+                world.result(new Query.ProbeManager(endpoint)).orElse(null);
+        if (!failedVerification || probe == null || !probe.isReachable()) {
+            return false;
+        }
+        boolean reachedDirectly = probe.direct() == ProbeOutcome.ANSWERS;
+        boolean confirmedByManager = probe.reachedBy().stream().anyMatch(world::isManagerAgent);
+        return reachedDirectly || !confirmedByManager;
     }
 
     static boolean isAlive(Manager manager, World world) {

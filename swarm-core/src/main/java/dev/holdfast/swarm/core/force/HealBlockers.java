@@ -51,6 +51,7 @@ public final class HealBlockers {
         if (diagnosis.isPresent()) {
             return diagnosis.map(Diagnosis::reason);
         }
+        // LeaderLost refuses in every state of Docker that allows no force, for example stopped, locked or worker.
         if (new LeaderLost().findObjection(world).orElse(null) instanceof Plan.Refuse refusal) {
             boolean isTransient =
                     world.docker().is(SwarmState.ELECTING) || world.docker().is(SwarmState.STARTING);
@@ -63,6 +64,7 @@ public final class HealBlockers {
                 return Optional.of(blocker.reason());
             }
         }
+        // Only a leader lists tasks. Without a saved list, this host cannot check that a force is safe for data.
         boolean knowsTaskPlacement = world.persistentState().taskMap().nodeId().equals(world.nodeId());
         if (world.docker().is(SwarmState.NO_LEADER) && !knowsTaskPlacement) {
             return Optional.of(Reason.DATA_UNKNOWN);
@@ -76,6 +78,8 @@ public final class HealBlockers {
                 world.queryResults().get(new Query.CheckStorage()).orElse(null);
         Optional<Timed<DockerState.PollResult>> poll = world.docker().lastPoll();
         Timestamp lastChecked = disk == null ? world.transientState().startedAt() : disk.receivedAt();
+        // A check of a hanging disk never returns, while the polls of Docker go on. boolean diskHangs =
+        // poll.isPresent() && !lastChecked.isWithin(STUCK_TIMEOUT, poll.get().receivedAt()); if (diskHangs) {
         if (poll.isPresent() && !lastChecked.isWithin(STUCK_TIMEOUT, poll.get().receivedAt())) {
             return Optional.of(new Plan.Refuse(Reason.STATE_NOT_SAVED, "its disk hangs"));
         }

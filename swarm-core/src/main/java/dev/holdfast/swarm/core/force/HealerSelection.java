@@ -23,6 +23,15 @@ import java.util.stream.Stream;
  * Selects the host that heals a lost quorum with {@code docker swarm init --force-new-cluster} (a force).
  * Normally the VRRP MASTER heals. A MASTER that cannot heal, or whose Raft state is older than another
  * survivor's, delegates to exactly one other agent, which then evaluates all {@link ForceConditions} itself.
+ *
+ * <ol>
+ *   <li>The MASTER chooses a delegate ({@link #findDelegate}) and keeps sending it a heal request.
+ *   <li>The delegate is responsible ({@link #responsibleSince}) until the requests stop and expire.
+ *   <li>The MASTER shows the delegate's reply as its own plan ({@link #planFromReply}).
+ * </ol>
+ *
+ * <p>{@link #canLeaveHealingToOthers} and {@link #shouldNotPreempt} work in the other direction: they advise VRRP on
+ * whether a host without a leader should become MASTER. In observe mode, an agent only reports what it would do.
  */
 public final class HealerSelection {
 
@@ -85,6 +94,7 @@ public final class HealerSelection {
                 || world.responsibilities().peerRequests().isEmpty()) {
             return world.responsibilities().masterSince();
         }
+        // With several VIPs, one MASTER may ask this host while another heals by itself. Both must not force.
         boolean otherMasterHeals = world.clusterReports(SwarmSnapshot.MAX_AGE).stream()
                 .anyMatch(other -> isHealer(other) && other.stateVersion().compareTo(world.stateVersion()) >= 0);
         if (otherMasterHeals) {
@@ -137,6 +147,7 @@ public final class HealerSelection {
         if (mayHaveForced || others.stream().anyMatch(other -> isHealer(other) || other.seesLeader())) {
             return Optional.empty();
         }
+        // An agent that is already forcing stays the choice, because a switch would cause a second force.
         return others.stream()
                 .filter(other -> isForcing(other) || isAbleToForce(other))
                 .max(Comparator.comparing(HealerSelection::isForcing).thenComparing(BY_RAFT_STATE))

@@ -19,12 +19,15 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * Debounces the loss of the quorum. Before {@code docker swarm init --force-new-cluster} may run, either Docker
- * must have reported "no leader" or the lost managers must have been unreachable for the configured hold time
- * ({@code swarm.heal.hold}).
+ * Debounces the loss of the quorum: a force ({@code docker swarm init --force-new-cluster}) may run only after the
+ * loss has lasted for the hold time ({@code swarm.heal.hold}).
  *
- * <p>Time counts only up to the latest poll of Docker. The hold restarts when this host becomes VRRP MASTER,
- * because that indicates another change in the network.
+ * <p>Docker needs up to half a minute to report "no leader", whereas probes (TCP connections to the other managers'
+ * Raft ports) fail within seconds. So the start of the hold is computed from both sources, and the earlier one counts.
+ * The hold restarts after a force, and when this host becomes responsible for healing, as VRRP MASTER or as its
+ * delegate, because that indicates another change in the network.
+ *
+ * <p>Time counts only up to the latest poll of Docker, since a leader may have returned after it.
  */
 final class HoldElapsed implements OverridableCondition {
     /** Longest time from the loss of a host until the VIP has moved and the probes have started. */
@@ -45,7 +48,8 @@ final class HoldElapsed implements OverridableCondition {
     private static Optional<Plan> waitForHold(Timed<DockerState.PollResult> poll, World world) {
         Timestamp start = holdStart(poll, world);
         Duration hold = world.config().heal().hold();
-        if (!start.isWithin(hold, poll.receivedAt())) {
+        boolean holdElapsed = !start.isWithin(hold, poll.receivedAt());
+        if (holdElapsed) {
             return Optional.empty();
         }
         long elapsedSeconds = Math.max(0, poll.receivedAt().since(start).toSeconds());
@@ -55,16 +59,21 @@ final class HoldElapsed implements OverridableCondition {
 
     /** Returns when the hold began: when Docker or the probes first showed the loss, whichever was earlier. */
     private static Timestamp holdStart(Timed<DockerState.PollResult> poll, World world) {
-        Timestamp leaderlessSince = Timestamp.later(
-                poll.unchangedSince(), world.transientState().leaderWait().since());
-        Timestamp startByDocker = Timestamp.later(
-                leaderlessSince, HealerSelection.responsibleSince(world).orElse(leaderlessSince));
+        Timestamp startByDocker = holdStartByDocker(poll, world);
         Timestamp start =
                 Timestamp.earlier(startByDocker, holdStartByProbes(world).orElse(startByDocker));
         // A force restarts the hold, because even a failed force changes the node.
         Optional<Timestamp> lastForce =
                 world.history().lastExecuted(Action.FORCE).map(ActionHistory.Entry::endedAt);
         return Timestamp.later(start, lastForce.orElse(start));
+    }
+
+    /** Returns since when Docker has been without a leader and this host has been responsible for healing. */
+    private static Timestamp holdStartByDocker(Timed<DockerState.PollResult> poll, World world) {
+        Timestamp lastPossibleLeader = world.transientState().leaderWait().since();
+        Timestamp leaderlessSince = Timestamp.later(poll.unchangedSince(), lastPossibleLeader);
+        return Timestamp.later(
+                leaderlessSince, HealerSelection.responsibleSince(world).orElse(leaderlessSince));
     }
 
     /**
@@ -93,10 +102,15 @@ final class HoldElapsed implements OverridableCondition {
         Optional<Timestamp> responsibleSince =
                 onlySurvivor ? world.responsibilities().masterSince() : HealerSelection.responsibleSince(world);
         // The loss itself moves the VIP. Only a later move shows that the network has changed again.
-        Optional<Timestamp> laterMove = responsibleSince.filter(time -> !quorumLost.isWithin(DETECTION_DELAY, time));
-        return Optional.of(laterMove.orElse(quorumLost));
+        boolean movedAgain =
+                responsibleSince.isPresent() && !quorumLost.isWithin(DETECTION_DELAY, responsibleSince.get());
+        return movedAgain ? responsibleSince : Optional.of(quorumLost);
     }
 
+    /**
+     * Returns when the manager was lost, or empty if it is not known to be unreachable. Probes start only once a loss
+     * is suspected, so the last report of the manager's agent can date the loss more exactly.
+     */
     private static Optional<Timestamp> unreachableSince(Manager manager, World world) {
         Timestamp firstFailedProbe = ForceEvidence.findProbeHistory(manager, world)
                 .flatMap(ProbeHistory.ManagerHistory::unreachableSince)
@@ -110,7 +124,8 @@ final class HoldElapsed implements OverridableCondition {
                 .orElse(firstFailedProbe);
         Timestamp earliest = Timestamp.earlier(firstFailedProbe, lastReport);
         // A manager can outlive its agent, so the agent's last report counts only if a probe failed right after it.
-        return Optional.of(earliest.isWithin(DETECTION_DELAY, firstFailedProbe) ? earliest : firstFailedProbe);
+        boolean lostTogether = earliest.isWithin(DETECTION_DELAY, firstFailedProbe);
+        return Optional.of(lostTogether ? earliest : firstFailedProbe);
     }
 
     private static boolean reportsNoLeader(Manager manager, World world) {

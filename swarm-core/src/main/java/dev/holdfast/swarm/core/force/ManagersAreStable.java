@@ -37,6 +37,7 @@ final class ManagersAreStable implements OverridableCondition {
                 unreachable.add(manager);
             }
         }
+        // If this host reaches no manager at all, there is no other cluster that it could rejoin.
         if (reachable.isEmpty()) {
             return Optional.empty();
         }

@@ -6,10 +6,10 @@ import dev.holdfast.swarm.core.cluster.Quorum;
 import dev.holdfast.swarm.core.plan.Plan;
 import dev.holdfast.swarm.core.reason.Reason;
 import dev.holdfast.swarm.core.world.World;
-import java.util.HashSet;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
-import java.util.Set;
 import java.util.stream.Collectors;
 
 /**
@@ -64,8 +64,10 @@ final class NoQuorumAlive implements ForceCondition {
         for (List<Manager> managers : world.membership().views()) {
             Quorum otherVotes =
                     new Quorum(managers.size(), findAlive(managers, world).size());
-            boolean quorumWithOwnVote = otherVotes.withExtraMember(true).hasMajority();
-            boolean quorumWithoutOwnVote = otherVotes.withExtraMember(false).hasMajority();
+            boolean quorumWithOwnVote =
+                    otherVotes.withExtraMember(/* voting= */ true).hasMajority();
+            boolean quorumWithoutOwnVote =
+                    otherVotes.withExtraMember(/* voting= */ false).hasMajority();
             if (quorumWithOwnVote) {
                 Reason reason = quorumWithoutOwnVote ? Reason.QUORUM_WITHOUT_US : Reason.QUORUM_STILL_POSSIBLE;
                 return Optional.of(new Plan.Refuse(reason, describeCounts(managers, world)));
@@ -87,7 +89,7 @@ final class NoQuorumAlive implements ForceCondition {
         String names = alive.stream()
                 .map(manager -> ForceEvidence.describeManager(manager, world))
                 .collect(Collectors.joining(", "));
-        Quorum quorum = new Quorum(managers.size(), alive.size()).withExtraMember(true);
+        Quorum quorum = new Quorum(managers.size(), alive.size()).withExtraMember(/* voting= */ true);
         return "%d of %d other managers answer%s, quorum is %d of %d"
                 .formatted(
                         alive.size(),
@@ -99,11 +101,13 @@ final class NoQuorumAlive implements ForceCondition {
 
     /** Returns the managers that are alive or were not probed. Entries with the same address count once. */
     private static List<Manager> findAlive(List<Manager> managers, World world) {
-        Set<String> addresses = new HashSet<>();
-        return managers.stream()
-                .filter(manager -> ForceEvidence.livenessOf(manager, world) != ForceEvidence.Liveness.SILENT)
-                .filter(manager ->
-                        addresses.add(manager.endpoint().map(Endpoint::toString).orElse(manager.id())))
-                .toList();
+        Map<String, Manager> aliveByAddress = new LinkedHashMap<>();
+        for (Manager manager : managers) {
+            if (ForceEvidence.livenessOf(manager, world) != ForceEvidence.Liveness.SILENT) {
+                String address = manager.endpoint().map(Endpoint::toString).orElse(manager.id());
+                aliveByAddress.putIfAbsent(address, manager);
+            }
+        }
+        return List.copyOf(aliveByAddress.values());
     }
 }

@@ -61,6 +61,7 @@ record NodeFacts(
         DockerState.PollResult poll = world.docker().lastPoll().orElseThrow().value();
         LocalFacts local = LocalFacts.of(world);
         if (poll.snapshot().state().isOutOfOrder()) {
+            // A stopped or broken node can be diagnosed only from a recognized error message.
             return poll.snapshot().dockerFault().isEmpty();
         }
         return !poll.liveRestore()
@@ -76,10 +77,10 @@ record NodeFacts(
         RaftState raftState = world.persistentState().raftState();
         long missingRaftEntries =
                 world.docker().is(SwarmState.NO_LEADER) ? raftState.countMissingEntries(local.lastIndex()) : 0;
+        boolean hasRaftLog = local.lastIndex() > 0;
         // An inactive node without Raft data has left the Swarm on purpose.
-        boolean seemsStuck = world.docker().is(SwarmState.INACTIVE)
-                ? local.lastIndex() > 0
-                : poll.wasUnchangedFor(FORCE_SETTLE_TIME);
+        boolean seemsStuck =
+                world.docker().is(SwarmState.INACTIVE) ? hasRaftLog : poll.wasUnchangedFor(FORCE_SETTLE_TIME);
         boolean forceFailed = hasLastForceFailed(world) && seemsStuck;
         boolean diskFull = local.freeBytes() < RAFT_FILE_BYTES;
         return new NodeFacts(
@@ -102,6 +103,7 @@ record NodeFacts(
         return other.compareTo(own) >= 0 || other.index() >= own.index();
     }
 
+    /** Returns whether the last force failed and Docker has not reported a leader since. */
     private static boolean hasLastForceFailed(World world) {
         return world.history()
                 .lastExecuted(Action.FORCE)

@@ -21,7 +21,13 @@ import java.util.Optional;
  * managers have.
  *
  * <p>States are compared by {@link StateVersion}: first by epoch, which each force increments, and then by Raft
- * index.
+ * index. There are three objections, in this order:
+ *
+ * <ol>
+ *   <li>A reporting host has a later epoch, or has a greater index and can heal. That host should heal.
+ *   <li>A reporting host has a greater index but cannot heal. The operator must repair it or give up its changes.
+ *   <li>There was evidence of a newer state, but no host reports that state now. This host waits a limited time.
+ * </ol>
  */
 final class RaftStateIsNewest implements OverridableCondition {
 
@@ -64,7 +70,8 @@ final class RaftStateIsNewest implements OverridableCondition {
 
     private static Plan deferTo(KnownPeers.Peer newer, World world) {
         AgentReport report = newer.report();
-        if (!newer.reportedAt().isWithin(SwarmSnapshot.MAX_AGE, world.now())) {
+        boolean reportIsStale = !newer.reportedAt().isWithin(SwarmSnapshot.MAX_AGE, world.now());
+        if (reportIsStale) {
             return refuse(
                     report,
                     "it was last heard " + world.now().since(newer.reportedAt()).toSeconds() + " s ago");
@@ -97,8 +104,9 @@ final class RaftStateIsNewest implements OverridableCondition {
      * this one, or this agent has restarted and missed changes that Docker has on disk.
      */
     private static boolean onlySeemsNewer(AgentReport other, World world) {
-        Timestamp otherStoppedAt =
-                world.now().minus(Duration.ofMillis(Math.clamp(other.swarm().stateMillis(), 0, Integer.MAX_VALUE)));
+        // The other node has been leaderless or down for this long. The value comes from a peer, so it is clamped.
+        Duration timeInState = Duration.ofMillis(Math.clamp(other.swarm().stateMillis(), 0, Integer.MAX_VALUE));
+        Timestamp otherStoppedAt = world.now().minus(timeInState);
         boolean lostLeaderTogether = world.transientState().leaderWait().hadLeader()
                 && world.docker().leaderSeenAt().isWithin(LeaderWait.MAX_DETECTION_SKEW, otherStoppedAt);
         // A former leader's log proves nothing, because it may end with entries that were never replicated.

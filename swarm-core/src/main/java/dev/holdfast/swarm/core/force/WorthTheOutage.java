@@ -39,7 +39,8 @@ final class WorthTheOutage implements OverridableCondition {
                     since, HealerSelection.responsibleSince(world).orElse(since));
         }
         Timestamp until = since.plus(world.config().heal().patience());
-        if (!world.now().isBefore(until)) {
+        boolean patienceElapsed = !world.now().isBefore(until);
+        if (patienceElapsed) {
             return Optional.empty();
         }
         if (!hostsExpectedBack.isEmpty()) {

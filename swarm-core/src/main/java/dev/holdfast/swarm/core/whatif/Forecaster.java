@@ -36,33 +36,32 @@ public final class Forecaster {
     public static Forecast forecast(World realWorld, PeerRequest.WhatIf request, Gate gate) {
         DryRun dryRun =
                 realWorld.simulateLoss(request.loss()).update(new Observation.MastershipChanged(request.master()));
+        // The latest reason to wait, apart from the hold time, which precedes every force.
         Optional<Reason> delayReason = Optional.empty();
         for (int step = 0; ; step++) {
             dryRun = simulatePolls(dryRun, request);
             World world = dryRun.world();
             Plan plan = gate.decide(Rules.FORCE, world);
             Optional<String> delegate = HealerSelection.findDelegate(world).map(AgentReport::agent);
-            // The forecast is final once more simulated time cannot change the plan, or another host takes over.
-            if (!(plan instanceof Plan.Wait wait)
-                    || delegate.isPresent()
-                    || step == MAX_STEPS
-                    || !world.now().isBefore(wait.until())) {
-                return new Forecast(
-                        verdictOf(plan),
-                        plan.reason(),
-                        plan.explanation(),
-                        world.now().since(realWorld.now()).toSeconds(),
-                        delayReason,
-                        delegate);
+            long elapsedSeconds = world.now().since(realWorld.now()).toSeconds();
+            Forecast forecast = new Forecast(
+                    verdictOf(plan), plan.reason(), plan.explanation(), elapsedSeconds, delayReason, delegate);
+            if (!(plan instanceof Plan.Wait wait)) {
+                return forecast;
+            }
+            // A wait without a future deadline waits for an event, which more simulated time cannot bring about.
+            boolean endsByItself = world.now().isBefore(wait.until());
+            if (!endsByItself || delegate.isPresent() || step == MAX_STEPS) {
+                return forecast;
             }
             if (wait.reason() != Reason.HOLD) {
                 delayReason = Optional.of(wait.reason());
             }
             // Skip most of a long wait. Only the hold time at its end needs uninterrupted polls.
-            Timestamp next = Timestamp.later(
-                    world.now().plus(TIME_STEP),
-                    wait.until().minus(realWorld.config().heal().hold()));
-            dryRun = dryRun.advanceTo(Timestamp.earlier(next, wait.until()));
+            Timestamp lastHoldStart =
+                    wait.until().minus(realWorld.config().heal().hold());
+            Timestamp nextPoll = Timestamp.later(world.now().plus(TIME_STEP), lastHoldStart);
+            dryRun = dryRun.advanceTo(Timestamp.earlier(nextPoll, wait.until()));
         }
     }
 

@@ -42,30 +42,41 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A Swarm of three managers as the agent on host1 sees it. Host n has the name {@code host<n>}, the node ID
- * {@code m<n>} and the agent name {@code a<n>}. The stateless service {@code web} runs on host1 and host2. The
- * service {@code db} has a local volume and runs on host3.
+ * Test fixture: a Swarm of three managers as the agent on host1, the leader, sees it. Host n has the name
+ * {@code host<n>}, the node ID {@code m<n>} and the agent name {@code a<n>}. The stateless service {@code web}
+ * runs on host1 and host2. The service {@code db} has one replica with a local volume, no constraints, and runs
+ * on host3.
  *
- * <p>The fields describe the nodes and {@code db}. The agent sees a change to them only after {@link #poll}.
+ * <p>The fields, and methods such as {@link #runsOn} and {@link #nodeDown}, only change the fake Swarm. The
+ * agent sees the changes at the next {@link #poll}, and remembers what earlier polls showed. So
+ * {@code runsOn("m2").poll().runsOn("m3").poll()} is a service that moves. {@link #loseLeader} and the reports
+ * of other agents reach the agent at once.
  */
 final class DataFixture {
     /** The version of a changed node entry, which must exceed the version of the initial entries. */
     private static final long CHANGED_VERSION = 11;
 
+    /** Holds the agent's knowledge and its clock. */
     final WorldBuilder builder;
+
+    final List<SwarmNode> nodes =
+            new ArrayList<>(List.of(NodeBuilder.leader(1), NodeBuilder.manager(2), NodeBuilder.manager(3)));
+
+    // The remaining fields describe db.
     final Map<String, String> labels = new HashMap<>();
     final List<String> constraints = new ArrayList<>();
     final List<SwarmTask> tasks = new ArrayList<>();
-    final List<SwarmNode> nodes =
-            new ArrayList<>(List.of(NodeBuilder.leader(1), NodeBuilder.manager(2), NodeBuilder.manager(3)));
     String serviceId = "db";
     int replicas = 1;
-    boolean onePerNode;
-    boolean sharedStorage;
     boolean localVolume = true;
-    boolean oneShot;
-    boolean updating;
+    boolean sharedStorage;
     boolean unnamedVolume;
+    /** Whether each node may run at most one replica. */
+    boolean onePerNode;
+    /** Whether the restart policy is "none", so that Swarm does not replace an ended task. */
+    boolean oneShot;
+    /** Whether a rolling update is unfinished. */
+    boolean updating;
 
     DataFixture() {
         builder = new WorldBuilder();
@@ -76,7 +87,8 @@ final class DataFixture {
     DataFixture runsOn(String... nodeIds) {
         tasks.clear();
         for (String nodeId : nodeIds) {
-            task(tasks.size() + 1, nodeId, TaskState.RUNNING, TaskState.RUNNING);
+            int slot = tasks.size() + 1;
+            addTaskInSlot(slot, nodeId, /* desired= */ TaskState.RUNNING, /* state= */ TaskState.RUNNING);
         }
         return this;
     }
@@ -86,8 +98,12 @@ final class DataFixture {
         return this;
     }
 
-    /** Adds a task of db that is newer than all existing tasks. */
-    DataFixture task(int slot, String nodeId, TaskState desired, TaskState state) {
+    /** Adds a task of db's first replica that is newer than all existing tasks. */
+    DataFixture addTask(String nodeId, TaskState desired, TaskState state) {
+        return addTaskInSlot(1, nodeId, desired, state);
+    }
+
+    private DataFixture addTaskInSlot(int slot, String nodeId, TaskState desired, TaskState state) {
         Instant updatedAt = builder.world().now().wall().plusMillis(tasks.size());
         tasks.add(new TaskBuilder("t" + tasks.size(), serviceId)
                 .nodeId(nodeId)
@@ -129,18 +145,6 @@ final class DataFixture {
 
     /** Lets the agent poll the current nodes, services, tasks and containers while the Swarm has a leader. */
     DataFixture poll() {
-        var db = new SwarmService(
-                serviceId,
-                "db",
-                replicas,
-                labels,
-                /* ports= */ List.of(),
-                /* version= */ 1,
-                updating,
-                localVolume,
-                oneShot,
-                new SwarmService.Template(
-                        List.copyOf(constraints), List.of(), Placements.Resources.ZERO, onePerNode, sharedStorage));
         SwarmService web = new ServiceBuilder("web").replicas(2).build();
         List<SwarmTask> allTasks = new ArrayList<>(tasks);
         allTasks.add(new TaskBuilder("w1", "web").nodeId("m1").slot(1).build());
@@ -149,29 +153,51 @@ final class DataFixture {
                 .filter(task -> task.isRunning() && task.nodeId().equals("m1"))
                 .map(this::containerOf)
                 .toList();
+        var workload = new Workload(List.of(dbService(), web), allTasks, /* includesEndedTasks= */ true);
         builder.withLeader(nodes.toArray(SwarmNode[]::new))
-                .stub(new Query.ListServices(), new ApiReply.Ok<>(new Workload(List.of(db, web), allTasks, true)))
+                .stub(new Query.ListServices(), new ApiReply.Ok<>(workload))
                 .stub(new Query.ListTaskContainers(), new ApiReply.Ok<>(localContainers));
         return this;
     }
 
+    private SwarmService dbService() {
+        var template = new SwarmService.Template(
+                List.copyOf(constraints),
+                /* architectures= */ List.of(),
+                Placements.Resources.ZERO,
+                onePerNode,
+                sharedStorage);
+        return new SwarmService(
+                serviceId,
+                /* name= */ "db",
+                replicas,
+                labels,
+                /* ports= */ List.of(),
+                /* version= */ 1,
+                updating,
+                localVolume,
+                oneShot,
+                template);
+    }
+
     private TaskContainer containerOf(SwarmTask task) {
         return new TaskContainer(
-                task.id(),
-                task.id(),
-                task.serviceId(),
-                task.serviceId(),
-                "m1",
-                false,
-                DataLocation.NONE,
-                unnamedVolume && task.serviceId().equals(serviceId));
+                /* containerId= */ task.id(),
+                /* taskId= */ task.id(),
+                /* serviceId= */ task.serviceId(),
+                /* service= */ task.serviceId(),
+                /* nodeId= */ "m1",
+                /* paused= */ false,
+                /* data= */ DataLocation.NONE,
+                /* hasAnonymousVolume= */ unnamedVolume && task.serviceId().equals(serviceId));
     }
 
     /** Loses the leader and all other nodes. Also restarts the agent, so that only its persistent state remains. */
     DataFixture loseLeader() {
         var containers = builder.world().result(new Query.ListTaskContainers()).orElseThrow();
         builder.restartAgent().withDocker(SwarmState.NO_LEADER).stub(new Query.ListTaskContainers(), containers);
-        return reachable();
+        builder.stub(new Query.FindReachableNodes(), Set.of());
+        return this;
     }
 
     /** Loses the leader while one other node stays reachable. Null, from an empty CSV cell, means that no node does. */
@@ -193,13 +219,15 @@ final class DataFixture {
 
     /** Receives a report in which the host's agent lists the services that run on the given node. */
     DataFixture agentReportsRunning(int hostNumber, String nodeId, String... services) {
-        var containers = new AgentReport.Containers(Optional.of(Set.of(services)), Optional.empty());
+        var containers =
+                new AgentReport.Containers(Optional.of(Set.of(services)), /* dataLocations= */ Optional.empty());
         return receiveReport(hostNumber, nodeId, containers);
     }
 
     /** Receives a report of where the host stores the data of db. */
     DataFixture agentReportsData(int hostNumber, DataLocation location) {
-        var containers = new AgentReport.Containers(Optional.empty(), Optional.of(Map.of("db", location)));
+        var containers = new AgentReport.Containers(
+                /* runningServices= */ Optional.empty(), Optional.of(Map.of("db", location)));
         return receiveReport(hostNumber, "m" + hostNumber, containers);
     }
 
@@ -213,7 +241,7 @@ final class DataFixture {
                         nodeId,
                         "10.0.0." + hostNumber,
                         /* clusterId= */ "",
-                        Optional.empty(),
+                        /* leaderId= */ Optional.empty(),
                         StateVersion.INITIAL,
                         /* lastLogIndex= */ 0),
                 containers,
@@ -224,9 +252,11 @@ final class DataFixture {
 
     /** Records that host1 has forced a new cluster, which leaves the other two nodes down. */
     DataFixture force(Result result) {
-        builder.advanceClock(Duration.ofSeconds(40));
+        Duration timeUntilForce = Duration.ofSeconds(40);
+        builder.advanceClock(timeUntilForce);
+        Set<String> lostNodes = Set.of("m2", "m3");
         List<Operation.ServicePin> pins = DataSafety.pinsForForce(builder.world());
-        builder.recordAction(ForceFixtures.forceOnHost1(Set.of("m2", "m3"), pins), result);
+        builder.recordAction(ForceFixtures.forceOnHost1(lostNodes, pins), result);
         return nodeDown(2).nodeDown(3);
     }
 
@@ -241,8 +271,8 @@ final class DataFixture {
     DataFixture applyPin() {
         Plan.Act act = (Plan.Act) builder.plan(Rules.PIN);
         builder.recordAction(act, Result.SUCCESS);
-        return pinnedTo(((Operation.Pin) act.operation()).pins().getFirst().host())
-                .poll();
+        Operation.Pin pin = (Operation.Pin) act.operation();
+        return pinnedTo(pin.pins().getFirst().host()).poll();
     }
 
     /** Simulates {@code docker stack deploy}, which removes the pin. */

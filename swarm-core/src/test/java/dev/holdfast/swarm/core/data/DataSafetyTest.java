@@ -34,23 +34,15 @@ import org.junit.jupiter.params.provider.ValueSource;
  * Tests which actions are refused, and which need pins (temporary placement constraints), to keep a service with
  * its data. In the {@link DataFixture}, the agent runs on host1 (node m1), and the service db has its volume on host3
  * (node m3). A force is {@code docker swarm init --force-new-cluster}.
+ *
+ * <p>A chain of calls is a sequence of events among three managers. Each {@code poll()} shows the agent the Swarm as
+ * it is at that point. {@code loseLeader()} loses both other nodes. In the tables, the constraint {@code
+ * node.id!=none} allows every node, and an empty cell means "none".
  */
 class DataSafetyTest {
     private static final Plan.Act RESTART =
             new Plan.Act(new Operation.RestartDocker(Set.of(), List.of()), Reason.RECOVERING, "");
     private final DataFixture swarm = new DataFixture();
-
-    /** Returns why a force would be refused, or an empty text if the force is allowed. */
-    private String forceRefusal() {
-        return DataSafety.checkForce(swarm.builder.world())
-                .map(DataFixture::describe)
-                .orElse("");
-    }
-
-    private Plan admit(Plan.Act proposal) {
-        return new Gate(List.of(Gate.Check.DATA, Gate.Check.OBSERVE))
-                .admit(proposal, _ -> proposal, swarm.builder.world());
-    }
 
     @ParameterizedTest
     @CsvSource(textBlock = """
@@ -73,7 +65,11 @@ class DataSafetyTest {
     }
 
     @ParameterizedTest
-    @CsvSource({"m3, 1, , db on host3", "m1, 2, m2, db on host1"})
+    @CsvSource({
+        // db runs on, drained host, reachable node, expected pins
+        "m3, 1, , db on host3",
+        "m1, 2, m2, db on host1"
+    })
     void pinsServiceEvenIfSurvivorIsDrained(String nodeId, int drainedHost, String reachableNode, String expectedPins) {
         swarm.availability(drainedHost, Availability.DRAIN)
                 .runsOn(nodeId)
@@ -105,7 +101,12 @@ class DataSafetyTest {
     }
 
     @ParameterizedTest
-    @CsvSource({"0, node.id!=none", "1, node.id!=none", "1, node.id==m1"})
+    @CsvSource({
+        // replicas, constraint of db
+        "0, node.id!=none",
+        "1, node.id!=none",
+        "1, node.id==m1"
+    })
     void doesNotPinServiceWithoutTasks(int replicas, String constraint) {
         swarm.replicas = replicas;
         swarm.constraints.add(constraint);
@@ -114,12 +115,17 @@ class DataSafetyTest {
     }
 
     @ParameterizedTest
-    @CsvSource({"READY, READY", "SHUTDOWN, SHUTDOWN"})
+    @CsvSource({
+        // desired state of the task, actual state
+        "READY, READY",
+        "SHUTDOWN, SHUTDOWN"
+    })
     void pinsToOldHostIfReplacementTaskNeverStarted(TaskState desired, TaskState state) {
         loseLeaderWhileReplacingTask(desired, state);
         assertForceAllowedWithPins("db on host3");
     }
 
+    /** The new task may have written data on host2. The pin applies if the operator overrides the refusal. */
     @Test
     void refusesForceIfReplacementTaskWasStarting() {
         loseLeaderWhileReplacingTask(TaskState.RUNNING, TaskState.STARTING);
@@ -127,19 +133,9 @@ class DataSafetyTest {
         assertThat(pinsAfterForce()).isEqualTo("db on host3");
     }
 
-    private void loseLeaderWhileReplacingTask(TaskState desired, TaskState state) {
-        swarm.poll()
-                .nodeDown(3)
-                .removeTasks()
-                .task(1, "m3", TaskState.SHUTDOWN, TaskState.RUNNING)
-                .task(1, "m2", desired, state)
-                .poll()
-                .loseLeader();
-    }
-
     @Test
     void refusesForceIfServiceMovedSinceLastPoll() {
-        swarm.poll().loseLeaderButReach("m2").agentReportsRunning(2, "m2", "db");
+        swarm.poll().loseLeaderButReach("m2").agentReportsRunning(/* hostNumber= */ 2, "m2", "db");
         assertThat(forceRefusal()).contains("just being moved");
     }
 
@@ -150,31 +146,12 @@ class DataSafetyTest {
         assertForceAllowedWithPins("db on host3");
     }
 
+    /** Constraints ignore case, so HOST2 would also match host2. The other name is unsafe in a shell command. */
     @ParameterizedTest
     @ValueSource(strings = {"HOST2", "a;reboot"})
     void refusesForceIfHostNameIsAmbiguousOrUnsafe(String hostName) {
-        swarm.readyWorker(3, "m3", hostName).poll().loseLeader();
+        swarm.readyWorker(/* hostNumber= */ 3, "m3", hostName).poll().loseLeader();
         assertThat(forceRefusal()).contains("not unique", "node.id==m3");
-    }
-
-    private String pinsAfterForce() {
-        return Operation.ServicePin.describe(DataSafety.pinsForForce(swarm.builder.world()));
-    }
-
-    private void assertNoWarningAndNoPinsNeeded() {
-        assertThat(DataFindings.of(swarm.builder.world())).isEmpty();
-        swarm.loseLeaderButReach("m2");
-        assertForceAllowedWithoutPins();
-    }
-
-    private void assertForceAllowedWithPins(String expectedPins) {
-        assertThat(forceRefusal()).isEmpty();
-        assertThat(pinsAfterForce()).isEqualTo(expectedPins);
-    }
-
-    private void assertForceAllowedWithoutPins() {
-        assertThat(forceRefusal()).isEmpty();
-        assertThat(pinsAfterForce()).isEmpty();
     }
 
     @Test
@@ -186,9 +163,14 @@ class DataSafetyTest {
     }
 
     @ParameterizedTest
-    @CsvSource({"RUNNING, PENDING", "SHUTDOWN, REJECTED", "SHUTDOWN, COMPLETE"})
+    @CsvSource({
+        // desired state of the task, actual state
+        "RUNNING, PENDING",
+        "SHUTDOWN, REJECTED",
+        "SHUTDOWN, COMPLETE"
+    })
     void ignoresServiceThatNeverRanOrHasCompleted(TaskState desired, TaskState state) {
-        swarm.removeTasks().task(1, "m3", desired, state).poll();
+        swarm.removeTasks().addTask("m3", desired, state).poll();
         assertNoWarningAndNoPinsNeeded();
     }
 
@@ -210,8 +192,8 @@ class DataSafetyTest {
 
     @Test
     void doesNotWarnIfAllOtherNodesAreDrained() {
-        swarm.availability(1, Availability.DRAIN)
-                .availability(2, Availability.DRAIN)
+        swarm.availability(/* hostNumber= */ 1, Availability.DRAIN)
+                .availability(/* hostNumber= */ 2, Availability.DRAIN)
                 .poll();
         assertThat(swarm.findingText(FindingCode.DATA_NOT_PINNED)).isEmpty();
     }
@@ -224,6 +206,9 @@ class DataSafetyTest {
         assertNoWarningAndNoPinsNeeded();
     }
 
+    /**
+     * The same mount can be a network share on one host and a local disk on another. NONE means that it holds no data.
+     */
     @ParameterizedTest
     @CsvSource(textBlock = """
             # storage on host1, storage on host3, constraint of db, expected pins
@@ -238,18 +223,28 @@ class DataSafetyTest {
         swarm.localVolume = onHost1 == DataLocation.LOCAL;
         swarm.sharedStorage = onHost1 == DataLocation.SHARED;
         swarm.constraints.add(constraint);
-        swarm.poll().agentReportsData(3, onHost3).poll();
+        swarm.poll().agentReportsData(/* hostNumber= */ 3, onHost3).poll();
+        // The agent must remember host3's storage after that report has expired.
         swarm.builder.stopReports("a3").runSeconds(20);
         swarm.poll().loseLeader();
         assertThat(pinsAfterForce()).isEqualTo(expectedPins);
     }
 
+    /**
+     * After a rejoin, the old entry of a host can stay ready for up to a minute. Two entries that stay ready longer
+     * are different hosts, so only the node ID identifies the host with the data.
+     */
     @ParameterizedTest
-    @CsvSource({"0, node.hostname==host3", "20, node.hostname==host3", "600, node.id==m3"})
+    @CsvSource({
+        // seconds for which both nodes are ready, suggested constraint
+        "0, node.hostname==host3",
+        "20, node.hostname==host3",
+        "600, node.id==m3"
+    })
     void treatsNodesWithSameNameAsOneHostUnlessBothStayReady(int secondsBothReady, String suggestedConstraint) {
         swarm.poll().advanceSeconds(100);
         swarm.nodes.add(NodeBuilder.worker(4));
-        swarm.readyWorker(4, "new", "host3").poll().advanceSeconds(secondsBothReady);
+        swarm.readyWorker(/* hostNumber= */ 4, "new", "host3").poll().advanceSeconds(secondsBothReady);
         swarm.nodeDown(3).poll().advanceSeconds(100).poll();
         assertThat(swarm.findingText(FindingCode.DATA_NOT_PINNED)).contains(suggestedConstraint);
     }
@@ -257,7 +252,11 @@ class DataSafetyTest {
     @Test
     void ignoresStaleEntryOfHostThatRejoinedAtNewAddress() {
         swarm.nodes.add(NodeBuilder.worker(4));
-        swarm.nodeDown(3).readyWorker(4, "new", "host3").runsOn("new").poll().loseLeader();
+        swarm.nodeDown(3)
+                .readyWorker(/* hostNumber= */ 4, "new", "host3")
+                .runsOn("new")
+                .poll()
+                .loseLeader();
         assertThat(pinsAfterForce()).isEqualTo("db on host3");
     }
 
@@ -278,29 +277,34 @@ class DataSafetyTest {
         swarm.replicas = 3;
         swarm.runsOn("m1", "m2", "m3").poll();
         swarm.replicas = 2;
-        assertThat(swarm.poll().runsOn("m1", "m2").poll().findingText(FindingCode.DATA_LEFT_BEHIND))
-                .isEmpty();
+        swarm.poll().runsOn("m1", "m2").poll();
+        assertThat(swarm.findingText(FindingCode.DATA_LEFT_BEHIND)).isEmpty();
     }
 
     @Test
     void pinsLocalServicesBeforeRestartingDocker() {
+        // db runs on host3, which a restart on host1 does not affect.
         swarm.poll();
         assertThat(admit(RESTART)).isEqualTo(RESTART);
 
+        // On host1, db must be pinned first.
         swarm.runsOn("m1").poll();
         assertThat(DataFixture.describe(admit(RESTART))).isEqualTo("pin db on host1");
 
         swarm.pinnedTo("host1").poll();
         assertThat(admit(RESTART)).isEqualTo(RESTART);
 
+        // An anonymous volume is not data to protect.
         swarm.unnamedVolume = true;
         swarm.poll();
         assertThat(admit(RESTART)).isEqualTo(RESTART);
 
+        // Without a list of the services, the risk cannot be assessed.
         swarm.builder.stub(new Query.ListServices(), new ApiReply.NotSent<>());
         assertThat(admit(RESTART).reason()).isEqualTo(Reason.DATA_UNKNOWN);
     }
 
+    /** While the only manager restarts, a worker may miss its heartbeats and lose its tasks. */
     @Test
     void pinsServicesOnWorkersBeforeRestartingOnlyManager() {
         swarm.nodeDown(2);
@@ -327,22 +331,79 @@ class DataSafetyTest {
         assertThat(DataFixture.describe(admit(start))).isEqualTo("pin db on host1");
     }
 
+    /** After the rejoin, Swarm could start a second task that writes to the same volume. */
     @ParameterizedTest
-    @CsvSource({"true, OLD_TASK_RUNS", "false, REJOINING"})
+    @CsvSource({
+        // db has a volume, expected reason
+        "true, OLD_TASK_RUNS",
+        "false, REJOINING"
+    })
     void delaysRejoinWhileOldTaskStillUsesVolume(boolean hasVolume, Reason reason) {
         swarm.localVolume = hasVolume;
         swarm.runsOn("m1").poll();
         swarm.builder.withDocker(SwarmState.INACTIVE);
         // The host has just left the Swarm as node m9, and a container from its even earlier node m1 still runs.
-        OwnNode formerNode =
-                new OwnNode("m9", Optional.of(WorldBuilder.CLUSTER), "10.0.0.1", 2377, true, 0, Availability.ACTIVE);
+        OwnNode formerNode = new OwnNode(
+                "m9",
+                Optional.of(WorldBuilder.CLUSTER),
+                "10.0.0.1",
+                /* port= */ 2377,
+                /* manager= */ true,
+                /* epoch= */ 0,
+                Availability.ACTIVE);
         swarm.builder
                 .receiveReports(WorldBuilder.report(2, SwarmState.HAS_LEADER))
                 .stub(new Query.FindReplacementAddress("10.0.0.1"), Optional.empty())
                 .recordAction(
-                        new Plan.Act(new Operation.Leave(formerNode, NodeSetup.DEFAULTS, 0), Reason.LIMBO, ""),
+                        new Plan.Act(
+                                new Operation.Leave(formerNode, NodeSetup.DEFAULTS, /* epoch= */ 0), Reason.LIMBO, ""),
                         Result.SUCCESS);
         assertThat(Rules.REJOIN.decide(swarm.builder.runSeconds(1).world()).reason())
                 .isEqualTo(reason);
+    }
+
+    /** Returns why a force would be refused, or an empty text if the force is allowed. */
+    private String forceRefusal() {
+        return DataSafety.checkForce(swarm.builder.world())
+                .map(DataFixture::describe)
+                .orElse("");
+    }
+
+    /** Returns the proposal if it may run now, or else the plan that replaces it. */
+    private Plan admit(Plan.Act proposal) {
+        return new Gate(List.of(Gate.Check.DATA, Gate.Check.OBSERVE))
+                .admit(proposal, _ -> proposal, swarm.builder.world());
+    }
+
+    /** Loses host3, and then the leader, which has just created a replacement task in the given state on host2. */
+    private void loseLeaderWhileReplacingTask(TaskState desired, TaskState state) {
+        swarm.poll()
+                .nodeDown(3)
+                .removeTasks()
+                .addTask("m3", /* desired= */ TaskState.SHUTDOWN, /* state= */ TaskState.RUNNING)
+                .addTask("m2", desired, state)
+                .poll()
+                .loseLeader();
+    }
+
+    private String pinsAfterForce() {
+        return Operation.ServicePin.describe(DataSafety.pinsForForce(swarm.builder.world()));
+    }
+
+    private void assertNoWarningAndNoPinsNeeded() {
+        assertThat(DataFindings.of(swarm.builder.world())).isEmpty();
+
+        swarm.loseLeaderButReach("m2");
+        assertForceAllowedWithoutPins();
+    }
+
+    private void assertForceAllowedWithPins(String expectedPins) {
+        assertThat(forceRefusal()).isEmpty();
+        assertThat(pinsAfterForce()).isEqualTo(expectedPins);
+    }
+
+    private void assertForceAllowedWithoutPins() {
+        assertThat(forceRefusal()).isEmpty();
+        assertThat(pinsAfterForce()).isEmpty();
     }
 }

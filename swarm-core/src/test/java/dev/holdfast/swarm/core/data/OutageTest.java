@@ -26,10 +26,15 @@ import org.junit.jupiter.params.provider.CsvSource;
 /**
  * Tests which services count as stopped after the Swarm has lost its leader, and whether a new leader would
  * help. In the {@link DataFixture}, the agent runs on host1 (node m1), web runs on m1 and m2, and db runs only on m3.
+ *
+ * <p>A chain of calls is a sequence of events among three managers. Each {@code poll()} shows the agent the Swarm as
+ * it is at that point. {@code loseLeader()} loses both other nodes. In the tables, the constraint {@code
+ * node.id!=none} allows every node, and an empty cell means "none".
  */
 class OutageTest {
     private final DataFixture swarm = new DataFixture();
 
+    /** Without a volume, a leader could start db on any node that its constraints allow. */
     @BeforeEach
     void makeDbStateless() {
         swarm.localVolume = false;
@@ -46,9 +51,15 @@ class OutageTest {
         assertThat(outage.unschedulable()).isEmpty();
         assertThat(outage.nonEssential()).isEmpty();
         assertThat(swarm.outage().describe()).contains("without a running task: db", "stop 1 container here");
-        assertThat(swarm.reachable("m3").outage().runningServices()).isEqualTo(2);
+
+        swarm.reachable("m3");
+        assertThat(swarm.outage().runningServices()).isEqualTo(2);
     }
 
+    /**
+     * Here db may not run on m1, so a leader helps only if db has stopped and m2 or m3 is alive. A report is forged if
+     * host2 claims to be m3. An empty "running" cell is a report without a list of services.
+     */
     @ParameterizedTest(name = "{0}")
     @CsvSource(textBlock = """
         # case,                                  reporting host, claimed node, running, reachable, needs leader
@@ -77,12 +88,21 @@ class OutageTest {
         assertThat(swarm.outage().needsLeader()).as(name).isEqualTo(needsLeader);
     }
 
+    /** The evidence is a report that db runs (first row), or a reply from db's node (second row). */
     @ParameterizedTest
-    @CsvSource({"db,", "web, m3"})
+    @CsvSource({
+        // service that host2 reports, reachable node
+        "db,",
+        "web, m3"
+    })
     void countsServiceAsRunningForThirtySecondsAfterLastEvidence(String reportedService, String reachableNode) {
-        swarm.poll().agentReportsRunning(2, "m2", reportedService).loseLeaderButReach(reachableNode);
+        swarm.poll()
+                .agentReportsRunning(/* hostNumber= */ 2, "m2", reportedService)
+                .loseLeaderButReach(reachableNode);
         swarm.builder.stopReports("a2").advanceClock(Duration.ofSeconds(29));
-        assertThat(swarm.reachable().outage().needsLeader()).isFalse();
+        swarm.reachable(/* no nodes */ );
+        assertThat(swarm.outage().needsLeader()).isFalse();
+
         swarm.builder.advanceClock(Duration.ofSeconds(1));
         assertThat(swarm.outage().needsLeader()).isTrue();
     }
@@ -111,6 +131,7 @@ class OutageTest {
 
     @ParameterizedTest
     @CsvSource({
+        // restart policy is "none", has a volume on the lost host, essential, expected text
         "true, false, true, a leader could not start db",
         "false, true, true, a leader could not start db",
         "false, false, false, 'not essential: db'"
@@ -120,41 +141,57 @@ class OutageTest {
         swarm.oneShot = oneShot;
         swarm.localVolume = hasVolume;
         swarm.labels.put("holdfast.essential", essential);
-        assertThat(swarm.poll().loseLeaderButReach("m2").outage().needsLeader()).isFalse();
+        swarm.poll().loseLeaderButReach("m2");
+        assertThat(swarm.outage().needsLeader()).isFalse();
         assertThat(swarm.outage().describe()).contains("without a running task: db", expectedText);
     }
 
     @Test
     void needsLeaderIfServiceStoppedOnReachableDataHost() {
         swarm.localVolume = true;
-        swarm.poll().loseLeaderButReach("m3").agentReportsRunning(3, "m3");
+        // host3 is alive, and reports that it runs no services.
+        swarm.poll().loseLeaderButReach("m3").agentReportsRunning(/* hostNumber= */ 3, "m3");
         assertThat(swarm.outage().needsLeader()).isTrue();
     }
 
     @Test
     void expectsRecentlyDrainedOrShutDownManagerBack() {
         // Polling only the node list is enough for the agent to persist the drain.
-        swarm.poll().availability(2, Availability.DRAIN);
+        swarm.poll().availability(/* hostNumber= */ 2, Availability.DRAIN);
         swarm.builder.withLeader(swarm.nodes.toArray(SwarmNode[]::new));
         Timestamp now = swarm.loseLeader().builder.world().now();
         var shutDownPeer = KnownPeers.Peer.of(WorldBuilder.report(3, SwarmState.NO_LEADER), now)
                 .withShutdown(now);
-        swarm.builder.apply(
-                new Observation.Tick(now, new KnownPeers(false, 3, List.of(shutDownPeer), Set.of("a3"), Map.of())));
+        swarm.builder.apply(new Observation.Tick(
+                now,
+                new KnownPeers(
+                        /* channelDisabled= */ false,
+                        /* memberCount= */ 3,
+                        List.of(shutDownPeer),
+                        Set.of("a3"),
+                        /* byAddress= */ Map.of())));
         assertThat(swarm.outage().expectedBack()).containsExactly("10.0.0.2 was drained", "10.0.0.3 was shut down");
-        assertThat(swarm.reachable("m2", "m3").outage().expectedBack()).isEmpty();
+
+        swarm.reachable("m2", "m3");
+        assertThat(swarm.outage().expectedBack()).isEmpty();
+
         swarm.builder.advanceClock(Duration.ofHours(1));
-        assertThat(swarm.poll().loseLeader().outage().expectedBack())
+        swarm.poll().loseLeader();
+        assertThat(swarm.outage().expectedBack())
                 .as("a drain that is an hour old counts as permanent")
                 .isEmpty();
     }
 
     @Test
     void reportsUnknownWithoutSavedTasksOrContainerList() {
-        assertThat(swarm.loseLeader().outage().known()).isFalse();
+        // The agent has never polled the tasks.
+        swarm.loseLeader();
+        assertThat(swarm.outage().known()).isFalse();
         assertThat(DataSafety.checkForce(swarm.builder.world()))
                 .map(Plan::reason)
                 .hasValue(Reason.DATA_UNKNOWN);
+
+        // The tasks are known, but the local containers are not.
         swarm.poll().loseLeader();
         swarm.builder.stub(new Query.ListTaskContainers(), new ApiReply.NotSent<>());
         assertThat(swarm.outage().describe()).contains("not known", "would stop the service containers here");
@@ -164,31 +201,49 @@ class OutageTest {
     void keepsLastPlacementIfListingServicesFails() {
         swarm.poll();
         swarm.builder.stub(new Query.ListServices(), new ApiReply.NotSent<>());
-        assertThat(swarm.loseLeader().outage().stoppedServices()).containsExactly("db");
+        swarm.loseLeader();
+        assertThat(swarm.outage().stoppedServices()).containsExactly("db");
     }
 
     @Test
     void doesNotCountServiceWhoseNodeWasRemoved() {
         swarm.poll().removeTasks();
         swarm.nodes.removeLast();
-        assertThat(swarm.poll().loseLeader().outage().stoppedServices()).isEmpty();
+        swarm.poll().loseLeader();
+        assertThat(swarm.outage().stoppedServices()).isEmpty();
     }
 
+    /** A surviving node starts its task without a leader, and a leader does not help a service that keeps crashing. */
     @ParameterizedTest
-    @CsvSource({"m3, false, true", "m3, true, false", "m2, false, false", "m1, false, false"})
+    @CsvSource({
+        // node of the starting task (only m3 is lost), previous task failed, needs leader
+        "m3, false, true",
+        "m3, true, false",
+        "m2, false, false",
+        "m1, false, false"
+    })
     void countsTaskStartingOnLostNodeUnlessItFailedRecently(
             String nodeId, boolean previousTaskFailed, boolean needsLeader) {
         swarm.removeTasks()
-                .task(1, nodeId, TaskState.SHUTDOWN, previousTaskFailed ? TaskState.FAILED : TaskState.SHUTDOWN)
-                .task(1, nodeId, TaskState.RUNNING, TaskState.STARTING);
-        assertThat(swarm.poll().loseLeaderButReach("m2").outage().needsLeader()).isEqualTo(needsLeader);
+                .addTask(
+                        nodeId,
+                        /* desired= */ TaskState.SHUTDOWN,
+                        /* state= */ previousTaskFailed ? TaskState.FAILED : TaskState.SHUTDOWN)
+                .addTask(nodeId, /* desired= */ TaskState.RUNNING, /* state= */ TaskState.STARTING);
+        swarm.poll().loseLeaderButReach("m2");
+        assertThat(swarm.outage().needsLeader()).isEqualTo(needsLeader);
     }
 
     @ParameterizedTest
-    @CsvSource({"1, true", "11, false"})
+    @CsvSource({
+        // minutes without a task, needs leader
+        "1, true",
+        "11, false"
+    })
     void needsNoLeaderIfPreviousLeaderFailedToReplaceTaskForTenMinutes(int minutes, boolean needsLeader) {
         swarm.poll().removeTasks().nodeDown(3).poll();
         swarm.builder.advanceClock(Duration.ofMinutes(minutes));
-        assertThat(swarm.poll().loseLeader().outage().needsLeader()).isEqualTo(needsLeader);
+        swarm.poll().loseLeader();
+        assertThat(swarm.outage().needsLeader()).isEqualTo(needsLeader);
     }
 }

@@ -30,8 +30,21 @@ import org.junit.jupiter.params.provider.CsvSource;
  * Tests the life cycle of a pin, the temporary placement constraint that keeps a service on the host with its
  * data after a force ({@code docker swarm init --force-new-cluster}), and the related findings. In the
  * {@link DataFixture}, the agent runs on host1 (node m1), and the service db has its volume on host3 (node m3).
+ *
+ * <p>A chain of calls is a sequence of events among three managers. Each {@code poll()} shows the agent the Swarm as
+ * it is at that point. {@code loseLeader()} loses both other nodes. Each test starts after a first poll. An empty plan
+ * or finding text means that there is none.
  */
 class PinsTest {
+    /** How long the agent keeps its own pin after the pin is no longer needed. */
+    private static final int OWN_PIN_GRACE_SECONDS = 15;
+    /** The same delay for a pin that another agent has added. */
+    private static final int FOREIGN_PIN_GRACE_SECONDS = 300;
+    /** How long the agent waits before it ends a drain that it has no record of. */
+    private static final int FOREIGN_DRAIN_GRACE_SECONDS = 60;
+
+    private static final int BEYOND_ALL_TIMEOUTS_SECONDS = 900;
+
     private final DataFixture swarm = new DataFixture().poll();
 
     /** Forces a new cluster and pins db, whose task then stays pending because host3 is down. */
@@ -41,7 +54,7 @@ class PinsTest {
                 .poll()
                 .applyPin()
                 .removeTasks()
-                .task(1, /* nodeId= */ "", TaskState.RUNNING, TaskState.PENDING)
+                .addTask(/* nodeId= */ "", /* desired= */ TaskState.RUNNING, /* state= */ TaskState.PENDING)
                 .poll();
     }
 
@@ -50,31 +63,52 @@ class PinsTest {
         assertThat(swarm.describePlan(Rules.PIN)).isEmpty();
         assertThat(swarm.findingText(FindingCode.DATA_NOT_PINNED))
                 .contains("constraints: [node.hostname==host3]", "holdfast.data=movable");
+
         // The user's own constraint ends the warning, and is never removed.
         swarm.constraints.add("node.hostname == host3");
         assertThat(DataFindings.of(swarm.poll().builder.world())).isEmpty();
-        assertThat(swarm.advanceSeconds(400).describePlan(Rules.UNPIN)).isEmpty();
+
+        swarm.advanceSeconds(FOREIGN_PIN_GRACE_SECONDS + 100);
+        assertThat(swarm.describePlan(Rules.UNPIN)).isEmpty();
+
         // The service waits for its host only once the leader has marked the node as down.
         swarm.replaceNode(3, node -> node.state(NodeState.UNKNOWN)).poll();
         assertThat(swarm.findingText(FindingCode.WAITS_FOR_HOST)).isEmpty();
-        assertThat(swarm.nodeDown(3).poll().findingText(FindingCode.WAITS_FOR_HOST))
-                .contains("--constraint-rm 'node.hostname == host3'");
+
+        swarm.nodeDown(3).poll();
+        assertThat(swarm.findingText(FindingCode.WAITS_FOR_HOST)).contains("--constraint-rm 'node.hostname == host3'");
     }
 
+    /** Even a failed force may have stopped tasks. Only a cancelled force never reached Docker. */
     @ParameterizedTest
-    @CsvSource({"SUCCESS, pin db on host3", "UNKNOWN, pin db on host3", "FAILURE, pin db on host3", "CANCELLED, ''"})
+    @CsvSource({
+        // result of the force, expected plan
+        "SUCCESS, pin db on host3",
+        "UNKNOWN, pin db on host3",
+        "FAILURE, pin db on host3",
+        "CANCELLED, ''"
+    })
     void pinsAfterForceEvenAfterAgentRestartAndInObserveMode(Result result, String expectedPlan) {
         swarm.loseLeader().force(result);
         swarm.builder.restartAgent().withHealMode(HealMode.OBSERVE);
-        assertThat(swarm.poll().describePlan(Rules.PIN)).isEqualTo(expectedPlan);
+        swarm.poll();
+        assertThat(swarm.describePlan(Rules.PIN)).isEqualTo(expectedPlan);
     }
 
+    /**
+     * Within five minutes of the force, a pin moves the service back. Later it keeps the service with its new data.
+     */
     @ParameterizedTest
-    @CsvSource({"60, pin db on host3", "600, pin db on host1"})
+    @CsvSource({
+        // seconds since the force, expected plan
+        "60, pin db on host3",
+        "600, pin db on host1"
+    })
     void pinsMovedServiceToOriginalHostOnlySoonAfterForce(int secondsSinceForce, String expectedPlan) {
         swarm.loseLeader().force(Result.SUCCESS);
         swarm.builder.advanceClock(Duration.ofSeconds(secondsSinceForce)).restartAgent();
-        assertThat(swarm.runsOn("m1").poll().describePlan(Rules.PIN)).isEqualTo(expectedPlan);
+        swarm.runsOn("m1").poll();
+        assertThat(swarm.describePlan(Rules.PIN)).isEqualTo(expectedPlan);
         assertThat(swarm.findingText(FindingCode.DATA_LEFT_BEHIND)).contains("old volume is on host3");
     }
 
@@ -82,7 +116,7 @@ class PinsTest {
     void advisesActivatingDrainedDataHost() {
         swarm.poll()
                 .advanceSeconds(1)
-                .availability(3, Availability.DRAIN)
+                .availability(/* hostNumber= */ 3, Availability.DRAIN)
                 .runsOn("m2")
                 .poll();
         assertThat(swarm.findingText(FindingCode.DATA_LEFT_BEHIND))
@@ -90,28 +124,32 @@ class PinsTest {
         assertThat(swarm.findingText(FindingCode.DATA_NOT_PINNED)).isEmpty();
 
         swarm.constraints.add("node.hostname==host3");
-        assertThat(swarm.removeTasks().poll().findingText(FindingCode.WAITS_FOR_HOST))
+        swarm.removeTasks().poll();
+        assertThat(swarm.findingText(FindingCode.WAITS_FOR_HOST))
                 .contains("--availability active host3", "--constraint-rm node.hostname==host3");
         assertThat(swarm.findingText(FindingCode.DATA_LEFT_BEHIND)).isEmpty();
     }
 
     @Test
     void prefersCurrentTaskListOverSavedPlacement() {
-        assertThat(swarm.loseLeader().runsOn("m2").force(Result.SUCCESS).poll().describePlan(Rules.PIN))
-                .isEqualTo("pin db on host2");
+        swarm.loseLeader().runsOn("m2").force(Result.SUCCESS).poll();
+        assertThat(swarm.describePlan(Rules.PIN)).isEqualTo("pin db on host2");
     }
 
     @Test
     void unpinsOnlyWhenServiceRunsOnFullyRejoinedHost() {
-        assertThat(forceAndPinToLostHost().advanceSeconds(900).describePlan(Rules.UNPIN))
-                .isEmpty();
+        forceAndPinToLostHost().advanceSeconds(BEYOND_ALL_TIMEOUTS_SECONDS);
+        assertThat(swarm.describePlan(Rules.UNPIN)).isEmpty();
         assertThat(swarm.findingText(FindingCode.WAITS_FOR_HOST))
                 .contains(
                         "waits for host3",
                         "rollback",
                         "docker service update --constraint-rm node.hostname==host3 --label-add holdfast.abandon=host3 db");
+
+        // host3 returns and runs db, but its coming rejoin will stop the task again.
         swarm.managerOutsideRaft(3).runsOn("m3").poll();
-        assertThat(swarm.advanceSeconds(60).describePlan(Rules.UNPIN))
+        swarm.advanceSeconds(60);
+        assertThat(swarm.describePlan(Rules.UNPIN))
                 .as("host3 still has to rejoin")
                 .isEmpty();
         assertThat(swarm.findingText(FindingCode.DATA_PINNED)).contains("rollback");
@@ -119,45 +157,65 @@ class PinsTest {
         // host3 rejoins under a new node ID, and its old entry stays in the list.
         SwarmNode oldEntry = swarm.nodeDown(3).nodes.get(2);
         swarm.nodes.add(oldEntry);
-        swarm.readyWorker(3, "new", "host3").runsOn("new").poll();
-        assertThat(swarm.advanceSeconds(15).describePlan(Rules.UNPIN)).isEqualTo("unpin db on host3");
+        swarm.readyWorker(/* hostNumber= */ 3, "new", "host3").runsOn("new").poll();
+        swarm.advanceSeconds(OWN_PIN_GRACE_SECONDS);
+        assertThat(swarm.describePlan(Rules.UNPIN)).isEqualTo("unpin db on host3");
+
+        // Once removed, the pin leaves no finding and is not restored.
         swarm.builder.recordAction((Plan.Act) swarm.builder.plan(Rules.UNPIN), Result.SUCCESS);
-        assertThat(swarm.redeploy().poll().findingText(FindingCode.DATA_LEFT_BEHIND))
-                .isEmpty();
-        assertThat(swarm.removeTasks().poll().describePlan(Rules.PIN)).isEmpty();
+        swarm.redeploy().poll();
+        assertThat(swarm.findingText(FindingCode.DATA_LEFT_BEHIND)).isEmpty();
+
+        swarm.removeTasks().poll();
+        assertThat(swarm.describePlan(Rules.PIN)).isEmpty();
     }
 
     @Test
     void removesOtherManagersPinAfterFiveMinutesUnlessServiceIsUpdating() {
-        assertThat(swarm.pinnedTo("host3").poll().advanceSeconds(290).describePlan(Rules.UNPIN))
-                .startsWith("wait");
-        assertThat(swarm.advanceSeconds(10).describePlan(Rules.UNPIN)).isEqualTo("unpin db on host3");
+        swarm.pinnedTo("host3").poll().advanceSeconds(FOREIGN_PIN_GRACE_SECONDS - 10);
+        assertThat(swarm.describePlan(Rules.UNPIN)).startsWith("wait");
+
+        swarm.advanceSeconds(10);
+        assertThat(swarm.describePlan(Rules.UNPIN)).isEqualTo("unpin db on host3");
+
         swarm.updating = true;
-        assertThat(swarm.poll().describePlan(Rules.UNPIN)).isEmpty();
+        swarm.poll();
+        assertThat(swarm.describePlan(Rules.UNPIN)).isEmpty();
     }
 
     @Test
     void restoresPinRemovedByDeployUnlessServiceHasMoved() {
-        assertThat(forceAndPinToLostHost().advanceSeconds(900).redeploy().poll().describePlan(Rules.PIN))
-                .isEqualTo("pin db on host3");
-        assertThat(swarm.runsOn("m1").poll().describePlan(Rules.PIN)).isEmpty();
+        forceAndPinToLostHost()
+                .advanceSeconds(BEYOND_ALL_TIMEOUTS_SECONDS)
+                .redeploy()
+                .poll();
+        assertThat(swarm.describePlan(Rules.PIN)).isEqualTo("pin db on host3");
+
+        swarm.runsOn("m1").poll();
+        assertThat(swarm.describePlan(Rules.PIN)).isEmpty();
         assertThat(swarm.findingText(FindingCode.DATA_LEFT_BEHIND)).contains("moved to host1", "on host3");
     }
 
+    /** An operator removes only the constraint, whereas a deploy removes the pin's label too. */
     @Test
     void doesNotRestorePinRemovedByOperator() {
         forceAndPinToLostHost();
         swarm.constraints.clear();
-        assertThat(swarm.poll().describePlan(Rules.PIN)).isEmpty();
+        swarm.poll();
+        assertThat(swarm.describePlan(Rules.PIN)).isEmpty();
+
         swarm.labels.put("holdfast.abandon", "host3");
-        assertThat(swarm.runsOn("m1").poll().describePlan(Rules.PIN)).isEmpty();
+        swarm.runsOn("m1").poll();
+        assertThat(swarm.describePlan(Rules.PIN)).isEmpty();
         assertThat(swarm.findingText(FindingCode.DATA_LEFT_BEHIND)).isEmpty();
     }
 
     @Test
     void pinsServicesBeforeAllowingNodeToLeave() {
-        swarm.managerOutsideRaft(3).poll().agentReports(3, "m3");
+        swarm.managerOutsideRaft(3).poll().agentReports(/* hostNumber= */ 3, "m3");
         assertThat(swarm.describePlan(Rules.PIN)).isEmpty();
+
+        // host3 asks to leave and rejoin. The check objects until db is pinned.
         swarm.builder.apply(new Observation.PeerRequested("a3", new PeerRequest.Readmit("m3", "proof")));
         assertThat(DataSafety.checkLeave(swarm.builder.world(), "m3")).isPresent();
         assertThat(DataSafety.checkLeave(swarm.applyPin().builder.world(), "m3"))
@@ -165,7 +223,11 @@ class PinsTest {
     }
 
     @ParameterizedTest
-    @CsvSource({"m2, on host3", "m1, 'on host3, host2'"})
+    @CsvSource({
+        // node on which db ends up after host3 and host2, expected text
+        "m2, on host3",
+        "m1, 'on host3, host2'"
+    })
     void reportsEveryHostWhereDataWasLeftBehind(String finalNode, String expectedText) {
         moveToHost2AndRestartAgent();
         assertThat(dataLeftBehindAfterRunningOn(finalNode)).contains(expectedText);
@@ -191,24 +253,13 @@ class PinsTest {
         assertThat(dataLeftBehindAfterRunningOn("m3")).contains("on host2");
     }
 
-    private void moveToHost2AndRestartAgent() {
-        swarm.runsOn("m2").poll();
-        swarm.builder.restartAgent();
-    }
-
-    private String dataLeftBehindAfterRunningOn(String nodeId) {
-        swarm.runsOn(nodeId)
-                .task(1, "m2", TaskState.SHUTDOWN, TaskState.SHUTDOWN)
-                .poll();
-        return swarm.findingText(FindingCode.DATA_LEFT_BEHIND);
-    }
-
     @Test
     void remembersDataHostWhenServiceIsRecreated() {
+        // The service is removed, and then created with the same name and a new ID.
         swarm.builder.stub(new Query.ListServices(), new ApiReply.Ok<>(new Workload(List.of(), List.of(), true)));
         swarm.serviceId = "recreated";
-        assertThat(swarm.runsOn("m2").poll().findingText(FindingCode.DATA_LEFT_BEHIND))
-                .contains("on host3");
+        swarm.runsOn("m2").poll();
+        assertThat(swarm.findingText(FindingCode.DATA_LEFT_BEHIND)).contains("on host3");
     }
 
     @Test
@@ -216,34 +267,52 @@ class PinsTest {
         swarm.replicas = 2;
         swarm.runsOn("m3", "m2").poll();
         swarm.replicas = 1;
-        swarm.runsOn("m3").poll().readyWorker(3, "m3", "renamed").poll();
+        swarm.runsOn("m3")
+                .poll()
+                .readyWorker(/* hostNumber= */ 3, "m3", "renamed")
+                .poll();
         assertThat(swarm.findingText(FindingCode.DATA_LEFT_BEHIND)).isEmpty();
     }
 
+    /** If a returning node got a new task while its old one still runs, two tasks would write to one volume. */
     @Test
     void keepsLostNodeDrainedUntilItsOldTasksHaveEnded() {
         swarm.constraints.add("node.hostname==host3");
         swarm.nodeDown(3)
                 .removeTasks()
-                .task(1, "m3", TaskState.SHUTDOWN, TaskState.RUNNING)
+                .addTask("m3", /* desired= */ TaskState.SHUTDOWN, /* state= */ TaskState.RUNNING)
                 .poll();
         assertThat(swarm.describePlan(Rules.RECOVER)).as("without a force").isEmpty();
-        assertThat(swarm.loseLeader().force(Result.SUCCESS).poll().describePlan(Rules.RECOVER))
-                .isEqualTo("drain host2, host3");
+
+        swarm.loseLeader().force(Result.SUCCESS).poll();
+        assertThat(swarm.describePlan(Rules.RECOVER)).isEqualTo("drain host2, host3");
+
         // host3 returns, carrying the label that marks Holdfast's drain.
         swarm.replaceNode(3, node -> node.role(NodeRole.MANAGER).version(12).drainedByHoldfast());
-        assertThat(swarm.poll().advanceSeconds(60).describePlan(Rules.ACTIVATE)).startsWith("wait");
-        assertThat(swarm.findingText(FindingCode.NODE_DRAINED)).contains("host3");
-        // The leader no longer lists the old task, but host3's agent still reports it.
-        swarm.removeTasks().poll().agentReportsRunning(3, "m3", "db").advanceSeconds(61);
+        swarm.poll().advanceSeconds(FOREIGN_DRAIN_GRACE_SECONDS);
         assertThat(swarm.describePlan(Rules.ACTIVATE)).startsWith("wait");
-        assertThat(swarm.agentReportsRunning(3, "m3", "web").advanceSeconds(60).describePlan(Rules.ACTIVATE))
-                .isEqualTo("activate host3");
+        assertThat(swarm.findingText(FindingCode.NODE_DRAINED)).contains("host3");
+
+        // The leader no longer lists the old task, but host3's agent still reports it.
+        swarm.removeTasks()
+                .poll()
+                .agentReportsRunning(/* hostNumber= */ 3, "m3", "db")
+                .advanceSeconds(FOREIGN_DRAIN_GRACE_SECONDS + 1);
+        assertThat(swarm.describePlan(Rules.ACTIVATE)).startsWith("wait");
+
+        // The old task has ended.
+        swarm.agentReportsRunning(/* hostNumber= */ 3, "m3", "web").advanceSeconds(FOREIGN_DRAIN_GRACE_SECONDS);
+        assertThat(swarm.describePlan(Rules.ACTIVATE)).isEqualTo("activate host3");
     }
 
+    /**
+     * The service is back on host3, and the task history has no trace of its time on host2. So no operator moved it
+     * back: a force has replaced the state of the leader that had moved it.
+     */
     @Test
     void reportsDataWrittenUnderSupersededLeader() {
-        assertThat(swarm.runsOn("m2").poll().runsOn("m3").poll().findingText(FindingCode.DATA_LEFT_BEHIND))
+        swarm.runsOn("m2").poll().runsOn("m3").poll();
+        assertThat(swarm.findingText(FindingCode.DATA_LEFT_BEHIND))
                 .contains("back with its data on host3", "in a volume on host2")
                 .doesNotContain("==host2");
     }
@@ -256,9 +325,12 @@ class PinsTest {
                 .withLeader(swarm.nodes.toArray(SwarmNode[]::new))
                 .stub(new Query.ListServices(), new ApiReply.NotSent<>());
         assertThat(swarm.describePlan(Rules.PIN)).isEqualTo("pin db on host1");
-        assertThat(swarm.applyPin().describePlan(Rules.PIN)).isEmpty();
+
+        swarm.applyPin();
+        assertThat(swarm.describePlan(Rules.PIN)).isEmpty();
     }
 
+    /** The fast polling is brief: it still applies 4 s after a container event, but no longer after 8 s. */
     @Test
     void pollsContainersMoreOftenAfterEvent() {
         WorldBuilder builder = swarm.builder.apply(new Observation.DockerEvent(
@@ -271,9 +343,11 @@ class PinsTest {
 
     @Test
     void suppressesWarningWhilePinIsPending() {
-        assertThat(swarm.loseLeader().force(Result.SUCCESS).poll().findingText(FindingCode.DATA_NOT_PINNED))
-                .isEmpty();
-        assertThat(swarm.advanceSeconds(60).findingText(FindingCode.DATA_NOT_PINNED))
+        swarm.loseLeader().force(Result.SUCCESS).poll();
+        assertThat(swarm.findingText(FindingCode.DATA_NOT_PINNED)).isEmpty();
+
+        swarm.advanceSeconds(60);
+        assertThat(swarm.findingText(FindingCode.DATA_NOT_PINNED))
                 .as("the pin was not applied within a minute")
                 .contains("db");
     }
@@ -285,5 +359,18 @@ class PinsTest {
                 .stub(new Query.ListServices(), new ApiReply.NotSent<>())
                 .withLeader(NodeBuilder.leader(1), NodeBuilder.worker(3));
         assertThat(swarm.findingText(FindingCode.WAITS_FOR_HOST)).isEmpty();
+    }
+
+    private void moveToHost2AndRestartAgent() {
+        swarm.runsOn("m2").poll();
+        swarm.builder.restartAgent();
+    }
+
+    /** Runs db on the node, with its ended task on host2 still in the task history, and returns the finding. */
+    private String dataLeftBehindAfterRunningOn(String nodeId) {
+        swarm.runsOn(nodeId)
+                .addTask("m2", /* desired= */ TaskState.SHUTDOWN, /* state= */ TaskState.SHUTDOWN)
+                .poll();
+        return swarm.findingText(FindingCode.DATA_LEFT_BEHIND);
     }
 }

@@ -24,18 +24,22 @@ import org.junit.jupiter.params.provider.EnumSource;
 /** Tests which {@link Finding}s, the problems that the status shows, result from a reconciliation round. */
 class FindingsTest {
     private static final String HOST = "a";
+    private static final int GRACE_PERIOD_SECONDS = 60;
+    private static final int ROUND_SECONDS = 25;
 
+    /** A refused force is excluded, because the finding about the missing leader already explains it. */
     @ParameterizedTest
     @EnumSource(value = Rules.class, names = "FORCE", mode = EnumSource.Mode.EXCLUDE)
     void reportsRefusalThatLastsLongerThanOneMinute(Rules rule) {
         Plan refusal = new Plan.Refuse(Reason.LIMIT_REACHED, "");
         WorldBuilder builder = new WorldBuilder();
-        for (int seconds = 0; seconds < 100; seconds += 25) {
+        for (int seconds = 0; seconds < 4 * ROUND_SECONDS; seconds += ROUND_SECONDS) {
             Round round = Round.evaluate(builder.world(), Gate.ALL).withPlan(rule, refusal);
             assertThat(Findings.of(round, HOST))
                     .filteredOn(finding -> finding.code() == FindingCode.REPAIR_REFUSED)
-                    .hasSize(seconds > 60 ? 1 : 0);
-            builder.apply(round.toObservation()).advanceClock(Duration.ofSeconds(25));
+                    .hasSize(seconds > GRACE_PERIOD_SECONDS ? 1 : 0);
+            // Feeding the round back lets the agent remember since when the rule has refused.
+            builder.apply(round.toObservation()).advanceClock(Duration.ofSeconds(ROUND_SECONDS));
         }
     }
 
@@ -45,11 +49,12 @@ class FindingsTest {
         Round round = new WorldBuilder()
                 .withDocker(state)
                 .becomeMaster()
-                .runSeconds(90)
+                .runSeconds(GRACE_PERIOD_SECONDS + 30)
                 .runRound();
         assertThat(Findings.of(round, HOST)).isEmpty();
     }
 
+    /** A new leader lists a node as UNKNOWN until its first heartbeat. That is not a failure of the node. */
     @ParameterizedTest
     @CsvSource({"UNKNOWN, SERVICES_UNKNOWN", "DOWN, NODE_DOWN"})
     void distinguishesUnknownNodeFromDownNode(NodeState state, FindingCode expected) {

@@ -31,11 +31,19 @@ import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/** Tests how findings are grouped under their root causes, and which remedies the grouped effects keep. */
+/**
+ * Tests how findings (problems in the status) are grouped under their root causes, and which remedies the grouped
+ * effects keep.
+ *
+ * <p>{@code reportedBy("a", NODE_DOWN, "c")} reads: host a reports that node c is down. The key of a finding is {@code
+ * code/subject}, followed by {@code @host} if each host's report is a separate problem. Reports with the same key
+ * count once. HOST_SILENT is an unreachable agent, and SERVICES_NOT_WHOLE a service that lacks tasks.
+ */
 class RootCausesTest {
 
     @ParameterizedTest
     @CsvSource({
+        // cause, subject of the cause, effect, remedies that each effect keeps
         "NODE_DOWN, m2, WAITS_FOR_HOST, 1",
         "TWO_LEADERS, swarm, WAITS_FOR_HOST, 0",
         "SERVICE_UNREACHED, web, PORTS_SILENT, 1",
@@ -86,7 +94,7 @@ class RootCausesTest {
                                 reportedBy("a", SERVICES_NOT_WHOLE, "db"),
                                 reportedBy("a", WAITS_FOR_HOST, "db"),
                                 reportedBy("a", NO_MANAGER_MAY_FAIL, "swarm")),
-                        List.of(new Root("host-silent/c", 5))),
+                        List.of(new Root("host-silent/c", /* effects= */ 5))),
                 Arguments.of(
                         "Docker is down on one host",
                         List.of(
@@ -96,7 +104,7 @@ class RootCausesTest {
                                 reportedBy("c", INSTANCE_FAULT, "VI"),
                                 reportedBy("c", DOCKER_DOWN, "c"),
                                 finding(NOBODY_TAKES_OVER, "vip")),
-                        List.of(new Root("docker-down/c", 5))),
+                        List.of(new Root("docker-down/c", /* effects= */ 5))),
                 Arguments.of(
                         "the Swarm has no leader",
                         List.of(
@@ -105,7 +113,7 @@ class RootCausesTest {
                                 finding(NOBODY_TAKES_OVER, "vip"),
                                 reportedBy("a", SWARM_NO_LEADER, "swarm"),
                                 reportedBy("a", HEALING_BLOCKED, "x")),
-                        List.of(new Root("swarm-no-leader/swarm", 4))),
+                        List.of(new Root("swarm-no-leader/swarm", /* effects= */ 4))),
                 Arguments.of(
                         "the Swarm has two leaders",
                         List.of(
@@ -116,7 +124,7 @@ class RootCausesTest {
                                 reportedBy("a", SERVICES_NOT_WHOLE, "web"),
                                 reportedBy("b", REPAIR_REFUSED, "rejoin"),
                                 reportedBy("a", FORCED_BY_OTHERS, "a")),
-                        List.of(new Root("two-leaders/swarm", 6))),
+                        List.of(new Root("two-leaders/swarm", /* effects= */ 6))),
                 Arguments.of(
                         "an operator has forced a new cluster",
                         List.of(
@@ -124,51 +132,59 @@ class RootCausesTest {
                                 reportedBy("b", FORCED_BY_OTHERS, "b"),
                                 reportedBy("a", QUORUM_OVERRULED, "swarm"),
                                 reportedBy("a", NO_MANAGER_MAY_FAIL, "swarm")),
-                        List.of(new Root("quorum-overruled/swarm", 2))),
+                        List.of(new Root("quorum-overruled/swarm", /* effects= */ 2))),
                 Arguments.of(
                         "a manual force has dropped changes",
                         List.of(reportedBy("a", FORCED_BY_OTHERS, "b"), reportedBy("a", CHANGES_DROPPED, "swarm")),
-                        List.of(new Root("changes-dropped/swarm", 1))),
+                        List.of(new Root("changes-dropped/swarm", /* effects= */ 1))),
                 Arguments.of(
                         "a node fails after a manual force",
                         List.of(
                                 reportedBy("a", FORCED_BY_OTHERS, "b"),
                                 reportedBy("a", NODE_DOWN, "c"),
                                 reportedBy("a", NO_MANAGER_MAY_FAIL, "swarm")),
-                        List.of(new Root("node-down/c", 1), new Root("forced-by-others/b", 0))),
+                        List.of(
+                                new Root("node-down/c", /* effects= */ 1),
+                                new Root("forced-by-others/b", /* effects= */ 0))),
                 Arguments.of(
                         "one host is isolated",
                         List.of(
                                 reportedBy("a", NODE_DOWN, "c"),
                                 reportedBy("c", SWARM_NO_LEADER, "c"),
                                 reportedBy("a", NO_MANAGER_MAY_FAIL, "swarm")),
-                        List.of(new Root("swarm-no-leader/c", 2))),
+                        List.of(new Root("swarm-no-leader/c", /* effects= */ 2))),
                 Arguments.of(
                         "three hosts report the same problem",
                         List.of(
                                 reportedBy("a", SERVICES_NOT_WHOLE, "web"),
                                 reportedBy("b", SERVICES_NOT_WHOLE, "web"),
                                 reportedBy("c", SERVICES_NOT_WHOLE, "web")),
-                        List.of(new Root("services-not-whole/web", 0))),
+                        List.of(new Root("services-not-whole/web", /* effects= */ 0))),
                 Arguments.of(
                         "the same hook fails on two hosts",
                         List.of(reportedBy("a", HOOK_FAILED, "VI"), reportedBy("b", HOOK_FAILED, "VI")),
-                        List.of(new Root("hook-failed/VI@a", 1))),
+                        List.of(new Root("hook-failed/VI@a", /* effects= */ 1))),
                 Arguments.of(
                         "two hosts fail independently",
                         List.of(
                                 finding(HOST_SILENT, "b"),
                                 reportedBy("c", DOCKER_DOWN, "c"),
                                 reportedBy("a", NODE_DOWN, "c")),
-                        List.of(new Root("host-silent/b", 0), new Root("docker-down/c", 1))),
+                        List.of(
+                                new Root("host-silent/b", /* effects= */ 0),
+                                new Root("docker-down/c", /* effects= */ 1))),
                 Arguments.of(
                         "an unreachable agent does not explain missing tasks",
                         List.of(finding(HOST_SILENT, "b"), reportedBy("a", SERVICES_NOT_WHOLE, "web")),
-                        List.of(new Root("host-silent/b", 0), new Root("services-not-whole/web", 0))),
+                        List.of(
+                                new Root("host-silent/b", /* effects= */ 0),
+                                new Root("services-not-whole/web", /* effects= */ 0))),
                 Arguments.of(
                         "data left behind is always listed separately",
                         List.of(reportedBy("a", NODE_DOWN, "b"), reportedBy("a", DATA_LEFT_BEHIND, "db")),
-                        List.of(new Root("node-down/b", 0), new Root("data-left-behind/db", 0))));
+                        List.of(
+                                new Root("node-down/b", /* effects= */ 0),
+                                new Root("data-left-behind/db", /* effects= */ 0))));
     }
 
     @ParameterizedTest(name = "{0}")

@@ -1,7 +1,7 @@
 package dev.holdfast.swarm.core.force;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.junit.jupiter.params.provider.Arguments.arguments;
+import static org.junit.jupiter.params.provider.Arguments.argumentSet;
 
 import dev.holdfast.swarm.core.SnapshotBuilder;
 import dev.holdfast.swarm.core.cluster.ApiReply;
@@ -114,7 +114,14 @@ class DiagnosisTest {
     }
 
     private static SwarmSnapshot activeWithoutNodeId() {
-        var info = new DockerReplies.SwarmInfo("active", false, "", "", "", List.of(), Optional.empty());
+        var info = new DockerReplies.SwarmInfo(
+                "active",
+                /* controlAvailable= */ false,
+                /* nodeId= */ "",
+                /* nodeAddress= */ "",
+                /* error= */ "",
+                /* remoteManagers= */ List.of(),
+                /* cluster= */ Optional.empty());
         return SwarmClassifier.classify(new DockerReplies(new ApiReply.Ok<>(info), new ApiReply.NotSent<>()), 0);
     }
 
@@ -124,19 +131,19 @@ class DiagnosisTest {
 
     private static FactsBuilder onlyManager() {
         FactsBuilder facts = new FactsBuilder();
-        facts.self = Optional.of(FakeCluster.manager(1, false));
+        facts.self = Optional.of(FakeCluster.follower(1));
         return facts;
     }
 
     private static FactsBuilder manager() {
         FactsBuilder facts = onlyManager();
-        facts.otherManagers = List.of(FakeCluster.manager(2, false), FakeCluster.manager(3, false));
+        facts.otherManagers = List.of(FakeCluster.follower(2), FakeCluster.follower(3));
         return facts;
     }
 
     private static FactsBuilder worker() {
         FactsBuilder facts = new FactsBuilder();
-        facts.otherManagers = FakeCluster.managers(3);
+        facts.otherManagers = FakeCluster.managers(/* count= */ 3);
         return facts;
     }
 
@@ -153,20 +160,42 @@ class DiagnosisTest {
 
     static Stream<Arguments> problems() {
         return Stream.of(
-                arguments(broken(EXPIRED_CERTIFICATE), manager(), Reason.CERTIFICATE_EXPIRED),
-                arguments(broken("certificate (1 - m1) not valid before Tue"), manager(), Reason.CLOCK_WRONG),
-                arguments(activeWithoutNodeId(), manager(), Reason.ENGINE_STUCK),
-                arguments(runningAsWorker("m1"), manager().withFailedForce(), Reason.ENGINE_STUCK),
-                arguments(broken(DAMAGED_LOG), manager(), Reason.COPY_DAMAGED),
-                arguments(broken("WAL error cannot be repaired: unexpected EOF"), manager(), Reason.COPY_DAMAGED),
-                arguments(dockerDown(RAFT_PANIC), manager(), Reason.COPY_DAMAGED),
-                arguments(broken(UNREACHABLE_ADDRESS), manager().withNewAddress(), Reason.ADDRESS_CHANGED),
-                arguments(leaderless(), manager().withNewAddress(), Reason.ADDRESS_CHANGED),
-                arguments(
+                argumentSet("expired certificate", broken(EXPIRED_CERTIFICATE), manager(), Reason.CERTIFICATE_EXPIRED),
+                argumentSet(
+                        "certificate from the future",
+                        broken("certificate (1 - m1) not valid before Tue"),
+                        manager(),
+                        Reason.CLOCK_WRONG),
+                argumentSet("active without a node id", activeWithoutNodeId(), manager(), Reason.ENGINE_STUCK),
+                argumentSet(
+                        "manager stays a worker after a failed force",
+                        runningAsWorker("m1"),
+                        manager().withFailedForce(),
+                        Reason.ENGINE_STUCK),
+                argumentSet("checksum error in the Raft log", broken(DAMAGED_LOG), manager(), Reason.COPY_DAMAGED),
+                argumentSet(
+                        "truncated Raft log",
+                        broken("WAL error cannot be repaired: unexpected EOF"),
+                        manager(),
+                        Reason.COPY_DAMAGED),
+                argumentSet("Docker panics on its Raft log", dockerDown(RAFT_PANIC), manager(), Reason.COPY_DAMAGED),
+                argumentSet(
+                        "unreachable after an address change",
+                        broken(UNREACHABLE_ADDRESS),
+                        manager().withNewAddress(),
+                        Reason.ADDRESS_CHANGED),
+                argumentSet(
+                        "no leader after an address change",
+                        leaderless(),
+                        manager().withNewAddress(),
+                        Reason.ADDRESS_CHANGED),
+                argumentSet(
+                        "only manager has a new address",
                         snapshot(SwarmState.HAS_LEADER, "m1", "1 manager"),
                         onlyManager().withNewAddress(),
                         Reason.ADDRESS_CHANGED),
-                arguments(
+                argumentSet(
+                        "cannot bind the old address",
                         broken("bind: cannot assign requested address"),
                         manager().withNewAddress(),
                         Reason.ADDRESS_CHANGED));
@@ -182,20 +211,34 @@ class DiagnosisTest {
 
     static Stream<Arguments> inconclusiveStates() {
         return Stream.of(
-                // A firewall causes the same error as a changed address.
-                arguments(snapshot(SwarmState.BROKEN, "m1", UNREACHABLE_ADDRESS), manager()),
-                arguments(dockerDown("connection refused"), manager().withNewAddress()),
-                arguments(leaderless(), manager()),
-                // The other managers still reach this node, so it is behind NAT.
-                arguments(
+                argumentSet(
+                        "unreachable at an unchanged address, as behind a firewall",
+                        snapshot(SwarmState.BROKEN, "m1", UNREACHABLE_ADDRESS),
+                        manager()),
+                argumentSet(
+                        "new address, but Docker is stopped",
+                        dockerDown("connection refused"),
+                        manager().withNewAddress()),
+                argumentSet("only the leader is missing", leaderless(), manager()),
+                argumentSet(
+                        "new address, but still reached by the others, as behind NAT",
                         snapshot(SwarmState.HAS_LEADER, "m1", "3 managers"),
                         manager().withNewAddress()),
-                // The node has left after the failed force, and joined as a worker.
-                arguments(runningAsWorker("w1"), worker().withFailedForce()),
-                arguments(runningAsWorker("m1"), manager()),
-                arguments(leaderless(), manager().withFailedForce()),
-                arguments(snapshot(SwarmState.LOCKED, "", "locked"), manager().withNewAddress()),
-                arguments(
+                argumentSet(
+                        "joined as a new worker after a failed force",
+                        runningAsWorker("w1"),
+                        worker().withFailedForce()),
+                argumentSet("demoted without a force", runningAsWorker("m1"), manager()),
+                argumentSet(
+                        "manager still runs after a failed force",
+                        leaderless(),
+                        manager().withFailedForce()),
+                argumentSet(
+                        "new address, but locked",
+                        snapshot(SwarmState.LOCKED, "", "locked"),
+                        manager().withNewAddress()),
+                argumentSet(
+                        "new address, but in no Swarm",
                         snapshot(SwarmState.INACTIVE, "", "in no swarm"),
                         manager().withNewAddress()));
     }

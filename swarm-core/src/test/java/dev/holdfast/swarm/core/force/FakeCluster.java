@@ -74,8 +74,25 @@ import java.util.stream.Stream;
  * the plans. The agents run the real rules and exchange their real reports, and a force takes effect at once.
  *
  * <p>Host number N has the node id mN, the address 10.0.0.N and the agent name aN. Host 1 starts as VRRP MASTER.
+ *
+ * <p>Time passes in rounds of one second. In each round the agents run in the order of their numbers: an agent
+ * receives the reports of the others, polls the fields of its host, and plans. The fixture does not simulate Raft or
+ * VRRP, so a leader or MASTER changes only when a test or a force changes it. By default no service is deployed, all
+ * hosts booted days ago, and the gateway, which agents probe as a witness of their own connectivity, responds.
  */
 final class FakeCluster {
+    /** The time between two reconciliation rounds, and so the time until an agent notices a change. */
+    static final Duration ROUND = Duration.ofSeconds(1);
+    /** The default of {@code swarm.heal.hold}: how long the quorum must be lost before a force. */
+    static final Duration HOLD = Duration.ofSeconds(30);
+    /** The default of {@code swarm.heal.boot-grace}: how long a force waits for other managers to boot. */
+    static final Duration BOOT_GRACE = Duration.ofMinutes(5);
+    /** The default of {@code swarm.heal.patience}, the longest wait. It applies while all services still run. */
+    static final Duration PATIENCE = Duration.ofMinutes(10);
+
+    static final Duration LONGER_THAN_HOLD = HOLD.plusSeconds(10);
+    static final Duration LONGER_THAN_PATIENCE = PATIENCE.plusSeconds(100);
+
     static final InetAddress VIP = ip(70);
 
     final List<Host> hosts = new ArrayList<>();
@@ -93,21 +110,30 @@ final class FakeCluster {
     /** One host. Its mutable fields are the facts that the agent's queries return. */
     final class Host {
         final int number;
+        /** Holds the agent's knowledge and its clock. */
         final WorldBuilder builder = new WorldBuilder().addSensor(this::answerQuery);
+
         final List<Operation.Force> forces = new ArrayList<>();
+        /** The addresses on the host's interfaces. */
         final Set<InetAddress> addresses;
+
         final Map<Witness, Witness.Outcome> witnessOutcomes = new HashMap<>();
         /** Probe results by host number that replace the real ones, for example to simulate a firewall. */
         final Map<Integer, ProbeOutcome> probeOverrides = new HashMap<>();
 
         SwarmState state = HAS_LEADER;
+        /** PENDING simulates a Docker daemon that has started and not yet found a leader. */
         SwarmSnapshot.LocalState localState = SwarmSnapshot.LocalState.OTHER;
+        /** The error that Docker reports; null for none. */
         DockerFault fault;
+        /** Why Docker cannot be reached. Applies only in the state DOCKER_DOWN. */
         ConnectionFault connectionFault = ConnectionFault.NOT_RUNNING;
+
         ClusterFacts cluster = WorldBuilder.CLUSTER;
         /** The managers that this host's Docker daemon lists. */
         List<Manager> listedManagers;
 
+        /** The address that Docker reports for this node. */
         String address;
         /** The role with which Docker lists the nodes that are not Raft members. */
         NodeRole roleOfNonMembers = NodeRole.WORKER;
@@ -119,27 +145,31 @@ final class FakeCluster {
 
         Result forceResult = Result.SUCCESS;
         /** The Raft index that Docker's API reports. */
-        long stateIndex = 10;
+        long indexInApi = 10;
         /** The last index of the Raft log on disk; 0 if unknown. */
-        long lastLogIndex;
+        long indexOnDisk;
 
         long freeBytes = Long.MAX_VALUE;
         boolean agentRunning = true;
         boolean liveRestore;
+        /** Whether the node's key on disk is encrypted, as with autolock. */
         boolean keyEncrypted;
+        /** Whether the routes to the managers bypass the Swarm's interface. */
         boolean routedOverVpn;
+
         boolean probesHang;
         /** The agent's latest plan; null before the first round. */
         Plan plan;
 
-        private Timestamp booted = world().now();
+        /** When the agent last started. {@link #uptime} is the uptime at that moment. */
+        private Timestamp agentStartedAt = world().now();
 
         Host(int number, int managers) {
             this.number = number;
             address = ip(number).getHostAddress();
             addresses = new HashSet<>(Set.of(ip(number), VIP));
-            listedManagers = managers(managers, managers);
-            configure(null, HealConfig.defaults());
+            listedManagers = managers(managers, /* leader= */ managers);
+            configure(Optional.empty(), HealConfig.defaults());
         }
 
         World world() {
@@ -155,21 +185,26 @@ final class FakeCluster {
         }
 
         void setAdvertiseAddress(InetAddress advertise) {
-            configure(advertise, HealConfig.defaults());
+            configure(Optional.of(advertise), HealConfig.defaults());
         }
 
         /** Disables the boot grace, raises the minimum backoff to 40 s, and sets the witnesses if any are given. */
         void configureWithoutBootGrace(Witness... configuredWitnesses) {
-            configure(null, healConfig(Duration.ZERO, configuredWitnesses));
+            configure(Optional.empty(), healConfigWithoutBootGrace(configuredWitnesses));
         }
 
         void enableAutolock() {
-            cluster = new ClusterFacts("cluster", true, 0, Optional.empty(), 0);
+            cluster = new ClusterFacts(
+                    "cluster",
+                    /* autolock= */ true,
+                    /* dataPathPort= */ 0,
+                    /* trustRoot= */ Optional.empty(),
+                    /* forceRotate= */ 0);
         }
 
-        private void configure(InetAddress advertise, HealConfig heal) {
+        private void configure(Optional<InetAddress> advertise, HealConfig heal) {
             builder.apply(new Observation.ConfigReloaded(new SwarmConfig(
-                    true, SwarmConfig.DEFAULT_DOCKER_HOST, Optional.ofNullable(advertise), heal, Set.of(VIP))));
+                    /* enabled= */ true, SwarmConfig.DEFAULT_DOCKER_HOST, advertise, heal, Set.of(VIP))));
         }
 
         void setHealMode(HealMode mode) {
@@ -191,7 +226,7 @@ final class FakeCluster {
         void restartAgent() {
             boolean master = world().responsibilities().isMaster();
             builder.restartAgent();
-            booted = world().now();
+            agentStartedAt = world().now();
             setMaster(master);
         }
 
@@ -204,9 +239,9 @@ final class FakeCluster {
         /** Puts Docker into the state that a successful force leaves. */
         void becomeOnlyManager() {
             state = HAS_LEADER;
-            listedManagers = List.of(manager(number, true));
+            listedManagers = List.of(leader(number));
             roleOfNonMembers = NodeRole.MANAGER;
-            stateIndex += 10;
+            indexInApi += 10;
         }
 
         void assertPlan(Class<? extends Plan> type, Reason reason) {
@@ -242,7 +277,8 @@ final class FakeCluster {
                             oneWayRouters,
                             world().persistentState().oneWayPartition().routersFromEarlierRun(world()));
                 case Query.ListServices _ ->
-                    new ApiReply.Ok<>(new Workload(List.copyOf(services), List.copyOf(tasks), true));
+                    new ApiReply.Ok<>(
+                            new Workload(List.copyOf(services), List.copyOf(tasks), /* includesEndedTasks= */ true));
                 case Query.FindReachableNodes _ ->
                     others().filter(host -> host.state != DOCKER_DOWN)
                             .map(host -> "m" + host.number)
@@ -264,8 +300,8 @@ final class FakeCluster {
                         .map(FakeCluster::vpnRoute)
                         .toList();
             }
-            Duration currentUptime = uptime.plus(world().now().since(booted));
-            return new LocalFacts(currentUptime, lastLogIndex, freeBytes, keyEncrypted, addressChange, detours);
+            Duration currentUptime = uptime.plus(world().now().since(agentStartedAt));
+            return new LocalFacts(currentUptime, indexOnDisk, freeBytes, keyEncrypted, addressChange, detours);
         }
 
         private ProbeHistory.ProbeResult probe(Endpoint endpoint) {
@@ -307,7 +343,7 @@ final class FakeCluster {
                     .role(roleOfNonMembers)
                     .state(other.state == DOCKER_DOWN ? NodeState.DOWN : NodeState.READY)
                     .address(other.address)
-                    .version(stateIndex);
+                    .version(indexInApi);
             listedManagers.stream()
                     .filter(manager -> manager.id().equals("m" + other.number))
                     .findFirst()
@@ -326,7 +362,8 @@ final class FakeCluster {
             });
             builder.stub(new Query.ListLocalAddresses(), Set.copyOf(addresses));
             plan = builder.plan(Rules.FORCE);
-            if (reasons.add(plan.reason())) {
+            boolean isNewReason = reasons.add(plan.reason());
+            if (isNewReason) {
                 ForceConditions.ALL.stream()
                         .filter(condition -> condition.findObjection(world()).isPresent())
                         .findFirst()
@@ -356,7 +393,7 @@ final class FakeCluster {
     /** Returns a healthy cluster whose agents have already seen the leader and each other. */
     static FakeCluster withManagers(int managers) {
         FakeCluster cluster = new FakeCluster(managers, 0);
-        cluster.runSeconds(2);
+        cluster.letAgentsObserve();
         return cluster;
     }
 
@@ -368,7 +405,20 @@ final class FakeCluster {
         return endpoint.address().orElseThrow().getAddress()[3];
     }
 
-    static Manager manager(int number, boolean isLeader) {
+    static Manager leader(int number) {
+        return manager(number, true);
+    }
+
+    static Manager follower(int number) {
+        return manager(number, false);
+    }
+
+    /** Returns the entry of a manager whose Raft endpoint is not the usual one, or is unknown. */
+    static Manager managerAt(String nodeId, Optional<Endpoint> endpoint, boolean isLeader) {
+        return new Manager(nodeId, /* hostname= */ "", endpoint, Optional.empty(), isLeader);
+    }
+
+    private static Manager manager(int number, boolean isLeader) {
         return new Manager(
                 "m" + number,
                 "host" + number,
@@ -382,21 +432,22 @@ final class FakeCluster {
         return managers(count, 0);
     }
 
+    /** Returns the first {@code count} managers. The host with the number {@code leader} leads. */
     static List<Manager> managers(int count, int leader) {
         return IntStream.rangeClosed(1, count)
                 .mapToObj(number -> manager(number, number == leader))
                 .toList();
     }
 
-    private static HealConfig healConfig(Duration bootGrace, Witness... witnesses) {
+    private static HealConfig healConfigWithoutBootGrace(Witness... witnesses) {
         HealConfig defaults = HealConfig.defaults();
         return new HealConfig(
                 defaults.mode(),
                 defaults.hold(),
                 List.of(witnesses),
-                Duration.ofSeconds(40),
+                /* backoffMin= */ Duration.ofSeconds(40),
                 defaults.backoffMax(),
-                bootGrace,
+                /* bootGrace= */ Duration.ZERO,
                 defaults.patience(),
                 List.of(),
                 defaults.rejoin());
@@ -410,7 +461,7 @@ final class FakeCluster {
         return hosts.get(number - 1);
     }
 
-    /** Deploys a stateless service with one task on each of the given hosts. */
+    /** Deploys a stateless service with one task on each of the given hosts. The task of web on host 1 is "web1". */
     void deployOn(List<Integer> hostNumbers, String name) {
         deploy(new ServiceBuilder(name).replicas(hostNumbers.size()).build(), hostNumbers);
     }
@@ -442,7 +493,13 @@ final class FakeCluster {
     }
 
     private static TaskContainer containerOf(SwarmTask task) {
-        return new TaskContainer(task.id(), task.id(), task.serviceId(), task.serviceId(), task.nodeId(), false);
+        return new TaskContainer(
+                /* container= */ task.id(),
+                /* taskId= */ task.id(),
+                /* serviceId= */ task.serviceId(),
+                /* service= */ task.serviceId(),
+                /* nodeId= */ task.nodeId(),
+                /* paused= */ false);
     }
 
     /** Makes every manager that has a leader report "no leader". */
@@ -457,6 +514,15 @@ final class FakeCluster {
             host(number).state = DOCKER_DOWN;
             host(number).agentRunning = false;
         }
+    }
+
+    /** Runs two rounds: one for each agent to poll its host, and one for its report to reach all others. */
+    void letAgentsObserve() {
+        runSeconds(2);
+    }
+
+    void run(Duration time) {
+        runSeconds(time.toSeconds());
     }
 
     /** Advances the clock, with one reconciliation round per second on every running agent. */

@@ -15,6 +15,9 @@ import org.junit.jupiter.params.provider.CsvSource;
 /**
  * Verifies that no safeguard against a wrong {@code docker swarm init --force-new-cluster} is untested: every
  * {@link ForceCondition} and every related {@link Reason} must decide the plan in at least one test of this package.
+ *
+ * <p>To be independent of the order of the tests, this test runs them again by reflection. A new class with {@link
+ * ClusterTest} methods must be added to {@link #replayClusterTests}.
  */
 class ForceCoverageTest {
     @Test
@@ -27,6 +30,7 @@ class ForceCoverageTest {
         }
         reasons.addAll(reasonsInParameterizedTests());
 
+        // The enum declares the reasons of the force rule in one block.
         Set<Reason> forceReasons = EnumSet.range(Reason.HAS_LEADER, Reason.DATA_AT_RISK);
         // This reason lies in the range, but belongs to another rule.
         forceReasons.remove(Reason.PEER_CHANNEL_MISSING);
@@ -38,7 +42,17 @@ class ForceCoverageTest {
     private static List<FakeCluster> replayClusterTests() throws ReflectiveOperationException {
         List<FakeCluster> clusters = new ArrayList<>();
         List<Object> suites = List.of(
-                new ForceConditionsTest(), new HealerSelectionTest(), new RaftStateVersionTest(), new ForecasterTest());
+                new ForceConditionsTest(),
+                new ForceHoldTest(),
+                new ForceQuorumTest(),
+                new ForceDelaysTest(),
+                new ForceBackoffTest(),
+                new HealNowTest(),
+                new HealerMastershipTest(),
+                new RaftStateIsNewestTest(),
+                new HealerSelectionTest(),
+                new RaftStateVersionTest(),
+                new ForecasterTest());
         for (Object suite : suites) {
             for (Method method : suite.getClass().getDeclaredMethods()) {
                 ClusterTest test = method.getAnnotation(ClusterTest.class);

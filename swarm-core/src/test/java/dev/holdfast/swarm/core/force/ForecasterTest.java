@@ -1,5 +1,8 @@
 package dev.holdfast.swarm.core.force;
 
+import static dev.holdfast.swarm.core.force.FakeCluster.HOLD;
+import static dev.holdfast.swarm.core.force.FakeCluster.PATIENCE;
+import static dev.holdfast.swarm.core.force.FakeCluster.ROUND;
 import static java.time.Duration.ofSeconds;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -15,6 +18,7 @@ import dev.holdfast.swarm.core.peer.PeerRequest;
 import dev.holdfast.swarm.core.reason.Reason;
 import dev.holdfast.swarm.core.whatif.Forecaster;
 import dev.holdfast.swarm.core.world.Query;
+import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
@@ -24,6 +28,9 @@ import org.junit.jupiter.api.Test;
  * Tests the predictions of {@code holdfast whatif}: whether host 1 of a healthy {@link FakeCluster} would force a new
  * cluster if host 2 were lost. Most tests then really lose host 2 and check that the prediction comes true. The
  * witness, whose reply shows that a host is not isolated, is the gateway.
+ *
+ * <p>Host N has the node id mN and the agent name aN. A force follows after the {@code HOLD} (30 s) if a service has
+ * stopped, and after the {@code PATIENCE} (10 min) if all services still run.
  */
 class ForecasterTest {
 
@@ -73,13 +80,13 @@ class ForecasterTest {
     void predictsEarlyForceIfServiceWouldStop(FakeCluster cluster) {
         cluster.deployOn(List.of(1), "web");
         cluster.deployOn(List.of(2), "api");
-        assertForcePredictedAfter(cluster, 30);
+        assertForcePredictedAfter(cluster, HOLD);
     }
 
     @ClusterTest(managers = 2)
     void predictsLateForceIfAllServicesKeepRunning(FakeCluster cluster) {
         cluster.deployOn(List.of(1, 2), "web");
-        assertForcePredictedAfter(cluster, 600);
+        assertForcePredictedAfter(cluster, PATIENCE);
     }
 
     @ClusterTest(managers = 2)
@@ -96,22 +103,32 @@ class ForecasterTest {
 
     @ClusterTest(managers = 2)
     void predictsRefusalIfWitnessIsLostToo(FakeCluster cluster) {
-        Set<String> lostWitnesses = Set.of("gateway");
-        HypotheticalLoss loss = new HypotheticalLoss(Set.of("m2"), Set.of("a2"), lostWitnesses, Set.of(), Set.of("a1"));
+
+        HypotheticalLoss loss = new HypotheticalLoss(
+                /* nodes= */ Set.of("m2"),
+                /* agents= */ Set.of("a2"),
+                /* witnesses= */ Set.of("gateway"),
+                /* cutOff= */ Set.of(),
+                /* masters= */ Set.of("a1"));
         assertThat(forecastAsMaster(cluster.host1, loss).reason()).isEqualTo(Reason.WITNESS_SILENT);
     }
 
     @ClusterTest(managers = 2)
     void predictsRefusalIfNetworkIsLost(FakeCluster cluster) {
-        Set<String> isolatedNodes = Set.of("m1", "m2");
-        HypotheticalLoss loss = new HypotheticalLoss(Set.of(), Set.of(), Set.of(), isolatedNodes, Set.of("a1"));
+
+        HypotheticalLoss loss = new HypotheticalLoss(
+                /* nodes= */ Set.of(),
+                /* agents= */ Set.of(),
+                /* witnesses= */ Set.of(),
+                /* cutOff= */ Set.of("m1", "m2"),
+                /* masters= */ Set.of("a1"));
         assertThat(forecastAsMaster(cluster.host1, loss).reason()).isEqualTo(Reason.WITNESS_SILENT);
     }
 
     @Test
     void predictsDelegationIfMasterIsWorker() {
         FakeCluster cluster = new FakeCluster(/* managers= */ 2, /* workers= */ 1);
-        cluster.runSeconds(2);
+        cluster.letAgentsObserve();
         assertThat(forecastAsMaster(cluster.host(3), lossOfHost2WithMaster("a3"))
                         .delegate())
                 .contains("a1");
@@ -120,17 +137,31 @@ class ForecasterTest {
                 .isEqualTo(PeerReply.Forecast.Verdict.FORCE);
     }
 
+    @Test
+    void predictsRefusalIfServicesCannotBeListed() {
+        FakeCluster cluster = new FakeCluster(/* managers= */ 2, /* workers= */ 0);
+        cluster.host1.builder.stub(new Query.ListServices(), new ApiReply.NotSent<>());
+        cluster.letAgentsObserve();
+        assertThat(forecastLossOfHost2(cluster).reason()).isEqualTo(Reason.DATA_UNKNOWN);
+    }
+
     private static HypotheticalLoss lossOfHost2WithMaster(String masterAgent) {
-        return new HypotheticalLoss(Set.of("m2"), Set.of("a2"), Set.of(), Set.of(), Set.of(masterAgent));
+        return new HypotheticalLoss(
+                /* nodes= */ Set.of("m2"),
+                /* agents= */ Set.of("a2"),
+                /* witnesses= */ Set.of(),
+                /* cutOff= */ Set.of(),
+                /* masters= */ Set.of(masterAgent));
     }
 
     private static PeerReply.Forecast forecastAsMaster(FakeCluster.Host host, HypotheticalLoss loss) {
-        return Forecaster.forecast(host.world(), new PeerRequest.WhatIf(loss, true, Optional.empty()), Gate.ALL);
+        return Forecaster.forecast(
+                host.world(), new PeerRequest.WhatIf(loss, /* master= */ true, Optional.empty()), Gate.ALL);
     }
 
     private static PeerReply.Forecast forecastAsDelegate(FakeCluster.Host host, HypotheticalLoss loss, String askedBy) {
         return Forecaster.forecast(
-                host.world(), new PeerRequest.WhatIf(loss, false, Optional.ofNullable(askedBy)), Gate.ALL);
+                host.world(), new PeerRequest.WhatIf(loss, /* master= */ false, Optional.of(askedBy)), Gate.ALL);
     }
 
     private static PeerReply.Forecast forecastLossOfHost2(FakeCluster cluster) {
@@ -139,31 +170,25 @@ class ForecasterTest {
 
     /** Asserts that the problem is reported in advance, is predicted, and really prevents the force. */
     private static void assertRefusalPredicted(FakeCluster cluster, Reason reason) {
-        cluster.runSeconds(2);
+        cluster.letAgentsObserve();
         assertThat(ForceFindings.of(cluster.host1.world()))
                 .extracting(Finding::text)
                 .singleElement()
                 .asString()
                 .contains(reason.text());
         assertThat(forecastLossOfHost2(cluster).reason()).isEqualTo(reason);
+
         cluster.loseHosts(2);
-        cluster.assertRefusesAfter(ofSeconds(60), reason);
+        cluster.assertRefusesAfter(HOLD.multipliedBy(2), reason);
     }
 
-    private static void assertForcePredictedAfter(FakeCluster cluster, int seconds) {
+    private static void assertForcePredictedAfter(FakeCluster cluster, Duration delay) {
         assertThat(forecastLossOfHost2(cluster))
                 .returns(PeerReply.Forecast.Verdict.FORCE, PeerReply.Forecast::verdict)
-                .returns((long) seconds, PeerReply.Forecast::afterSeconds);
-        cluster.loseHosts(2);
-        cluster.runSeconds(seconds - 1);
-        cluster.host1.assertForcesWithin(ofSeconds(2));
-    }
+                .returns(delay.toSeconds(), PeerReply.Forecast::afterSeconds);
 
-    @Test
-    void predictsRefusalIfServicesCannotBeListed() {
-        FakeCluster cluster = new FakeCluster(/* managers= */ 2, /* workers= */ 0);
-        cluster.host1.builder.stub(new Query.ListServices(), new ApiReply.NotSent<>());
-        cluster.runSeconds(2);
-        assertThat(forecastLossOfHost2(cluster).reason()).isEqualTo(Reason.DATA_UNKNOWN);
+        cluster.loseHosts(2);
+        cluster.run(delay.minus(ROUND));
+        cluster.host1.assertForcesWithin(ofSeconds(2));
     }
 }

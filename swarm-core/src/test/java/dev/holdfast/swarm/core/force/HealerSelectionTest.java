@@ -1,17 +1,17 @@
 package dev.holdfast.swarm.core.force;
 
-import static dev.holdfast.swarm.core.cluster.SwarmState.BROKEN;
 import static dev.holdfast.swarm.core.cluster.SwarmState.DOCKER_DOWN;
-import static dev.holdfast.swarm.core.cluster.SwarmState.ELECTING;
 import static dev.holdfast.swarm.core.cluster.SwarmState.HAS_LEADER;
-import static dev.holdfast.swarm.core.cluster.SwarmState.INACTIVE;
 import static dev.holdfast.swarm.core.cluster.SwarmState.NO_LEADER;
-import static dev.holdfast.swarm.core.cluster.SwarmState.WORKER;
+import static dev.holdfast.swarm.core.force.FakeCluster.HOLD;
+import static dev.holdfast.swarm.core.force.FakeCluster.LONGER_THAN_HOLD;
+import static dev.holdfast.swarm.core.force.FakeCluster.LONGER_THAN_PATIENCE;
+import static dev.holdfast.swarm.core.force.FakeCluster.PATIENCE;
+import static dev.holdfast.swarm.core.force.FakeCluster.ROUND;
 import static java.time.Duration.ofMinutes;
 import static java.time.Duration.ofSeconds;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.holdfast.swarm.core.WorldBuilder;
 import dev.holdfast.swarm.core.cluster.ApiReply;
 import dev.holdfast.swarm.core.cluster.ProbeOutcome;
 import dev.holdfast.swarm.core.cluster.SwarmState;
@@ -21,14 +21,9 @@ import dev.holdfast.swarm.core.peer.PeerRequest;
 import dev.holdfast.swarm.core.plan.Plan;
 import dev.holdfast.swarm.core.plan.Result;
 import dev.holdfast.swarm.core.reason.Reason;
-import dev.holdfast.swarm.core.time.Timestamp;
-import dev.holdfast.swarm.core.world.KnownPeers;
 import dev.holdfast.swarm.core.world.Observation;
 import dev.holdfast.swarm.core.world.Query;
-import dev.holdfast.swarm.core.world.World;
 import java.util.List;
-import java.util.Map;
-import java.util.Set;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -36,17 +31,24 @@ import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
- * Tests that exactly one host runs {@code docker swarm init --force-new-cluster} (a force), and that it is a host
- * that is able to and has the newest Raft state. In the {@link FakeCluster}, host 1 is VRRP MASTER, and the cluster's
- * assertions check its plan. Most tests lose three of five managers, so that hosts 1 and 2 survive.
+ * Tests that exactly one host runs a force ({@code docker swarm init --force-new-cluster}). The VRRP MASTER does so
+ * itself, or delegates the force if it is unable to (OTHER_HOST_HEALS) or another survivor has a newer Raft state
+ * (BETTER_CANDIDATE). Most tests lose three of five managers, so that hosts 1 and 2 survive.
+ *
+ * <p>In the {@link FakeCluster}, host 1 is VRRP MASTER, and the cluster's assertions let time pass and then check the
+ * plan of host 1. {@code loseHosts} powers off the hosts with the given numbers and leaves the others without a
+ * leader. Unless a test interferes, host 1 notices a lost quorum after one {@code ROUND} (1 s), and forces when the
+ * {@code HOLD} (30 s) has passed. Times in plain seconds are generous bounds unless a comment explains them.
  */
 class HealerSelectionTest {
+    /** A Raft index above 10, the index with which all hosts start. */
+    private static final long NEWER_INDEX = 50;
 
     @ClusterTest(managers = 5)
     void countsManagerThatOnlyAnotherAgentReaches(FakeCluster cluster) {
         cluster.loseHosts(3, 4, 5);
         cluster.host2.probeOverrides.put(3, ProbeOutcome.ANSWERS);
-        cluster.assertRefusesAfter(ofSeconds(60), Reason.QUORUM_STILL_POSSIBLE);
+        cluster.assertRefusesAfter(HOLD.multipliedBy(2), Reason.QUORUM_STILL_POSSIBLE);
         assertThat(cluster.host1.plan.detail()).contains("host3 (10.0.0.3:2377) as a2 says");
     }
 
@@ -56,32 +58,36 @@ class HealerSelectionTest {
         cluster.host2.state = HAS_LEADER;
         for (HealMode mode : HealMode.values()) {
             cluster.host1.setHealMode(mode);
-            cluster.assertRefusesAfter(ofSeconds(40), Reason.PEER_SEES_LEADER);
+            cluster.assertRefusesAfter(LONGER_THAN_HOLD, Reason.PEER_SEES_LEADER);
         }
         assertThat(cluster.hostsThatForced()).isEmpty();
     }
 
+    /** Host 2's manager is alive. Its agent may only be unreachable, and about to force too. */
     @ClusterTest(managers = 5)
     void refusesIfOtherSurvivorHasNoAgent(FakeCluster cluster) {
         cluster.loseHosts(3, 4, 5);
         cluster.host2.agentRunning = false;
-        cluster.assertRefusesAfter(ofSeconds(60), Reason.AGENT_NOT_ASKED);
+        cluster.assertRefusesAfter(HOLD.multipliedBy(2), Reason.AGENT_NOT_ASKED);
     }
 
+    /** An agent at another address does not count as the agent of host 2's manager. */
     @ClusterTest(managers = 5)
     void refusesIfSurvivorsAgentReportsDifferentAddress(FakeCluster cluster) {
         cluster.loseHosts(3, 4, 5);
         cluster.host2.address = "10.0.0.99";
-        cluster.assertRefusesAfter(ofSeconds(60), Reason.AGENT_NOT_ASKED);
+        cluster.assertRefusesAfter(HOLD.multipliedBy(2), Reason.AGENT_NOT_ASKED);
     }
 
     @ClusterTest(managers = 5)
     void prefersMasterWithSmallerNodeId(FakeCluster cluster) {
         cluster.host2.setMaster(true);
+        // An unreachable gateway holds host 1 back, so that host 2 has the chance to force first.
         cluster.host1.setGatewayOutcome(Witness.Outcome.SILENT);
         cluster.loseHosts(3, 4, 5);
         cluster.runSeconds(60);
         cluster.host2.assertPlan(Plan.Refuse.class, Reason.OTHER_MASTER);
+
         cluster.host1.witnessOutcomes.clear();
         cluster.host1.assertForcesWithin(ofSeconds(200));
     }
@@ -96,7 +102,7 @@ class HealerSelectionTest {
     @ClusterTest(managers = 5)
     void delegatesToSurvivorWithNewerState(FakeCluster cluster) {
         loseQuorumWithNewerStateOnHost2(cluster);
-        cluster.assertWaitsAfter(ofSeconds(31), Reason.BETTER_CANDIDATE);
+        cluster.assertWaitsAfter(HOLD.plus(ROUND), Reason.BETTER_CANDIDATE);
         cluster.host2.assertForcesWithin(ofSeconds(100));
     }
 
@@ -126,20 +132,12 @@ class HealerSelectionTest {
     }
 
     @ClusterTest(managers = 5)
-    void waitsForNewerSurvivorUntilItIsLost(FakeCluster cluster) {
-        loseQuorumWithNewerStateOnHost2(cluster);
-        cluster.host2.state = ELECTING;
-        cluster.assertRefusesAfter(ofSeconds(100), Reason.BETTER_CANDIDATE);
-        cluster.loseHosts(2);
-        cluster.runSeconds(25);
-        cluster.host1.assertForcesWithin(ofSeconds(10));
-    }
-
-    @ClusterTest(managers = 5)
     void doesNotDelegateWhileQuorumMayBeHidden(FakeCluster cluster) {
         loseQuorumWithNewerStateOnHost2(cluster);
+        // Over a route that has never worked, failed probes do not prove that the managers are down.
         cluster.host1.routedOverVpn = true;
         cluster.assertRefusesAfter(ofSeconds(100), Reason.MANAGER_HIDDEN);
+
         cluster.host1.routedOverVpn = false;
         cluster.host2.assertForcesWithin(ofSeconds(100));
     }
@@ -149,124 +147,12 @@ class HealerSelectionTest {
         cluster.host1.setMaster(false);
         cluster.host2.setMaster(true);
         cluster.loseHosts(3, 4, 5);
+        // A third agent keeps asking host 1 to heal, for twice the hold.
         for (int i = 0; i < 60; i++) {
-            cluster.runSeconds(1);
+            cluster.run(ROUND);
             cluster.host1.builder.apply(new Observation.PeerRequested("a3", new PeerRequest.Heal()));
         }
         assertThat(cluster.hostsThatForced()).containsExactly(2);
-    }
-
-    @ClusterTest(managers = 3)
-    void waitsIfUnknownLeaderTurnedManagerIntoWorker(FakeCluster cluster) {
-        cluster.loseHosts(3);
-        cluster.host2.state = WORKER;
-        cluster.runSeconds(60);
-        cluster.loseHosts(2);
-        cluster.assertWaitsAfter(ofSeconds(500), Reason.NEWER_COPY_AWAY);
-        cluster.host1.assertForcesWithin(ofSeconds(60));
-    }
-
-    @ClusterTest(managers = 3)
-    void waitsIfManagerTurnedIntoWorkerAndThenBroke(FakeCluster cluster) {
-        cluster.loseHosts(3);
-        cluster.host2.state = WORKER;
-        cluster.host1.agentRunning = false;
-        cluster.runSeconds(5);
-        cluster.host2.state = BROKEN;
-        cluster.runSeconds(5);
-        cluster.host1.agentRunning = true;
-        cluster.assertWaitsAfter(ofSeconds(500), Reason.NEWER_COPY_AWAY);
-    }
-
-    @ClusterTest(managers = 3)
-    void doesNotWaitIfManagerOnlyBroke(FakeCluster cluster) {
-        cluster.loseHosts(3);
-        cluster.host2.state = BROKEN;
-        cluster.host1.assertForcesWithin(ofSeconds(35));
-    }
-
-    @ClusterTest(managers = 5)
-    void waitsIfHostThatForcedIsLost(FakeCluster cluster) {
-        loseQuorumWithNewerStateOnHost2(cluster);
-        cluster.host2.assertForcesWithin(ofSeconds(50));
-        cluster.loseHosts(2);
-        cluster.assertWaitsAfter(ofMinutes(9), Reason.NEWER_COPY_AWAY);
-        assertThat(cluster.host1.plan.detail()).contains("a2 has healed");
-        cluster.runSeconds(100);
-        assertThat(cluster.hostsThatForced()).containsExactly(1, 2);
-    }
-
-    @ClusterTest(managers = 5)
-    void waitsForLostHostThatForcedEvenAfterSeeingOldLeader(FakeCluster cluster) {
-        loseQuorumWithNewerStateOnHost2(cluster);
-        cluster.host2.assertForcesWithin(ofSeconds(50));
-        cluster.host1.state = HAS_LEADER;
-        cluster.runSeconds(30);
-        cluster.loseHosts(2);
-        cluster.assertWaitsAfter(ofMinutes(9), Reason.NEWER_COPY_AWAY);
-    }
-
-    @ClusterTest(managers = 5)
-    void refusesWhileDockerIsDownOnHostThatForced(FakeCluster cluster) {
-        loseQuorumWithNewerStateOnHost2(cluster);
-        cluster.host2.assertForcesWithin(ofSeconds(50));
-        cluster.host2.state = DOCKER_DOWN;
-        cluster.assertRefusesAfter(ofSeconds(700), Reason.BETTER_CANDIDATE);
-    }
-
-    @ClusterTest(managers = 5)
-    void forcesIfStoppedManagerHasSameStateVersion(FakeCluster cluster) {
-        loseQuorumWithNewerStateOnHost2(cluster);
-        cluster.host2.assertForcesWithin(ofSeconds(50));
-        cluster.host1.state = HAS_LEADER;
-        cluster.host1.listedManagers = FakeCluster.managers(2, /* leader= */ 2);
-        cluster.host1.stateIndex = cluster.host2.stateIndex;
-        cluster.runSeconds(40);
-        cluster.loseLeader();
-        cluster.host2.state = DOCKER_DOWN;
-        cluster.runSeconds(200);
-        assertThat(cluster.hostsThatForced()).containsExactly(1, 2);
-    }
-
-    @ClusterTest(managers = 5)
-    void leavesHealingOnlyToLeaderOrCapableMaster(FakeCluster cluster) {
-        cluster.host1.state = NO_LEADER;
-        cluster.runSeconds(2);
-        assertThat(leavesHealingToOthers(cluster.host1, /* observeOnly= */ false))
-                .isTrue();
-        cluster.loseLeader();
-        cluster.runSeconds(2);
-        assertThat(leavesHealingToOthers(cluster.host1, /* observeOnly= */ false))
-                .isFalse();
-        assertThat(leavesHealingToOthers(cluster.host2, /* observeOnly= */ false))
-                .isTrue();
-        cluster.host1.setHealMode(HealMode.OBSERVE);
-        cluster.runSeconds(2);
-        assertThat(leavesHealingToOthers(cluster.host2, /* observeOnly= */ false))
-                .isFalse();
-        assertThat(leavesHealingToOthers(cluster.host2, /* observeOnly= */ true))
-                .isTrue();
-        cluster.host2.setMaster(true);
-        cluster.runSeconds(2);
-        assertThat(leavesHealingToOthers(cluster.host1, /* observeOnly= */ true)
-                        || leavesHealingToOthers(cluster.host2, /* observeOnly= */ true))
-                .isFalse();
-    }
-
-    @ClusterTest(managers = 5)
-    void doesNotPreemptIfMasterHasLeaderOrThisHostIsCutOff(FakeCluster cluster) {
-        cluster.host2.state = NO_LEADER;
-        cluster.runSeconds(2);
-        assertThat(HealerSelection.shouldNotPreempt(cluster.host2.world())).isTrue();
-        cluster.host2.setMaster(true);
-        assertThat(HealerSelection.shouldNotPreempt(cluster.host2.world())).isFalse();
-        cluster.host2.setMaster(false);
-        cluster.host1.state = NO_LEADER;
-        cluster.runSeconds(2);
-        assertThat(HealerSelection.shouldNotPreempt(cluster.host2.world())).isFalse();
-        cluster.host2.setGatewayOutcome(Witness.Outcome.SILENT);
-        cluster.runSeconds(2);
-        assertThat(HealerSelection.shouldNotPreempt(cluster.host2.world())).isTrue();
     }
 
     @ClusterTest(managers = 5)
@@ -275,26 +161,6 @@ class HealerSelectionTest {
         cluster.loseHosts(3, 4, 5);
         cluster.assertWaitsAfter(ofSeconds(20), Reason.OTHER_HOST_HEALS);
         cluster.host2.assertForcesWithin(ofSeconds(100));
-    }
-
-    @ClusterTest(managers = 5)
-    void delegatesIfBlockedMastersStateOnlySeemsNewer(FakeCluster cluster) {
-        cluster.host1.makeStateDirReadOnly();
-        cluster.host1.stateIndex = 11;
-        cluster.runSeconds(1);
-        cluster.loseHosts(3, 4, 5);
-        cluster.host2.assertForcesWithin(ofSeconds(100));
-    }
-
-    @ClusterTest(managers = 5)
-    void refusesIfBlockedMasterHasNewerState(FakeCluster cluster) {
-        cluster.host1.makeStateDirReadOnly();
-        cluster.host1.stateIndex = 50;
-        cluster.host2.state = NO_LEADER;
-        cluster.runSeconds(100);
-        cluster.loseHosts(3, 4, 5);
-        cluster.assertWaitsAfter(ofSeconds(100), Reason.OTHER_HOST_HEALS);
-        cluster.host2.assertPlan(Plan.Refuse.class, Reason.BETTER_CANDIDATE);
     }
 
     @ClusterTest(managers = 5)
@@ -311,6 +177,7 @@ class HealerSelectionTest {
         cluster.host2.assertForcesWithin(ofSeconds(100));
     }
 
+    /** Without a gateway as its witness, host 1 cannot check whether it is isolated. Host 2 can. */
     @ClusterTest(managers = 5)
     void delegatesIfMasterHasNoWitness(FakeCluster cluster) {
         cluster.host1.setGatewayOutcome(Witness.Outcome.ABSENT);
@@ -325,6 +192,7 @@ class HealerSelectionTest {
         cluster.host2.assertForcesWithin(ofSeconds(100));
     }
 
+    /** If the gateway exists but is unreachable, every host that the MASTER still reaches may be cut off too. */
     @ClusterTest(managers = 5)
     void doesNotDelegateIfMasterIsCutOff(FakeCluster cluster) {
         cluster.host1.setGatewayOutcome(Witness.Outcome.SILENT);
@@ -332,13 +200,15 @@ class HealerSelectionTest {
         cluster.assertRefusesAfter(ofSeconds(100), Reason.WITNESS_SILENT);
     }
 
+    /** A node can still come up as leader after a force that seemed to fail. */
     @ClusterTest(managers = 5)
     void doesNotDelegateWhileOwnForceMayStillSucceed(FakeCluster cluster) {
         cluster.host1.forceResult = Result.FAILURE;
         cluster.loseHosts(3, 4, 5);
-        cluster.host1.assertForcesWithin(ofSeconds(31));
+        cluster.host1.assertForcesWithin(HOLD.plus(ROUND));
+
         cluster.host1.state = DOCKER_DOWN;
-        cluster.assertRefusesAfter(ofSeconds(500), Reason.ENGINE_DOWN);
+        cluster.assertRefusesAfter(ForceAttempts.COOLDOWN.minusSeconds(100), Reason.ENGINE_DOWN);
     }
 
     @ClusterTest(managers = 5)
@@ -349,45 +219,41 @@ class HealerSelectionTest {
         cluster.host2.assertForcesWithin(ofSeconds(100));
     }
 
-    private static void loseQuorumWithNewerStateOnHost2(FakeCluster cluster) {
-        cluster.host2.stateIndex = 50;
-        cluster.runSeconds(2);
-        cluster.loseHosts(3, 4, 5);
-    }
-
-    private static boolean leavesHealingToOthers(FakeCluster.Host host, boolean observeOnly) {
-        return HealerSelection.canLeaveHealingToOthers(host.world(), observeOnly);
-    }
-
     @ParameterizedTest
     @EnumSource(names = {"DOCKER_DOWN", "INACTIVE", "BROKEN", "LOCKED", "STARTING"})
     void delegatesIfMastersDockerIsUnusable(SwarmState state) {
         FakeCluster cluster = FakeCluster.withManagers(2);
         cluster.loseLeader();
         cluster.host1.state = state;
+        // The time covers the hold and the longest wait, three minutes for a Docker daemon that may be restarting.
         cluster.host2.assertForcesWithin(ofSeconds(250));
     }
 
     @ParameterizedTest
-    @CsvSource({"GUARDED, 1", "OBSERVE, 0"})
+    @CsvSource({
+        // mode of the worker (host 3), expected forces
+        "GUARDED, 1",
+        "OBSERVE, 0"
+    })
     void delegatesFromWorkerUnlessInObserveMode(HealMode mode, int expectedForces) {
         FakeCluster cluster = new FakeCluster(/* managers= */ 2, /* workers= */ 1);
         cluster.host1.setMaster(false);
         cluster.host(3).setMaster(true);
         cluster.host(3).setHealMode(mode);
-        cluster.runSeconds(2);
+        cluster.letAgentsObserve();
         cluster.loseHosts(2);
         cluster.runSeconds(100);
         assertThat(cluster.hostsThatForced()).hasSize(expectedForces);
     }
 
+    /** The states of hosts 1 and 2 are equally new, so both workers choose the agent with the greater name. */
     @Test
     void selectsOneManagerIfTwoWorkersAreMasters() {
         FakeCluster cluster = new FakeCluster(/* managers= */ 5, /* workers= */ 2);
         cluster.host1.setMaster(false);
         cluster.host(6).setMaster(true);
         cluster.host(7).setMaster(true);
-        cluster.runSeconds(2);
+        cluster.letAgentsObserve();
         cluster.loseHosts(3, 4, 5);
         cluster.host2.assertForcesWithin(ofSeconds(200));
     }
@@ -396,18 +262,9 @@ class HealerSelectionTest {
     void delegatesIfMasterDoesNotKnowServices() {
         FakeCluster cluster = new FakeCluster(/* managers= */ 5, /* workers= */ 0);
         cluster.host1.builder.stub(new Query.ListServices(), new ApiReply.NotSent<>());
-        cluster.runSeconds(2);
+        cluster.letAgentsObserve();
         cluster.loseHosts(3, 4, 5);
         cluster.host2.assertForcesWithin(ofSeconds(100));
-    }
-
-    @Test
-    void leavesHealingToOthersIfHostWasNeverInSwarm() {
-        FakeCluster cluster = new FakeCluster(/* managers= */ 2, /* workers= */ 1);
-        cluster.host(3).state = INACTIVE;
-        cluster.runSeconds(2);
-        assertThat(leavesHealingToOthers(cluster.host(3), /* observeOnly= */ false))
-                .isTrue();
     }
 
     @ParameterizedTest
@@ -416,64 +273,22 @@ class HealerSelectionTest {
         FakeCluster cluster = FakeCluster.withManagers(2);
         cluster.deployOn(List.of(1), "web");
         cluster.host1.setMaster(master);
+        // Host 2 still has a leader, so this time counts towards neither the hold nor the patience.
         cluster.host1.state = NO_LEADER;
-        cluster.runSeconds(700);
+        cluster.run(LONGER_THAN_PATIENCE);
         cluster.loseHosts(2);
         cluster.host1.setMaster(true);
-        cluster.assertWaitsAfter(ofSeconds(25), Reason.HOLD);
-        cluster.assertWaitsAfter(ofSeconds(500), Reason.SERVICES_RUN);
+        cluster.assertWaitsAfter(HOLD.minusSeconds(5), Reason.HOLD);
+        cluster.assertWaitsAfter(PATIENCE.minusSeconds(100), Reason.SERVICES_RUN);
         cluster.host1.assertForcesWithin(ofSeconds(100));
-    }
-
-    @ParameterizedTest
-    @CsvSource({"120, DOCKER_DOWN, 0", "120, BROKEN, 0", "0, DOCKER_DOWN, 1", "0, BROKEN, 1"})
-    void defersToNewerStoppedManagerUnlessBothLostLeaderTogether(
-            int secondsBehind, SwarmState state, int expectedForces) {
-        FakeCluster cluster = FakeCluster.withManagers(3);
-        cluster.host2.stateIndex = 50;
-        cluster.runSeconds(2);
-        cluster.host1.state = NO_LEADER;
-        cluster.runSeconds(secondsBehind);
-        cluster.loseHosts(3);
-        cluster.host2.state = state;
-        cluster.runSeconds(700);
-        assertThat(cluster.hostsThatForced()).hasSize(expectedForces);
-    }
-
-    /** Docker's version 50 belongs to entry 51 of the Raft log. A last index of 0 means unknown. */
-    @ParameterizedTest
-    @CsvSource({"0, 0", "50, 0", "51, 1"})
-    void defersToNewerStateAfterRestartUnlessLocalLogHasIt(long lastIndex, int expectedForces) {
-        FakeCluster cluster = FakeCluster.withManagers(3);
-        cluster.host2.stateIndex = 50;
-        cluster.runSeconds(2);
-        cluster.loseHosts(3);
-        cluster.host2.state = DOCKER_DOWN;
-        cluster.host1.restartAgent();
-        cluster.host1.lastLogIndex = lastIndex;
-        cluster.runSeconds(700);
-        assertThat(cluster.hostsThatForced()).hasSize(expectedForces);
     }
 
     @Test
     void reportsHangingDiskAsBlocker() {
         FakeCluster cluster = FakeCluster.withManagers(2);
+        // Docker is polled, but no check of the disk has completed for two minutes.
         cluster.host1.builder.advanceClock(ofMinutes(2)).withDocker(NO_LEADER);
         assertThat(HealBlockers.findReasonToDelegate(cluster.host1.world())).contains(Reason.STATE_NOT_SAVED);
-    }
-
-    @Test
-    void doesNotPreemptWhileWaitingForFirstReport() {
-        World world = new WorldBuilder().withDocker(NO_LEADER).world();
-        KnownPeers noReportsYet = new KnownPeers(false, 0, List.of(), Set.of(), Map.of());
-        Timestamp later = world.now().plus(ofSeconds(61));
-        assertThat(HealerSelection.shouldNotPreempt(world.update(new Observation.Tick(world.now(), noReportsYet))))
-                .isTrue();
-        assertThat(HealerSelection.shouldNotPreempt(
-                        world.update(new Observation.Tick(world.now(), KnownPeers.DISABLED))))
-                .isFalse();
-        assertThat(HealerSelection.shouldNotPreempt(world.update(new Observation.Tick(later, noReportsYet))))
-                .isFalse();
     }
 
     @Test
@@ -481,11 +296,18 @@ class HealerSelectionTest {
         FakeCluster cluster = new FakeCluster(/* managers= */ 3, /* workers= */ 1);
         cluster.host1.setMaster(false);
         cluster.host(4).setMaster(true);
-        cluster.runSeconds(2);
+        cluster.letAgentsObserve();
         cluster.loseHosts(2, 3);
+        // The worker delegates only once host 1 reports "no leader". By then the hold has passed.
         cluster.host1.state = SwarmState.ELECTING;
-        cluster.runSeconds(32);
+        cluster.run(HOLD.plusSeconds(2));
         cluster.host1.state = SwarmState.NO_LEADER;
         cluster.host1.assertForcesWithin(ofSeconds(3));
+    }
+
+    private static void loseQuorumWithNewerStateOnHost2(FakeCluster cluster) {
+        cluster.host2.indexInApi = NEWER_INDEX;
+        cluster.letAgentsObserve();
+        cluster.loseHosts(3, 4, 5);
     }
 }

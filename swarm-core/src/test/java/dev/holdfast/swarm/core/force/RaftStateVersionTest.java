@@ -4,7 +4,8 @@ import static dev.holdfast.swarm.core.cluster.SwarmState.DOCKER_DOWN;
 import static dev.holdfast.swarm.core.cluster.SwarmState.HAS_LEADER;
 import static dev.holdfast.swarm.core.cluster.SwarmState.INACTIVE;
 import static dev.holdfast.swarm.core.cluster.SwarmState.NO_LEADER;
-import static java.time.Duration.ofSeconds;
+import static dev.holdfast.swarm.core.force.FakeCluster.HOLD;
+import static dev.holdfast.swarm.core.force.FakeCluster.ROUND;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.holdfast.swarm.core.cluster.NodeRole;
@@ -18,92 +19,126 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /**
- * Tests how an agent tracks the {@link StateVersion} of its node's Raft state, in a {@link FakeCluster}. The version
- * consists of an epoch and a Raft index. A force ({@code docker swarm init --force-new-cluster}) by the agent raises
- * the epoch. A manual force is reported, but raises the epoch only if the agent could have made the same force
- * itself.
+ * Tests how an agent tracks the {@link StateVersion} of its node's Raft state. The version consists of a Raft index
+ * and an epoch, which counts the forces ({@code docker swarm init --force-new-cluster}) and starts at 0. A manual
+ * force, simulated by {@code becomeOnlyManager}, is always reported. It raises the epoch only if the agent could have
+ * made the same force; otherwise the real Swarm may live on elsewhere and must not be outranked.
+ *
+ * <p>The agent reads two indexes. {@code indexInApi} is what Docker reports while it has a leader, and becomes the
+ * index of the version. {@code indexOnDisk} is the end of the Raft log, unknown unless a test sets it. A log that ends
+ * more than 20 entries before what the agent has seen was restored from a backup.
+ *
+ * <p>In the {@link FakeCluster}, host 1 is VRRP MASTER, and the cluster's assertions let time pass and then check the
+ * plan of host 1. {@code loseHosts} powers off the hosts with the given numbers and leaves the others without a
+ * leader. Unless a test interferes, host 1 notices a lost quorum after one {@code ROUND} (1 s), and forces when the
+ * {@code HOLD} (30 s) has passed.
  */
 class RaftStateVersionTest {
+    /** The index that all hosts report at the start. */
+    private static final long INITIAL_INDEX = 10;
+
+    private static final long INDEX_AFTER_REJOIN = 70;
+
+    /** How long Docker must report INACTIVE without interruption before the node counts as having left. */
+    private static final Duration INACTIVE_DEBOUNCE = Duration.ofMinutes(1);
+    /** A shorter time without a leader may be the election after a demotion. */
+    private static final Duration LONGEST_ELECTION = HOLD;
+    /** Long enough for the agent to notice a loss, but too short for it to force by itself. */
+    private static final Duration SHORTER_THAN_HOLD = HOLD.minusSeconds(10);
 
     @ClusterTest(managers = 5)
     void raisesEpochOnForceAndSpreadsItToRejoiningManagers(FakeCluster cluster) {
         cluster.loseHosts(3, 4, 5);
-        cluster.host1.assertForcesWithin(ofSeconds(35));
+        cluster.host1.assertForcesWithin(HOLD.plusSeconds(5));
         assertThat(cluster.host1.version().epoch()).isOne();
         assertThat(cluster.host2.version().epoch()).isZero();
+
         rejoinHost2(cluster);
-        assertThat(cluster.host2.version()).isEqualTo(new StateVersion(1, 70));
+        assertThat(cluster.host2.version()).isEqualTo(new StateVersion(/* epoch= */ 1, INDEX_AFTER_REJOIN));
         assertThat(ForceFindings.of(cluster.host1.world())).isEmpty();
     }
 
     @ClusterTest(managers = 5)
     void ignoresEpochFromAgentThatIsNotAtLeadersAddress(FakeCluster cluster) {
         cluster.loseHosts(3, 4, 5);
-        cluster.host1.assertForcesWithin(ofSeconds(35));
+        cluster.host1.assertForcesWithin(HOLD.plusSeconds(5));
+
         cluster.host1.address = "10.0.0.99";
         rejoinHost2(cluster);
         assertThat(cluster.host2.version().epoch()).isZero();
     }
 
+    /** A stopping daemon briefly reports INACTIVE too, just like a node that has left the Swarm. */
     @ClusterTest(managers = 2)
     void keepsVersionWhenDockerStopsButNotWhenNodeLeaves(FakeCluster cluster) {
         cluster.host1.state = INACTIVE;
-        cluster.runSeconds(50);
+        cluster.run(INACTIVE_DEBOUNCE.minusSeconds(10));
         cluster.host1.state = DOCKER_DOWN;
-        cluster.runSeconds(50);
+        cluster.run(INACTIVE_DEBOUNCE.minusSeconds(10));
         cluster.host1.state = INACTIVE;
-        cluster.runSeconds(50);
-        assertThat(cluster.host1.version().index()).isEqualTo(10);
+        cluster.run(INACTIVE_DEBOUNCE.minusSeconds(10));
+        assertThat(cluster.host1.version().index()).isEqualTo(INITIAL_INDEX);
+
+        // The second period of INACTIVE now outlasts the debounce.
         cluster.runSeconds(20);
         assertThat(cluster.host1.version()).isEqualTo(StateVersion.INITIAL);
     }
 
     @ClusterTest(managers = 2)
     void lowersIndexWhenOnlyManagerIsRestoredFromBackup(FakeCluster cluster) {
-        cluster.host1.listedManagers = FakeCluster.managers(1, /* leader= */ 1);
-        cluster.host1.stateIndex = 900;
-        cluster.runSeconds(2);
-        cluster.host1.stateIndex = 30;
-        cluster.runSeconds(2);
+        cluster.host1.listedManagers = FakeCluster.managers(/* count= */ 1, /* leader= */ 1);
+        cluster.host1.indexInApi = 900;
+        cluster.letAgentsObserve();
+        // A lower index in the API alone does not lower the version.
+        cluster.host1.indexInApi = 30;
+        cluster.letAgentsObserve();
         assertThat(cluster.host1.version().index()).isEqualTo(900);
-        cluster.host1.lastLogIndex = 40;
-        cluster.runSeconds(2);
+
+        // The short log proves the restore, and caps the version.
+        cluster.host1.indexOnDisk = 40;
+        cluster.letAgentsObserve();
         assertThat(cluster.host1.version().index()).isEqualTo(40);
     }
 
+    /** The log lacks 300 entries that the lost host 2 may have. Only the operator may give them up. */
     @ClusterTest(managers = 2)
     void refusesTruncatedLogAfterAgentRestartUntilHealNow(FakeCluster cluster) {
-        cluster.host1.lastLogIndex = 900;
-        cluster.runSeconds(2);
+        cluster.host1.indexOnDisk = 900;
+        cluster.letAgentsObserve();
         cluster.host1.restartAgent();
-        cluster.host1.lastLogIndex = 600;
+        cluster.host1.indexOnDisk = 600;
         cluster.loseHosts(2);
-        cluster.assertRefusesAfter(ofSeconds(60), Reason.COPY_OLD);
+        cluster.assertRefusesAfter(HOLD.multipliedBy(2), Reason.COPY_OLD);
+
         cluster.host1.requestHealNow();
-        cluster.host1.assertForcesWithin(ofSeconds(1));
+        cluster.host1.assertForcesWithin(ROUND);
     }
 
+    /** Here the log shrinks too, but the agent then sees it under a leader, which makes it the new baseline. */
     @ClusterTest(managers = 2)
     void acceptsRestoredBackupThatHasHadLeaderSince(FakeCluster cluster) {
-        cluster.host1.stateIndex = 500;
-        cluster.runSeconds(2);
-        cluster.host1.stateIndex = 290;
-        cluster.host1.lastLogIndex = 300;
-        cluster.runSeconds(2);
+        cluster.host1.indexInApi = 500;
+        cluster.letAgentsObserve();
+        cluster.host1.indexInApi = 290;
+        cluster.host1.indexOnDisk = 300;
+        cluster.letAgentsObserve();
         cluster.loseHosts(2);
-        cluster.host1.assertForcesWithin(ofSeconds(31));
+        cluster.host1.assertForcesWithin(HOLD.plus(ROUND));
     }
 
+    /** The quorum is really lost and host 1 is not isolated, so this manual force raises the epoch. */
     @ClusterTest(managers = 3)
     void reportsManualForceOnAllHostsForOneDay(FakeCluster cluster) {
         cluster.loseHosts(2, 3);
-        cluster.runSeconds(20);
+        cluster.run(SHORTER_THAN_HOLD);
         cluster.host1.becomeOnlyManager();
-        cluster.runSeconds(2);
+        cluster.letAgentsObserve();
         assertReportsManualForce(cluster.host1, /* epoch= */ 1);
+
         cluster.host1.restartAgent();
-        cluster.runSeconds(2);
+        cluster.letAgentsObserve();
         assertReportsManualForce(cluster.host1, /* epoch= */ 1);
+
         cluster.host2.agentRunning = true;
         rejoinHost2(cluster);
         assertReportsManualForce(cluster.host2, /* epoch= */ 1);
@@ -112,81 +147,75 @@ class RaftStateVersionTest {
                 .isEmpty();
     }
 
+    /** The node list looks as after a demotion. But a demotion needs a leader, and there was none for too long. */
     @ClusterTest(managers = 2)
     void detectsManualForceEvenIfOthersAreDemotedAtOnce(FakeCluster cluster) {
+        // Observe mode keeps the agent from forcing first.
         cluster.host1.setHealMode(HealMode.OBSERVE);
         cluster.loseHosts(2);
-        cluster.runSeconds(40);
+        cluster.run(LONGEST_ELECTION.plusSeconds(10));
         cluster.host1.becomeOnlyManager();
         cluster.host1.roleOfNonMembers = NodeRole.WORKER;
-        cluster.runSeconds(2);
+        cluster.letAgentsObserve();
         assertReportsManualForce(cluster.host1, /* epoch= */ 1);
     }
 
+    /** The same node list as in the previous test, but the leader was missing only as briefly as after a demotion. */
+    @ClusterTest(managers = 2)
+    void doesNotMistakeDemotionForManualForce(FakeCluster cluster) {
+        cluster.loseHosts(2);
+        cluster.run(LONGEST_ELECTION.dividedBy(10));
+        cluster.host1.becomeOnlyManager();
+        cluster.host1.roleOfNonMembers = NodeRole.WORKER;
+        cluster.letAgentsObserve();
+        assertThat(ForceFindings.of(cluster.host1.world())).isEmpty();
+    }
+
+    /** The agent would not have forced, because hosts 2 and 3 still report a leader. */
     @ClusterTest(managers = 3)
     void keepsEpochAfterManualForceBesideWorkingQuorum(FakeCluster cluster) {
         cluster.host1.state = NO_LEADER;
-        cluster.runSeconds(20);
+        cluster.run(SHORTER_THAN_HOLD);
         cluster.host1.becomeOnlyManager();
-        cluster.runSeconds(2);
+        cluster.letAgentsObserve();
         assertReportsManualForce(cluster.host1, /* epoch= */ 0);
     }
 
+    /** The agent would not have forced, because an unreachable gateway suggests that only host 1 is cut off. */
     @ClusterTest(managers = 3)
     void keepsEpochAfterManualForceOnIsolatedHost(FakeCluster cluster) {
         cluster.loseHosts(2, 3);
         cluster.host1.setGatewayOutcome(Witness.Outcome.SILENT);
-        cluster.runSeconds(20);
+        cluster.run(SHORTER_THAN_HOLD);
         cluster.host1.becomeOnlyManager();
-        cluster.runSeconds(2);
+        cluster.letAgentsObserve();
         assertReportsManualForce(cluster.host1, /* epoch= */ 0);
     }
 
+    /** The agent would not have forced, because the forced state is older than one that it has seen. */
     @ClusterTest(managers = 2)
     void keepsEpochAfterManualForceFromBackup(FakeCluster cluster) {
-        cluster.host1.stateIndex = 500;
-        cluster.runSeconds(2);
+        cluster.host1.indexInApi = 500;
+        cluster.letAgentsObserve();
         cluster.loseHosts(2);
-        cluster.runSeconds(20);
-        cluster.host1.stateIndex = 100;
+        cluster.run(SHORTER_THAN_HOLD);
+        cluster.host1.indexInApi = 100;
         cluster.host1.becomeOnlyManager();
-        cluster.runSeconds(2);
+        cluster.letAgentsObserve();
         assertReportsManualForce(cluster.host1, /* epoch= */ 0);
     }
 
+    /** The agent would not have forced, because it never saw that the leader was lost. */
     @ClusterTest(managers = 2)
     void keepsEpochAfterManualForceWhileAgentWasStopped(FakeCluster cluster) {
         cluster.loseHosts(2);
         cluster.host1.becomeOnlyManager();
         cluster.host1.restartAgent();
-        cluster.runSeconds(2);
+        cluster.letAgentsObserve();
         assertReportsManualForce(cluster.host1, /* epoch= */ 0);
     }
 
-    @ClusterTest(managers = 2)
-    void doesNotMistakeDemotionForManualForce(FakeCluster cluster) {
-        cluster.loseHosts(2);
-        cluster.runSeconds(3);
-        cluster.host1.becomeOnlyManager();
-        cluster.host1.roleOfNonMembers = NodeRole.WORKER;
-        cluster.runSeconds(2);
-        assertThat(ForceFindings.of(cluster.host1.world())).isEmpty();
-    }
-
-    private static void rejoinHost2(FakeCluster cluster) {
-        cluster.host2.state = HAS_LEADER;
-        cluster.host2.listedManagers = FakeCluster.managers(2, /* leader= */ 1);
-        cluster.host2.stateIndex = 70;
-        cluster.runSeconds(3);
-    }
-
-    private static void assertReportsManualForce(FakeCluster.Host host, long epoch) {
-        assertThat(ForceFindings.of(host.world()))
-                .extracting(finding -> finding.code().label() + " " + finding.subject())
-                .containsExactly("forced-by-others host1");
-        assertThat(host.version().epoch()).isEqualTo(epoch);
-    }
-
+    /** The agent has seen index 500. Up to 20 missing entries are tolerated, because a crash can lose them. */
     @ParameterizedTest
     @CsvSource(textBlock = """
             # last index on disk (0 = unknown), expected forces
@@ -197,11 +226,25 @@ class RaftStateVersionTest {
             """)
     void refusesForceOnlyIfLogLacksManyEntries(long lastIndex, int forces) {
         FakeCluster cluster = FakeCluster.withManagers(2);
-        cluster.host1.stateIndex = 500;
-        cluster.runSeconds(2);
+        cluster.host1.indexInApi = 500;
+        cluster.letAgentsObserve();
         cluster.loseHosts(2);
-        cluster.host1.lastLogIndex = lastIndex;
-        cluster.runSeconds(60);
+        cluster.host1.indexOnDisk = lastIndex;
+        cluster.run(HOLD.multipliedBy(2));
         assertThat(cluster.hostsThatForced()).hasSize(forces);
+    }
+
+    private static void rejoinHost2(FakeCluster cluster) {
+        cluster.host2.state = HAS_LEADER;
+        cluster.host2.listedManagers = FakeCluster.managers(/* count= */ 2, /* leader= */ 1);
+        cluster.host2.indexInApi = INDEX_AFTER_REJOIN;
+        cluster.runSeconds(3);
+    }
+
+    private static void assertReportsManualForce(FakeCluster.Host host, long epoch) {
+        assertThat(ForceFindings.of(host.world()))
+                .extracting(finding -> finding.code().label() + " " + finding.subject())
+                .containsExactly("forced-by-others host1");
+        assertThat(host.version().epoch()).isEqualTo(epoch);
     }
 }

@@ -1,0 +1,225 @@
+package dev.holdfast.swarm.core.force;
+
+import static dev.holdfast.swarm.core.cluster.SwarmState.DOCKER_DOWN;
+import static dev.holdfast.swarm.core.cluster.SwarmState.ELECTING;
+import static dev.holdfast.swarm.core.cluster.SwarmState.NO_LEADER;
+import static dev.holdfast.swarm.core.force.FakeCluster.BOOT_GRACE;
+import static dev.holdfast.swarm.core.force.FakeCluster.HOLD;
+import static dev.holdfast.swarm.core.force.FakeCluster.LONGER_THAN_PATIENCE;
+import static dev.holdfast.swarm.core.force.FakeCluster.PATIENCE;
+import static dev.holdfast.swarm.core.force.FakeCluster.ROUND;
+import static java.time.Duration.ofMinutes;
+import static java.time.Duration.ofSeconds;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.holdfast.swarm.core.cluster.SwarmSnapshot;
+import dev.holdfast.swarm.core.cluster.SwarmState;
+import dev.holdfast.swarm.core.config.Witness;
+import dev.holdfast.swarm.core.reason.Reason;
+import java.time.Duration;
+import java.util.List;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/**
+ * Tests the long delays before a force ({@code docker swarm init --force-new-cluster}). The {@code BOOT_GRACE} (5 min)
+ * lets the other managers boot after a power cut; Docker reports the local state PENDING from its start until it finds
+ * a leader. The {@code PATIENCE} (10 min) applies while all services still run, because a force would interrupt them.
+ *
+ * <p>In the {@link FakeCluster}, host 1 is VRRP MASTER, and the cluster's assertions let time pass and then check the
+ * plan of host 1. {@code loseHosts} powers off the hosts with the given numbers and leaves the others without a
+ * leader. Unless a test interferes, host 1 notices a lost quorum after one {@code ROUND} (1 s), and forces when the
+ * {@code HOLD} (30 s) has passed.
+ */
+class ForceDelaysTest {
+    /** How long a manager is expected back after its agent has reported that Docker stopped. */
+    private static final Duration DOCKER_RESTART_TIME = ofMinutes(3);
+
+    @ClusterTest(managers = 2)
+    void waitsForPatienceWhileAllServicesRun(FakeCluster cluster) {
+        cluster.deployOn(List.of(1), "web");
+        cluster.loseHosts(2);
+        cluster.assertWaitsAfter(PATIENCE.minus(ROUND), Reason.SERVICES_RUN);
+        cluster.host1.assertForcesWithin(ROUND);
+    }
+
+    @ClusterTest(managers = 2)
+    void forcesAfterHoldIfServiceHasStopped(FakeCluster cluster) {
+        cluster.deployOn(List.of(1), "web");
+        cluster.deployOn(List.of(2), "api");
+        cluster.loseHosts(2);
+        cluster.host1.assertForcesWithin(HOLD.plus(ROUND));
+
+        // The force records the tasks that it stops: that of web on host 1.
+        assertThat(cluster.host1.forces.getFirst().tasks()).containsExactly("web1");
+    }
+
+    /** Host 2's agent still runs, so its Docker daemon is probably just restarting. */
+    @ClusterTest(managers = 2)
+    void waitsForManagerWhoseDockerRestarts(FakeCluster cluster) {
+        cluster.loseLeader();
+        cluster.host2.state = DOCKER_DOWN;
+        cluster.assertWaitsAfter(DOCKER_RESTART_TIME.minusSeconds(10), Reason.EXPECTED_BACK);
+        cluster.host1.assertForcesWithin(ofSeconds(20));
+    }
+
+    /** The patience for a restarting manager counts from the moment at which this host becomes MASTER. */
+    @ClusterTest(managers = 2)
+    void waitsForRestartingMasterEvenLongAfterLoss(FakeCluster cluster) {
+        cluster.host1.setMaster(false);
+        cluster.loseLeader();
+        cluster.run(LONGER_THAN_PATIENCE);
+        cluster.host2.state = DOCKER_DOWN;
+        cluster.host1.setMaster(true);
+        cluster.assertWaitsAfter(ofSeconds(100), Reason.EXPECTED_BACK);
+    }
+
+    @ClusterTest(managers = 3)
+    void waitsForBootGraceAfterColdBoot(FakeCluster cluster) {
+        cluster.loseHosts(2, 3);
+        cluster.host1.localState = SwarmSnapshot.LocalState.PENDING;
+        cluster.assertWaitsAfter(BOOT_GRACE, Reason.BOOT_GRACE);
+        cluster.host1.assertForcesWithin(ROUND);
+    }
+
+    /** Docker reports "error" instead of "pending" after its node has restarted itself. */
+    @ClusterTest(managers = 2)
+    void keepsBootGraceAfterDockerError(FakeCluster cluster) {
+        cluster.loseHosts(2);
+        cluster.host1.localState = SwarmSnapshot.LocalState.PENDING;
+        Duration timePending = ofSeconds(40);
+        cluster.run(timePending);
+        cluster.host1.localState = SwarmSnapshot.LocalState.ERROR;
+        cluster.assertWaitsAfter(BOOT_GRACE.minus(timePending), Reason.BOOT_GRACE);
+        cluster.host1.assertForcesWithin(ROUND);
+    }
+
+    /** After a power cut the DHCP server may boot last. Until then the other managers have no address either. */
+    @ClusterTest(managers = 2)
+    void startsBootGraceWhenHostGetsItsAddress(FakeCluster cluster) {
+        cluster.loseHosts(2);
+        cluster.host1.localState = SwarmSnapshot.LocalState.PENDING;
+        cluster.host1.addresses.clear();
+        cluster.run(BOOT_GRACE.plusMinutes(1));
+        cluster.host1.addresses.add(FakeCluster.ip(1));
+        cluster.assertWaitsAfter(BOOT_GRACE.minusSeconds(10), Reason.BOOT_GRACE);
+        cluster.host1.assertForcesWithin(ofSeconds(15));
+    }
+
+    @ClusterTest(managers = 3)
+    void refusesIfOtherManagerBootsWithinGrace(FakeCluster cluster) {
+        cluster.loseHosts(2, 3);
+        cluster.host1.localState = SwarmSnapshot.LocalState.PENDING;
+        cluster.runSeconds(60);
+        cluster.host2.state = NO_LEADER;
+        cluster.assertRefusesAfter(BOOT_GRACE, Reason.QUORUM_STILL_POSSIBLE);
+    }
+
+    @ClusterTest(managers = 2)
+    void endsBootGraceOnceLeaderWasSeen(FakeCluster cluster) {
+        cluster.host1.uptime = ofSeconds(20);
+        cluster.host1.restartAgent();
+        cluster.runSeconds(5);
+        cluster.loseHosts(2);
+        cluster.host1.assertForcesWithin(HOLD.plus(ROUND));
+    }
+
+    @ClusterTest(managers = 2)
+    void countsBootGraceFromHostBoot(FakeCluster cluster) {
+        cluster.loseHosts(2);
+        cluster.host1.uptime = ofSeconds(100);
+        cluster.host1.restartAgent();
+        cluster.assertWaitsAfter(BOOT_GRACE.minus(cluster.host1.uptime).minus(ROUND), Reason.BOOT_GRACE);
+        cluster.host1.assertForcesWithin(ROUND);
+    }
+
+    @ClusterTest(managers = 2)
+    void skipsBootGraceIfOnlyAgentRestarted(FakeCluster cluster) {
+        cluster.loseHosts(2);
+        cluster.host1.uptime = BOOT_GRACE;
+        cluster.host1.restartAgent();
+        cluster.host1.assertForcesWithin(HOLD.plus(ROUND));
+    }
+
+    @ClusterTest(managers = 2)
+    void restartsBootGraceWhenDockerRestarts(FakeCluster cluster) {
+        cluster.loseHosts(2);
+        cluster.host1.localState = SwarmSnapshot.LocalState.PENDING;
+        cluster.run(BOOT_GRACE.minusSeconds(20));
+        cluster.host1.state = DOCKER_DOWN;
+        cluster.runSeconds(60);
+        cluster.host1.state = NO_LEADER;
+        cluster.assertWaitsAfter(BOOT_GRACE, Reason.BOOT_GRACE);
+    }
+
+    @ClusterTest(managers = 2)
+    void skipsBootGraceIfDisabled(FakeCluster cluster) {
+        cluster.host1.configureWithoutBootGrace();
+        cluster.loseHosts(2);
+        cluster.host1.localState = SwarmSnapshot.LocalState.PENDING;
+        cluster.host1.assertForcesWithin(HOLD.plus(ROUND));
+    }
+
+    /** The returning manager may have joined a cluster that was forced elsewhere. The wait lasts one boot grace. */
+    @ClusterTest(managers = 5)
+    void waitsIfManagerReturnsDuringElection(FakeCluster cluster) {
+        cluster.loseHosts(2, 3, 4, 5);
+        cluster.host1.state = ELECTING;
+        cluster.runSeconds(20);
+        cluster.host1.state = NO_LEADER;
+        cluster.host2.state = NO_LEADER;
+        cluster.host2.agentRunning = true;
+        cluster.assertWaitsAfter(BOOT_GRACE, Reason.RETURN_GRACE);
+        cluster.host1.assertForcesWithin(ROUND);
+    }
+
+    @ClusterTest(managers = 5)
+    void stopsWaitingIfReturnedManagerIsLostAgain(FakeCluster cluster) {
+        cluster.loseHosts(2, 3, 4, 5);
+        cluster.runSeconds(20);
+        cluster.host2.state = NO_LEADER;
+        cluster.assertWaitsAfter(ofSeconds(60), Reason.RETURN_GRACE);
+
+        cluster.loseHosts(2);
+        // A manager counts as alive for one hold after its last reply.
+        cluster.host1.assertForcesWithin(HOLD);
+    }
+
+    /** A manager also closes its port when it rejoins after a force elsewhere. The wait lasts one boot grace. */
+    @ClusterTest(managers = 5)
+    void waitsIfOneOfTwoOtherSurvivorsDisappears(FakeCluster cluster) {
+        cluster.loseHosts(4, 5);
+        cluster.runSeconds(20);
+        cluster.loseHosts(3);
+        cluster.assertWaitsAfter(BOOT_GRACE.minus(ROUND), Reason.GONE_GRACE);
+        cluster.host1.assertForcesWithin(ROUND);
+    }
+
+    /**
+     * While its gateway is unreachable, a host cannot know whether the others have a leader, so that time does not
+     * count.
+     */
+    @ParameterizedTest
+    @CsvSource({
+        // MASTER while isolated, Docker's state when the isolation ends
+        "true, NO_LEADER",
+        "true, ELECTING",
+        "false, NO_LEADER"
+    })
+    void restartsPatienceAfterIsolation(boolean master, SwarmState stateAtEndOfIsolation) {
+        FakeCluster cluster = FakeCluster.withManagers(2);
+        cluster.deployOn(List.of(1), "web");
+        cluster.loseHosts(2);
+        cluster.host1.setMaster(master);
+        cluster.host1.setGatewayOutcome(Witness.Outcome.SILENT);
+        cluster.run(LONGER_THAN_PATIENCE);
+        cluster.host1.state = stateAtEndOfIsolation;
+        cluster.runSeconds(3);
+        // The isolation ends.
+        cluster.host1.state = NO_LEADER;
+        cluster.host1.witnessOutcomes.clear();
+        cluster.host1.setMaster(true);
+        cluster.assertWaitsAfter(PATIENCE.minusSeconds(10), Reason.SERVICES_RUN);
+        cluster.host1.assertForcesWithin(ofSeconds(20));
+    }
+}

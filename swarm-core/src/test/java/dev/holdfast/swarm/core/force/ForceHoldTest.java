@@ -1,0 +1,147 @@
+package dev.holdfast.swarm.core.force;
+
+import static dev.holdfast.swarm.core.cluster.SwarmState.ELECTING;
+import static dev.holdfast.swarm.core.cluster.SwarmState.HAS_LEADER;
+import static dev.holdfast.swarm.core.cluster.SwarmState.NO_LEADER;
+import static dev.holdfast.swarm.core.force.FakeCluster.HOLD;
+import static dev.holdfast.swarm.core.force.FakeCluster.ROUND;
+import static java.time.Duration.ofMinutes;
+import static java.time.Duration.ofSeconds;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.holdfast.swarm.core.WorldBuilder;
+import dev.holdfast.swarm.core.cluster.ForceRequest;
+import dev.holdfast.swarm.core.config.Witness;
+import dev.holdfast.swarm.core.plan.Plan;
+import dev.holdfast.swarm.core.reason.Reason;
+import dev.holdfast.swarm.core.world.SuspectedQuorumLoss;
+import java.time.Duration;
+import java.util.Optional;
+
+/**
+ * Tests when the hold starts and restarts. The hold is the time for which the quorum must be lost without interruption
+ * before a force ({@code docker swarm init --force-new-cluster}). After a loss, a real Docker daemon passes through
+ * the states HAS_LEADER, ELECTING and NO_LEADER.
+ *
+ * <p>In the {@link FakeCluster}, host 1 is VRRP MASTER, and the cluster's assertions let time pass and then check the
+ * plan of host 1. {@code loseHosts} powers off the hosts with the given numbers and leaves the others without a
+ * leader. Unless a test interferes, host 1 notices a lost quorum after one {@code ROUND} (1 s), and forces when the
+ * {@code HOLD} (30 s) has passed.
+ */
+class ForceHoldTest {
+    /** The longest time from the loss of the quorum until Docker reports "no leader". */
+    private static final Duration DOCKER_DETECTION_TIME = ofSeconds(32);
+
+    @ClusterTest(managers = 2)
+    void forcesExactlyWhenHoldElapses(FakeCluster cluster) {
+        cluster.loseHosts(2);
+        cluster.assertWaitsAfter(HOLD, Reason.HOLD);
+        assertThat(((Plan.Wait) cluster.host1.plan).until())
+                .isEqualTo(cluster.host1.world().now().plus(ROUND));
+        cluster.host1.assertForcesWithin(ROUND);
+        cluster.assertIdleAfter(ofSeconds(100), Reason.HAS_LEADER);
+        assertThat(cluster.host1.forces.getFirst().request())
+                .isEqualTo(new ForceRequest(FakeCluster.ip(1), 2377, Optional.of(WorldBuilder.CLUSTER)));
+        assertThat(cluster.host1.forces.getFirst().lostNodes()).containsExactly("m2");
+    }
+
+    /** The probes of the lost managers fail long before Docker reports the loss, and the hold counts from then. */
+    @ClusterTest(managers = 3)
+    void countsHoldBeforeDockerNoticesLoss(FakeCluster cluster) {
+        cluster.loseHosts(2, 3);
+        cluster.host1.state = HAS_LEADER;
+        cluster.runSeconds(12);
+        // Requests to Docker would block until it notices the loss. The last reports of the lost agents date from the
+        // first of these 12 rounds, 11 s ago.
+        assertThat(SuspectedQuorumLoss.deferRequestsUntil(cluster.host1.world()))
+                .contains(cluster.host1.world().now().plus(DOCKER_DETECTION_TIME.minusSeconds(11)));
+
+        cluster.host1.state = ELECTING;
+        cluster.assertRefusesAfter(ofSeconds(20), Reason.ELECTION_RUNNING);
+
+        cluster.host1.state = NO_LEADER;
+        cluster.host1.assertForcesWithin(ROUND);
+    }
+
+    @ClusterTest(managers = 3)
+    void doesNotShortenHoldIfAgentsDiedLongBeforeManagers(FakeCluster cluster) {
+        cluster.host2.agentRunning = false;
+        cluster.host(3).agentRunning = false;
+        cluster.runSeconds(10);
+        // The managers still answer probes, so the missing reports are not taken for a lost quorum.
+        assertThat(SuspectedQuorumLoss.deferRequestsUntil(cluster.host1.world()))
+                .isEmpty();
+
+        cluster.runSeconds(100);
+        cluster.loseHosts(2, 3);
+        cluster.assertWaitsAfter(HOLD, Reason.HOLD);
+    }
+
+    /** Failed probes count towards the hold only once every survivor reports "no leader". */
+    @ClusterTest(managers = 5)
+    void doesNotShortenHoldUntilOtherSurvivorNoticesLoss(FakeCluster cluster) {
+        cluster.loseHosts(3, 4, 5);
+        cluster.host1.state = ELECTING;
+        cluster.host2.state = ELECTING;
+        cluster.run(DOCKER_DETECTION_TIME);
+        cluster.host1.state = NO_LEADER;
+        cluster.assertWaitsAfter(ofSeconds(10), Reason.HOLD);
+
+        cluster.host2.state = NO_LEADER;
+        cluster.host1.assertForcesWithin(ofSeconds(2));
+    }
+
+    @ClusterTest(managers = 2)
+    void restartsHoldOnBecomingMaster(FakeCluster cluster) {
+        cluster.loseHosts(2);
+        cluster.run(HOLD.minusSeconds(5));
+        cluster.host1.setMaster(false);
+        cluster.assertIdleAfter(ofSeconds(60), Reason.NOT_MASTER);
+
+        cluster.host1.setMaster(true);
+        cluster.assertWaitsAfter(HOLD.minus(ROUND), Reason.HOLD);
+        cluster.host1.assertForcesWithin(ROUND);
+    }
+
+    @ClusterTest(managers = 2)
+    void countsHoldOnlyUpToLatestPoll(FakeCluster cluster) {
+        cluster.loseHosts(2);
+        cluster.run(HOLD.minusSeconds(5));
+        // The clock passes the end of the hold, but Docker is not polled again.
+        cluster.host1.builder.advanceClock(ofSeconds(10));
+        assertThat(ForceConditions.decide(ForceConditions.ALL, cluster.host1.world())
+                        .reason())
+                .isEqualTo(Reason.HOLD);
+    }
+
+    @ClusterTest(managers = 2)
+    void forcesOnlyOnExplicitNoLeaderResponse(FakeCluster cluster) {
+        cluster.loseHosts(2);
+        cluster.run(HOLD.minusSeconds(2));
+        cluster.host1.state = ELECTING;
+        cluster.assertRefusesAfter(ofSeconds(2), Reason.ELECTION_RUNNING);
+
+        cluster.host1.state = NO_LEADER;
+        cluster.host1.assertForcesWithin(ROUND);
+    }
+
+    @ClusterTest(managers = 2)
+    void restartsHoldAfterGapInPolling(FakeCluster cluster) {
+        cluster.loseHosts(2);
+        cluster.run(HOLD.minusSeconds(2));
+        cluster.host1.builder.advanceClock(ofMinutes(5));
+        cluster.assertWaitsAfter(HOLD, Reason.HOLD);
+        cluster.host1.assertForcesWithin(ROUND);
+    }
+
+    /** The gateway is the witness that this host is not isolated. Only an outage of 5 s or more restarts the hold. */
+    @ClusterTest(managers = 2)
+    void doesNotRestartHoldAfterBriefWitnessOutage(FakeCluster cluster) {
+        cluster.loseHosts(2);
+        cluster.run(HOLD.minusSeconds(10));
+        cluster.host1.setGatewayOutcome(Witness.Outcome.SILENT);
+        cluster.runSeconds(2);
+        cluster.host1.setGatewayOutcome(Witness.Outcome.ANSWERED);
+        cluster.host1.assertForcesWithin(ofSeconds(10));
+    }
+}

@@ -1,0 +1,110 @@
+package dev.holdfast.swarm.core.force;
+
+import static dev.holdfast.swarm.core.cluster.SwarmState.INACTIVE;
+import static dev.holdfast.swarm.core.cluster.SwarmState.NO_LEADER;
+import static java.time.Duration.ofSeconds;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.holdfast.swarm.core.WorldBuilder;
+import dev.holdfast.swarm.core.config.HealMode;
+import dev.holdfast.swarm.core.config.Witness;
+import dev.holdfast.swarm.core.time.Timestamp;
+import dev.holdfast.swarm.core.world.KnownPeers;
+import dev.holdfast.swarm.core.world.Observation;
+import dev.holdfast.swarm.core.world.World;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import org.junit.jupiter.api.Test;
+
+/**
+ * Tests the advice that {@link HealerSelection} gives to VRRP on a host without a Swarm leader: whether the host can
+ * leave the healing to others, and whether it should refrain from preempting (taking the VIPs from) the current
+ * MASTER. In the {@link FakeCluster}, host 1 starts as MASTER, and all managers have a leader.
+ */
+class HealerMastershipTest {
+
+    @ClusterTest(managers = 5)
+    void leavesHealingOnlyToLeaderOrCapableMaster(FakeCluster cluster) {
+        // The other hosts still have a leader.
+        cluster.host1.state = NO_LEADER;
+        cluster.letAgentsObserve();
+        assertThat(leavesHealingToOthers(cluster.host1, /* observeOnly= */ false))
+                .isTrue();
+
+        // No host has a leader. Host 1 must heal as MASTER, and host 2 can rely on that.
+        cluster.loseLeader();
+        cluster.letAgentsObserve();
+        assertThat(leavesHealingToOthers(cluster.host1, /* observeOnly= */ false))
+                .isFalse();
+        assertThat(leavesHealingToOthers(cluster.host2, /* observeOnly= */ false))
+                .isTrue();
+
+        // A MASTER in observe mode does not heal. That suffices only for a host that would not heal either.
+        cluster.host1.setHealMode(HealMode.OBSERVE);
+        cluster.letAgentsObserve();
+        assertThat(leavesHealingToOthers(cluster.host2, /* observeOnly= */ false))
+                .isFalse();
+        assertThat(leavesHealingToOthers(cluster.host2, /* observeOnly= */ true))
+                .isTrue();
+
+        // Two MASTERs never rely on each other.
+        cluster.host2.setMaster(true);
+        cluster.letAgentsObserve();
+        assertThat(leavesHealingToOthers(cluster.host1, /* observeOnly= */ true)
+                        || leavesHealingToOthers(cluster.host2, /* observeOnly= */ true))
+                .isFalse();
+    }
+
+    @ClusterTest(managers = 5)
+    void doesNotPreemptIfMasterHasLeaderOrThisHostIsCutOff(FakeCluster cluster) {
+        // Host 2 has no leader, but the MASTER has one.
+        cluster.host2.state = NO_LEADER;
+        cluster.letAgentsObserve();
+        assertThat(HealerSelection.shouldNotPreempt(cluster.host2.world())).isTrue();
+
+        // A MASTER has nobody to preempt.
+        cluster.host2.setMaster(true);
+        assertThat(HealerSelection.shouldNotPreempt(cluster.host2.world())).isFalse();
+
+        // The MASTER has no leader either.
+        cluster.host2.setMaster(false);
+        cluster.host1.state = NO_LEADER;
+        cluster.letAgentsObserve();
+        assertThat(HealerSelection.shouldNotPreempt(cluster.host2.world())).isFalse();
+
+        // Host 2 is cut off.
+        cluster.host2.setGatewayOutcome(Witness.Outcome.SILENT);
+        cluster.letAgentsObserve();
+        assertThat(HealerSelection.shouldNotPreempt(cluster.host2.world())).isTrue();
+    }
+
+    @Test
+    void leavesHealingToOthersIfHostWasNeverInSwarm() {
+        FakeCluster cluster = new FakeCluster(/* managers= */ 2, /* workers= */ 1);
+        cluster.host(3).state = INACTIVE;
+        cluster.letAgentsObserve();
+        assertThat(leavesHealingToOthers(cluster.host(3), /* observeOnly= */ false))
+                .isTrue();
+    }
+
+    /** A newly started agent waits one minute for reports, unless it has no channel to other agents. */
+    @Test
+    void doesNotPreemptWhileWaitingForFirstReport() {
+        World world = new WorldBuilder().withDocker(NO_LEADER).world();
+        KnownPeers noReportsYet =
+                new KnownPeers(/* channelDisabled= */ false, /* memberCount= */ 0, List.of(), Set.of(), Map.of());
+        Timestamp afterTimeout = world.now().plus(ofSeconds(61));
+        assertThat(HealerSelection.shouldNotPreempt(world.update(new Observation.Tick(world.now(), noReportsYet))))
+                .isTrue();
+        assertThat(HealerSelection.shouldNotPreempt(
+                        world.update(new Observation.Tick(world.now(), KnownPeers.DISABLED))))
+                .isFalse();
+        assertThat(HealerSelection.shouldNotPreempt(world.update(new Observation.Tick(afterTimeout, noReportsYet))))
+                .isFalse();
+    }
+
+    private static boolean leavesHealingToOthers(FakeCluster.Host host, boolean observeOnly) {
+        return HealerSelection.canLeaveHealingToOthers(host.world(), observeOnly);
+    }
+}
