@@ -26,6 +26,7 @@ import java.util.Optional;
  * Raft ports) fail within seconds. So the start of the hold is computed from both sources, and the earlier one counts.
  * The hold restarts after a force, and when this host becomes responsible for healing, as VRRP MASTER or as its
  * delegate, because that indicates another change in the network.
+ * The exception is a takeover that the loss itself has caused, which does not restart the count by the probes.
  *
  * <p>Time counts only up to the latest poll of Docker, since a leader may have returned after it.
  */
