@@ -31,7 +31,9 @@ public final class SwarmHealer implements AutoCloseable {
     private final ExecutorService threads = Executors.newCachedThreadPool(
             Thread.ofPlatform().daemon().name("swarm-healer").factory());
 
+    /** Gets a permit whenever a thread requests an early round. One round serves all pending requests. */
     private final Semaphore roundRequests = new Semaphore(0);
+
     private final Reconciler reconciler;
 
     /**
@@ -61,7 +63,9 @@ public final class SwarmHealer implements AutoCloseable {
             while (!threads.isShutdown()) {
                 Duration delay = runRound();
                 Thread.sleep(MIN_ROUND_INTERVAL);
-                if (roundRequests.tryAcquire(delay.minus(MIN_ROUND_INTERVAL).toNanos(), TimeUnit.NANOSECONDS)) {
+                long remainingNanos = delay.minus(MIN_ROUND_INTERVAL).toNanos();
+                boolean wokenEarly = roundRequests.tryAcquire(remainingNanos, TimeUnit.NANOSECONDS);
+                if (wokenEarly) {
                     roundRequests.drainPermits();
                 }
             }

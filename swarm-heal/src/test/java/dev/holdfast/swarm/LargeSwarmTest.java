@@ -36,6 +36,10 @@ import org.junit.jupiter.params.provider.CsvSource;
 class LargeSwarmTest {
     private static final int RUNNING_TASKS = 5_000;
 
+    /**
+     * A task of realistic size. The arguments are id, service id, slot, desired state, day of the month, state and
+     * error.
+     */
     private static final String TASK = """
             {"ID":"%025d","ServiceID":"%025d","Slot":%d,"NodeID":"m2","DesiredState":"%s","Version":{"Index":7},"Labels":{},
              "CreatedAt":"2020-01-0%5$dT10:00:00.123456789Z",
@@ -46,6 +50,7 @@ class LargeSwarmTest {
              "NetworksAttachments":[{"Addresses":["10.0.1.7/16"],"Network":{"ID":"bjut31wdmk5jfi2dki5f6fm86","Spec":{"Name":"shop"},
               "DriverState":{"Name":"overlay"},"IPAMOptions":{"Driver":{"Name":"default"},"Configs":[{"Subnet":"10.0.0.0/16"}]}}}]}""";
 
+    /** The only container on this host. It belongs to service 0, which therefore survives the loss of m2. */
     private static final String CONTAINER = """
             {"Id":"c1","State":"running","Labels":{"com.docker.swarm.service.id":"%025d"}}""";
 
@@ -86,12 +91,15 @@ class LargeSwarmTest {
         server.removeContext("/services");
         World world = fixture.restart().loseLeader().runSeconds(10).reconciler.world();
         Outage outage = Outage.of(world, world.now());
+        // The agent forces after 30 s without a leader.
         fixture.runSeconds(50);
 
         assertThat(fixture.forceRequests).as("%s", fixture.forceDecisions).hasSize(1);
         assertThat(ServiceHealth.of(beforeLoss).orElseThrow().describeMissingTasks())
                 .isEmpty();
-        assertThat(outage.stoppedServices()).hasSize(services - 1);
+        assertThat(outage.stoppedServices())
+                .as("all but the service with a local container")
+                .hasSize(services - 1);
         assertThat(outage.describe()).hasSizeLessThan(4_000);
     }
 

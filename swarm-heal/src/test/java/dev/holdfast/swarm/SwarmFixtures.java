@@ -24,6 +24,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.stream.IntStream;
 
 /**
  * Canned Docker API replies for tests. The managers are m1, m2, ... on host1, host2, ... at 10.0.0.1, 10.0.0.2,
@@ -64,6 +65,12 @@ public final class SwarmFixtures {
         return managers;
     }
 
+    /** Returns the managers as {@code GET /info} lists them, which does not show the leader. */
+    public static List<Manager> remoteManagers(int count) {
+        return IntStream.rangeClosed(1, count)
+                .mapToObj(number -> manager(number, /* leader= */ false))
+                .toList();
+    }
     /** Returns the managers as ready nodes, as {@code docker node ls} lists them. */
     public static List<SwarmNode> nodes(List<Manager> managers) {
         return managers.stream()
@@ -87,14 +94,19 @@ public final class SwarmFixtures {
 
     /** Returns the replies in a healthy Swarm of {@code count} managers, led by manager number {@code leader}. */
     public static DockerReplies hasLeader(int count, int leader) {
-        SwarmInfo info = new SwarmInfo("active", true, "m1", "10.0.0.1", "", managers(count, 0), Optional.of(CLUSTER));
+        SwarmInfo info =
+                new SwarmInfo("active", true, "m1", "10.0.0.1", "", remoteManagers(count), Optional.of(CLUSTER));
         return new DockerReplies(new ApiReply.Ok<>(info), new ApiReply.Ok<>(nodes(managers(count, leader))));
     }
 
+    /** Returns the replies when m1 is the only manager, as it is after forcing a new cluster. */
+    public static DockerReplies soleManager() {
+        return hasLeader(/* count= */ 1, /* leader= */ 1);
+    }
     /** Returns the replies in a Swarm of {@code count} managers that has lost its quorum. */
     public static DockerReplies noLeader(int count) {
         return new DockerReplies(
-                new ApiReply.Ok<>(dockerInfo("active", true, managers(count, 0))),
+                new ApiReply.Ok<>(dockerInfo("active", true, remoteManagers(count))),
                 new ApiReply.Refused<>(500, NO_LEADER_MESSAGE));
     }
 
@@ -105,7 +117,7 @@ public final class SwarmFixtures {
     /** Returns the replies during an election, when listing the nodes times out. */
     public static DockerReplies electing(int count) {
         return new DockerReplies(
-                new ApiReply.Ok<>(dockerInfo("active", true, managers(count, 0))),
+                new ApiReply.Ok<>(dockerInfo("active", true, remoteManagers(count))),
                 new ApiReply.Refused<>(500, "rpc error: code = DeadlineExceeded desc = context deadline exceeded"));
     }
 

@@ -16,9 +16,9 @@ import java.util.Set;
 import java.util.function.Consumer;
 
 /**
- * The Docker operations on the Swarm's membership and stored objects that healing uses. Methods may block for
- * about half a minute, but always time out. A response does not prove that a change did or did not happen, so
- * callers read the state again. Failure messages never contain a join token.
+ * The Docker operations on the Swarm's membership and stored objects that healing uses. Methods block. Each
+ * request to Docker times out after 60 seconds, and a method may send several. A response does not prove that a
+ * change did or did not happen, so callers read the state again. Failure messages never contain a join token.
  */
 public interface SwarmAdministration {
 

@@ -6,8 +6,8 @@ import dev.holdfast.swarm.core.cluster.ForceRequest;
 import java.util.Optional;
 
 /**
- * The Docker operations with which healing detects a lost quorum and forces a new cluster. Methods may block,
- * but always time out.
+ * The Docker operations with which healing detects a lost quorum and forces a new cluster. Methods may block.
+ * Requests to Docker time out, but access to the files in Docker's data root can hang as long as the disk does.
  */
 public interface SwarmGateway {
 

@@ -34,7 +34,12 @@ final class BoundedParser extends JsonParserDelegate {
     private static final int MAX_STRING_CHARS = 2 << 20;
 
     private final boolean truncate;
+    /** The estimated memory use of the current array element so far, or of the whole response if it is no array. */
     private long objectBytes;
+    /**
+     * The value of {@link #objectBytes} at the last opening brace. Labels are flat, so among them this marks their
+     * start.
+     */
     private long bytesBeforeLabels;
 
     /**
@@ -69,9 +74,12 @@ final class BoundedParser extends JsonParserDelegate {
 
     @Override
     public @Nullable JsonToken nextToken() throws IOException {
-        while (delegate.nextToken() == JsonToken.FIELD_NAME && truncate && isSurplusLabel()) {
+        delegate.nextToken();
+        while (truncate && hasToken(JsonToken.FIELD_NAME) && isSurplusLabel()) {
+            // Skip the label's value, and move on to the token after it.
             delegate.nextToken();
             delegate.skipChildren();
+            delegate.nextToken();
         }
         if (hasToken(JsonToken.START_OBJECT)) {
             bytesBeforeLabels = objectBytes;
@@ -83,6 +91,7 @@ final class BoundedParser extends JsonParserDelegate {
         return currentToken();
     }
 
+    /** Returns whether the current field is a label in a map that has used up its budget. */
     private boolean isSurplusLabel() throws IOException {
         if (!"Labels".equals(getParsingContext().getParent().getCurrentName())) {
             return false;
@@ -114,7 +123,9 @@ final class BoundedParser extends JsonParserDelegate {
         private long totalChars;
         private boolean inString;
         private int stringLength;
+        /** Whether the previous character was the backslash that starts an escape sequence. */
         private boolean escaped;
+        /** How many digits of a Unicode escape are still to come. */
         private int hexDigitsLeft;
 
         TruncatingReader(Reader in) {
@@ -124,6 +135,7 @@ final class BoundedParser extends JsonParserDelegate {
         @Override
         public int read(char[] buffer, int offset, int max) throws IOException {
             int kept = 0;
+            // A Reader must not return 0, so keep reading while whole chunks are discarded.
             while (kept == 0 && max > 0) {
                 int count = in.read(buffer, offset, max);
                 if (count < 0) {

@@ -64,12 +64,14 @@ final class DockerClaimants {
             if (text(event, "Action").equals("kill")) {
                 signals.put(containerId, event.at("/Actor/Attributes/signal").asText());
             } else {
+                // The container has started again, so earlier signals no longer apply.
                 signals.remove(containerId);
             }
         });
         return signals;
     }
 
+    /** Returns whether the signal number is a common stop signal, or the container's own {@code STOPSIGNAL}. */
     private static boolean isStopSignal(DockerApi api, String id, String signal) {
         if (STOP_SIGNALS.contains(signal)) {
             return true;
@@ -88,15 +90,16 @@ final class DockerClaimants {
         String image = text(container.getImage()).replaceFirst("^.*/", "").replaceFirst("[:@].*", "");
         String label = text(labels.get(Claimant.LABEL));
         List<Claimant.Binding> bindings = bindings(container);
+        String composeServiceOrImage = labels.getOrDefault("com.docker.compose.service", image);
+        String service = text(labels.getOrDefault("com.docker.swarm.service.name", composeServiceOrImage));
         return new Claimant(
-                text(labels.getOrDefault(
-                        "com.docker.swarm.service.name", labels.getOrDefault("com.docker.compose.service", image))),
+                service,
                 DockerJson.nonEmpty(text(labels.get("com.docker.swarm.task.id"))),
                 label,
-                isInherited(api, container, label),
+                isLabelFromImage(api, container, label),
                 readState(api, container, signals),
                 orZero(container.getCreated()),
-                !bindings.isEmpty() || isIsolated(api, container),
+                !bindings.isEmpty() || isReachableOnlyByBindings(api, container),
                 bindings);
     }
 
@@ -120,7 +123,7 @@ final class DockerClaimants {
      * Returns whether the label comes from the image. Docker merges image labels into the container's, so this
      * inspects the image.
      */
-    private static boolean isInherited(DockerApi api, LabelledContainer container, String label) {
+    private static boolean isLabelFromImage(DockerApi api, LabelledContainer container, String label) {
         ApiReply<JsonNode> reply = api.get("/images/" + text(container.getImageId()) + "/json", JsonNode.class);
         if (label.isEmpty() || !(reply instanceof ApiReply.Ok<JsonNode>(JsonNode image))) {
             return false;
@@ -128,7 +131,11 @@ final class DockerClaimants {
         return label.equals(text(image.at("/Config/Labels").path(Claimant.LABEL).asText()));
     }
 
-    private static boolean isIsolated(DockerApi api, LabelledContainer container) {
+    /**
+     * Returns whether clients can reach the container only through its own port bindings, and not through the host's
+     * network, the routing mesh or another container.
+     */
+    private static boolean isReachableOnlyByBindings(DockerApi api, LabelledContainer container) {
         ContainerNetworkSettings settings = container.getNetworkSettings();
         Map<String, ContainerNetwork> networks = settings == null ? Map.of() : orEmpty(settings.getNetworks());
         // A container without networks shares those of another container, which may publish its ports.

@@ -86,7 +86,8 @@ public final class DockerClient {
                 // No call waits for another. The callers are few, and each makes one call at a time.
                 .maxConnections(Integer.MAX_VALUE)
                 .connectionTimeout(CONNECT_TIMEOUT)
-                // Without this, the client loads all system certificates even for a Unix socket.
+                // Without an SSL context, the client loads all system certificates. A Unix socket needs none, so it
+                // gets a dummy context. Null selects the default.
                 .sslConfig(() -> "unix".equals(dockerHost.getScheme()) ? new SSLContext(null, null, "none") {} : null)
                 .build();
     }
@@ -153,8 +154,9 @@ public final class DockerClient {
         if (body.isPresent()) {
             request.putHeader("Content-Type", "application/json");
         }
-        // A streamed body, even an empty one, stops the HTTP client from retrying after a 503. Only the request that
-        // starts a container rejects a streamed body, and that request is idempotent.
+        // After a 503, the HTTP client repeats a request unless its body is a stream, which it cannot replay. So
+        // changes are sent with a streamed body, even an empty one. Only the request that starts a container
+        // rejects such a body, and that request is idempotent.
         if (!method.equals("GET") && !path.matches("/containers/[^/]+/start")) {
             String text = body.map(JsonNode::toString).orElse("");
             request.body(new ByteArrayInputStream(text.getBytes(StandardCharsets.UTF_8)));
@@ -189,6 +191,9 @@ public final class DockerClient {
         return DockerJson.text(text);
     }
 
+    /**
+     * Classifies a transport failure. The transport wraps its errors, so all causes and their messages are examined.
+     */
     private ConnectionFault classifyFailure(Throwable failure) {
         if (isUnixSocketForbidden()) {
             return ConnectionFault.PERMISSION_DENIED;
@@ -219,6 +224,7 @@ public final class DockerClient {
         return Files.exists(socket) && !Files.isWritable(socket);
     }
 
+    /** Returns the message of the first cause that is more than a wrapper. */
     private static String describeFailure(Throwable failure) {
         Throwable cause = failure;
         while ((cause.getMessage() == null || cause instanceof RuntimeException) && cause.getCause() != null) {

@@ -15,6 +15,9 @@ import java.util.regex.Pattern;
 /**
  * Finds out from the systemd journal, if there is one, why the Docker daemon exited. A daemon with corrupt Swarm
  * data panics at every start, and only its log shows that.
+ *
+ * <p>Polls must not wait for {@code journalctl}, so one background thread at a time reads the log, and a later
+ * poll gets the cached result. Thread-safe.
  */
 final class DockerCrashLog {
 
@@ -26,16 +29,17 @@ final class DockerCrashLog {
     private static final Duration TIMEOUT = Duration.ofSeconds(10);
     private static final int MAX_BYTES = 1 << 20;
     private static final int MAX_LINE_LENGTH = 300;
+    /** Matches a Go stack frame in etcd's write-ahead log package, which reads the Raft log. */
     private static final Pattern WAL_STACK_FRAME = Pattern.compile("\\w{0,20}/wal\\.\\S{1,80}\\(");
 
     /**
-     * Matches a line that reports a crash or, in group 1, a start or a normal stop. The panic that the logrus logger
-     * raises is skipped, because it names no cause.
+     * Matches a line that reports a crash or, in the group {@code normal}, a start or a normal stop. The panic that
+     * the logrus logger raises is skipped, because it names no cause.
      */
     private static final Pattern LIFECYCLE_LINE =
             Pattern.compile("(?m)^.*(?:level(?:=|\":\")(?:panic|fatal)\\b|panic: (?!\\(\\*logrus)"
                     + "|failed to start (?:daemon|cluster component): "
-                    + "|(API listen on|Processing signal|shutdown complete)).*$");
+                    + "|(?<normal>API listen on|Processing signal|shutdown complete)).*$");
 
     private final List<String> command;
     private final AtomicBoolean reading = new AtomicBoolean();
@@ -48,7 +52,7 @@ final class DockerCrashLog {
 
     DockerCrashLog(List<String> command) {
         this.command = command;
-        this.lastReadNanos = System.nanoTime() - READ_INTERVAL.toNanos();
+        expireCache();
     }
 
     /**
@@ -56,7 +60,8 @@ final class DockerCrashLog {
      * in the background.
      */
     Optional<String> crashCause() {
-        if (System.nanoTime() - lastReadNanos >= READ_INTERVAL.toNanos() && reading.compareAndSet(false, true)) {
+        boolean cacheExpired = System.nanoTime() - lastReadNanos >= READ_INTERVAL.toNanos();
+        if (cacheExpired && reading.compareAndSet(false, true)) {
             Thread.ofVirtual().name("docker-log").start(() -> {
                 try {
                     cause = findCrashLine(read());
@@ -72,6 +77,10 @@ final class DockerCrashLog {
     /** Clears the cache. Call this when the daemon is running again. */
     void reset() {
         cause = Optional.empty();
+        expireCache();
+    }
+
+    private void expireCache() {
         lastReadNanos = System.nanoTime() - READ_INTERVAL.toNanos();
     }
 
@@ -97,7 +106,7 @@ final class DockerCrashLog {
                 .matcher(log)
                 .results()
                 .reduce((_, last) -> last)
-                .filter(last -> last.group(1) == null)
+                .filter(last -> last.group("normal") == null)
                 .map(crash -> describeCrash(crash, log));
     }
 

@@ -16,8 +16,10 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
 
 /**
- * Streams {@code GET /events} and reports the type of each changed object. When the stream breaks, it reconnects
- * with a linear backoff.
+ * Streams {@code GET /events} and reports the type of each changed object. Secrets, configs and networks are
+ * reported as {@code SERVICE}. When the stream breaks, it reconnects with a linear backoff. Each connect and
+ * disconnect is reported as {@code DAEMON}, because Docker may have started or stopped, and events may have been
+ * missed.
  */
 public record DockerEvents(DockerClient client) implements DockerEventSource {
 

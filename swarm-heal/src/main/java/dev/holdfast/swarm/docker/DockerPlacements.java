@@ -40,6 +40,7 @@ final class DockerPlacements {
                 .orElseGet(ResourceSpecs::new);
         return new SwarmService.Template(
                 orEmpty(service.placement().getConstraints()),
+                // A platform without an architecture matches every node, and so does an empty list.
                 architectures.contains("") ? List.of() : architectures,
                 new Placements.Resources(orZero(reserved.getNanoCPUs()), orZero(reserved.getMemoryBytes())),
                 isOnePerNode(service),

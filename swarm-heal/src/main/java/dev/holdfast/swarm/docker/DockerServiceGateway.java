@@ -53,7 +53,7 @@ import java.util.function.Supplier;
 public final class DockerServiceGateway implements ServiceGateway {
 
     /** A filter that omits ended tasks, of which Docker keeps five for each running task. */
-    private static final String ONLY_WANTED_TASKS = filter(Map.of("desired-state", List.of("ready", "running")));
+    private static final String WITHOUT_ENDED_TASKS = filter(Map.of("desired-state", List.of("ready", "running")));
 
     /** The timeout of {@link #keepVolumes}. It is short because the repair of the Swarm waits for these calls. */
     private static final Duration KEEP_VOLUMES_TIMEOUT = Duration.ofSeconds(5);
@@ -78,7 +78,7 @@ public final class DockerServiceGateway implements ServiceGateway {
             new UpdateOverride("FailureAction", "rollback", "pause"));
 
     private final DockerApi api;
-    /** Set when the task history is too large to read. Then only wanted tasks are read. */
+    /** Set for good once the full task list was too large to read. From then on, ended tasks are omitted. */
     private volatile boolean taskHistoryTooLarge;
 
     /**
@@ -112,6 +112,7 @@ public final class DockerServiceGateway implements ServiceGateway {
         return reply instanceof ApiReply.Refused<String> ? pin.get() : reply;
     }
 
+    /** Pins the spec to the host, in place of any earlier pin. Labels record the edits for {@link #removePin}. */
     static void addPin(ObjectNode spec, String host) {
         removePin(spec);
         spec.withObject("/Labels").put(SwarmService.PIN_LABEL, host);
@@ -152,12 +153,11 @@ public final class DockerServiceGateway implements ServiceGateway {
 
     @Override
     public ApiReply<List<SwarmTask>> listTasks() {
-        ApiReply<List<SwarmTask>> tasks = tasks(api, taskHistoryTooLarge ? ONLY_WANTED_TASKS : "");
-        if (!taskHistoryTooLarge
-                && tasks instanceof ApiReply.Failed<?> failed
-                && failed.fault() == ConnectionFault.TOO_LARGE) {
+        ApiReply<List<SwarmTask>> tasks = readTasks();
+        boolean tooLarge = tasks instanceof ApiReply.Failed<?> failed && failed.fault() == ConnectionFault.TOO_LARGE;
+        if (tooLarge && !taskHistoryTooLarge) {
             taskHistoryTooLarge = true;
-            return tasks(api, ONLY_WANTED_TASKS);
+            return readTasks();
         }
         return tasks;
     }
@@ -167,8 +167,9 @@ public final class DockerServiceGateway implements ServiceGateway {
         return !taskHistoryTooLarge;
     }
 
-    static ApiReply<List<SwarmTask>> tasks(DockerApi api, String filter) {
-        return api.list("/tasks" + filter, TaskModel.class, DockerServiceGateway::toListedTask)
+    private ApiReply<List<SwarmTask>> readTasks() {
+        String path = taskHistoryTooLarge ? "/tasks" + WITHOUT_ENDED_TASKS : "/tasks";
+        return api.list(path, TaskModel.class, DockerServiceGateway::toListedTask)
                 .map(DockerServiceGateway::withOrderedTimestamps);
     }
 
@@ -177,7 +178,8 @@ public final class DockerServiceGateway implements ServiceGateway {
 
     /** Converts a task. Ids and errors are interned, because thousands of tasks share a few values. */
     static ListedTask toListedTask(TaskModel task) {
-        // Users run a task periodically by giving it a long restart delay, so such a task is not stuck.
+        // Users run a task periodically by giving it a restart delay of a minute or more. Between runs, Docker holds
+        // the next task in the state "ready". It is reported as WAITING, so that it does not look stuck.
         boolean awaitsRestart = task.restartDelay().toMinutes() > 0 && task.desired() == TaskState.READY;
         return new ListedTask(
                 instant(task.getCreatedAt()),
@@ -195,19 +197,20 @@ public final class DockerServiceGateway implements ServiceGateway {
     }
 
     /**
-     * Caps each task's timestamp so that it precedes the task's replacement. This is necessary because a restarted
-     * node reports its ended tasks again, with new timestamps and in any order.
+     * Caps each task's timestamp so that it precedes the next task in the same slot. A restarted node reports its
+     * ended tasks again, with new timestamps and in any order. Without the cap, a task that was replaced long ago
+     * could look like the slot's latest one. Returns the newest task first.
      */
     static List<SwarmTask> withOrderedTimestamps(List<ListedTask> list) {
         List<ListedTask> newestFirst = new ArrayList<>(list);
         newestFirst.sort(Comparator.comparing(ListedTask::created).reversed());
-        Map<String, Instant> replacedAt = new HashMap<>();
+        Map<String, Instant> timestampCapBySlot = new HashMap<>();
         List<SwarmTask> tasks = new ArrayList<>();
         for (ListedTask listed : newestFirst) {
             SwarmTask task = listed.task();
             String slot = task.serviceId() + " " + task.slotKey();
-            Instant timestamp = earlier(task.timestamp(), replacedAt.getOrDefault(slot, Instant.MAX));
-            replacedAt.put(slot, earlier(timestamp, listed.created()).minusNanos(1));
+            Instant timestamp = earlier(task.timestamp(), timestampCapBySlot.getOrDefault(slot, Instant.MAX));
+            timestampCapBySlot.put(slot, earlier(timestamp, listed.created()).minusNanos(1));
             tasks.add(task.withTimestamp(timestamp));
         }
         return List.copyOf(tasks);

@@ -7,6 +7,8 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import dev.holdfast.swarm.api.SwarmAdministration.Spec;
 import dev.holdfast.swarm.core.cluster.ApiReply;
 import dev.holdfast.swarm.core.cluster.DroppedChange.Kind;
+import dev.holdfast.swarm.core.cluster.NodeState;
+import dev.holdfast.swarm.core.cluster.Reachability;
 import dev.holdfast.swarm.core.cluster.Secret;
 import dev.holdfast.swarm.docker.DockerJson.RawObject;
 import dev.holdfast.swarm.host.StateFolder;
@@ -34,6 +36,7 @@ record DockerSpecs(DockerApi api) {
      * at the end.
      */
     ApiReply<Set<String>> read(Consumer<Spec> consumer) {
+        // Networks are read first, because service specs refer to them by id.
         Map<String, String> networkNames = new HashMap<>();
         Consumer<ObjectNode> onNetwork = network -> {
             networkNames.put(text(network, "Id"), text(network, "Name"));
@@ -67,8 +70,8 @@ record DockerSpecs(DockerApi api) {
 
     private static boolean isHealthy(JsonNode node) {
         return node.has("ManagerStatus")
-                ? node.at("/ManagerStatus/Reachability").asText().equals("reachable")
-                : node.at("/Status/State").asText().equals("ready");
+                ? node.at("/ManagerStatus/Reachability").asText().equals(Reachability.REACHABLE.label())
+                : node.at("/Status/State").asText().equals(NodeState.READY.label());
     }
 
     /** Returns the newest node of each host name. A host that has rejoined the Swarm has several nodes. */
@@ -77,6 +80,7 @@ record DockerSpecs(DockerApi api) {
         nodes.stream()
                 .sorted(Comparator.comparing(node -> text(node, "CreatedAt")))
                 .forEach(node -> hosts.put(text(node.at("/Description/Hostname").asText()), node));
+        // Ignore nodes that have not reported a host name.
         hosts.remove("");
         return hosts;
     }
@@ -94,6 +98,7 @@ record DockerSpecs(DockerApi api) {
         return new Spec(Kind.SECRET, text(rawSpec(secret), "Name"), text(secret.id()), Optional.empty());
     }
 
+    /** Keeps only the fingerprint, so that the join tokens are not archived. */
     private static Spec swarmSpec(ObjectNode swarm) {
         return specWithJson(Kind.SWARM, "settings or join tokens", swarm.retain("Spec", "JoinTokens"))
                 .withoutJson();
@@ -119,6 +124,7 @@ record DockerSpecs(DockerApi api) {
                 "Options",
                 "Labels");
         if (network.path("Options") instanceof ObjectNode options) {
+            // Docker assigns the VXLAN id, so a redeployed network may get another one.
             options.remove("com.docker.network.driver.overlay.vxlanid_list");
         }
         if (network.at("/ConfigFrom/Network").asText().isEmpty()) {

@@ -12,9 +12,11 @@ import dev.holdfast.swarm.api.JoinTokens;
 import dev.holdfast.swarm.api.SwarmAdministration;
 import dev.holdfast.swarm.api.SwarmAdministration.JoinRequest;
 import dev.holdfast.swarm.core.cluster.ApiReply;
+import dev.holdfast.swarm.core.cluster.Availability;
 import dev.holdfast.swarm.core.cluster.ConnectionFault;
 import dev.holdfast.swarm.core.cluster.NetworkAttachment;
 import dev.holdfast.swarm.core.cluster.NodeAddresses;
+import dev.holdfast.swarm.core.cluster.NodeRole;
 import dev.holdfast.swarm.core.cluster.NodeSetup;
 import dev.holdfast.swarm.core.cluster.Secret;
 import dev.holdfast.swarm.core.cluster.SwarmInventory;
@@ -29,7 +31,10 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.function.Consumer;
 
-/** Implements {@link SwarmAdministration} with the Docker HTTP API. */
+/**
+ * Implements {@link SwarmAdministration} with the Docker HTTP API. When Holdfast drains a node, it also sets the
+ * label {@link SwarmNode#DRAINED}, so that it never undoes an operator's drain. Stateless and thread-safe.
+ */
 public final class DockerSwarmAdministration implements SwarmAdministration {
 
     /**
@@ -144,10 +149,8 @@ public final class DockerSwarmAdministration implements SwarmAdministration {
         }
         spec.remove("Role");
         removeDrain(spec);
-        boolean isNode = kind.equals("node");
-        if (isNode
-                && spec.path("Labels").isEmpty()
-                && text(spec, "Availability").equals("active")) {
+        boolean hasDefaultSettings = spec.path("Labels").isEmpty() && hasAvailability(spec, Availability.ACTIVE);
+        if (kind.equals("node") && hasDefaultSettings) {
             return Optional.empty();
         }
         String name = item.host() != null ? text(item.host().name()) : text(spec, "Name");
@@ -156,7 +159,7 @@ public final class DockerSwarmAdministration implements SwarmAdministration {
 
     @Override
     public ApiReply<String> demote(String nodeId) {
-        return api.update("/nodes/" + nodeId, spec -> spec.put("Role", "worker"));
+        return api.update("/nodes/" + nodeId, spec -> spec.put("Role", NodeRole.WORKER.label()));
     }
 
     @Override
@@ -185,17 +188,15 @@ public final class DockerSwarmAdministration implements SwarmAdministration {
      */
     @Override
     public ApiReply<String> triggerRaftSnapshot() {
-        return updateSwarm(DockerSwarmAdministration::lowerSnapshotInterval)
-                .flatMap(_ -> updateSwarm(DockerSwarmAdministration::restoreSnapshotInterval))
-                .flatMap(_ -> updateSwarm(spec -> spec.withObject("/Labels").remove(SAVED_INTERVAL_LABEL)));
-    }
-
-    private ApiReply<String> updateSwarm(Consumer<ObjectNode> change) {
-        return api.update("/swarm", change);
+        return api.update("/swarm", DockerSwarmAdministration::lowerSnapshotInterval)
+                .flatMap(_ -> api.update("/swarm", DockerSwarmAdministration::restoreSnapshotInterval))
+                .flatMap(_ ->
+                        api.update("/swarm", spec -> spec.withObject("/Labels").remove(SAVED_INTERVAL_LABEL)));
     }
 
     private static void lowerSnapshotInterval(ObjectNode spec) {
         String original = spec.at("/Raft/SnapshotInterval").asText();
+        // After an interrupted attempt, the interval may already be 1 and only the label has the real value.
         spec.withObject("/Labels").putIfAbsent(SAVED_INTERVAL_LABEL, spec.textNode(original));
         spec.withObject("/Raft").put("SnapshotInterval", 1);
     }
@@ -207,18 +208,24 @@ public final class DockerSwarmAdministration implements SwarmAdministration {
 
     static void setDrain(ObjectNode spec, boolean drained) {
         removeDrain(spec);
-        if (drained && text(spec, "Availability").equals("active")) {
-            spec.put("Availability", "drain").withObject("/Labels").put(SwarmNode.DRAINED, "true");
+        if (drained && hasAvailability(spec, Availability.ACTIVE)) {
+            spec.put("Availability", Availability.DRAIN.label());
+            spec.withObject("/Labels").put(SwarmNode.DRAINED, "true");
         }
     }
 
     /** Undoes a drain by Holdfast. A node that an operator has paused in the meantime stays paused. */
     static void removeDrain(ObjectNode spec) {
-        if (spec.path("Labels") instanceof ObjectNode labels
-                && labels.remove(SwarmNode.DRAINED) != null
-                && text(spec, "Availability").equals("drain")) {
-            spec.put("Availability", "active");
+        if (spec.path("Labels") instanceof ObjectNode labels && labels.has(SwarmNode.DRAINED)) {
+            labels.remove(SwarmNode.DRAINED);
+            if (hasAvailability(spec, Availability.DRAIN)) {
+                spec.put("Availability", Availability.ACTIVE.label());
+            }
         }
+    }
+
+    private static boolean hasAvailability(ObjectNode nodeSpec, Availability availability) {
+        return text(nodeSpec, "Availability").equals(availability.label());
     }
 
     @Override

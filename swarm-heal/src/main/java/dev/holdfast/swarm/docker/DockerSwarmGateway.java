@@ -57,7 +57,9 @@ public final class DockerSwarmGateway implements SwarmGateway {
     private final DockerCrashLog crashLog = new DockerCrashLog();
     private final RaftLog raftLog = new RaftLog();
     private final StaleLeaderDetector staleLeaderDetector;
+    /** Docker's data root as last reported by a poll, or empty text before that. It is kept while Docker is down. */
     private volatile String dataRoot = "";
+    /** The {@code live-restore} setting as last reported by a poll. */
     private volatile boolean liveRestore;
     /** The address options of the last force. A retry uses them if Docker's state file is no longer readable. */
     private volatile NodeAddresses lastForceAddresses = NodeAddresses.DEFAULTS;
@@ -101,9 +103,14 @@ public final class DockerSwarmGateway implements SwarmGateway {
         return new DockerReplies(info, new ApiReply.NotSent<>());
     }
 
+    /**
+     * Lists the nodes. Fails if this node is a stale leader, which has lost its quorum but still responds from
+     * memory.
+     */
     private ApiReply<List<SwarmNode>> listNodesUnlessStale(String ownNodeId) {
-        return listNodes(pollApi, "").flatMap(nodes -> {
-            if (staleLeaderDetector.isStaleLeader(ownNodeId, nodes)) {
+        return listNodes(pollApi).flatMap(nodes -> {
+            boolean stale = staleLeaderDetector.updateAndCheck(ownNodeId, nodes);
+            if (stale) {
                 return new ApiReply.Failed<>(ConnectionFault.NO_ANSWER, StaleLeaderDetector.STALE_LEADER_MESSAGE);
             }
             return new ApiReply.Ok<>(nodes);
@@ -152,6 +159,7 @@ public final class DockerSwarmGateway implements SwarmGateway {
 
     @Override
     public ApiReply<String> forceNewCluster(ForceRequest request) {
+        lastForceAddresses = readNodeAddresses().orElse(lastForceAddresses);
         return forceApi.post("/swarm/init", forceBody(request))
                 .map(node -> "the engine answered 200, node " + node.asText());
     }
@@ -160,8 +168,11 @@ public final class DockerSwarmGateway implements SwarmGateway {
         return DockerNodeAddresses.read(dataRoot);
     }
 
+    /**
+     * Creates the request body, which repeats the current settings because Docker resets omitted ones. A reset
+     * {@code ForceRotate} counter would rotate the CA, which changes the join tokens and locks out absent managers.
+     */
     private ObjectNode forceBody(ForceRequest request) {
-        lastForceAddresses = readNodeAddresses().orElse(lastForceAddresses);
         ObjectNode body = new DockerNodeAddresses(lastForceAddresses)
                 .createRequestBody(request.advertiseAddress(), request.port())
                 .put("ForceNewCluster", true);
@@ -207,8 +218,8 @@ public final class DockerSwarmGateway implements SwarmGateway {
         return nonEmpty(text(cluster, "ID")).map(id -> new ClusterFacts(id, autolock, port, trustRoot, forceRotate));
     }
 
-    static ApiReply<List<SwarmNode>> listNodes(DockerApi api, String filter) {
-        return api.list("/nodes" + filter, com.github.dockerjava.api.model.SwarmNode.class, DockerSwarmGateway::toNode)
+    static ApiReply<List<SwarmNode>> listNodes(DockerApi api) {
+        return api.list("/nodes", com.github.dockerjava.api.model.SwarmNode.class, DockerSwarmGateway::toNode)
                 .map(nodes -> nodes.stream()
                         .map(node -> correctReachability(node, nodes))
                         .toList());

@@ -56,6 +56,7 @@ final class MountClassifier {
                     + "|rexray|pxd|linstor|cloudstor|hetzner|netapp|vsphere)");
 
     private static final Pattern ANONYMOUS_VOLUME = Pattern.compile("[0-9a-f]{64}");
+    /** Matches a mount source whose template gives every task a new volume, so that no data carries over. */
     private static final Pattern NAMED_AFTER_TASK = Pattern.compile("\\.Task\\.(ID|Name)");
 
     /**
@@ -67,6 +68,7 @@ final class MountClassifier {
 
     private final MountTable table;
     private final Supplier<List<InspectVolumeResponse>> listVolumes;
+    /** This host's named volumes; null until they are first needed. */
     private @Nullable List<InspectVolumeResponse> volumes;
 
     MountClassifier(MountTable table, Supplier<List<InspectVolumeResponse>> listVolumes) {
@@ -119,6 +121,7 @@ final class MountClassifier {
         return ANONYMOUS_VOLUME.matcher(volume).matches();
     }
 
+    /** Returns the most restrictive location: LOCAL before SHARED before NONE. */
     private static DataLocation combine(Stream<DataLocation> mounts) {
         return mounts.max(Comparator.naturalOrder()).orElse(DataLocation.NONE);
     }
@@ -161,11 +164,13 @@ final class MountClassifier {
                 .map(volume -> orEmpty(volume.getOptions()))
                 .findFirst()
                 .orElse(declaredOptions);
-        if (text(options.get("o")).matches("(.*,)?r?bind(,.*)?")) {
-            return classifyBind(text(options.get("device")), false);
+        boolean isBindMount = text(options.get("o")).matches("(.*,)?r?bind(,.*)?");
+        if (isBindMount) {
+            return classifyBind(text(options.get("device")), /* readOnly= */ false);
         }
         return switch (text(options.get("type"))) {
             case "tmpfs" -> DataLocation.NONE;
+            // A volume without a file system type is a plain directory under Docker's data root.
             case "" -> sharedIf(!volumes.isEmpty() && isInSharedFolder(name, volumes.getFirst()));
             case String type -> sharedIf(MountTable.isSharedType(type));
         };

@@ -52,6 +52,7 @@ final class RaftLog {
                         || !scan.modified().equals(modified)) {
                     scan = new Scan(file, modified, lastIndexIn(file));
                 }
+                // A newly started file has no entries yet, in which case the previous file has the last one.
                 if (scan.lastIndex() > 0) {
                     return scan.lastIndex();
                 }
@@ -75,7 +76,8 @@ final class RaftLog {
                 log.skipNBytes(size - prefix.length + padding);
                 ByteBuffer record = ByteBuffer.wrap(prefix);
                 if (readVarintField(record) == ENTRY_TYPE) {
-                    // Skip checksum, length, entry type and term.
+                    // The record continues with its checksum and the length of its data. The data is the entry, whose
+                    // type and term precede the index. Skip those four fields.
                     for (int i = 0; i < 4; i++) {
                         readVarintField(record);
                     }
@@ -83,6 +85,7 @@ final class RaftLog {
                 }
             }
         } catch (EOFException e) {
+            // The file ends without zeros, possibly within a frame that Docker is still writing.
             return lastIndex;
         }
         return lastIndex;

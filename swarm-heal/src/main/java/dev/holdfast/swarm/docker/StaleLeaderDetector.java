@@ -7,7 +7,6 @@ import dev.holdfast.swarm.core.cluster.SwarmNode;
 import java.time.Duration;
 import java.util.Collection;
 import java.util.List;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.function.IntFunction;
 import java.util.function.LongSupplier;
@@ -18,6 +17,9 @@ import org.jspecify.annotations.Nullable;
  * cannot step down, and Docker keeps responding from memory long after the other managers have elected a new
  * leader. A real leader receives data from its followers every second, so the detector checks the idle times of
  * the Raft TCP connections.
+ *
+ * <p>The leader becomes <em>stale</em> after {@link #QUORUM_TIMEOUT} without data from a quorum. It is trusted
+ * again after {@link #RECOVERY_TIME} of steady traffic. All state is guarded by this object's lock.
  */
 public final class StaleLeaderDetector {
     /** A working leader steps down after 10 to 20 s without a quorum. */
@@ -44,8 +46,11 @@ public final class StaleLeaderDetector {
      */
     private boolean connectionSeen;
 
+    /** When a quorum last sent data, or when this node last needed no followers. Null before the first poll. */
     private @Nullable Long lastQuorumContactNanos;
+    /** Since when every poll has found the quorum active. Null while the quorum is idle. */
     private @Nullable Long activeSinceNanos;
+
     private boolean stale;
 
     /**
@@ -68,14 +73,15 @@ public final class StaleLeaderDetector {
      * Updates the detector from a poll, and returns whether this node is listed as the leader although it receives
      * no data from a quorum.
      */
-    synchronized boolean isStaleLeader(String nodeId, List<SwarmNode> nodes) {
+    synchronized boolean updateAndCheck(String nodeId, List<SwarmNode> nodes) {
         List<Manager> managers =
                 nodes.stream().map(SwarmNode::manager).flatMap(Optional::stream).toList();
         long now = clock.getAsLong();
-        int followersNeeded = new Quorum(managers.size(), 1).missingVotes();
+        int followersNeeded = new Quorum(managers.size(), /* votes= */ 1).missingVotes();
         boolean isLeader = managers.stream()
                 .anyMatch(manager -> manager.leader() && manager.id().equals(nodeId));
         if (followersNeeded == 0 || !isLeader) {
+            // If this node is elected or gains a follower later, the followers get the full timeout to connect.
             lastQuorumContactNanos = now;
             stale = false;
             return false;
@@ -87,23 +93,37 @@ public final class StaleLeaderDetector {
                 .sorted()
                 .toList();
         connectionSeen |= !followerIdleTimes.isEmpty();
-        // The quorum is only as active as the most idle of the followers that it needs.
+        // The quorum is only as active as the most idle of the followers that it needs. A follower without a
+        // connection counts as idle for the whole timeout.
         Duration quorumIdleTime = followerIdleTimes.size() < followersNeeded
                 ? QUORUM_TIMEOUT
                 : followerIdleTimes.get(followersNeeded - 1);
+        recordQuorumActivity(quorumIdleTime, now);
+        stale = stale ? !hasRecovered(now) : hasQuorumTimedOut(now);
+        return stale;
+    }
+
+    private void recordQuorumActivity(Duration quorumIdleTime, long now) {
         long contactNanos = now - quorumIdleTime.toNanos();
         if (lastQuorumContactNanos == null || contactNanos - lastQuorumContactNanos > 0) {
             lastQuorumContactNanos = contactNanos;
         }
-        activeSinceNanos =
-                quorumIdleTime.compareTo(MAX_FRESH_AGE) < 0 ? Objects.requireNonNullElse(activeSinceNanos, now) : null;
-        if (stale) {
-            boolean recovered = activeSinceNanos != null && now - activeSinceNanos >= RECOVERY_TIME.toNanos();
-            stale = !recovered;
-        } else {
-            stale = connectionSeen && now - lastQuorumContactNanos >= QUORUM_TIMEOUT.toNanos();
+        boolean active = quorumIdleTime.compareTo(MAX_FRESH_AGE) < 0;
+        if (!active) {
+            activeSinceNanos = null;
+        } else if (activeSinceNanos == null) {
+            activeSinceNanos = now;
         }
-        return stale;
+    }
+
+    private boolean hasRecovered(long now) {
+        return activeSinceNanos != null && now - activeSinceNanos >= RECOVERY_TIME.toNanos();
+    }
+
+    private boolean hasQuorumTimedOut(long now) {
+        return connectionSeen
+                && lastQuorumContactNanos != null
+                && now - lastQuorumContactNanos >= QUORUM_TIMEOUT.toNanos();
     }
 
     private static int raftPort(Manager manager) {

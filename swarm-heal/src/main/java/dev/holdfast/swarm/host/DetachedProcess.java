@@ -9,7 +9,8 @@ public final class DetachedProcess {
 
     /**
      * A shell script that moves itself into a new cgroup and then runs its arguments. Otherwise systemd would kill
-     * the process together with the agent's service.
+     * the process together with the agent's service. systemd sets {@code INVOCATION_ID} for its services. The three
+     * paths cover the cgroup v2, v1 and hybrid layouts.
      */
     private static final String LEAVE_CGROUP = """
             if [ -n "$INVOCATION_ID" ]; then

@@ -71,7 +71,8 @@ public final class ProcNet {
      */
     public static String unreachablesReceived() {
         List<String> fields = List.of(read("snmp", "snmp6").split("\\s+", -1));
-        // IPv4 has a line of names and a line of values; IPv6 has pairs.
+        // For IPv4, a line of names and a line of values both start with "Icmp:", so each value is one line's length
+        // after its name. For IPv6, each value directly follows its name.
         int namesToValues = fields.lastIndexOf("Icmp:") - fields.indexOf("Icmp:");
         int ipv4Index = fields.indexOf("InDestUnreachs") + namesToValues;
         int ipv6Index = fields.indexOf("Icmp6InDestUnreachs") + 1;

@@ -218,22 +218,26 @@ public interface StateFolder {
 
         private static final int BLOCK_BYTES = 4 << 10;
 
+        /** With less space than this, the disk or the reserve counts as exhausted. */
+        private static final int MIN_USABLE_BYTES = 4 * BLOCK_BYTES;
+
         @Override
         public boolean reserveSpace(String name) throws IOException {
             Files.createDirectories(directory);
             if (!Files.isWritable(directory) || !Files.isWritable(privateFile(name))) {
                 throw new IOException("the folder or the file is read-only");
             }
-            long missing = RESERVE_BYTES - size(RESERVE_FILE);
-            if (directory.toFile().getFreeSpace() < Math.max(missing, 0) + 4 * BLOCK_BYTES) {
-                if (size(RESERVE_FILE) < 4 * BLOCK_BYTES) {
+            long missingReserveBytes = RESERVE_BYTES - size(RESERVE_FILE);
+            boolean diskFull = directory.toFile().getFreeSpace() < Math.max(missingReserveBytes, 0) + MIN_USABLE_BYTES;
+            if (diskFull) {
+                if (size(RESERVE_FILE) < MIN_USABLE_BYTES) {
                     throw new IOException("the disk is full");
                 }
                 return false;
             }
-            if (missing > 0) {
+            if (missingReserveBytes > 0) {
                 // The filler is random, so that a compressing file system really allocates the space.
-                byte[] filler = new byte[(int) missing];
+                byte[] filler = new byte[(int) missingReserveBytes];
                 ThreadLocalRandom.current().nextBytes(filler);
                 Files.write(privateFile(RESERVE_FILE), filler, APPEND, SYNC);
             }
@@ -303,8 +307,12 @@ public interface StateFolder {
             long size = size(name);
             try (RandomAccessFile old = new RandomAccessFile(file.toFile(), "rw")) {
                 old.seek(Math.max(0, size - 1));
-                boolean torn = size > 0 && old.read() != '\n';
-                Files.write(file, ((torn ? "\n" : "") + line + "\n").getBytes(StandardCharsets.UTF_8), APPEND, SYNC);
+                boolean lastLineIncomplete = size > 0 && old.read() != '\n';
+                Files.write(
+                        file,
+                        ((lastLineIncomplete ? "\n" : "") + line + "\n").getBytes(StandardCharsets.UTF_8),
+                        APPEND,
+                        SYNC);
             }
             if (size == 0) {
                 AtomicFile.syncDirectory(directory);

@@ -25,10 +25,15 @@ import org.slf4j.LoggerFactory;
 
 /**
  * The healer's write-ahead log, {@value #FILE}. Every operation is on disk before it is executed, so that rate
- * limits and multi-step procedures survive a crash. A line that a crash has truncated is skipped on reading.
+ * limits and multi-step procedures survive a crash. The executor calls {@link #begin}, possibly {@link #amend},
+ * and then {@link #end}; each appends a line. An operation that never ended is loaded with the result
+ * {@code UNKNOWN}. A line that a crash has truncated is skipped.
  *
  * <p>The journal also holds <em>notes</em>: decisions and events that are only of interest to operators. Notes
- * are buffered and may be lost. Thread-safe.
+ * are buffered until {@link #flushNotes}, and may be lost.
+ *
+ * <p>This object's lock guards the files and the mutable fields, and is held during disk I/O. Queueing a note
+ * and reading the counters take no lock, so that a hanging disk cannot block the control loop.
  */
 public final class Journal {
 
@@ -51,9 +56,10 @@ public final class Journal {
     private final BlockingQueue<String> notes = new LinkedBlockingQueue<>(MAX_PENDING_NOTES);
     private final Map<Outcome, Long> counts = new ConcurrentHashMap<>();
 
-    /** Null until the files are read. */
+    /** The entries that a rotation carries over into the new file. Null until the files have been read. */
     private @Nullable ActionHistory history;
 
+    /** Set by a failed write. {@link #checkStorage} then reports the storage as healthy only after a test write. */
     private boolean writeFailed;
 
     /**
@@ -87,7 +93,8 @@ public final class Journal {
                 history = readHistory();
                 history.entries().forEach(entryListener);
             }
-            if (!folder.reserveSpace(FILE)) {
+            boolean hasFreeSpace = folder.reserveSpace(FILE);
+            if (!hasFreeSpace) {
                 return new StorageStatus(StorageStatus.State.ON_RESERVE, folder.pathOf("") + " is on a full disk");
             }
             if (writeFailed) {
@@ -119,7 +126,8 @@ public final class Journal {
     public synchronized ActionHistory.Entry begin(long id, Plan.Act act) throws IOException {
         flushNotes();
         write(JournalCodec.encodeEntry(ActionHistory.Entry.begin(id, act, clock.timestamp())));
-        // The entry in memory starts after the write, so that query results from during a slow write count as stale.
+        // Query results from before an entry's start count as stale. A write can take seconds, so the published entry
+        // gets a new start time, which also invalidates the results from during the write.
         return publish(ActionHistory.Entry.begin(id, act, clock.timestamp()));
     }
 
@@ -167,12 +175,15 @@ public final class Journal {
     }
 
     private ActionHistory.Entry publish(ActionHistory.Entry entry) {
-        history = history == null ? null : history.with(entry);
+        if (history != null) {
+            history = history.with(entry);
+        }
         entryListener.accept(entry);
         return entry;
     }
 
     private void write(String line) throws IOException {
+        // The flag stays set if the write throws.
         writeFailed = true;
         folder.writeUsingReserve(line.length(), () -> folder.append(FILE, line));
         writeFailed = false;
@@ -207,7 +218,10 @@ public final class Journal {
         }
     }
 
-    /** Rotates the file. The new file starts with the retained entries, so that notes never displace them. */
+    /**
+     * Rotates the file. The newest operations are copied to the new file, up to half its size limit. Otherwise a
+     * flood of notes would rotate them away, and a restarted agent would forget its rate limits.
+     */
     private void rotateIfFull() throws IOException {
         if (history != null && folder.size(FILE) >= MAX_FILE_BYTES) {
             List<String> kept = new ArrayList<>();
@@ -236,6 +250,7 @@ public final class Journal {
      */
     public synchronized List<String> tail(int count) throws IOException {
         flushNotes();
+        // Rotation copies entries, so a line can be in both files.
         List<String> lines = JournalCodec.validLines(readText()).distinct().toList();
         return List.copyOf(lines.subList(Math.max(0, lines.size() - count), lines.size()));
     }

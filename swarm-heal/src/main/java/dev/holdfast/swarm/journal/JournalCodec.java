@@ -75,6 +75,7 @@ final class JournalCodec {
                 .set("call", StateFolder.JSON.valueToTree(entry.operation()));
     }
 
+    /** Returns the event name of an operation's first or last line. Forcing a new cluster has names of its own. */
     private static String eventName(Action action, boolean running) {
         if (action == Action.FORCE) {
             return running ? "attempt" : "result";
@@ -136,6 +137,8 @@ final class JournalCodec {
         try {
             Operation operation =
                     StateFolder.JSON.treeToValue(line.path("call"), action.get().operationType());
+            // A line from before the execution has neither "begun" nor "result". Unless a later line with the same id
+            // replaces its entry, the agent stopped during the operation, and the result is unknown.
             return Optional.of(new ActionHistory.Entry(
                     HexFormat.fromHexDigitsToLong(line.path("id").asText()),
                     new Plan.Act(operation, reason.get(), ""),
@@ -154,8 +157,8 @@ final class JournalCodec {
      */
     private static Timestamp toTimestamp(String at, Timestamp now, Instant newest) {
         Instant wall = Instant.parse(at);
-        long ageNanos =
-                TimeUnit.NANOSECONDS.convert(Duration.between(wall, wall.isAfter(now.wall()) ? newest : now.wall()));
+        Instant reference = wall.isAfter(now.wall()) ? newest : now.wall();
+        long ageNanos = TimeUnit.NANOSECONDS.convert(Duration.between(wall, reference));
         return new Timestamp(now.nanos() - Math.clamp(ageNanos, 0, MAX_AGE.toNanos()), wall);
     }
 }

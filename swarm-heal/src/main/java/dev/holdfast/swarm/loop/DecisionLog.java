@@ -21,7 +21,8 @@ import org.slf4j.LoggerFactory;
 /**
  * Reports what has changed between reconciliation rounds to the log, the journal, the refusal counters and the
  * {@link HealListener}. Rounds run every few seconds, so a decision is reported only when it differs from the
- * previous one.
+ * previous one. The {@code last...} fields hold the values to compare with, and belong to the reconciler's
+ * thread. Only {@link #refusalCounts()} may be called from other threads.
  */
 final class DecisionLog {
 
@@ -34,6 +35,7 @@ final class DecisionLog {
     private final Map<Reason, Long> refusalCounts = new ConcurrentHashMap<>();
     private @Nullable SwarmSnapshot lastSnapshot;
     private @Nullable Diagnosis lastDiagnosis;
+    /** Starts with the saved value, so that a restarted agent does not report the same manual force again. */
     private Optional<ForeignForce> lastForeignForce;
 
     DecisionLog(Journal journal, HealListener listener, PersistentState saved) {
@@ -87,7 +89,9 @@ final class DecisionLog {
             return;
         }
         lastPlans.put(rule, plan);
-        if (plan instanceof Plan.Nothing && last instanceof Plan.Nothing && rule != Rules.FORCE) {
+        // Why a rule is idle is of interest only for the main rule, which forces a new cluster.
+        boolean staysIdle = plan instanceof Plan.Nothing && last instanceof Plan.Nothing;
+        if (staysIdle && rule != Rules.FORCE) {
             return;
         }
         if (plan instanceof Plan.Refuse) {
@@ -102,7 +106,8 @@ final class DecisionLog {
     }
 
     private static void logPlan(Rules rule, Plan plan, World world) {
-        // Docker and Swarm are optional, so their absence is normal on a host that was never in a Swarm.
+        // Docker and Swarm are optional, so their absence is normal on a host that was never in a Swarm. Without
+        // access to Docker's socket, however, the agent cannot know whether there is a Swarm.
         boolean swarmUnused = !world.persistentState().everInSwarm() && plan.reason() != Reason.SOCKET_NOT_PERMITTED;
         boolean harmless = plan instanceof Plan.Nothing || swarmUnused;
         LOG.atLevel(harmless ? org.slf4j.event.Level.INFO : org.slf4j.event.Level.WARN)

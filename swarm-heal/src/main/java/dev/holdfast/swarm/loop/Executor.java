@@ -32,16 +32,19 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Executes the operations that the {@link Gate} has admitted, one at a time. Apart from the {@link PinWatchdog},
- * this is the only code that changes Docker.
+ * Executes the operations that the {@link Gate} has admitted. Apart from the {@link PinWatchdog}, this is the
+ * only code that changes Docker. The executor has no state of its own. The {@link Reconciler} calls it on a
+ * background thread, for one operation at a time. An interrupt means that the agent is stopping.
  *
  * <p>Every operation takes the same steps. It is written to the journal; the queries behind it are run again;
  * the rule and the gate decide again on the fresh results (the <em>final check</em>); the operation is sent; and
  * its result is journaled.
  *
  * <p>A <em>force</em> ({@code docker swarm init --force-new-cluster}) may have to be followed within seconds by
- * <em>pins</em>, placement constraints that keep services with their data. The executor then starts the watchdog
- * process first, in case the agent crashes in between.
+ * <em>pins</em>, placement constraints that keep services with their data. In case the agent crashes in between,
+ * a watchdog process applies the pins too. It is {@linkplain #startWatchdogIfNeeded started} first, so that its
+ * JVM warms up while the queries run, and {@linkplain #armWatchdog armed} after the final check. Closing a
+ * watchdog that was never armed stops it.
  */
 final class Executor {
 
@@ -53,6 +56,7 @@ final class Executor {
     /** How long a force may take to show this node as leader. */
     private static final Duration LEADERSHIP_TIMEOUT = Duration.ofSeconds(60);
 
+    /** Stands in for the watchdog when no process was started. All its methods do nothing. */
     private static final HostGateway.Watchdog NO_WATCHDOG = _ -> {};
 
     private final HealEnvironment environment;
@@ -71,65 +75,34 @@ final class Executor {
 
     /** Executes an admitted action and returns its final journal entry. May block for several minutes. */
     ActionHistory.Entry run(Rule rule, Plan.Act admitted) {
-        HostGateway.Watchdog started = NO_WATCHDOG;
+        HostGateway.Watchdog watchdog;
         try {
-            if (!requiredPins(admitted).isEmpty()) {
-                // The watchdog starts early, so that its JVM can warm up during the final check.
-                started = environment.host().startPinWatchdog();
-            }
+            watchdog = startWatchdogIfNeeded(admitted);
         } catch (IOException | RuntimeException e) {
-            // Only an operator's "heal now" proceeds without the watchdog.
-            if (admitted.reason() != Reason.ORDERED) {
-                ActionHistory.Entry entry = ActionHistory.Entry.begin(
-                        environment.random().nextLong(),
-                        admitted,
-                        environment.clock().timestamp());
-                return journal.end(
-                        entry, Result.CANCELLED, watchdogUnavailable(e).labelledExplanation());
+            ActionHistory.Entry entry = newEntry(environment.random().nextLong(), admitted);
+            return journal.end(entry, Result.CANCELLED, watchdogUnavailable(e).labelledExplanation());
+        }
+        try (watchdog) {
+            long id = environment.random().nextLong();
+            Plan plan = prepare(rule, id, admitted, watchdog);
+            // There is no running entry if the journal could not be written.
+            ActionHistory.Entry entry = world.get().history().running().orElseGet(() -> newEntry(id, admitted));
+            if (!(plan instanceof Plan.Act confirmed)) {
+                return journal.end(entry, Result.CANCELLED, plan.labelledExplanation());
             }
-        }
-        try (HostGateway.Watchdog watchdog = started) {
-            return run(rule, admitted, watchdog);
-        }
-    }
-
-    private ActionHistory.Entry run(Rule rule, Plan.Act admitted, HostGateway.Watchdog watchdog) {
-        long id = environment.random().nextLong();
-        Plan plan = prepare(rule, id, admitted, watchdog);
-        ActionHistory.Entry entry = world.get()
-                .history()
-                .running()
-                .orElseGet(() -> ActionHistory.Entry.begin(
-                        id, admitted, environment.clock().timestamp()));
-        if (!(plan instanceof Plan.Act act) || Thread.currentThread().isInterrupted()) {
-            return journal.end(
-                    entry, Result.CANCELLED, plan instanceof Plan.Act ? "the agent stops" : plan.labelledExplanation());
-        }
-        LOG.warn(
-                "Swarm: {}: {} [{}]", (act.kind() + " " + act.subject()).strip(), act.explanation(), act.reasonLabel());
-        ApiReply<String> reply;
-        try {
-            reply = tryExecute(act.operation());
-            if (act.action() == Action.FORCE) {
-                reply = verifyLeadership(reply);
+            if (isAgentStopping()) {
+                return journal.end(entry, Result.CANCELLED, "the agent stops");
             }
-        } catch (RuntimeException e) {
-            reply = failure(e);
+            return executeAndJournal(confirmed, entry);
         }
-        // Docker continues a request even after the agent stops waiting for it, so an interrupt is not a failure.
-        Result failureResult = Thread.currentThread().isInterrupted() ? Result.UNKNOWN : Result.FAILURE;
-        return journal.end(
-                entry, reply instanceof ApiReply.Ok<String> ? Result.SUCCESS : failureResult, reply.describe());
     }
 
-    private static Plan watchdogUnavailable(Exception cause) {
-        return new Plan.Refuse(Reason.NO_PIN_WATCHDOG, cause.getMessage() + "; holdfast heal now does without it");
+    private ActionHistory.Entry newEntry(long id, Plan.Act act) {
+        return ActionHistory.Entry.begin(id, act, environment.clock().timestamp());
     }
 
-    private static List<Operation.ServicePin> requiredPins(Plan plan) {
-        return plan instanceof Plan.Act act && act.operation() instanceof Operation.Force force
-                ? force.pins()
-                : List.of();
+    private static boolean isAgentStopping() {
+        return Thread.currentThread().isInterrupted();
     }
 
     /** Journals the action and runs the final check. Returns the action to execute, or the reason to cancel it. */
@@ -143,23 +116,76 @@ final class Executor {
             try {
                 watchdog.awaitReady();
             } catch (IOException e) {
-                return admitted.reason() == Reason.ORDERED ? finalCheck(rule, journaled) : watchdogUnavailable(e);
+                return mayRunWithoutWatchdog(admitted) ? finalCheck(rule, journaled) : watchdogUnavailable(e);
             }
-            Plan plan = finalCheck(rule, journaled);
-            if (requiredPins(plan).isEmpty() || Thread.currentThread().isInterrupted()) {
-                return plan;
-            }
-            if (requiredPins(admitted).isEmpty()) {
-                // No watchdog was started, because the admitted action needed no pins.
-                return new Plan.Refuse(Reason.STALE_EVIDENCE, "a service needs a pin now");
-            }
-            watchdog.arm(requiredPins(plan));
-            return plan;
+            Plan finalPlan = finalCheck(rule, journaled);
+            return armWatchdog(watchdog, admitted, finalPlan);
         } catch (IOException e) {
             return new Plan.Refuse(Reason.STATE_NOT_SAVED, e.toString());
         } catch (RuntimeException e) {
             return new Plan.Refuse(Reason.CALL_FAILED, e.toString());
         }
+    }
+
+    private ActionHistory.Entry executeAndJournal(Plan.Act act, ActionHistory.Entry entry) {
+        LOG.warn(
+                "Swarm: {}: {} [{}]", (act.kind() + " " + act.subject()).strip(), act.explanation(), act.reasonLabel());
+        ApiReply<String> reply = tryExecute(act.operation());
+        if (act.action() == Action.FORCE) {
+            try {
+                reply = verifyLeadership(reply);
+            } catch (RuntimeException e) {
+                reply = failure(e);
+            }
+        }
+        // Docker continues a request even after the agent stops waiting for it, so an interrupt is not a failure.
+        Result failureResult = isAgentStopping() ? Result.UNKNOWN : Result.FAILURE;
+        return journal.end(
+                entry, reply instanceof ApiReply.Ok<String> ? Result.SUCCESS : failureResult, reply.describe());
+    }
+
+    /** Starts a watchdog if the action needs pins. Throws if that fails and the action must not run without one. */
+    private HostGateway.Watchdog startWatchdogIfNeeded(Plan.Act admitted) throws IOException {
+        if (requiredPins(admitted).isEmpty()) {
+            return NO_WATCHDOG;
+        }
+        try {
+            return environment.host().startPinWatchdog();
+        } catch (IOException | RuntimeException e) {
+            if (mayRunWithoutWatchdog(admitted)) {
+                return NO_WATCHDOG;
+            }
+            throw e;
+        }
+    }
+
+    /** Hands the final plan's pins, if any, to the watchdog. Returns that plan, or the reason to cancel it. */
+    private static Plan armWatchdog(HostGateway.Watchdog watchdog, Plan.Act admitted, Plan finalPlan) {
+        List<Operation.ServicePin> pins = requiredPins(finalPlan);
+        if (pins.isEmpty() || isAgentStopping()) {
+            return finalPlan;
+        }
+        if (requiredPins(admitted).isEmpty()) {
+            // The need for pins arose during the final check, so no watchdog runs. The next attempt will start one.
+            return new Plan.Refuse(Reason.STALE_EVIDENCE, "a service needs a pin now");
+        }
+        watchdog.arm(pins);
+        return finalPlan;
+    }
+
+    /** Only a force that an operator has ordered with {@code holdfast heal now} proceeds without the watchdog. */
+    private static boolean mayRunWithoutWatchdog(Plan.Act act) {
+        return act.reason() == Reason.ORDERED;
+    }
+
+    private static Plan watchdogUnavailable(Exception cause) {
+        return new Plan.Refuse(Reason.NO_PIN_WATCHDOG, cause.getMessage() + "; holdfast heal now does without it");
+    }
+
+    private static List<Operation.ServicePin> requiredPins(Plan plan) {
+        return plan instanceof Plan.Act act && act.operation() instanceof Operation.Force force
+                ? force.pins()
+                : List.of();
     }
 
     /**
@@ -184,7 +210,7 @@ final class Executor {
     /** Returns the journaled action if the rule and the gate still admit it, otherwise the reason to cancel it. */
     private Plan finalCheck(Rule rule, ActionHistory.Entry journaled) throws IOException {
         ActionHistory.Entry entry = journaled;
-        Plan blocker = new Plan.Refuse(Reason.STALE_EVIDENCE, "things change faster than this host can act");
+        Plan cancellation = new Plan.Refuse(Reason.STALE_EVIDENCE, "things change faster than this host can act");
         for (int attempt = 0; attempt < MAX_FINAL_CHECK_ATTEMPTS; attempt++) {
             World current = world.get();
             Plan plan = gate.decide(rule, current);
@@ -195,23 +221,37 @@ final class Executor {
                 // The arguments have changed. Journaling them takes time, so the check is repeated afterwards.
                 entry = journal.amend(entry, act);
             } else if (plan.reason() == Reason.STALE_EVIDENCE) {
+                // Some results became too old while slower queries were still running.
                 queries.runAll(Gate.staleQueries(entry.act(), rule, current));
-            } else if (isWaitingForPeerToBackOff(plan, current)
-                    && environment.clock().sleepOneSecond()) {
-                blocker = plan;
+            } else if (hasPriorityOverConflictingPeer(plan, current)) {
+                // The peer's own final check will cancel its action, so wait for that.
+                boolean interrupted = !environment.clock().sleepOneSecond();
+                if (interrupted) {
+                    return plan;
+                }
+                cancellation = plan;
                 refreshQueries(rule, entry.act());
+            } else if (plan instanceof Plan.Act) {
+                // The rule now proposes a different action, which needs a journal entry of its own.
+                return cancellation;
             } else {
-                return plan instanceof Plan.Act ? blocker : plan;
+                return plan;
             }
         }
-        return blocker;
+        return cancellation;
     }
 
-    /** Returns whether a peer has announced a conflicting action, but this host has priority. */
-    private static boolean isWaitingForPeerToBackOff(Plan plan, World current) {
-        return plan instanceof Plan.Wait wait
-                && wait.reason() == Reason.OTHER_HOST_ACTS
-                && !current.now().isBefore(wait.until());
+    /**
+     * Returns whether a peer has announced an action at the same time as this host, and is the one that must back
+     * off. The gate blocks both hosts. It imposes a backoff only on the host with the higher node id; the other
+     * host's wait ends at once.
+     */
+    private static boolean hasPriorityOverConflictingPeer(Plan plan, World current) {
+        if (plan instanceof Plan.Wait wait && wait.reason() == Reason.OTHER_HOST_ACTS) {
+            boolean thisHostMustBackOff = current.now().isBefore(wait.until());
+            return !thisHostMustBackOff;
+        }
+        return false;
     }
 
     /** Reruns the action's queries. Docker is polled last, since a leader may be elected during the other queries. */
@@ -262,6 +302,7 @@ final class Executor {
             case Operation.Label label ->
                 environment.administration().copyNodeSettings(label.formerId(), label.subject());
             case Operation.Attach attach -> environment.administration().attach(attach.attachment());
+            // This operation exists only for its journal entry, which marks the rejoin as finished.
             case Operation.EndRejoin _ -> new ApiReply.Ok<>("done");
 
             // Other nodes.
@@ -316,6 +357,7 @@ final class Executor {
         };
     }
 
+    /** Drains the nodes in turn, and stops at the first failure. */
     private ApiReply<String> drain(List<String> nodeIds) {
         ApiReply<String> reply = new ApiReply.Ok<>("done");
         for (String id : nodeIds) {

@@ -34,9 +34,18 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Handles explicit requests to heal the Swarm by forcing a new cluster on this host. They come from an operator
- * ({@code holdfast heal now}), or from a VRRP MASTER that cannot heal itself. This class only submits the
- * request as an observation and waits; the {@link Reconciler} decides and executes as usual.
+ * Handles explicit requests to heal the Swarm by running {@code docker swarm init --force-new-cluster} (a "force")
+ * on this host. They come from an operator ({@code holdfast heal now}), or from a VRRP MASTER that cannot heal
+ * itself. This class never forces; the {@link Reconciler} decides and executes as usual.
+ *
+ * <p>An operator's request blocks the calling thread, and takes the world through these phases:
+ *
+ * <ol>
+ *   <li>{@code GATHER_EVIDENCE}: Docker is polled and the other hosts are probed. A preview skips the next phase.
+ *   <li>{@code HEAL}: the reconciler may force once, with the reason {@code ORDERED}. The caller watches the
+ *       action history for the result.
+ *   <li>{@code IDLE}: the request is over. A configuration reload also sets this phase, which withdraws the request.
+ * </ol>
  */
 public final class HealRequests {
     private static final Logger LOG = LoggerFactory.getLogger(HealRequests.class);
@@ -113,6 +122,10 @@ public final class HealRequests {
         return plan instanceof Plan.Act ? submitAndAwait() : new Outcome(plan, Optional.empty());
     }
 
+    /**
+     * Runs the work in the phase {@code GATHER_EVIDENCE}, or passes a refusal to {@code onBusy} if a request is
+     * running.
+     */
     private <T> T runExclusively(Supplier<T> work, Function<Plan, T> onBusy) {
         if (!busy.compareAndSet(false, true)) {
             return onBusy.apply(new Plan.Refuse(Reason.CHANGE_UNDER_WAY, "another holdfast heal now"));
@@ -129,8 +142,11 @@ public final class HealRequests {
     private Preview gatherEvidence(int probeRounds) {
         queries.runAll(List.of(new Query.CheckStorage(), new Query.PollDocker()));
         for (int round = 0; round < probeRounds; round++) {
-            if (round > 0 && !clock.sleepOneSecond()) {
-                break;
+            if (round > 0) {
+                boolean interrupted = !clock.sleepOneSecond();
+                if (interrupted) {
+                    break;
+                }
             }
             queries.runAll(ForceEvidence.healerPollRequests(world.get()).stream()
                     .<Query<?>>map(PollRequest::query)
@@ -139,6 +155,7 @@ public final class HealRequests {
         }
         // A leader may have been elected meanwhile.
         queries.run(new Query.PollDocker());
+        // Only this copy of the world enters the phase HEAL, so the reconciler cannot act on it yet.
         World current = world.get().update(new Observation.OperatorRequested(OperatorRequest.HEAL));
         Plan plan = decide(current);
         List<Plan> overridden = new ArrayList<>(ForceConditions.findOverriddenObjections(current));
@@ -153,24 +170,33 @@ public final class HealRequests {
         List<ActionHistory.Entry> earlierEntries = world.get().history().entries();
         Timestamp submittedAt = clock.timestamp();
         world.submit(new Observation.OperatorRequested(OperatorRequest.HEAL));
-        while (clock.sleepOneSecond()) {
-            World current = world.get();
-            Optional<ActionHistory.Entry> entry = current.history().entries().stream()
-                    .filter(candidate ->
-                            candidate.act().reason() == Reason.ORDERED && !earlierEntries.contains(candidate))
-                    .findFirst();
-            if (entry.isEmpty()) {
-                Plan plan = submittedAt.isWithin(START_TIMEOUT, current.now())
-                        ? decide(current)
-                        : new Plan.Refuse(Reason.CHANGE_UNDER_WAY, "");
-                if (!(plan instanceof Plan.Act) && plan.reason() != Reason.STALE_EVIDENCE) {
-                    return new Outcome(plan, Optional.empty());
-                }
-            } else if (entry.get().result() != Result.RUNNING) {
-                return new Outcome(entry.get().act(), Optional.of(entry.get()));
+        while (true) {
+            boolean interrupted = !clock.sleepOneSecond();
+            if (interrupted) {
+                throw new CancellationException("the agent stops");
+            }
+            Optional<Outcome> outcome = findOutcome(world.get(), earlierEntries, submittedAt);
+            if (outcome.isPresent()) {
+                return outcome.get();
             }
         }
-        throw new CancellationException("the agent stops");
+    }
+
+    /** Returns the request's outcome, or empty while the force is running or may still start. */
+    private Optional<Outcome> findOutcome(
+            World current, List<ActionHistory.Entry> earlierEntries, Timestamp submittedAt) {
+        Optional<ActionHistory.Entry> force = current.history().entries().stream()
+                .filter(entry -> entry.act().reason() == Reason.ORDERED && !earlierEntries.contains(entry))
+                .findFirst();
+        if (force.isPresent()) {
+            boolean ended = force.get().result() != Result.RUNNING;
+            return ended ? Optional.of(new Outcome(force.get().act(), force)) : Optional.empty();
+        }
+        boolean timedOut = !submittedAt.isWithin(START_TIMEOUT, current.now());
+        Plan plan = timedOut ? new Plan.Refuse(Reason.CHANGE_UNDER_WAY, "") : decide(current);
+        // Stale evidence is no final refusal, because the reconciler keeps refreshing the queries.
+        boolean mayStillStart = plan instanceof Plan.Act || plan.reason() == Reason.STALE_EVIDENCE;
+        return mayStillStart ? Optional.empty() : Optional.of(new Outcome(plan, Optional.empty()));
     }
 
     private Plan decide(World current) {
@@ -185,15 +211,18 @@ public final class HealRequests {
         if (Gate.isObserveOnly(Action.FORCE, current) || !HealerSelection.mayRequestHeal(requester, current)) {
             return PeerReply.refused(Reason.POLICY_OBSERVE, "");
         }
-        if (!current.docker().is(SwarmState.NO_LEADER)
-                && !current.history().announcedAction(current.now()).equals(Optional.of(Action.FORCE))) {
+        boolean alreadyForcing =
+                current.history().announcedAction(current.now()).equals(Optional.of(Action.FORCE));
+        if (!current.docker().is(SwarmState.NO_LEADER) && !alreadyForcing) {
             return new PeerReply.Refused(
                     "other-state",
                     current.docker().state().map(SwarmState::name).orElse("not polled yet"));
         }
         Observation.PeerRequested request = new Observation.PeerRequested(requester, new PeerRequest.Heal());
-        if (current.responsibilities().peerRequests().stream()
-                .noneMatch(earlier -> earlier.value().equals(request))) {
+        // Requests expire, so the MASTER keeps repeating its request. Only the first one is logged.
+        boolean isRepeat = current.responsibilities().peerRequests().stream()
+                .anyMatch(earlier -> earlier.value().equals(request));
+        if (!isRepeat) {
             LOG.info("Swarm: {} asks this node to heal", requester);
         }
         world.submit(request);

@@ -33,6 +33,7 @@ public record PinWatchdog(SwarmGateway swarm, ServiceGateway services, HealClock
 
     private static final Logger LOG = LoggerFactory.getLogger(PinWatchdog.class);
     private static final Duration POLL_INTERVAL = Duration.ofMillis(250);
+    /** How long the watchdog leaves to the agent, which normally applies the pins itself. */
     private static final Duration AGENT_HEAD_START = Duration.ofSeconds(1);
 
     /** Longer than the slowest force. */
@@ -51,8 +52,13 @@ public record PinWatchdog(SwarmGateway swarm, ServiceGateway services, HealClock
             SwarmSnapshot snapshot = poll();
             // If other managers remain, the force has failed, and the old quorum may have moved the services since.
             boolean healed = snapshot.selfIsLeader() && snapshot.managers().size() == 1;
-            clock.sleep((healed ? AGENT_HEAD_START : POLL_INTERVAL).toNanos());
-            if (healed && pinMissing(pins, snapshot)) {
+            if (!healed) {
+                clock.sleep(POLL_INTERVAL.toNanos());
+                continue;
+            }
+            clock.sleep(AGENT_HEAD_START.toNanos());
+            boolean allPinned = applyMissingPins(pins, snapshot);
+            if (allPinned) {
                 return;
             }
         }
@@ -63,7 +69,7 @@ public record PinWatchdog(SwarmGateway swarm, ServiceGateway services, HealClock
     }
 
     /** Applies the pins that the agent has not applied, local services first. Returns whether all succeeded. */
-    private boolean pinMissing(List<Operation.ServicePin> pins, SwarmSnapshot snapshot) {
+    private boolean applyMissingPins(List<Operation.ServicePin> pins, SwarmSnapshot snapshot) {
         if (!(services.listServices() instanceof ApiReply.Ok<List<SwarmService>>(var allServices))) {
             return false;
         }
@@ -85,6 +91,7 @@ public record PinWatchdog(SwarmGateway swarm, ServiceGateway services, HealClock
                 remotePins.add(pin);
             }
         }
+        // Pins to this host go first, because the others must wait for the task list.
         boolean localSucceeded = apply(localPins);
         if (remotePins.isEmpty()) {
             return localSucceeded;
@@ -109,6 +116,7 @@ public record PinWatchdog(SwarmGateway swarm, ServiceGateway services, HealClock
                 .orElse(planned);
     }
 
+    /** Applies the pins in parallel, and returns whether all succeeded. */
     private boolean apply(List<Operation.ServicePin> pins) {
         List<Operation.ServicePin> applied =
                 threads.filter(pins, pin -> services.pin(pin.serviceId(), pin.host()) instanceof ApiReply.Ok<String>);

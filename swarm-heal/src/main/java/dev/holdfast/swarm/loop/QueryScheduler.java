@@ -21,7 +21,12 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Runs the queries that the rules request when they are due, and submits the results to the
- * {@link CurrentWorld}. Each query runs on its own thread, so that a slow one delays no other. Thread-safe.
+ * {@link CurrentWorld}. A query is due when its poll interval has passed, when an operation has made its result
+ * obsolete, or shortly after a relevant Docker event. Each query runs on its own thread, so that a slow one
+ * delays no other.
+ *
+ * <p>Only the reconciler's thread calls {@link #startDueQueries}. Any thread may call {@link #run} and
+ * {@link #runAll}, which bypass the schedule and so may overlap with a scheduled run of the same query.
  */
 final class QueryScheduler {
 
@@ -37,8 +42,10 @@ final class QueryScheduler {
     private final Sensors sensors;
     private final CurrentWorld world;
 
+    /** The scheduled queries that are running, and must not be started again yet. */
     private final Set<Query.Key> inFlight = ConcurrentHashMap.newKeySet();
 
+    /** The last scheduled run of each query, successful or not. It keeps a failing query from running every round. */
     private final Map<Query.Key, Attempt> lastAttempts = new ConcurrentHashMap<>();
 
     private record Attempt(Timestamp startedAt, Timestamp endedAt) {}
@@ -52,6 +59,8 @@ final class QueryScheduler {
     /** Starts the due queries without waiting. Returns when the next one is due, but no later than {@code latest}. */
     Timestamp startDueQueries(Round round, Timestamp latest) {
         Timestamp next = latest;
+        // Right after a quorum loss, Docker blocks Swarm requests for 20 s instead of reporting "no leader". If a loss
+        // is suspected, such requests therefore wait until Docker has had time to notice it.
         Optional<Timestamp> deferredUntil = SuspectedQuorumLoss.deferRequestsUntil(round.world());
         lastAttempts.keySet().retainAll(round.pollIntervals().keySet());
         for (var request : round.pollIntervals().entrySet()) {
@@ -80,19 +89,24 @@ final class QueryScheduler {
             // Either the result has not reached this snapshot of the world yet, or the sensor threw an exception.
             return last.endedAt().plus(interval);
         }
-        if (result.isEmpty()
-                || snapshot.history().hasChangedSince(result.get().requestedAt())
-                || !result.get().receivedAt().isFresh(interval, snapshot.now())) {
+        if (result.isEmpty()) {
             return snapshot.now();
         }
-        Timestamp regular = align(result.get().receivedAt().plus(interval), interval, snapshot);
-        if (!snapshot.queryResults().hasEventSince(query, result.get().requestedAt())) {
+        Timestamp requestedAt = result.get().requestedAt();
+        Timestamp receivedAt = result.get().receivedAt();
+        boolean predatesLastOperation = snapshot.history().hasChangedSince(requestedAt);
+        boolean intervalElapsed = !receivedAt.isFresh(interval, snapshot.now());
+        if (predatesLastOperation || intervalElapsed) {
+            return snapshot.now();
+        }
+        Timestamp regular = align(receivedAt.plus(interval), interval, snapshot);
+        if (!snapshot.queryResults().hasEventSince(query, requestedAt)) {
             return regular;
         }
-        // An event makes the query due early. However many events arrive, it runs at most a third of the time.
-        Duration lastRunTime = result.get().receivedAt().since(result.get().requestedAt());
-        Duration cooldown = lastRunTime.multipliedBy(2).plus(EVENT_DEBOUNCE);
-        return Timestamp.earlier(regular, result.get().receivedAt().plus(cooldown));
+        // An event makes the query due early. Pausing for twice the last run time ensures that even a flood of
+        // events keeps the query running at most a third of the time.
+        Duration cooldown = receivedAt.since(requestedAt).multipliedBy(2).plus(EVENT_DEBOUNCE);
+        return Timestamp.earlier(regular, receivedAt.plus(cooldown));
     }
 
     /** Rounds the due time down to a common grid, so that queries run together and trigger fewer rounds. */
@@ -118,6 +132,7 @@ final class QueryScheduler {
                     query.key(), new Attempt(startedAt, environment.clock().timestamp()));
             inFlight.remove(query.key());
         }
+        // Submit last, so that the round that the result triggers no longer finds the query in flight.
         if (result != null) {
             submit(result);
         }

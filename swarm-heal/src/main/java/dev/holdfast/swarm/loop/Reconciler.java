@@ -63,9 +63,13 @@ public final class Reconciler {
     private final DroppedChanges droppedChanges;
     private final RejoinRequestHandler rejoinRequests;
     private final DecisionLog decisionLog;
+    /** Whether a background write is running. There is at most one; a later round saves what changes meanwhile. */
     private final AtomicBoolean saving = new AtomicBoolean();
+    /** The state that was last loaded or successfully written. */
     private volatile PersistentState savedState;
+    /** The state at the start of the last background write. Used only by the thread that runs the rounds. */
     private @Nullable PersistentState lastSaveAttempt;
+    /** The action in progress, or null. A round sets it, and the executor's thread clears it. */
     private volatile @Nullable RunningAction running;
 
     private record RunningAction(Rules rule, Plan.Act act) {}
@@ -107,7 +111,8 @@ public final class Reconciler {
 
     /** Runs one round, and returns the maximum delay until the next one. */
     public Duration runRound() {
-        // Read before the world, so that an idle executor implies that the world has the last action's result.
+        // Read this before the world. Otherwise an action could end between the two reads, and this round would start
+        // it again, based on a world that lacks its result.
         boolean executorIdle = running == null;
         assessAddresses();
         Round round = currentRound();
@@ -131,6 +136,7 @@ public final class Reconciler {
         return nextRound.since(now);
     }
 
+    /** Evaluates how well this host can serve its virtual addresses, and reports that to the listener. */
     private void assessAddresses() {
         try {
             AddressTracking tracking = AddressPolicy.evaluate(world.get());
@@ -163,27 +169,43 @@ public final class Reconciler {
         PersistentState state = current.persistentState();
         // A failed write is retried only once the storage is healthy again.
         boolean storageHealthy = current.result(new Query.CheckStorage()).equals(Optional.of(StorageStatus.HEALTHY));
-        boolean shouldSave = !state.equals(savedState) && (storageHealthy || !state.equals(lastSaveAttempt));
-        // If the agent crashed during a force, the force has succeeded if this node is now the only manager.
-        Optional<ActionHistory.Entry> confirmedForce = Recovery.of(current)
+        boolean alreadyAttempted = state.equals(lastSaveAttempt);
+        boolean shouldSave = !state.equals(savedState) && (storageHealthy || !alreadyAttempted);
+        Optional<ActionHistory.Entry> confirmedForce = findInterruptedForceThatSucceeded(current);
+        boolean hasWork = journal.hasPendingNotes() || shouldSave || confirmedForce.isPresent();
+        if (!hasWork || !saving.compareAndSet(false, true)) {
+            return;
+        }
+        lastSaveAttempt = state;
+        environment.threads().start(() -> {
+            try {
+                if (shouldSave) {
+                    writeState(state);
+                }
+                confirmedForce.ifPresent(journal::confirmSuccess);
+                journal.flushNotes();
+            } finally {
+                saving.set(false);
+            }
+        });
+    }
+
+    private void writeState(PersistentState state) {
+        boolean saved = environment.stateFolder().trySave(PERSISTENT_STATE_FILE, state);
+        if (saved) {
+            savedState = state;
+        }
+    }
+
+    /**
+     * If the agent stops during {@code --force-new-cluster}, the journal lacks the result. The force has succeeded if
+     * this node is now the only manager.
+     */
+    private static Optional<ActionHistory.Entry> findInterruptedForceThatSucceeded(World current) {
+        return Recovery.of(current)
                 .map(Recovery::forceEntry)
                 .filter(force ->
                         force.result() == Result.UNKNOWN && current.docker().isSoleManager());
-        if ((journal.hasPendingNotes() || shouldSave || confirmedForce.isPresent())
-                && saving.compareAndSet(false, true)) {
-            lastSaveAttempt = state;
-            environment.threads().start(() -> {
-                try {
-                    if (shouldSave && environment.stateFolder().trySave(PERSISTENT_STATE_FILE, state)) {
-                        savedState = state;
-                    }
-                    confirmedForce.ifPresent(journal::confirmSuccess);
-                    journal.flushNotes();
-                } finally {
-                    saving.set(false);
-                }
-            });
-        }
     }
 
     /** Evaluates all rules now, without acting. A rule whose action is running keeps that action as its plan. */

@@ -15,8 +15,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Logs two milestones, each only once: the end of the recovery after a heal, and the first service check without
- * faults after a change in the Swarm. Must be used only from the reconciler's thread.
+ * Logs two milestones, each only once: the end of the {@link Recovery} that follows a heal
+ * ({@code docker swarm init --force-new-cluster}), and the first service check without faults after a change in
+ * the Swarm. Must be used only from the reconciler's thread.
  */
 final class ServiceLog {
 
@@ -26,8 +27,11 @@ final class ServiceLog {
     /** The start time of the last heal whose end has been handled. */
     private @Nullable Timestamp lastFinishedHeal;
 
+    // The times of the service check and the service list that were last evaluated. The health of the services is
+    // evaluated again only when one of them has changed.
     private Optional<Instant> lastCheckedAt = Optional.empty();
     private Optional<Timestamp> lastListedAt = Optional.empty();
+    /** Whether "no faults" has been logged since the Swarm last changed. */
     private boolean loggedHealthy;
 
     ServiceLog(Journal journal) {
@@ -39,6 +43,10 @@ final class ServiceLog {
         Recovery.of(world)
                 .filter(recovery -> !recovery.forceEntry().startedAt().equals(lastFinishedHeal))
                 .ifPresent(recovery -> noteIfFinished(recovery, world));
+        logFirstHealthyCheck(world);
+    }
+
+    private void logFirstHealthyCheck(World world) {
         Optional<Instant> checkedAt = ServiceHealth.lastCheckTime(world);
         Optional<Timestamp> listedAt =
                 world.queryResults().get(new Query.ListServices()).map(Timed::receivedAt);
@@ -58,12 +66,15 @@ final class ServiceLog {
     }
 
     private void noteIfFinished(Recovery recovery, World world) {
-        if (!world.hasLeader() || world.history().running().isPresent() || recovery.phase() != Recovery.Phase.DONE) {
+        boolean finished =
+                world.hasLeader() && world.history().running().isEmpty() && recovery.phase() == Recovery.Phase.DONE;
+        if (!finished) {
             return;
         }
         lastFinishedHeal = recovery.forceEntry().startedAt();
         // A recovery that finished before this agent started has been noted by the previous run.
-        if (world.transientState().startedAt().isBefore(recovery.lastProgress())) {
+        boolean finishedInThisRun = world.transientState().startedAt().isBefore(recovery.lastProgress());
+        if (finishedInThisRun) {
             journal.note("healed", "quorum healed, this node leads; the services restart now and are not checked yet");
         }
     }

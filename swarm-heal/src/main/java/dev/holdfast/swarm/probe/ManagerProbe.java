@@ -45,7 +45,10 @@ public interface ManagerProbe {
         return false;
     }
 
-    /** Probes a manager's Raft port, and distinguishes a stopped manager from one behind a firewall. */
+    /**
+     * Probes a manager's Raft port. The outcome is {@code ANSWERS} if the port is open, {@code SILENT} if the
+     * manager is down, and {@code HIDDEN} if it may be running behind a firewall.
+     */
     default ProbeOutcome probe(Endpoint manager) {
         return isPortOpen(manager) ? ProbeOutcome.ANSWERS : ProbeOutcome.SILENT;
     }
@@ -143,8 +146,8 @@ public interface ManagerProbe {
                         connect(manager, TIMEOUT);
                         return ProbeOutcome.ANSWERS;
                     } catch (ConnectException e) {
-                        // A stopped daemon refuses with a TCP reset and a firewall with ICMP. Only the kernel's
-                        // counters show the difference.
+                        // A stopped daemon refuses with a TCP reset and a firewall with ICMP, but Java throws the same
+                        // exception for both. If the kernel has counted no ICMP error meanwhile, it was a reset.
                         if (ProcNet.unreachablesReceived().equals(icmpCountersBefore)) {
                             return ProbeOutcome.SILENT;
                         }
@@ -180,7 +183,9 @@ public interface ManagerProbe {
             try (Socket socket = HalfOpenSocket.connect(new InetSocketAddress(local.host(), local.port()), TIMEOUT)) {
                 String server = ProcNet.portSuffix(local.port());
                 String client = ProcNet.portSuffix(socket.getLocalPort());
-                // Ignore closed connections, which stay in the queue of Docker's socket forever.
+                // A forwarded connection ends in another network namespace. If its server side appears in this host's
+                // table, it has reached Docker's placeholder socket instead. Closed connections are ignored, because
+                // they stay in that socket's queue forever.
                 return ProcNet.anySocket(row -> row[LOCAL_ADDRESS].endsWith(server)
                         && row[REMOTE_ADDRESS].endsWith(client)
                         && ESTABLISHED_OR_SYN_RECEIVED.contains(row[STATE]));

@@ -55,13 +55,13 @@ public interface WitnessProbe {
         public ProbeResult probe(Witness witness, Optional<InetAddress> swarmAddress) {
             Optional<InetAddress> address = addressOf(witness, swarmAddress);
             if (address.isEmpty()) {
-                return unresolved(witness, swarmAddress);
+                return resultWithoutAddress(witness, swarmAddress);
             }
             ProbeResult result = probeAt(witness, address.get(), swarmAddress);
             return new ProbeResult(witness, result.outcome(), result.detail(), address);
         }
 
-        private static ProbeResult unresolved(Witness witness, Optional<InetAddress> swarmAddress) {
+        private static ProbeResult resultWithoutAddress(Witness witness, Optional<InetAddress> swarmAddress) {
             if (witness instanceof Witness.Tcp(Endpoint endpoint)) {
                 return new ProbeResult(witness, Outcome.SILENT, "the name " + endpoint.host() + " does not resolve");
             }
@@ -81,6 +81,8 @@ public interface WitnessProbe {
                     || isRoutedVia(address, swarmAddress.get())) {
                 return result;
             }
+            // A response over another interface, such as Wi-Fi or a VPN, does not show that this host is still
+            // connected to the other managers' network.
             String detail = result.detail() + ", but not over the interface of "
                     + swarmAddress.get().getHostAddress()
                     + ", which the Swarm uses: name a host there with holdfast set witnesses";

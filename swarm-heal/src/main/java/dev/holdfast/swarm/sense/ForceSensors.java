@@ -30,6 +30,7 @@ import java.util.stream.IntStream;
  * managers really down, or is this host the one that is cut off? Most queries take at most two seconds.
  */
 record ForceSensors(HealEnvironment environment, World world) {
+    /** Reads the facts about this host's disk, uptime and network that could speak against a force. */
     LocalFacts localFacts() {
         SwarmGateway docker = environment.swarm();
         return new LocalFacts(
@@ -43,12 +44,14 @@ record ForceSensors(HealEnvironment environment, World world) {
                         .toList());
     }
 
+    /** Detects that this host has lost its Swarm address and got another, for example from DHCP. */
     private Optional<LocalFacts.AddressChange> findAddressChange() {
         Optional<InetAddress> swarmAddress = world.ownManager()
                 .flatMap(Manager::endpoint)
                 .flatMap(Endpoint::address)
                 .or(this::ownAddress);
         Set<InetAddress> vips = world.config().vips();
+        // A virtual address moves between hosts by design, so its absence is no address change.
         if (swarmAddress.isEmpty() || vips.contains(swarmAddress.get())) {
             return Optional.empty();
         }
@@ -59,20 +62,19 @@ record ForceSensors(HealEnvironment environment, World world) {
                 .map(source -> new LocalFacts.AddressChange(oldAddress, source.address(), source.interfaceName()));
     }
 
-    /** Probes a manager directly and, in parallel, through every present peer. */
+    /** Probes a manager directly and, in parallel, through every agent that has reported recently. */
     ProbeHistory.ProbeResult probeManager(Endpoint manager) {
         List<AgentReport> agents = world.peerReports(KnownPeers.PRESENCE_TIMEOUT);
         List<Supplier<ProbeOutcome>> probes = new ArrayList<>();
         agents.forEach(peer -> probes.add(() -> probeThrough(peer.agent(), manager)));
         probes.add(() -> environment.managerProbe().probe(manager));
         List<ProbeOutcome> results = environment.threads().map(probes, Supplier::get);
-        return new ProbeHistory.ProbeResult(
-                results.getLast(),
-                IntStream.range(0, agents.size())
-                        .filter(i -> results.get(i) == ProbeOutcome.ANSWERS)
-                        .mapToObj(i -> agents.get(i).agent())
-                        .toList(),
-                findDetour(manager));
+        ProbeOutcome directOutcome = results.getLast();
+        List<String> agentsThatReachManager = IntStream.range(0, agents.size())
+                .filter(i -> results.get(i) == ProbeOutcome.ANSWERS)
+                .mapToObj(i -> agents.get(i).agent())
+                .toList();
+        return new ProbeHistory.ProbeResult(directOutcome, agentsThatReachManager, findDetour(manager));
     }
 
     private ProbeOutcome probeThrough(String agent, Endpoint manager) {
@@ -81,8 +83,9 @@ record ForceSensors(HealEnvironment environment, World world) {
     }
 
     /**
-     * Returns whether the endpoint presents a manager certificate of this Swarm, or true if the Swarm's CA is
-     * unknown. Takes ten seconds if the TLS handshake hangs.
+     * Returns whether the endpoint presents a manager certificate of this Swarm. If the Swarm's CA is unknown, the
+     * result is true, because assuming a live manager is the safe side. Takes ten seconds if the TLS handshake
+     * hangs.
      */
     boolean hasManagerCertificate(Endpoint manager) {
         Optional<SwarmCa> ca = world.cluster().flatMap(SwarmCa::of);
@@ -93,7 +96,10 @@ record ForceSensors(HealEnvironment environment, World world) {
                 && environment.managerProbe().isManagerOf(ca.get(), manager, world.nodeId());
     }
 
-    /** Returns the route to the manager if that route does not use the Swarm's network interface. */
+    /**
+     * Returns the route to the manager if that route does not use the Swarm's network interface. A probe that fails
+     * over such a detour does not show that the manager is down.
+     */
     private Optional<ProbeHistory.Route> findDetour(Endpoint manager) {
         Optional<InetAddress> local = ownAddress();
         Optional<InetAddress> remote = manager.address();
@@ -105,6 +111,7 @@ record ForceSensors(HealEnvironment environment, World world) {
                 manager, source.map(LocalAddresses.Source::interfaceName), source.map(LocalAddresses.Source::address)));
     }
 
+    /** Probes a witness: a host outside the Swarm whose response shows that this host is not cut off. */
     Witness.ProbeResult probeWitness(Witness witness) {
         Optional<InetAddress> localAddress = ownAddress();
         if (localAddress.isEmpty()) {
@@ -115,6 +122,10 @@ record ForceSensors(HealEnvironment environment, World world) {
         return environment.witnessProbe().probe(witness, localAddress);
     }
 
+    /**
+     * Probes the VRRP routers that compete with this MASTER, or did so before the agent restarted. If their adverts
+     * arrive but probes get no response, the network works in only one direction.
+     */
     OneWayPartition.UnreachableRouters findUnreachableRouters() {
         return new OneWayPartition.UnreachableRouters(
                 filterUnreachable(environment.managerProbe().competingRouters()),

@@ -7,6 +7,7 @@ import dev.holdfast.swarm.core.cluster.Secret;
 import dev.holdfast.swarm.core.peer.PeerReply;
 import dev.holdfast.swarm.core.plan.Plan;
 import dev.holdfast.swarm.core.reason.Reason;
+import dev.holdfast.swarm.core.time.Timestamp;
 import dev.holdfast.swarm.core.world.Query;
 import dev.holdfast.swarm.probe.SwarmCa;
 import java.util.ArrayList;
@@ -15,8 +16,10 @@ import java.util.Optional;
 import java.util.function.Predicate;
 
 /**
- * The result of asking other agents to readmit this host to its Swarm. Peers are not trusted: their replies are
- * verified against the saved join tokens, and the managers that they name against the Swarm's CA.
+ * The result of asking other agents to readmit this host, after its node has dropped out of the Swarm. Join
+ * tokens are never sent: both sides sign their messages with the tokens that they hold, and this host joins with
+ * a token that it saved earlier. Peers are not trusted, so the managers that they name are also verified against
+ * the Swarm's CA.
  */
 public sealed interface JoinAccess {
     /** The maximum number of managers to probe. */
@@ -28,10 +31,13 @@ public sealed interface JoinAccess {
     /** The host cannot join now, for the reason given by the plan. */
     record Denied(Plan plan) implements JoinAccess {}
 
-    /** Returns what prevents the join, if anything. Unlike {@link #request}, this does not expose the join token. */
+    /**
+     * Requests readmission, and returns what prevents the join, if anything. Unlike {@link #request}, this does not
+     * expose the join token. If the query names managers and none is reachable, no agent is asked.
+     */
     static Optional<Plan> findBlocker(HealEnvironment environment, Query.RequestReadmission query) {
         if (!query.managersToProbe().isEmpty()
-                && probeAll(environment, query.managersToProbe(), environment.managerProbe()::isPortOpen)
+                && filterInParallel(environment, query.managersToProbe(), environment.managerProbe()::isPortOpen)
                         .isEmpty()) {
             return Optional.of(new Plan.Refuse(
                     Reason.MANAGERS_OUT_OF_REACH,
@@ -70,32 +76,37 @@ public sealed interface JoinAccess {
         }
         JoinTokens tokens = savedTokens.get();
         PeerReply reply = environment.peers().ask(agent, tokens.createRequest(formerNode.id()), Sensors.PEER_TIMEOUT);
-        if (reply instanceof PeerReply.Refused refused && refused.reason().equals(Reason.JOIN_TOKEN_ROTATED.label())) {
-            return denied(Reason.JOIN_TOKEN_ROTATED, "as " + agent + " says");
-        }
-        if (reply instanceof PeerReply.Refused(String reason, String detail)
-                && reason.equals(Reason.CHANGE_UNDER_WAY.label())) {
-            return new Denied(new Plan.Wait(
-                    Reason.CHANGE_UNDER_WAY,
-                    agent + ": " + detail,
-                    environment.clock().timestamp()));
-        }
         if (!(reply instanceof PeerReply.Admitted admitted)) {
-            return denied(Reason.NOT_READMITTED, agent + ": " + reply.describeFailure());
+            return toDenial(environment, agent, reply);
         }
         if (!tokens.isAuthentic(formerNode.id(), admitted)) {
+            // The agent has signed with other tokens than the saved ones.
             return denied(Reason.JOIN_TOKEN_ROTATED, "as " + agent + " says");
         }
         Secret token = tokens.forRole(admitted.asManager() && formerNode.manager());
         return verifyManagers(environment, formerNode, ca.get(), agent, new Granted(token, admitted.managers()));
     }
 
+    private static JoinAccess toDenial(HealEnvironment environment, String agent, PeerReply reply) {
+        if (reply instanceof PeerReply.Refused(String reason, String detail)) {
+            if (reason.equals(Reason.JOIN_TOKEN_ROTATED.label())) {
+                return denied(Reason.JOIN_TOKEN_ROTATED, "as " + agent + " says");
+            }
+            if (reason.equals(Reason.CHANGE_UNDER_WAY.label())) {
+                // This refusal is temporary, so the request may be repeated without a backoff.
+                Timestamp retryFrom = environment.clock().timestamp();
+                return new Denied(new Plan.Wait(Reason.CHANGE_UNDER_WAY, agent + ": " + detail, retryFrom));
+            }
+        }
+        return denied(Reason.NOT_READMITTED, agent + ": " + reply.describeFailure());
+    }
+
     /** Narrows the agent's offer to the managers that are reachable and have a certificate from the Swarm's CA. */
     private static JoinAccess verifyManagers(
             HealEnvironment environment, OwnNode formerNode, SwarmCa authority, String agent, Granted offer) {
         List<Endpoint> managers = offer.managers();
-        List<Endpoint> reachable = probeAll(environment, managers, environment.managerProbe()::isPortOpen);
-        List<Endpoint> verified = probeAll(
+        List<Endpoint> reachable = filterInParallel(environment, managers, environment.managerProbe()::isPortOpen);
+        List<Endpoint> verified = filterInParallel(
                 environment,
                 reachable,
                 manager -> environment.managerProbe().isManagerOf(authority, manager, formerNode.id()));
@@ -108,7 +119,7 @@ public sealed interface JoinAccess {
         return new Granted(offer.token(), verified);
     }
 
-    private static List<Endpoint> probeAll(
+    private static List<Endpoint> filterInParallel(
             HealEnvironment environment, List<Endpoint> managers, Predicate<Endpoint> probe) {
         return environment
                 .threads()

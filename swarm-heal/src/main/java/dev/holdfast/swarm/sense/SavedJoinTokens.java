@@ -21,9 +21,13 @@ final class SavedJoinTokens {
 
     /** Fetches the tokens from Docker and saves them if they have changed. Returns whether the file is up to date. */
     static boolean update(HealEnvironment environment) {
-        return environment.administration().readJoinTokens() instanceof ApiReply.Ok<JoinTokens>(JoinTokens tokens)
-                && (load(environment).equals(Optional.of(tokens))
-                        || environment.stateFolder().trySave(FILE, tokens));
+        if (!(environment.administration().readJoinTokens() instanceof ApiReply.Ok<JoinTokens>(JoinTokens tokens))) {
+            return false;
+        }
+        if (load(environment).equals(Optional.of(tokens))) {
+            return true;
+        }
+        return environment.stateFolder().trySave(FILE, tokens);
     }
 
     /** Deletes the file if it exists. Returns false if that fails. */

@@ -30,8 +30,9 @@ import java.util.function.Predicate;
 import java.util.stream.Collectors;
 
 /**
- * Runs each {@link Query} by doing the I/O for it against Docker, the kernel or the network. Calls block, but
- * all have timeouts. Thread-safe.
+ * Runs each {@link Query} by doing the I/O for it against Docker, the kernel, the network or the state folder.
+ * Calls block. Requests to Docker and to other hosts time out, but disk access can hang indefinitely.
+ * Thread-safe.
  */
 public final class Sensors {
 
@@ -59,7 +60,10 @@ public final class Sensors {
                 environment.clock().timestamp());
     }
 
-    /** The {@code world} supplies inputs that are too large to be part of the query. */
+    /**
+     * Returns a {@code T} for each {@code Query<T>}, which the compiler cannot check. The {@code world} supplies
+     * inputs that are too large to be part of the query.
+     */
     private Object dispatch(Query<?> query, World world) {
         return switch (query) {
             case Query.PollDocker _ -> poll();
@@ -100,7 +104,7 @@ public final class Sensors {
             // Manager membership and rejoining.
             case Query.ProbeManagerDirectly(Endpoint manager) ->
                 environment.managerProbe().probe(manager);
-            case Query.FindDroppedChanges dropped -> specArchive.findDroppedChanges(dropped, world);
+            case Query.FindDroppedChanges dropped -> specArchive.scanAndUpdate(dropped, world);
 
             case Query.ListSwarmObjects _ -> environment.administration().readInventory();
             case Query.GetNodeSetup _ -> environment.administration().readNodeSetup();
@@ -169,6 +173,7 @@ public final class Sensors {
         return workload(environment.services()).map(workload -> client.check(snapshot, workload));
     }
 
+    /** Returns the ids of the other nodes whose gossip port is open. Workers listen on that port too. */
     private Set<String> findReachableNodes(TaskMap taskMap) {
         List<TaskMap.Node> others = taskMap.nodes().values().stream()
                 .filter(node ->

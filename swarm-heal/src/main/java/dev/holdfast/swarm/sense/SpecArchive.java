@@ -21,13 +21,24 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Archives the specs of services, secrets, configs and networks that change while a manager is lost. If that
- * manager forces a new cluster and then reconnects, Docker replaces the Swarm's state with the manager's older
- * state and drops those changes. The archive then reports which changes are missing, so that an operator can
- * redeploy them.
+ * Archives the specs of services, secrets, configs and networks that change while a manager is <em>lost</em>
+ * (unreachable from the quorum). If that manager runs {@code docker swarm init --force-new-cluster} (a
+ * <em>force</em>) and then reconnects, Docker replaces the Swarm's state with the manager's older state and drops
+ * those changes. The archive reports which changes are missing, so that an operator can redeploy them.
+ *
+ * <p>Each {@link #scanAndUpdate} reads all objects, and compares their <em>fingerprints</em> with the previous
+ * scan's. A fingerprint is a hash of the spec or, for a secret, its id. A change goes through these stages:
+ *
+ * <ol>
+ *   <li>It is <em>at risk</em> from when a scan finds it. It expires after {@link #LOSS_DETECTION_DELAY}, but not
+ *       while a manager is lost.
+ *   <li>It counts as <em>dropped</em> once a force is detected.
+ *   <li>A dropped change is forgotten as soon as the Swarm reflects it, or an operator dismisses it.
+ * </ol>
  *
  * <p>Specs may contain passwords. They are written only to {@value #FILE} and shown only to root, by
- * {@code holdfast dropped}. The file does not exist in a healthy cluster. Thread-safe.
+ * {@code holdfast dropped}. The file exists only while a manager is lost or dropped changes remain. All mutable
+ * state is guarded by this object's lock.
  */
 public final class SpecArchive {
     /** The file in the state folder; only its owner can read it. */
@@ -38,6 +49,7 @@ public final class SpecArchive {
     /** The limit on the total size of the archived specs. Beyond it, changes are recorded without their specs. */
     private static final int MAX_SPEC_CHARS = 1 << 20;
 
+    /** The limit on the number of archived changes. Further changes are not recorded. */
     private static final int MAX_CHANGES = 2_000;
 
     private static final Comparator<DroppedChange> REDEPLOY_ORDER = Comparator.comparingInt(SpecArchive::redeployRank)
@@ -55,11 +67,16 @@ public final class SpecArchive {
 
         /** Returns whether the Swarm reflects this change, given the object's fingerprint if the object exists. */
         private boolean isInEffect(Optional<String> fingerprint) {
-            if (newSpec.isEmpty() || fingerprint.isEmpty()) {
-                return newSpec.isEmpty() && fingerprint.isEmpty();
+            boolean wasRemoval = newSpec.isEmpty();
+            boolean objectExists = fingerprint.isPresent();
+            if (wasRemoval) {
+                return !objectExists;
+            }
+            if (!objectExists) {
+                return false;
             }
             if (summary.kind().isSecret()) {
-                // Docker never reveals a secret's content, so any replacement of the old secret counts.
+                // A redeployed secret gets a new id and its content is unreadable, so any id but the old one counts.
                 return !fingerprint.equals(oldFingerprint);
             }
             return fingerprint.equals(newSpec.map(Spec::fingerprint));
@@ -97,8 +114,29 @@ public final class SpecArchive {
         static final State INITIAL = new State("", Map.of(), false, Map.of(), Optional.empty(), Map.of());
     }
 
+    /** What a query reveals about forces, compared with the previous scan. */
+    private enum ForceStatus {
+        /** A force has replaced the Swarm's state since the previous scan. */
+        NEWLY_DETECTED,
+        /** The known force, if any, needs no more attention: its dropped changes were redeployed or dismissed. */
+        SETTLED,
+        /** The query gives no reason to add or clear dropped changes. */
+        UNCHANGED;
+
+        static ForceStatus of(Query.FindDroppedChanges query, State previous) {
+            boolean isKnownForce = query.forceNoticedAt().equals(previous.forceNoticedAt());
+            boolean needsAttention = query.unresolved();
+            if (isKnownForce) {
+                return needsAttention ? UNCHANGED : SETTLED;
+            }
+            return needsAttention ? NEWLY_DETECTED : UNCHANGED;
+        }
+    }
+
     private final HealEnvironment environment;
+    /** The current archive; null until {@link #state()} has loaded it. */
     private @Nullable State state;
+    /** The content of the file, or null if there is none. It lags behind the state after a failed write. */
     private @Nullable State onDisk;
 
     SpecArchive(HealEnvironment environment) {
@@ -119,13 +157,15 @@ public final class SpecArchive {
     }
 
     /** Scans all specs, updates the archive, and returns the dropped changes in an order suitable for redeploying. */
-    synchronized ApiReply<List<DroppedChange>> findDroppedChanges(Query.FindDroppedChanges query, World world) {
+    synchronized ApiReply<List<DroppedChange>> scanAndUpdate(Query.FindDroppedChanges query, World world) {
         State previous = state().clusterId().equals(query.clusterId()) ? state() : State.INITIAL;
         Scan scan = new Scan(previous, query, world.now().wall());
         return environment.administration().readSpecs(scan::visit).map(healthyNodeIds -> {
-            // If a lost manager is back, the scan may have read its older state, which must not count as changes.
+            // A lost manager that is back may have forced, which the agent detects only later. The scan would then
+            // have read the older state, and would record the rollback over the real changes, so it is discarded.
             boolean lostManagerIsBack = query.lostManagerIds().stream().anyMatch(healthyNodeIds::contains);
-            if (scan.newForce || !lostManagerIsBack) {
+            boolean mayHaveUndetectedForce = lostManagerIsBack && scan.forceStatus != ForceStatus.NEWLY_DETECTED;
+            if (!mayHaveUndetectedForce) {
                 store(scan.finish());
             }
             return state().dropped().values().stream()
@@ -143,10 +183,16 @@ public final class SpecArchive {
         return change.kind() == DroppedChange.Kind.SERVICE ? -1 : 1;
     }
 
+    /** Adopts the state, and writes or deletes the file. After a failure, the next scan tries again. */
     private void store(State next) {
         state = next;
-        if (next.managerLost() || !next.dropped().isEmpty()) {
-            if (next.equals(onDisk) || environment.stateFolder().trySave(FILE, next)) {
+        boolean needsFile = next.managerLost() || !next.dropped().isEmpty();
+        if (needsFile) {
+            if (next.equals(onDisk)) {
+                return;
+            }
+            boolean saved = environment.stateFolder().trySave(FILE, next);
+            if (saved) {
                 onDisk = next;
             }
         } else if (onDisk != null) {
@@ -166,48 +212,57 @@ public final class SpecArchive {
 
         private final Query.FindDroppedChanges query;
         private final Instant now;
-        private final boolean newForce;
-        private final boolean managerLost;
-        private final boolean recordsChanges;
+        private final ForceStatus forceStatus;
         private final Map<String, Spec> objects = new TreeMap<>();
-        private final Map<String, Change> changes;
+        private final Map<String, Change> changesAtRisk;
         private final Map<String, Change> dropped;
 
         Scan(State previous, Query.FindDroppedChanges query, Instant now) {
             this.previous = previous;
             this.query = query;
             this.now = now;
-            this.changes = new TreeMap<>(previous.changes());
+            this.changesAtRisk = new TreeMap<>(previous.changes());
             this.dropped = new TreeMap<>(previous.dropped());
-            boolean sameForce = query.forceNoticedAt().equals(previous.forceNoticedAt());
-            this.newForce = query.unresolved() && !sameForce;
-            this.managerLost = !query.lostManagerIds().isEmpty();
-            // An agent that starts while a manager is lost has no baseline, so it records every object as changed.
-            this.recordsChanges = !newForce && (managerLost || hasBaseline());
+            this.forceStatus = ForceStatus.of(query, previous);
 
-            if (newForce) {
-                dropped.putAll(changes);
-                changes.clear();
-            } else if (sameForce && !query.unresolved()) {
+            if (forceStatus == ForceStatus.NEWLY_DETECTED) {
+                dropped.putAll(changesAtRisk);
+                changesAtRisk.clear();
+            } else if (forceStatus == ForceStatus.SETTLED) {
                 dropped.clear();
             }
             if (!previous.managerLost()) {
-                changes.values()
-                        .removeIf(
-                                change -> change.at().plus(LOSS_DETECTION_DELAY).isBefore(now));
+                Instant replicatedUpTo = now.minus(LOSS_DETECTION_DELAY);
+                changesAtRisk.values().removeIf(change -> change.at().isBefore(replicatedUpTo));
             }
+        }
+
+        private boolean isManagerLost() {
+            return !query.lostManagerIds().isEmpty();
+        }
+
+        /** Returns whether differences from the previous scan count as changes at risk. */
+        private boolean shouldRecordChanges() {
+            if (forceStatus == ForceStatus.NEWLY_DETECTED) {
+                // The differences are the force's rollback, and not a user's changes.
+                return false;
+            }
+            // The first scan normally just sets the baseline. But if a manager is lost already, any object may have
+            // changed since the loss, so all are recorded.
+            return hasPreviousScan() || isManagerLost();
         }
 
         void visit(Spec spec) {
             objects.put(spec.subject(), spec.withoutJson());
-            if (recordsChanges && !spec.withoutJson().equals(previous.objects().get(spec.subject()))) {
+            boolean differs = !spec.withoutJson().equals(previous.objects().get(spec.subject()));
+            if (differs && shouldRecordChanges()) {
                 recordChange(spec, Optional.of(spec));
             }
         }
 
         /** Records the removed objects, forgets the dropped changes that were redeployed, and returns the new state. */
         State finish() {
-            if (recordsChanges) {
+            if (shouldRecordChanges()) {
                 previous.objects().values().stream()
                         .filter(spec -> !objects.containsKey(spec.subject()))
                         .forEach(spec -> recordChange(spec, Optional.empty()));
@@ -215,30 +270,34 @@ public final class SpecArchive {
             dropped.values()
                     .removeIf(change -> change.isInEffect(
                             fingerprint(objects, change.summary().subject())));
-            return new State(query.clusterId(), objects, managerLost, changes, query.forceNoticedAt(), dropped);
+            return new State(
+                    query.clusterId(), objects, isManagerLost(), changesAtRisk, query.forceNoticedAt(), dropped);
         }
 
+        /** Records a change in place of any earlier change to the object. An empty {@code newSpec} is a removal. */
         private void recordChange(Spec object, Optional<Spec> newSpec) {
-            Optional<Change> earlier = Optional.ofNullable(changes.remove(object.subject()));
-            if (changes.size() + dropped.size() >= MAX_CHANGES) {
+            Optional<Change> earlier = Optional.ofNullable(changesAtRisk.remove(object.subject()));
+            if (changesAtRisk.size() + dropped.size() >= MAX_CHANGES) {
                 return;
             }
-            Optional<String> oldFingerprint = baselineFingerprint(object, earlier);
+            Optional<String> oldFingerprint = fingerprintOnLostManager(object, earlier);
             DroppedChange summary = new DroppedChange(object.kind(), object.name(), classify(oldFingerprint, newSpec));
             Change change = new Change(summary, oldFingerprint, newSpec, now);
-            int usedChars = Stream.concat(changes.values().stream(), dropped.values().stream())
+            int usedChars = Stream.concat(changesAtRisk.values().stream(), dropped.values().stream())
                     .mapToInt(Change::jsonLength)
                     .sum();
             boolean fits = usedChars + change.jsonLength() <= MAX_SPEC_CHARS;
-            changes.put(object.subject(), fits ? change : change.withoutJson());
+            changesAtRisk.put(object.subject(), fits ? change : change.withoutJson());
         }
 
         /** Returns the fingerprint that the object presumably has on a lost manager. */
-        private Optional<String> baselineFingerprint(Spec object, Optional<Change> earlier) {
+        private Optional<String> fingerprintOnLostManager(Spec object, Optional<Change> earlier) {
             if (earlier.isPresent() && previous.managerLost() && !object.kind().isSecret()) {
+                // The lost manager missed the earlier change too, so it still has the version from before that.
                 return earlier.get().oldFingerprint();
             }
-            // While no manager is lost, an earlier change may have reached all of them.
+            // While no manager is lost, and always for secrets, assume the version of the previous scan. If the
+            // object had been removed by then, a manager may have missed that, so use the version that was removed.
             return fingerprint(previous.objects(), object.subject()).or(() -> earlier.flatMap(Change::oldFingerprint));
         }
 
@@ -246,10 +305,10 @@ public final class SpecArchive {
             if (newSpec.isEmpty()) {
                 return ChangeType.REMOVED;
             }
-            return oldFingerprint.isEmpty() && hasBaseline() ? ChangeType.CREATED : ChangeType.CHANGED;
+            return oldFingerprint.isEmpty() && hasPreviousScan() ? ChangeType.CREATED : ChangeType.CHANGED;
         }
 
-        private boolean hasBaseline() {
+        private boolean hasPreviousScan() {
             return !previous.objects().isEmpty();
         }
 

@@ -36,8 +36,13 @@ class SwarmClassifierTest {
     private static final String ENCRYPTED =
             "Swarm is encrypted and needs to be unlocked before it can be used. Please use \"docker swarm unlock\" to unlock it.";
 
+    /**
+     * Each case has a name, the response to {@code /info}, the response to {@code /nodes}, and the expected state.
+     * {@code ELECTING} also serves as the inconclusive state, because only {@code NO_LEADER} can lead to a heal.
+     */
     static Stream<Arguments> observations() {
-        ApiReply<List<SwarmNode>> nodes = new ApiReply.Ok<>(SwarmFixtures.nodes(SwarmFixtures.managers(3, 2)));
+        ApiReply<List<SwarmNode>> nodes =
+                new ApiReply.Ok<>(SwarmFixtures.nodes(SwarmFixtures.managers(/* count= */ 3, /* leader= */ 2)));
         ApiReply<List<SwarmNode>> notSent = new ApiReply.NotSent<>();
         return Stream.of(
                 // Responses that were recorded from real daemons.
@@ -178,10 +183,10 @@ class SwarmClassifierTest {
 
     @Test
     void takesManagersFromNodeListWhenThereIsLeader() {
-        SwarmSnapshot snapshot = SwarmClassifier.classify(SwarmFixtures.hasLeader(3, 2), 0);
+        SwarmSnapshot snapshot = SwarmClassifier.classify(SwarmFixtures.hasLeader(/* count= */ 3, /* leader= */ 2), 0);
         assertThat(snapshot.leader()).map(Manager::id).contains("m2");
         assertThat(snapshot.selfIsLeader()).isFalse();
-        assertThat(SwarmClassifier.classify(SwarmFixtures.hasLeader(1, 1), 0).selfIsLeader())
+        assertThat(SwarmClassifier.classify(SwarmFixtures.soleManager(), 0).selfIsLeader())
                 .isTrue();
     }
 
@@ -200,7 +205,7 @@ class SwarmClassifierTest {
                 nodeId,
                 nodeId.isEmpty() ? "" : "10.0.0.1",
                 "",
-                SwarmFixtures.managers(3, 0),
+                SwarmFixtures.remoteManagers(3),
                 Optional.empty()));
     }
 
@@ -214,6 +219,6 @@ class SwarmClassifierTest {
 
     private static ApiReply<SwarmInfo> errorInfo(boolean manager, String text) {
         return new ApiReply.Ok<>(new SwarmInfo(
-                "error", manager, "m1", "10.0.0.1", text, SwarmFixtures.managers(3, 0), Optional.empty()));
+                "error", manager, "m1", "10.0.0.1", text, SwarmFixtures.remoteManagers(3), Optional.empty()));
     }
 }

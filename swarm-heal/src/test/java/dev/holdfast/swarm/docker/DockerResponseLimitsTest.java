@@ -46,6 +46,9 @@ import org.junit.jupiter.params.provider.ValueSource;
  */
 @Timeout(60)
 class DockerResponseLimitsTest {
+    /** At an estimated 50 bytes per token, this many arrays exceed the parser's budget of 16 MiB per element. */
+    private static final int TOO_MANY_ARRAYS = 400_000;
+
     private StubDockerServer docker;
     private DockerApi api;
 
@@ -74,16 +77,17 @@ class DockerResponseLimitsTest {
 
     @Test
     void rejectsListWithTooManyElements() {
-        serve(200, "[" + "[],".repeat(400_000) + "[]]");
+        serve(200, "[" + "[],".repeat(DockerApi.MAX_ELEMENTS) + "[]]");
         assertResponseTooLarge();
     }
 
     @Test
     void rejectsElementWithTooManyTokens() {
-        serve(200, "[[" + "[],".repeat(400_000) + "[]]]");
+        serve(200, "[[" + "[],".repeat(TOO_MANY_ARRAYS) + "[]]]");
         assertResponseTooLarge();
     }
 
+    /** Docker starts a response only when it has all the data, so a timeout after that is blamed on the size. */
     @Test
     void reportsUnfinishedResponseAsTooLarge() {
         docker.handle("/tasks", exchange -> {
@@ -91,7 +95,7 @@ class DockerResponseLimitsTest {
             exchange.getResponseBody().write('[');
             exchange.getResponseBody().flush();
         });
-        // The first call loads the client's classes.
+        // Load the client's classes first, so that the short timeout does not expire before the response starts.
         api.listTaskContainers();
         api = new DockerApi(api.client(), Duration.ofSeconds(2));
         assertResponseTooLarge();
@@ -101,12 +105,15 @@ class DockerResponseLimitsTest {
     void doesNotMistakeOversizedNodeListForLostLeader() {
         serve(200, "[" + "{},".repeat(DockerApi.MAX_ELEMENTS) + "{}]");
         DockerReplies replies =
-                new DockerReplies(SwarmFixtures.noLeader(3).info(), DockerSwarmGateway.listNodes(api, ""));
+                new DockerReplies(SwarmFixtures.noLeader(/* count= */ 3).info(), DockerSwarmGateway.listNodes(api));
         SwarmSnapshot snapshot = SwarmClassifier.classify(replies, 0);
         assertThat(snapshot.state()).isNotEqualTo(SwarmState.NO_LEADER);
         assertThat(snapshot.detail()).contains("too large");
     }
 
+    /**
+     * Strings are truncated at 16,384 characters. The rows with backslashes check that no escape sequence is split.
+     */
     @ParameterizedTest
     @CsvSource(textBlock = """
             # labels, text,      repeats in name, repeats in value
@@ -199,6 +206,7 @@ class DockerResponseLimitsTest {
 
     @Test
     void toleratesUnknownFieldsAndEnumValues() {
+        // This one object is parsed as a task, as a service and as a node, and has unfamiliar values for each.
         serve(200, """
                 [{"ID":"x","Future":{"A":[1]},"DesiredState":"running","Status":{"State":"dozing"},"UpdateStatus":{"State":"pondering"},
                   "AssignedGenericResources":[{"NamedResourceSpec":{"Kind":"gpu","Value":"0"}}],"ManagerStatus":{"Reachability":"far"},
@@ -210,12 +218,13 @@ class DockerResponseLimitsTest {
         assertThat(gateway.listTasks().describe()).contains("desiredState=RUNNING, state=UNKNOWN");
         assertThat(gateway.listServices().describe())
                 .contains("replicas=" + SwarmService.JOB, "protocol=unknown, port=443");
-        assertThat(DockerSwarmGateway.listNodes(api, "").describe()).contains("role=UNKNOWN");
+        assertThat(DockerSwarmGateway.listNodes(api).describe()).contains("role=UNKNOWN");
     }
 
     @Test
     void truncatesLongErrorMessages() {
         serve(500, "{\"message\": \"" + "x".repeat(1 << 20) + "\"}");
+        // Messages are truncated to about 500 characters.
         assertThat(api.list("/tasks", JsonNode.class, JsonNode::size))
                 .isInstanceOfSatisfying(
                         ApiReply.Refused.class,

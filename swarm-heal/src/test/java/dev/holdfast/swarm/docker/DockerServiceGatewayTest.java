@@ -48,7 +48,7 @@ class DockerServiceGatewayTest {
 
     @ParameterizedTest
     @CsvSource(delimiter = '|', textBlock = """
-            # Docker | daemon.json             | pattern of the expected error
+            # Docker | daemon.json             | pattern of the expected error (^$ for none)
             26.1.5   | ''                      | ^$
             20.10.24 | ''                      | not valid JSON
             26.1.5   | {"live-restore": false} | ^$
@@ -71,8 +71,10 @@ class DockerServiceGatewayTest {
                 .containsPattern(errorPattern);
     }
 
+    /** Errors may contain secrets or forged advice. HINT abbreviates the command that shows the full error. */
     @ParameterizedTest
     @CsvSource(delimiter = '|', textBlock = """
+            # Docker's error                                                        | summary
             ''                                                                      | ''
             task: non-zero exit (137)                                               | non-zero exit (137), HINT
             No such container: web.1.x                                              | No such container, HINT
@@ -100,6 +102,7 @@ class DockerServiceGatewayTest {
         assertThat(tasks.getLast().timestamp()).isBefore("2026-12-26T04:06:35Z");
     }
 
+    /** The container "proxy" has the endpoint e1. Other hosts reach it only if the network announces that endpoint. */
     @ParameterizedTest
     @CsvSource(delimiter = '|', textBlock = """
             # driver | announced | dropped off
@@ -119,8 +122,16 @@ class DockerServiceGatewayTest {
                 .allMatch(check -> !check.isOk() && check.text().contains("docker restart proxy"));
     }
 
+    /**
+     * Swarm leaves the update that adds a pin unfinished while the pinned host is down. That is no user's
+     * deployment.
+     */
     @ParameterizedTest
-    @CsvSource({"other, false", "holdfast.pin, true"})
+    @CsvSource(textBlock = """
+            # label before the update, counts as updating
+            other,                     false
+            holdfast.pin,              true
+            """)
     void ignoresUnfinishedUpdateThatAddedPin(String labelBefore, boolean updating) throws Exception {
         ServiceModel service = DockerJson.JSON.readValue("""
                 {"Spec":{"Labels":{"holdfast.pin":"a"}},
@@ -129,13 +140,19 @@ class DockerServiceGatewayTest {
                 .isEqualTo(updating);
     }
 
+    /** With {@code start-first} an unpinned task could still start, and a {@code rollback} would remove the pin. */
     @ParameterizedTest
-    @CsvSource({"start-first, rollback, pause", "stop-first, continue, continue"})
+    @CsvSource(textBlock = """
+            # order,     failure action, failure action while pinned
+            start-first, rollback,       pause
+            stop-first,  continue,       continue
+            """)
     void overridesUnsafeUpdateSettingsWhilePinned(String order, String onFailure, String whilePinned) throws Exception {
         ObjectNode original = DockerJson.JSON.readValue("""
                 {"Labels":{},"TaskTemplate":{"Placement":{}},"UpdateConfig":{"Order":"%s","FailureAction":"%s"}}""".formatted(order, onFailure), ObjectNode.class);
         ObjectNode spec = original.deepCopy();
         DockerServiceGateway.addPin(spec, "a");
+        // Pinning again must not lose the original settings.
         DockerServiceGateway.addPin(spec, "b");
         assertThat(spec.path("UpdateConfig").toString()).contains("stop-first", whilePinned);
         DockerServiceGateway.removePin(spec);
@@ -159,8 +176,17 @@ class DockerServiceGatewayTest {
                 .isEqualTo(onePerNode);
     }
 
+    /**
+     * The service has two identical constraints for host "a". One is Holdfast's only if the pin label names that
+     * host.
+     */
     @ParameterizedTest
-    @CsvSource({"holdfast.pin, a, 1", "holdfast.pin, b, 2", "other, a, 2"})
+    @CsvSource(textBlock = """
+            # label,      its value, remaining constraints
+            holdfast.pin, a,         1
+            holdfast.pin, b,         2
+            other,        a,         2
+            """)
     void keepsUserConstraintsWhenRemovingPin(String label, String host, int remainingConstraints) throws Exception {
         ObjectNode spec = DockerJson.JSON.readValue("""
         {"Labels":{"%s":"%s"},"TaskTemplate":{"Placement":{"Constraints":["node.hostname==a","node.hostname==a"]}}}""".formatted(label, host), ObjectNode.class);

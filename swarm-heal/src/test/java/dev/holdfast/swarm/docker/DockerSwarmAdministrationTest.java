@@ -129,6 +129,11 @@ class DockerSwarmAdministrationTest {
                 .contains("\"RemoteAddrs\":[\"10.0.0.2:2377\",\"[fd00::3]:2377\"]");
     }
 
+    /**
+     * The node now advertises 10.0.0.1. The machine that runs the test has 127.0.0.1, but not 203.0.113.x. A
+     * specific listen address is kept if it is local and the advertised address is unchanged. For the data path
+     * address, either is enough.
+     */
     @ParameterizedTest
     @CsvSource(textBlock = """
             # old listen,     old advertise,    old data path, new listen,     new data path
@@ -245,13 +250,19 @@ class DockerSwarmAdministrationTest {
     }
 
     @ParameterizedTest
-    @CsvSource({"drain, true", "pause, true", "drain, false"})
+    @CsvSource(textBlock = """
+            # operator's choice, Holdfast drains (or else undoes its drain)
+            drain,               true
+            pause,               true
+            drain,               false
+            """)
     void keepsAvailabilityChosenByOperator(String availability, boolean drain) {
         stubNode("other", availability);
         administration.setDrained("w1", drain);
         assertThat(docker.requests()).containsExactly("GET /nodes/w1 ");
     }
 
+    /** Holdfast marks its own drains with the node label {@code holdfast.drained}. */
     @ParameterizedTest
     @CsvSource(textBlock = """
             # label,          before, drain, after,  labelled

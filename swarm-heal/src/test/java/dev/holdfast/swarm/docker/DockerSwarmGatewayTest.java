@@ -32,16 +32,21 @@ import org.junit.jupiter.api.io.TempDir;
  */
 class DockerSwarmGatewayTest {
 
+    /** The response to {@code GET /info} on the manager m1. The placeholder is the Swarm's error message. */
     private static final String MANAGER_INFO = """
             {"Swarm":{"NodeID":"m1","NodeAddr":"10.0.0.1","LocalNodeState":"active","ControlAvailable":true,"Error":"%s",
              "RemoteManagers":[{"NodeID":"m2","Addr":"10.0.0.2:2377"},{"NodeID":"m1","Addr":"10.0.0.1:2377"}],
              "Cluster":{"ID":"c1","DataPathPort":4790,"Spec":{"EncryptionConfig":{"AutoLockManagers":true}}},"Future":1}}
             """;
+    /**
+     * Two managers, a promoted node that has not joined Raft and so is no manager yet, and a worker. The Raft
+     * address of m1 is the wildcard, so its node address must be used instead.
+     */
     private static final String NODES = """
             [{"ID":"m1","Description":{"Hostname":"host1"},"Status":{"Addr":"10.0.0.1"},
               "ManagerStatus":{"Leader":true,"Reachability":"reachable","Addr":"0.0.0.0:2377"}},
              {"ID":"m2","Description":{"Hostname":"host2"},"ManagerStatus":{"Reachability":"unreachable","Addr":"10.0.0.2:2377"}},
-             {"ID":"limbo","Spec":{"Role":"manager"},"Description":{"Hostname":"host3"}},
+             {"ID":"promoted","Spec":{"Role":"manager"},"Description":{"Hostname":"host3"}},
              {"ID":"w1","Spec":{"Role":"worker"}}]
             """;
 
@@ -109,6 +114,7 @@ class DockerSwarmGatewayTest {
         assertThat(snapshot.managers()).extracting(Manager::id).containsExactly("m2", "m1");
     }
 
+    /** Listing the nodes would block for another 20 seconds, until the same deadline in Docker. */
     @Test
     void skipsNodeListAfterInfoExceededDeadline() {
         docker.respond(
@@ -197,6 +203,7 @@ class DockerSwarmGatewayTest {
         assertThat(snapshot.connectionFault()).as(snapshot.detail()).contains(ConnectionFault.NOT_RUNNING);
     }
 
+    /** Docker resets the settings that a force omits. */
     @Test
     void repeatsPortsAndCaRotationCounterInForce() {
         docker.respond("/swarm/init", 200, "\"m1\"");

@@ -62,6 +62,7 @@ class MountClassifierTest {
         }
     }
 
+    /** Docker ignores the declared options of the volumes that exist already, {@code plain} and {@code external}. */
     @ParameterizedTest
     @CsvSource(delimiter = '|', textBlock = """
             # data | volume name      | driver            | driver options
@@ -103,12 +104,14 @@ class MountClassifierTest {
             LOCAL | ''      | "Source":"keys","Target":"/run/secrets"
             NONE  | ''      | "Type":"cluster","Source":"db"
             LOCAL | ''      | "Type":"future","Source":"db"
+            # With one shared and one local mount, the local one decides.
             LOCAL | ''      | "Source":"external"},{"Source":"db"
             """)
     void considersMountTypeTargetAndMovableLabel(DataLocation expected, String label, String mount) throws IOException {
         assertThat(classifyService(label, mount)).isEqualTo(expected);
     }
 
+    /** Docker's data root is {@code /docker}. Daemons cannot share a data root, even if it is on a NAS. */
     @ParameterizedTest
     @CsvSource({"/docker/volumes, SHARED", "/docker/volumes/db, SHARED", "/docker, LOCAL"})
     void treatsVolumeFolderOnNasAsSharedButNotWholeDataRoot(String mountPoint, DataLocation expected)
@@ -117,6 +120,10 @@ class MountClassifierTest {
         assertThat(classifyService("", "\"Source\":\"db\"")).isEqualTo(expected);
     }
 
+    /**
+     * The container belongs to "task7". A volume that is anonymous or named after the task is of no use to the next
+     * task.
+     */
     @ParameterizedTest
     @CsvSource(delimiter = '|', textBlock = """
             NONE   | "Name":"ANONYMOUS","Driver":"local"

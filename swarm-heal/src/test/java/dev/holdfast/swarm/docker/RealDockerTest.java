@@ -123,6 +123,7 @@ class RealDockerTest {
             DockerClient client = new DockerClient(daemon.uri());
             awaitState(daemon, new DockerSwarmGateway(client), SwarmState.INACTIVE);
             importBusyboxWithVolume(daemon, "box");
+            // The container gets two anonymous volumes: /data from its image, and /cache.
             daemon.docker(
                     "run",
                     "-d",
@@ -173,6 +174,10 @@ class RealDockerTest {
         daemon.docker("import", "--change=VOLUME /data", archive, imageName);
     }
 
+    /**
+     * Creates a Swarm with the overlay network "net", the running service "db", the service "shared" with an NFS
+     * volume, the job "job" with a local volume, and the standalone container "lone" with the network alias "other".
+     */
     private void createUnusualObjects(DockerProcess daemon) throws Exception {
         importBusyboxWithVolume(daemon, "localhost:9/box");
         String imageAndCommand = " localhost:9/box /busybox sleep 999";
@@ -234,8 +239,7 @@ class RealDockerTest {
         assertThat(administration.triggerRaftSnapshot()).isInstanceOf(ApiReply.Ok.class);
         assertThat(daemon.docker(settings)).isEqualTo(beforeSnapshot);
         assertThat(administration.readInventory().describe()).contains("name=db", "name=net");
-        assertThat(DockerSwarmGateway.listNodes(
-                                new DockerApi(client, DockerApi.READ_TIMEOUT), DockerApi.filter("role", "manager"))
+        assertThat(DockerSwarmGateway.listNodes(new DockerApi(client, DockerApi.READ_TIMEOUT))
                         .describe())
                 .contains("leader=true");
     }
@@ -300,6 +304,7 @@ class RealDockerTest {
             otherDaemon.docker("swarm", "init", "--advertise-addr", "10.99.0.2");
             Secret token = new Secret(otherDaemon.docker("swarm", "join-token", "-q", "manager"));
 
+            // The agent may restart between leaving and joining, so the join uses another instance.
             var before = new DockerSwarmAdministration(new DockerClient(daemon.uri()), gateway);
             var restarted = new DockerSwarmAdministration(new DockerClient(daemon.uri()), gateway);
             NodeSetup setup = ((ApiReply.Ok<NodeSetup>) before.readNodeSetup()).value();

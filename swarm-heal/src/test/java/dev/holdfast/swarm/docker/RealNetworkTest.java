@@ -15,9 +15,16 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 /**
- * Tests {@link TcpManagerProbe} and {@link NetworkWitnessProbe} against real routes and firewall rules. A witness is
- * an outside host whose response shows that this host is connected. A manager is HIDDEN if a firewall blocks it, and
- * SILENT if it is down. Each test runs a shell script in temporary network namespaces, which requires root.
+ * Tests {@link TcpManagerProbe} and {@link NetworkWitnessProbe} against real routes and firewall rules. Each
+ * test runs a shell script in temporary network namespaces, which requires root, and gets one outcome for each
+ * argument of {@code probe}.
+ *
+ * <p>{@code probe ADDRESS[:PORT]} probes a manager, which is HIDDEN if a firewall blocks it, and SILENT if it is
+ * down.
+ *
+ * <p>{@code probe WITNESS@SWARM-ADDRESS} probes a witness, an outside host whose response shows that this host
+ * is connected. Besides ANSWERED and SILENT, it can be ELSEWHERE (reached over another interface than the
+ * Swarm's), ABSENT (there is no default gateway) or SELF (its address belongs to this host).
  */
 @Timeout(60)
 class RealNetworkTest {

@@ -74,6 +74,10 @@ class RejoinRealDockerTest {
     private static final SwarmConfig CONFIG =
             new SwarmConfig(true, SwarmConfig.DEFAULT_DOCKER_HOST, Optional.empty(), HealConfig.defaults(), Set.of());
 
+    // Agents compare state versions to decide which side must rejoin. The epoch counts forces, and the higher one wins.
+    private static final StateVersion EPOCH_1 = new StateVersion(/* epoch= */ 1, /* index= */ 0);
+    private static final StateVersion EPOCH_2 = new StateVersion(/* epoch= */ 2, /* index= */ 0);
+
     @TempDir
     Path directory;
 
@@ -202,8 +206,8 @@ class RejoinRealDockerTest {
             @Override
             public KnownPeers hosts() {
                 return new KnownPeers(
-                        false,
-                        2,
+                        /* channelDisabled= */ false,
+                        /* memberCount= */ 2,
                         report(name, Duration.ZERO)
                                 .map(report -> KnownPeers.Peer.of(report, clock.timestamp()))
                                 .stream()
@@ -309,6 +313,10 @@ class RejoinRealDockerTest {
         awaitRejoin(cluster, agents, formerNodeId, List.of(Result.SUCCESS)::equals);
     }
 
+    /**
+     * Waits until host 2 is a manager again under a new node id, and verifies that it left once and journaled no
+     * token.
+     */
     private void awaitRejoin(
             DockerCluster cluster, Pair agents, String formerNodeId, Predicate<List<? extends Result>> joinResults) {
         await().atMost(Duration.ofMinutes(3))
@@ -349,7 +357,7 @@ class RejoinRealDockerTest {
             // Raft.
             cluster.daemon(1).docker("node", "rm", "--force", formerNodeId);
             cluster.reconnect(2);
-            try (Pair agents = startConnectedAgents(cluster, new StateVersion(1, 0), StateVersion.INITIAL)) {
+            try (Pair agents = startConnectedAgents(cluster, EPOCH_1, StateVersion.INITIAL)) {
                 Agent two = agents.two();
                 awaitPlan(two, plan -> plan.reasonLabel().equals("inventory-unknown"));
                 assertThat(two.results(Action.LEAVE)).isEmpty();
@@ -395,8 +403,9 @@ class RejoinRealDockerTest {
             String kept = cluster.daemon(1).docker("network", "create", "--driver", "overlay", "kept");
             cluster.closeSwarmPort(2);
             cluster.reconnect(2);
-            try (Pair agents = startConnectedAgents(cluster, new StateVersion(1, 0), StateVersion.INITIAL)) {
+            try (Pair agents = startConnectedAgents(cluster, EPOCH_1, StateVersion.INITIAL)) {
                 Agent two = agents.two();
+                // The agent first waits for a grace period, in which Docker may recover by itself.
                 awaitPlan(
                         two,
                         plan -> plan.reasonLabel().equals("grace")
@@ -441,9 +450,10 @@ class RejoinRealDockerTest {
             force(cluster, 1);
             String extra = cluster.daemon(2).docker("network", "create", "--driver", "overlay", "extra");
             cluster.reconnect(2);
-            try (Pair agents = startConnectedAgents(cluster, new StateVersion(2, 0), StateVersion.INITIAL)) {
+            try (Pair agents = startConnectedAgents(cluster, EPOCH_2, StateVersion.INITIAL)) {
                 Agent two = agents.two();
 
+                // The network "extra" exists only on host 2, and blocks the rejoin until it is removed.
                 awaitPlan(
                         two,
                         plan -> plan.reasonLabel().equals("would-be-lost")
@@ -452,6 +462,7 @@ class RejoinRealDockerTest {
                         .contains(extra);
                 cluster.daemon(2).docker("network", "rm", "extra");
                 awaitRejoin(cluster, agents, formerNodeId);
+                // The agent has reattached the standalone container, so its network alias resolves again.
                 await().atMost(Duration.ofMinutes(1))
                         .ignoreExceptions()
                         .untilAsserted(() -> assertThat(cluster.daemon(2)

@@ -12,11 +12,14 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /**
- * Tests {@link StaleLeaderDetector} on node m1, with a fake clock and fake idle times of the followers'
- * connections.
+ * Tests {@link StaleLeaderDetector} on node m1. A leader is stale if Docker still lists it as the leader,
+ * although too few followers send it data: it needs one follower among three managers, and two among five. Each
+ * poll takes one fake second, and supplies how long each connected follower has been idle.
  */
 class StaleLeaderDetectorTest {
     private static final int THIS_NODE = 1;
+    private static final int QUORUM_TIMEOUT_SECONDS = 15;
+    private static final int RECOVERY_SECONDS = 5;
     private final FakeClock clock = new FakeClock();
     private List<Duration> idleTimes = List.of();
     private final StaleLeaderDetector detector = new StaleLeaderDetector(_ -> idleTimes, clock::nanos);
@@ -29,10 +32,10 @@ class StaleLeaderDetectorTest {
     private boolean pollIsStale(int managers, int leader, int... idleSeconds) {
         clock.advance(Duration.ofSeconds(1));
         idleTimes = IntStream.of(idleSeconds).mapToObj(Duration::ofSeconds).toList();
-        return detector.isStaleLeader("m1", SwarmFixtures.nodes(SwarmFixtures.managers(managers, leader)));
+        return detector.updateAndCheck("m1", SwarmFixtures.nodes(SwarmFixtures.managers(managers, leader)));
     }
 
-    private boolean pollAsLeaderOfThree(int... idleSeconds) {
+    private boolean pollIsStaleAsLeaderOfThree(int... idleSeconds) {
         return pollIsStale(3, THIS_NODE, idleSeconds);
     }
 
@@ -52,30 +55,40 @@ class StaleLeaderDetectorTest {
         assertThat(pollIsStale(managers, leader, longerIdle, shorterIdle)).isEqualTo(stale);
     }
 
+    /** Docker may run in another network namespace, where the agent cannot see its connections. */
     @Test
     void trustsLeaderIfNoConnectionWasEverVisible() {
-        assertThat(IntStream.range(0, 100).anyMatch(_ -> pollAsLeaderOfThree())).isFalse();
+        for (int second = 0; second < 100; second++) {
+            assertThat(pollIsStaleAsLeaderOfThree()).isFalse();
+        }
     }
 
     @Test
     void givesJoiningManagerTimeToConnect() {
-        pollAsLeaderOfThree(0);
+        // The detector sees a connection, which enables it. Then this node becomes the only manager.
+        pollIsStaleAsLeaderOfThree(0);
         pollIsStale(/* managers= */ 1, THIS_NODE);
 
         // A second manager joins, but never connects.
-        assertThat(IntStream.range(0, 14).anyMatch(_ -> pollIsStale(/* managers= */ 2, THIS_NODE)))
-                .isFalse();
+        for (int second = 1; second < QUORUM_TIMEOUT_SECONDS; second++) {
+            assertThat(pollIsStale(/* managers= */ 2, THIS_NODE)).isFalse();
+        }
         assertThat(pollIsStale(/* managers= */ 2, THIS_NODE)).isTrue();
     }
 
     @Test
     void recoversAfterSteadyTrafficButNotAfterSingleHandshake() {
-        assertThat(pollAsLeaderOfThree(20)).isTrue();
+        assertThat(pollIsStaleAsLeaderOfThree(QUORUM_TIMEOUT_SECONDS + 5)).isTrue();
+
         // A follower connects once and then stays idle.
-        assertThat(IntStream.range(0, 30).allMatch(idle -> pollAsLeaderOfThree(idle)))
-                .isTrue();
-        // The follower sends data every second, which is trusted after five seconds.
-        assertThat(IntStream.range(0, 5).allMatch(_ -> pollAsLeaderOfThree(0))).isTrue();
-        assertThat(pollAsLeaderOfThree(0)).isFalse();
+        for (int idleSeconds = 0; idleSeconds < 2 * QUORUM_TIMEOUT_SECONDS; idleSeconds++) {
+            assertThat(pollIsStaleAsLeaderOfThree(idleSeconds)).isTrue();
+        }
+
+        // The follower sends data every second.
+        for (int second = 0; second < RECOVERY_SECONDS; second++) {
+            assertThat(pollIsStaleAsLeaderOfThree(0)).isTrue();
+        }
+        assertThat(pollIsStaleAsLeaderOfThree(0)).isFalse();
     }
 }

@@ -24,7 +24,9 @@ class LocalAddressesTest {
         InetAddress privateAddress = SwarmFixtures.ip("10.0.0.7");
         LocalAddresses host = new FakeHost(Set.of(privateAddress), privateAddress);
         assertThat(host.replacementFor(privateAddress)).isEmpty();
+        // A public address that a privately addressed host lacks is probably its NAT address, and was never lost.
         assertThat(host.replacementFor(SwarmFixtures.ip("203.0.113.7"))).isEmpty();
+        // In contrast, a missing private address has really been replaced.
         assertThat(host.replacementFor(SwarmFixtures.ip("192.168.1.7")))
                 .contains(new LocalAddresses.Source("eth0", privateAddress));
     }

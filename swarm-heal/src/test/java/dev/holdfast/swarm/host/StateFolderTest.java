@@ -27,10 +27,10 @@ class StateFolderTest {
 
     @Test
     void restoresStateAfterRestart(@TempDir Path directory) throws IOException {
-        ReconcilerFixture rig = new ReconcilerFixture(StateFolder.in(directory.resolve("deeper"))).runSeconds(60);
-        PersistentState state = rig.reconciler.world().persistentState();
+        ReconcilerFixture fixture = new ReconcilerFixture(StateFolder.in(directory.resolve("deeper"))).runSeconds(60);
+        PersistentState state = fixture.reconciler.world().persistentState();
         assertThat(state.knownManagers().managers()).hasSize(2);
-        assertThat(rig.restart().reconciler.world().persistentState()).isEqualTo(state);
+        assertThat(fixture.restart().reconciler.world().persistentState()).isEqualTo(state);
         assertThat(directory.resolve("deeper").toFile().list()).containsOnly(FILE, Journal.FILE, "reserve");
     }
 
@@ -69,6 +69,7 @@ class StateFolderTest {
                 rejected++;
             }
         }
+        // A few corruptions happen to leave the bytes unchanged, and those files load correctly.
         assertThat(rejected).isGreaterThan(4500);
     }
 

@@ -34,10 +34,15 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Tests that the {@link Journal} preserves operations across restarts, corruption, clock changes and full disks.
+ * Tests that the {@link Journal}, the healer's write-ahead log, preserves operations across restarts,
+ * corruption, clock changes and full disks. {@code begin(id, action)} and {@code end} each write one JSON line.
+ * Notes are lines for operators, and are buffered until they are flushed.
  */
 class JournalTest {
+    /** The file size at which the journal is rotated. */
+    private static final int ROTATION_BYTES = 1 << 20;
 
+    /** The sample operation. Its umlaut lets a truncation fall within a UTF-8 character. */
     private static final Plan.Act DEMOTION = new Plan.Act(new Operation.Demote("Zürich"), Reason.OLD_ENTRY, "");
 
     @TempDir
@@ -45,6 +50,7 @@ class JournalTest {
 
     private final FakeClock clock = new FakeClock();
 
+    /** Opens the journal like a newly started agent. Checking the storage reads the existing entries. */
     private Journal openJournal() {
         Journal journal = new Journal(StateFolder.in(directory), clock, _ -> {});
         journal.checkStorage();
@@ -64,8 +70,10 @@ class JournalTest {
         ActionHistory.Entry begun = journal.begin(1, DEMOTION);
         clock.advance(Duration.ofSeconds(10));
         ActionHistory.Entry failed = journal.end(begun, Result.FAILURE, "no");
-        ActionHistory.Entry crashed =
-                journal.begin(-2, DEMOTION).end(Result.UNKNOWN, "the agent stopped meanwhile", clock.timestamp());
+        // This operation never ends in the journal. Its negative id also tests the encoding of ids.
+        ActionHistory.Entry unfinished = journal.begin(-2, DEMOTION);
+        ActionHistory.Entry crashed = unfinished.end(Result.UNKNOWN, "the agent stopped meanwhile", clock.timestamp());
+        // A cancelled operation does not count as executed.
         journal.end(journal.begin(3, DEMOTION), Result.CANCELLED, "");
         clock.advance(Duration.ofSeconds(5));
         assertThat(readEntries()).containsExactly(failed, crashed);
@@ -110,6 +118,7 @@ class JournalTest {
                 {"action":"demote","reason":"old-entry","id":"3","at":"-999999999-01-01T00:00:00Z","call":{"subject":"m"}}
                 \0\0\0
                 """);
+        // Entry 1 has an invalid time, and entry 2 lacks its argument. Entry 3 is absurdly old, but valid.
         assertThat(readEntries()).extracting(ActionHistory.Entry::id).containsExactly(3L);
     }
 
@@ -124,6 +133,7 @@ class JournalTest {
     void keepsOperationsWhenNotesCauseRotation() throws IOException {
         Journal journal = openJournal();
         journal.begin(1, DEMOTION);
+        // These 4 MB of notes rotate the file three times, and only one rotated file is kept.
         for (int i = 0; i < 40; i++) {
             journal.noteDecision(
                     Rules.FORCE,
@@ -131,7 +141,7 @@ class JournalTest {
                     Optional.of(SwarmState.NO_LEADER));
             journal.flushNotes();
         }
-        assertThat(Files.size(directory.resolve(Journal.FILE))).isLessThan(1 << 20);
+        assertThat(Files.size(directory.resolve(Journal.FILE))).isLessThan(ROTATION_BYTES);
         assertThat(readEntries()).hasSize(1);
     }
 
@@ -149,6 +159,7 @@ class JournalTest {
                                 new byte[2 << 20],
                                 StandardOpenOption.CREATE,
                                 StandardOpenOption.APPEND));
+                // The journal now writes into disk space that it reserved in advance.
                 assertThat(journal.checkStorage().state()).isEqualTo(StorageStatus.State.ON_RESERVE);
                 journal.end(journal.begin(i, DEMOTION), Result.SUCCESS, "");
             }
@@ -173,29 +184,36 @@ class JournalTest {
 
     @Test
     void losesOnlyTheCorruptedLine() throws IOException {
+        int lineCount = 6;
+        Plan.Act withJsonInDetail =
+                new Plan.Act(DEMOTION.operation(), DEMOTION.reason(), "a \"quoted\" {\"at\": detail}\nof two lines");
         Random random = new Random(1);
         for (int round = 0; round < 500; round++) {
             InMemoryStateFolder files = new InMemoryStateFolder();
             Journal journal = new Journal(files, clock, _ -> {});
-            for (int id = 0; id < 6; id++) {
-                journal.begin(
-                        id,
-                        new Plan.Act(
-                                DEMOTION.operation(),
-                                DEMOTION.reason(),
-                                "a \"quoted\" {\"at\": detail}\nof two lines"));
+            for (int id = 0; id < lineCount; id++) {
+                journal.begin(id, withJsonInDetail);
             }
-            byte[] content = files.read(Journal.FILE).orElseThrow();
-            int lineLength = content.length / 6;
-            int from = random.nextInt(content.length);
-            int to = Math.min((from / lineLength + 1) * lineLength, from + 1 + random.nextInt(lineLength));
-            IntStream.range(from, to).forEach(offset -> content[offset] = (byte) random.nextInt(256));
-            files.replace(Journal.FILE, content);
-            journal.begin(6, DEMOTION);
+
+            corruptOneLine(files, lineCount, random);
+            journal.begin(/* id= */ lineCount, DEMOTION);
+
             List<ActionHistory.Entry> entries = new ArrayList<>();
             new Journal(files, clock, entries::add).checkStorage();
-            assertThat(entries).hasSizeBetween(6, 7);
+            int written = lineCount + 1;
+            assertThat(entries).hasSizeBetween(written - 1, written);
         }
+    }
+
+    /** Overwrites a random part of one line, possibly including its newline. All lines must be equally long. */
+    private static void corruptOneLine(InMemoryStateFolder files, int lineCount, Random random) throws IOException {
+        byte[] content = files.read(Journal.FILE).orElseThrow();
+        int lineLength = content.length / lineCount;
+        int from = random.nextInt(content.length);
+        int endOfLine = (from / lineLength + 1) * lineLength;
+        int to = Math.min(endOfLine, from + 1 + random.nextInt(lineLength));
+        IntStream.range(from, to).forEach(offset -> content[offset] = (byte) random.nextInt(256));
+        files.replace(Journal.FILE, content);
     }
 
     @Test
@@ -203,6 +221,7 @@ class JournalTest {
         Journal journal = openJournal();
         journal.begin(1, DEMOTION);
         clock.advance(Duration.ofDays(30));
+        // With the clock reset, this note's time is the only evidence that 30 days have passed.
         journal.note("policy", "later");
         journal.flushNotes();
         clock.setWall(Instant.EPOCH);
@@ -215,18 +234,19 @@ class JournalTest {
         Journal journal = new Journal(new InMemoryStateFolder(writes::incrementAndGet), clock, _ -> {});
         IntStream.range(0, 5).forEach(i -> journal.note("policy", "line " + i));
         journal.begin(1, DEMOTION);
-        assertThat(writes).hasValue(2);
+        assertThat(writes).as("one write for the notes, one for the operation").hasValue(2);
         assertThat(journal.tail(10)).hasSize(6);
     }
 
     @Test
     void keepsOrderAfterLateConfirmationAndRotation() throws IOException {
+        // Two runs of the agent each crash during an operation. The third finds that the first operation succeeded.
         openJournal().begin(1, DEMOTION);
         openJournal().begin(2, DEMOTION);
         Journal journal = openJournal();
         journal.confirmSuccess(readEntries().getFirst());
         journal.noteDecision(
-                Rules.FORCE, new Plan.Refuse(Reason.WITNESS_SILENT, "x".repeat(1 << 20)), Optional.empty());
+                Rules.FORCE, new Plan.Refuse(Reason.WITNESS_SILENT, "x".repeat(ROTATION_BYTES)), Optional.empty());
         journal.flushNotes();
         assertThat(readEntries())
                 .extracting(ActionHistory.Entry::result)

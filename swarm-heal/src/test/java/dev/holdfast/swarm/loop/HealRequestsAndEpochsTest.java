@@ -23,7 +23,12 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 /**
  * Tests, in the real {@link Reconciler}, explicit requests to heal ({@code holdfast heal now}) and the
- * bookkeeping of the epoch, which counts how often a new cluster has been forced.
+ * bookkeeping of the epoch. To heal is to run {@code docker swarm init --force-new-cluster} (a "force"), and the
+ * epoch counts the forces, starting at 0.
+ *
+ * <p>The agent runs on m1, one of two managers. {@code loseLeader()} fails the leader m2 and makes m1 the VRRP
+ * MASTER. Under the default policy, GUARDED, a MASTER forces by itself after 30 s (the "hold"). Tests prevent
+ * that with {@code master(false)} or with the policy OBSERVE.
  */
 class HealRequestsAndEpochsTest {
     private final ReconcilerFixture fixture = new ReconcilerFixture(new InMemoryStateFolder());
@@ -66,10 +71,14 @@ class HealRequestsAndEpochsTest {
     @Test
     void forcesAndJournalsOnRequestButNotOnPreview() throws IOException {
         withPolicy(HealMode.OBSERVE).loseLeader().master(false);
+
+        // The preview lists the precautions that a request would override, and forces nothing.
         assertThat(fixture.reconciler.healRequests().preview().overridden())
                 .extracting(Plan::reasonLabel)
                 .containsExactly("not-master", "hold", "policy-observe");
         assertThat(fixture.runSeconds(100).forceRequests).isEmpty();
+
+        // The request itself forces despite those precautions.
         assertThat(healNow().entry().orElseThrow().result()).isEqualTo(Result.SUCCESS);
         assertThat(fixture.forceRequests).hasSize(1);
         assertThat(fixture.reconciler.journal().tail(20).toString()).contains("ordered", "overruled: not-master");
@@ -78,43 +87,55 @@ class HealRequestsAndEpochsTest {
     @Test
     void refusesRequestIfManagerRespondsToOnlyTheFirstProbe() throws IOException {
         fixture.loseLeader().reachableEndpoints.add(SwarmFixtures.endpoint(2));
+        // Each round of probes checks m2 and then the witness, so m2 is unreachable from the second round on.
         fixture.onWitnessProbe = fixture.reachableEndpoints::clear;
         assertThat(healNow().plan().reason()).isEqualTo(Reason.QUORUM_STILL_POSSIBLE);
         assertThat(fixture.reconciler.journal().tail(5).toString()).contains("not carried out");
+        // The refused request must not take effect later, although m2 is now down.
         assertThat(fixture.master(false).runSeconds(100).forceRequests).isEmpty();
     }
 
     @Test
     void cancelsRequestIfLeaderAppearsAfterJournaling() {
-        fixture.dockerReplies =
-                () -> fixture.reconciler.world().history().entries().isEmpty()
-                        ? SwarmFixtures.noLeader(2)
-                        : SwarmFixtures.hasLeader(2, 2);
+        fixture.dockerReplies = () -> {
+            boolean forceIsJournaled =
+                    !fixture.reconciler.world().history().entries().isEmpty();
+            return forceIsJournaled
+                    ? SwarmFixtures.hasLeader(/* count= */ 2, /* leader= */ 2)
+                    : SwarmFixtures.noLeader(/* count= */ 2);
+        };
         assertThat(healNow().entry().orElseThrow().result()).isEqualTo(Result.CANCELLED);
         assertThat(fixture.forceRequests).isEmpty();
     }
 
     @ParameterizedTest
-    @CsvSource({"true, 1", "false, 2"})
+    @CsvSource(textBlock = """
+            # first force took effect, expected forces
+            true,                      1
+            false,                     2
+            """)
     void repeatsForceAfterCrashOnlyIfItHadNoEffect(boolean tookEffect, int expectedForces) {
         var successfulForce = fixture.onForce;
         fixture.onForce = request -> {
             if (tookEffect) {
                 var _ = successfulForce.apply(request);
             }
+            // The agent catches no Error, so this ends it like a crash, before it can journal the result.
             throw new InternalError("killed");
         };
         assertThatThrownBy(() -> fixture.loseLeader().runSeconds(60)).isInstanceOf(InternalError.class);
         fixture.onForce = successfulForce;
         assertThat(fixture.restart().master(true).runSeconds(300).forceRequests).hasSize(expectedForces);
         assertThat(fixture.reconciler.world().stateVersion().epoch()).isEqualTo(expectedForces);
+        // The restarted agent must not mistake its own force for a manual ("foreign") one.
         assertThat(fixture.reconciler.world().persistentState().foreignForce()).isEmpty();
     }
 
     @Test
     void journalsManualForceOnlyOnce() throws IOException {
         fixture.loseLeader().master(false).runSeconds(60);
-        fixture.dockerReplies = () -> SwarmFixtures.hasLeader(1, 1);
+        // An operator forces with Docker's CLI, which the journal calls a foreign force.
+        fixture.dockerReplies = () -> SwarmFixtures.soleManager();
         fixture.runSeconds(10).restart().runSeconds(10);
         assertThat(fixture.reconciler.journal().tail(50))
                 .filteredOn(line -> line.contains("foreign-force"))
@@ -130,6 +151,7 @@ class HealRequestsAndEpochsTest {
     @Test
     void doesNotForceAfterRequestIsAborted() {
         fixture.loseLeader().master(false);
+        // Abort the request after it has permitted the force, but before the reconciler's next round.
         fixture.clock.onSleep = () -> {
             if (fixture.reconciler.world().transientState().operatorRequest() == OperatorRequest.HEAL) {
                 throw new CancellationException();

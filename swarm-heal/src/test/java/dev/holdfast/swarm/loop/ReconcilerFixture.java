@@ -55,10 +55,14 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * Runs the real {@link Reconciler} of manager m1 against stubbed gateways and a fake clock. Initially the Swarm
- * has two managers, and m2 is the leader. Tests change the public fields, advance time with {@link #runSeconds}, and
- * inspect what was recorded. Everything is single-threaded: background tasks are queued, and run after each
- * round.
+ * Runs the real {@link Reconciler} of manager m1 against stubbed gateways and a fake clock. Tests change the
+ * public fields, advance time with {@link #runSeconds}, and inspect what was recorded. Everything is
+ * single-threaded: background tasks are queued, and run after each round.
+ *
+ * <p>Initially the Swarm has two managers and no services, and m2 is the leader. This host booted days ago, has
+ * no peer agents, and is not the VRRP MASTER. Probes reach only this host and the witness (the outside host that
+ * shows that this host is connected). So after {@link #loseLeader}, the agent waits for the default hold time of
+ * 30 s and then runs {@code docker swarm init --force-new-cluster} (a "force").
  */
 public final class ReconcilerFixture implements HealListener, Threads {
 
@@ -83,15 +87,18 @@ public final class ReconcilerFixture implements HealListener, Threads {
     public final Map<String, Function<Object[], Object>> stubs = new HashMap<>();
 
     /** Supplies Docker's replies to each poll. */
-    public Supplier<DockerReplies> dockerReplies = () -> SwarmFixtures.hasLeader(2, 2);
+    public Supplier<DockerReplies> dockerReplies = () -> SwarmFixtures.hasLeader(/* count= */ 2, /* leader= */ 2);
     /** Handles a force. By default it succeeds, and m1 becomes the only manager. */
     public Function<ForceRequest, ApiReply<String>> onForce = _ -> {
-        dockerReplies = () -> SwarmFixtures.hasLeader(1, 1);
+        dockerReplies = () -> SwarmFixtures.soleManager();
         return new ApiReply.Ok<>("m1");
     };
 
+    /** Runs during each probe of the witness. Tests use it to inject delays or events between other queries. */
     public Runnable onWitnessProbe = () -> {};
+
     public LocalAddresses addresses = () -> Set.of(SwarmFixtures.ip("10.0.0.1"));
+    /** Receives the exceptions that the loop catches. By default, they fail the test. */
     public Consumer<String> onError = error -> {
         throw new AssertionError(error);
     };
@@ -197,10 +204,11 @@ public final class ReconcilerFixture implements HealListener, Threads {
 
     /** Simulates the failure of m2: the Swarm loses its leader, and this host becomes the VRRP MASTER. */
     public ReconcilerFixture loseLeader() {
-        dockerReplies = () -> SwarmFixtures.noLeader(2);
+        dockerReplies = () -> SwarmFixtures.noLeader(/* count= */ 2);
         return master(true);
     }
 
+    /** Runs rounds and their background tasks until the fake clock has advanced by at least this time. */
     public ReconcilerFixture runSeconds(int seconds) {
         // A stub for a method that has been renamed would otherwise be ignored silently.
         assertThat(stubs.keySet()).isSubsetOf(STUBBABLE_METHODS);

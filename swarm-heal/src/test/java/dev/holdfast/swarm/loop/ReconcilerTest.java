@@ -62,18 +62,27 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Tests the path from a rule's plan to the Docker call, including crashes, slow disks and failing sensors. The
- * example action is the "force" ({@code docker swarm init --force-new-cluster}), which the agent runs once the
- * Swarm has had no leader for the hold time of 30 s. See {@link ReconcilerFixture} for the initial cluster.
+ * example action is the "force" ({@code docker swarm init --force-new-cluster}). The agent journals a force,
+ * repeats its queries to decide once more (the "final check"), and only then calls Docker.
+ *
+ * <p>The agent runs on m1, one of two managers. {@code loseLeader()} fails the leader m2 and makes m1 the VRRP
+ * MASTER, which forces after the hold time of 30 s. Time is simulated, so long runs are cheap; they show that
+ * nothing else happens later. An {@link InternalError} simulates a crash, because the agent does not catch it.
  */
 class ReconcilerTest {
+    /** After this many unsuccessful forces in a row, the agent pauses for a long cooldown. */
+    private static final int MAX_CONSECUTIVE_FORCES = 3;
 
+    /** Runs after each write to the state folder. */
     private InMemoryStateFolder.Sync onWrite = () -> {};
+
     private final ReconcilerFixture fixture = new ReconcilerFixture(new InMemoryStateFolder(() -> onWrite.run()));
 
     private String journalText() {
         return ((InMemoryStateFolder) fixture.folder).readText(Journal.FILE);
     }
 
+    /** Runs the event once, between the force's first journal line ("attempt") and the final check. */
     private void afterForceIsJournaled(Runnable event) {
         onWrite = () -> {
             if (journalText().contains("\"attempt\"")) {
@@ -121,8 +130,10 @@ class ReconcilerTest {
                 case POLICY_SET_TO_OBSERVE ->
                     fixture.reconciler.submit(
                             new Observation.ConfigReloaded(ReconcilerFixture.config(HealMode.OBSERVE)));
+                // The election starts in the middle of the final check, which probes the witness before it polls
+                // Docker.
                 case ELECTION_STARTED ->
-                    fixture.onWitnessProbe = () -> fixture.dockerReplies = () -> SwarmFixtures.electing(2);
+                    fixture.onWitnessProbe = () -> fixture.dockerReplies = () -> SwarmFixtures.electing(/* count= */ 2);
                 case MANAGER_RETURNED -> fixture.reachableEndpoints.add(SwarmFixtures.endpoint(2));
                 case AGENT_STOPPED -> Thread.currentThread().interrupt();
             }
@@ -141,13 +152,21 @@ class ReconcilerTest {
     }
 
     @ParameterizedTest
-    @CsvSource({"TIMEOUT, 0, 1, SUCCESS", "EXCEPTION, 0, 1, SUCCESS", "OK, 40, 1, SUCCESS", "OK, 0, 2, FAILURE"})
-    void judgesForceByResultingLeaderNotByReply(ForceReply reply, int electionSeconds, int leader, Result expected) {
+    @CsvSource(textBlock = """
+            # Docker's reply, seconds until there is a leader, this node leads, result
+            TIMEOUT,          0,                               true,            SUCCESS
+            EXCEPTION,        0,                               true,            SUCCESS
+            OK,               40,                              true,            SUCCESS
+            OK,               0,                               false,           FAILURE
+            """)
+    void judgesForceByResultingLeaderNotByReply(
+            ForceReply reply, int electionSeconds, boolean thisNodeLeads, Result expected) {
+        DockerReplies afterElection =
+                thisNodeLeads ? SwarmFixtures.soleManager() : SwarmFixtures.hasLeader(/* count= */ 2, /* leader= */ 2);
         fixture.onForce = _ -> {
             Timestamp ready = fixture.clock.timestamp().plus(Duration.ofSeconds(electionSeconds));
-            fixture.dockerReplies = () -> fixture.clock.timestamp().isBefore(ready)
-                    ? SwarmFixtures.electing(2)
-                    : SwarmFixtures.hasLeader(leader, leader);
+            fixture.dockerReplies = () ->
+                    fixture.clock.timestamp().isBefore(ready) ? SwarmFixtures.electing(/* count= */ 2) : afterElection;
             return switch (reply) {
                 case TIMEOUT -> new ApiReply.Failed<>(ConnectionFault.NO_ANSWER, "Read timed out");
                 case EXCEPTION -> throw new IllegalStateException("connection reset");
@@ -159,7 +178,14 @@ class ReconcilerTest {
 
     /** A write to an SD card can take seconds, and so can a poll of a Docker daemon without a quorum. */
     @ParameterizedTest
-    @CsvSource({"0, 0, 0", "3, 0, 0", "10, 0, 0", "0, 7, 0", "0, 6, 4"})
+    @CsvSource(textBlock = """
+            # seconds per write, per poll, per probe
+            0,                   0,        0
+            3,                   0,        0
+            10,                  0,        0
+            0,                   7,        0
+            0,                   6,        4
+            """)
     void forcesOnFreshPollEvenOnSlowHost(int writeSeconds, int pollSeconds, int probeSeconds) {
         List<Timestamp> polls = new ArrayList<>();
         onWrite = () -> fixture.clock.advance(Duration.ofSeconds(writeSeconds));
@@ -167,7 +193,7 @@ class ReconcilerTest {
         fixture.dockerReplies = () -> {
             fixture.clock.advance(Duration.ofSeconds(pollSeconds));
             polls.add(fixture.clock.timestamp());
-            return SwarmFixtures.noLeader(2);
+            return SwarmFixtures.noLeader(/* count= */ 2);
         };
         whenDockerReceivesForce(() ->
                 assertThat(fixture.clock.timestamp().since(polls.getLast())).isLessThan(Gate.FINAL_CHECK_MAX_AGE));
@@ -176,11 +202,16 @@ class ReconcilerTest {
 
     @Test
     void backsOffWhenFinalCheckIsAlwaysTooSlow() {
-        fixture.onWitnessProbe = () -> fixture.clock.advance(Duration.ofSeconds(
-                fixture.reconciler.world().history().running().isPresent() ? 7 : 0));
+        // During the final check, the probe and the poll each take so long that the other's result becomes too old.
+        Runnable delayDuringFinalCheck = () -> {
+            if (fixture.reconciler.world().history().running().isPresent()) {
+                fixture.clock.advance(Gate.FINAL_CHECK_MAX_AGE.plusSeconds(1));
+            }
+        };
+        fixture.onWitnessProbe = delayDuringFinalCheck;
         fixture.dockerReplies = () -> {
-            fixture.onWitnessProbe.run();
-            return SwarmFixtures.noLeader(2);
+            delayDuringFinalCheck.run();
+            return SwarmFixtures.noLeader(/* count= */ 2);
         };
         assertThat(fixture.master(true).runSeconds(600).forceRequests).isEmpty();
         assertThat(journalText()).contains("stale-evidence");
@@ -192,11 +223,11 @@ class ReconcilerTest {
         fixture.onForce = _ -> {
             throw new InternalError("the agent is killed");
         };
-        for (int i = 0; i < 3; i++) {
+        for (int i = 0; i < MAX_CONSECUTIVE_FORCES; i++) {
             assertThatThrownBy(() -> fixture.loseLeader().runSeconds(180)).isInstanceOf(InternalError.class);
             fixture.restart();
         }
-        assertThat(fixture.loseLeader().runSeconds(300).forceRequests).hasSize(3);
+        assertThat(fixture.loseLeader().runSeconds(300).forceRequests).hasSize(MAX_CONSECUTIVE_FORCES);
         assertThat(fixture.forcePlan().reason()).isEqualTo(Reason.COOLDOWN);
     }
 
@@ -213,6 +244,7 @@ class ReconcilerTest {
 
     @Test
     void doesNotForceIfJournalIsUnreadable(@TempDir Path folder) throws IOException {
+        // A directory in place of the rotated journal file makes reading fail.
         Files.createDirectories(folder.resolve(Journal.FILE + ".1"));
         ReconcilerFixture other =
                 new ReconcilerFixture(StateFolder.in(folder)).loseLeader().runSeconds(600);
@@ -283,6 +315,7 @@ class ReconcilerTest {
                     .atMost(Duration.ofSeconds(30))
                     .until(() -> healer.reconciler().world().docker().is(SwarmState.DOCKER_DOWN));
         }
+        // Closing the healer must end all its threads, including the hanging one.
         Awaitility.await()
                 .until(() -> Thread.getAllStackTraces().keySet().stream()
                         .noneMatch(thread -> thread.getName().equals("swarm-healer")));
@@ -346,6 +379,7 @@ class ReconcilerTest {
 
     @Test
     void diagnosesAddressChangeAfterForceWithNewAddress() {
+        // The host and GET /info have the new address 10.0.0.99, but the node list still has m1 at 10.0.0.1.
         fixture.addresses = new LocalAddresses() {
             @Override
             public Set<InetAddress> current() {
@@ -360,7 +394,7 @@ class ReconcilerTest {
         var info = new DockerReplies.SwarmInfo(
                 "active", true, "m1", "10.0.0.99", "", List.of(), Optional.of(SwarmFixtures.CLUSTER));
         fixture.dockerReplies = () -> new DockerReplies(
-                new ApiReply.Ok<>(info), SwarmFixtures.hasLeader(1, 1).nodes());
+                new ApiReply.Ok<>(info), SwarmFixtures.soleManager().nodes());
         fixture.restart().runSeconds(30);
         assertThat(Diagnosis.find(fixture.reconciler.world()).map(Diagnosis::reason))
                 .contains(Reason.ADDRESS_CHANGED);
@@ -382,9 +416,14 @@ class ReconcilerTest {
     }
 
     @ParameterizedTest
-    @CsvSource({"false, 0", "true, 2"})
+    @CsvSource(textBlock = """
+            # was in a Swarm, warnings (one for Docker, one for the Swarm)
+            false,            0
+            true,             2
+            """)
     void warnsAboutMissingDockerOrSwarmOnlyIfHostWasInSwarm(boolean wasInSwarm, int expectedWarnings) {
         if (!wasInSwarm) {
+            // The fixture has already saved that it saw a Swarm, so start over with an empty folder.
             fixture.folder = new InMemoryStateFolder();
         }
         List<String> warnings = captureWarnings(DecisionLog.class, () -> {
@@ -398,6 +437,7 @@ class ReconcilerTest {
 
     @Test
     void journalsEndOfHealOnceAndReportsMissingRestartCommand() {
+        // The recovery after a force would restart this daemon, but no restart command is configured.
         fixture.stubs.put(
                 "inspectDaemon", _ -> new ApiReply.Ok<>(new DaemonInfo(Optional.of("first"), Optional.empty())));
 
@@ -421,6 +461,7 @@ class ReconcilerTest {
             fixture.reconciler.submit(new Observation.DockerEvent(Query.EventType.SERVICE, fixture.clock.timestamp()));
             fixture.runSeconds(1);
         }
+        // Each of the two events causes one run, and the overlapping run is the third.
         assertThat(queryCount).hasValue(3);
     }
 
@@ -453,23 +494,27 @@ class ReconcilerTest {
     @Test
     void pinsImmediatelyAfterForceEvenIfRegularPollHangs() {
         deployDatabase();
-        List<Timestamp> callTimes = new ArrayList<>();
+        List<Timestamp> forceTimes = new ArrayList<>();
+        List<Timestamp> pinTimes = new ArrayList<>();
         fixture.stubs.put("pin", _ -> {
-            callTimes.add(fixture.clock.timestamp());
+            pinTimes.add(fixture.clock.timestamp());
             return new ApiReply.Ok<>("");
         });
+        // Polls take a moment, so that their times are distinct from the end of the force.
         fixture.stubs.put("observe", _ -> {
             fixture.clock.advance(Duration.ofMillis(1));
             return fixture.dockerReplies.get();
         });
         whenDockerReceivesForce(() -> {
+            // The force takes 9 s. Meanwhile a round starts the regular poll, which never returns.
             fixture.clock.advance(Duration.ofSeconds(9));
             fixture.runRoundWithHangingQueries();
-            callTimes.add(fixture.clock.timestamp());
+            forceTimes.add(fixture.clock.timestamp());
         });
         fixture.runSeconds(20).loseLeader().runSeconds(60);
-        assertThat(callTimes).hasSize(2);
-        assertThat(callTimes.getLast().since(callTimes.getFirst())).isLessThan(Duration.ofMillis(100));
+        assertThat(forceTimes).hasSize(1);
+        assertThat(pinTimes).hasSize(1);
+        assertThat(pinTimes.getFirst().since(forceTimes.getFirst())).isLessThan(Duration.ofMillis(100));
     }
 
     enum FailingPart {

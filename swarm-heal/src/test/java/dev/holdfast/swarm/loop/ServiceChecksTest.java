@@ -14,7 +14,10 @@ import java.util.List;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** Tests the periodic service checks in the real {@link Reconciler}, with one service that runs on this host. */
+/**
+ * Tests the periodic checks of whether services work, in the real {@link Reconciler} with a fake clock. The
+ * Swarm has two healthy managers, and one service whose container "c1" runs on this host.
+ */
 class ServiceChecksTest {
 
     private final ReconcilerFixture fixture = new ReconcilerFixture(new InMemoryStateFolder());
@@ -22,6 +25,7 @@ class ServiceChecksTest {
 
     @BeforeEach
     void deployServiceOnThisHost() {
+        // The other node's overlay gossip port is open, so the network looks healthy.
         fixture.reachableEndpoints.add(new Endpoint("10.0.0.2", Endpoint.GOSSIP_PORT));
         stubList("listServices", SwarmFixtures.statelessService("web", /* replicas= */ 1, /* ports= */ List.of()));
         stubList("listTasks", SwarmFixtures.runningTask("web", /* onOverlay= */ true));
@@ -31,6 +35,7 @@ class ServiceChecksTest {
             checkCount++;
             return List.of();
         });
+        // Let the checks that follow the agent's start pass, and do not count them.
         fixture.runSeconds(70);
         checkCount = 0;
     }
@@ -45,20 +50,23 @@ class ServiceChecksTest {
 
     @Test
     void checksEveryTenMinutesAndAfterNodesChange() {
+        int checksPerHour = 6;
         fixture.runSeconds(3600);
-        assertThat(checkCount).isEqualTo(6);
-        fixture.dockerReplies = () -> SwarmFixtures.hasLeader(1, 1);
+        assertThat(checkCount).isEqualTo(checksPerHour);
+
+        // The other manager disappears from the node list.
+        fixture.dockerReplies = () -> SwarmFixtures.soleManager();
         fixture.runSeconds(30);
-        assertThat(checkCount).isEqualTo(7);
+        assertThat(checkCount).isEqualTo(checksPerHour + 1);
     }
 
     @Test
     void reportsPausedContainerAsFault() {
         stubContainer(/* paused= */ true);
         fixture.reconciler.submit(new Observation.DockerEvent(Query.EventType.CONTAINER, fixture.clock.timestamp()));
-        assertThat(ServiceHealth.of(fixture.runSeconds(10).reconciler.world())
-                        .orElseThrow()
-                        .text())
-                .contains("docker unpause c1");
+        fixture.runSeconds(10);
+
+        ServiceHealth health = ServiceHealth.of(fixture.reconciler.world()).orElseThrow();
+        assertThat(health.text()).contains("docker unpause c1");
     }
 }

@@ -32,6 +32,7 @@ class ManagerProbeTest {
         int port;
         try (ServerSocket server = new ServerSocket(0, 5, InetAddress.getLoopbackAddress())) {
             port = server.getLocalPort();
+            // This address is unreachable. The probe only looks for the port in the kernel's socket table.
             assertThat(probe.isListeningLocally(new Endpoint("203.0.113.1", port)))
                     .isTrue();
         }
@@ -40,14 +41,14 @@ class ManagerProbeTest {
 
     @Test
     void doesNotMistakeRefusedConnectionForFirewall() throws IOException {
+        // The host responds to ping, so a timeout would suggest a firewall. A refusal means a stopped manager (SILENT).
+        ManagerProbe probe = new TcpManagerProbe(/* hostProbe= */ _ -> true);
         int port;
         try (ServerSocket server = new ServerSocket(0, 5, InetAddress.getLoopbackAddress())) {
             port = server.getLocalPort();
-            assertThat(new TcpManagerProbe(_ -> true).probe(new Endpoint("127.0.0.1", port)))
-                    .isEqualTo(ProbeOutcome.ANSWERS);
+            assertThat(probe.probe(new Endpoint("127.0.0.1", port))).isEqualTo(ProbeOutcome.ANSWERS);
         }
-        assertThat(new TcpManagerProbe(_ -> true).probe(new Endpoint("127.0.0.1", port)))
-                .isEqualTo(ProbeOutcome.SILENT);
+        assertThat(probe.probe(new Endpoint("127.0.0.1", port))).isEqualTo(ProbeOutcome.SILENT);
     }
 
     @Test

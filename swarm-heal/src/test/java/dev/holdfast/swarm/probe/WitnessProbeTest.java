@@ -15,21 +15,24 @@ import org.junit.jupiter.api.Test;
 
 /**
  * Tests {@link NetworkWitnessProbe}, which checks this host's connectivity by probing an outside host (a
- * witness). ARP is faked.
+ * witness). A response does not count if it comes from this host ({@code SELF}), or over another interface than
+ * that of the node's Swarm address ({@code ELSEWHERE}). Each probe is created with this host's addresses and a
+ * fake ARP check.
  */
 class WitnessProbeTest {
+    private static final Optional<InetAddress> NO_SWARM_ADDRESS = Optional.empty();
 
     @Test
     void acceptsNeighbourButNotOwnAddressAsWitness() {
         WitnessProbe probe =
                 new NetworkWitnessProbe(() -> Set.of(SwarmFixtures.ip("10.0.0.1")), WitnessProbeTest::arpSucceeds);
-        assertThat(probe.probe(new Witness.Host(SwarmFixtures.ip("10.0.0.1")), Optional.empty())
+        assertThat(probe.probe(new Witness.Host(SwarmFixtures.ip("10.0.0.1")), NO_SWARM_ADDRESS)
                         .outcome())
                 .isEqualTo(Witness.Outcome.SELF);
-        assertThat(probe.probe(new Witness.Tcp(new Endpoint("127.0.0.1", 1)), Optional.empty())
+        assertThat(probe.probe(new Witness.Tcp(new Endpoint("127.0.0.1", 1)), NO_SWARM_ADDRESS)
                         .outcome())
                 .isEqualTo(Witness.Outcome.SELF);
-        assertThat(probe.probe(new Witness.Host(SwarmFixtures.ip("10.0.0.2")), Optional.empty()))
+        assertThat(probe.probe(new Witness.Host(SwarmFixtures.ip("10.0.0.2")), NO_SWARM_ADDRESS))
                 .isEqualTo(new Witness.ProbeResult(
                         new Witness.Host(SwarmFixtures.ip("10.0.0.2")),
                         Witness.Outcome.ANSWERED,
@@ -42,7 +45,7 @@ class WitnessProbeTest {
         try (ServerSocket service = new ServerSocket(0, 1, InetAddress.getByName("localhost"))) {
             Witness witness = new Witness.Tcp(new Endpoint("localhost", service.getLocalPort()));
             assertThat(new NetworkWitnessProbe(Set::of, WitnessProbeTest::arpSucceeds)
-                            .probe(witness, Optional.empty())
+                            .probe(witness, NO_SWARM_ADDRESS)
                             .outcome())
                     .isEqualTo(Witness.Outcome.SELF);
         }
@@ -67,7 +70,7 @@ class WitnessProbeTest {
     void reportsUnreachableWitness() {
         // Class E (RFC 1112): no host has such an address.
         WitnessProbe probe = new NetworkWitnessProbe(Set::of, WitnessProbeTest::arpFails);
-        assertThat(probe.probe(new Witness.Host(SwarmFixtures.ip("240.0.0.1")), Optional.empty())
+        assertThat(probe.probe(new Witness.Host(SwarmFixtures.ip("240.0.0.1")), NO_SWARM_ADDRESS)
                         .outcome())
                 .isEqualTo(Witness.Outcome.SILENT);
     }

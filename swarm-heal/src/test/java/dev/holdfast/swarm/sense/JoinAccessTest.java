@@ -38,10 +38,17 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /**
- * Tests how a manager that has dropped out gets readmitted with its saved join tokens, when peers may send false
- * replies. The saved worker token is "W", the saved manager token is "M", and the Swarm's CA is "ours".
+ * Tests how a manager that has dropped out of the Swarm gets readmitted, when peers may send false replies.
+ * Agents never send join tokens. They sign requests and admissions with the manager token, and an admission's
+ * signature also covers the token of the granted role. A wrong signature is reported as "join-token-rotated".
+ *
+ * <p>This host is m1, one of two managers. Its saved worker token is "W", its saved manager token is "M", and
+ * the Swarm's CA is "ours". "X" stands for any other token.
  */
 class JoinAccessTest {
+    /** How often an idle agent copies the join tokens from Docker to its state folder. */
+    private static final int TOKEN_SYNC_SECONDS = 60;
+
     private static final OwnNode FORMER_NODE = new OwnNode(
             "m1",
             Optional.of(new ClusterFacts("c1", false, 0, Optional.of("ours"), 0)),
@@ -63,6 +70,7 @@ class JoinAccessTest {
     @BeforeEach
     void saveTokens() {
         fixture.stubs.put("readJoinTokens", _ -> new ApiReply.Ok<>(TOKENS));
+        // The running agent reads the tokens from Docker and saves them.
         fixture.runSeconds(10);
     }
 
@@ -85,7 +93,9 @@ class JoinAccessTest {
         };
         fixture.stubs.put("ask", arguments -> {
             askedAgents.add((String) arguments[0]);
-            return arguments[0].equals("liar") ? liarReply : TOKENS.createAdmission("m1", true, MANAGERS);
+            return arguments[0].equals("liar")
+                    ? liarReply
+                    : TOKENS.createAdmission("m1", /* asManager= */ true, MANAGERS);
         });
         return fixture.environment(probe, fixture.fake(Peers.class));
     }
@@ -117,44 +127,59 @@ class JoinAccessTest {
     }
 
     @Test
-    void readmitsOnlyDroppedOutManagersAndNeverRevealsTokens() {
-        fixture.dockerReplies = () -> SwarmFixtures.hasLeader(3, 2);
+    void refusesRequestSignedWithWorkerToken() {
+        fixture.dockerReplies = () -> SwarmFixtures.hasLeader(/* count= */ 3, /* leader= */ 2);
         fixture.runSeconds(10);
 
         PeerReply toWorker =
                 fixture.reconciler.handlePeerRequest("host3", tokens("W", "W").createRequest("m3"));
         assertThat(toWorker.describeFailure()).startsWith("join-token-rotated");
         assertThat(Readmission.rejoiningNodeIds(fixture.reconciler.world())).isEmpty();
+    }
 
-        fixture.dockerReplies = () -> SwarmFixtures.hasLeader(2, 2);
+    @Test
+    void readmitsDroppedOutManagerWithoutRevealingTokens() {
+        fixture.dockerReplies = () -> SwarmFixtures.hasLeader(/* count= */ 3, /* leader= */ 2);
+        fixture.runSeconds(10);
+        // m3 drops out of the node list.
+        fixture.dockerReplies = () -> SwarmFixtures.hasLeader(/* count= */ 2, /* leader= */ 2);
+        fixture.runSeconds(10);
         PeerRequest.Readmit request = TOKENS.createRequest("m3");
-        PeerReply toManager = fixture.runSeconds(10).reconciler.handlePeerRequest("host3", request);
-        assertThat(toManager).isInstanceOf(PeerReply.Admitted.class);
-        assertThat(StateFolder.JSON.valueToTree(List.of(request, toManager)).toString())
+
+        PeerReply reply = fixture.reconciler.handlePeerRequest("host3", request);
+
+        assertThat(reply).isInstanceOf(PeerReply.Admitted.class);
+        assertThat(StateFolder.JSON.valueToTree(List.of(request, reply)).toString())
                 .doesNotContain("SWMTKN");
-        assertThat(fixture.reconciler
-                        .handlePeerRequest("host2", TOKENS.createRequest("m2"))
-                        .describeFailure())
-                .contains("has not dropped out");
+    }
+
+    @Test
+    void refusesToReadmitActiveManager() {
+        PeerReply reply = fixture.reconciler.handlePeerRequest("host2", TOKENS.createRequest("m2"));
+
+        assertThat(reply.describeFailure()).contains("has not dropped out");
     }
 
     @Test
     void rejectsReplyWithTamperedRole() {
-        String proof = TOKENS.createAdmission("m1", false, MANAGERS).proof();
-        assertThat(outcome(new PeerReply.Admitted(true, MANAGERS, proof), "ours"))
+        String proof =
+                TOKENS.createAdmission("m1", /* asManager= */ false, MANAGERS).proof();
+        assertThat(outcome(new PeerReply.Admitted(/* asManager= */ true, MANAGERS, proof), "ours"))
                 .isEqualTo("join-token-rotated");
     }
 
     @Test
     void updatesSavedTokensOnRotationAndDeletesThemOnLeave() {
         JoinTokens rotated = tokens("W", "new");
-        PeerReply admitted = rotated.createAdmission("m1", true, MANAGERS);
+        PeerReply admitted = rotated.createAdmission("m1", /* asManager= */ true, MANAGERS);
         fixture.stubs.put("readJoinTokens", _ -> new ApiReply.Ok<>(rotated));
-        fixture.runSeconds(61);
-        fixture.dockerReplies = () -> SwarmFixtures.noLeader(2);
-        fixture.restart().runSeconds(61);
+        fixture.runSeconds(TOKEN_SYNC_SECONDS + 1);
+        // The new tokens must survive both the loss of the leader and a restart of the agent.
+        fixture.dockerReplies = () -> SwarmFixtures.noLeader(/* count= */ 2);
+        fixture.restart().runSeconds(TOKEN_SYNC_SECONDS + 1);
         assertThat(outcome(admitted, "ours")).isEqualTo("SWMTKN-new");
 
+        // An operator takes the node out of the Swarm.
         fixture.dockerReplies = SwarmFixtures::inactive;
         fixture.runSeconds(10);
         assertThat(outcome(admitted, "ours")).isEqualTo("join-token-missing");
@@ -165,7 +190,7 @@ class JoinAccessTest {
         for (PeerReply liarReply : List.of(
                 new PeerReply.NoAnswer(""),
                 PeerReply.refused(Reason.CHANGE_UNDER_WAY, ""),
-                TOKENS.createAdmission("m1", true, List.of()))) {
+                TOKENS.createAdmission("m1", /* asManager= */ true, List.of()))) {
             assertThat(JoinAccess.request(environment(liarReply, "ours"), FORMER_NODE, List.of("liar")))
                     .isInstanceOf(JoinAccess.Denied.class);
             assertThat(JoinAccess.request(environment(liarReply, "ours"), FORMER_NODE, List.of("liar", "b")))
@@ -175,11 +200,12 @@ class JoinAccessTest {
 
     @Test
     void asksNoAgentIfNoManagerIsReachable() {
-        assertThat(JoinAccess.findBlocker(
-                                environment(null, null),
-                                new Query.RequestReadmission(FORMER_NODE, List.of("b"), MANAGERS))
-                        .map(Plan::reason))
-                .contains(Reason.MANAGERS_OUT_OF_REACH);
+        HealEnvironment managersUnreachable = environment(/* liarReply= */ null, /* managerCa= */ null);
+
+        Optional<Plan> blocker = JoinAccess.findBlocker(
+                managersUnreachable, new Query.RequestReadmission(FORMER_NODE, List.of("b"), MANAGERS));
+
+        assertThat(blocker.map(Plan::reason)).contains(Reason.MANAGERS_OUT_OF_REACH);
         assertThat(askedAgents).isEmpty();
     }
 

@@ -24,11 +24,15 @@ import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /**
- * Tests that {@link SpecArchive} finds the changes that are dropped when the lost manager m3 forces a new cluster and
- * returns with its older state. Objects are given by name and version.
+ * Tests that {@link SpecArchive} finds the changes that Docker drops when the unreachable ("lost") manager m3
+ * runs {@code docker swarm init --force-new-cluster} (a "force") and returns with its older state. Each
+ * {@code scan} shows the archive the Swarm's objects at one point in time. Objects are given by name and
+ * version.
  */
 class SpecArchiveTest {
     private static final Optional<Instant> FORCE_TIME = Optional.of(Instant.ofEpochSecond(9));
+    // What the agent knows at each stage. A query has the cluster id, the lost managers, the time at which a force was
+    // detected, and whether that force's dropped changes still need an operator's attention.
     private static final Query.FindDroppedChanges ALL_PRESENT =
             new Query.FindDroppedChanges("c", List.of(), Optional.empty(), false);
     private static final Query.FindDroppedChanges M3_LOST =
@@ -47,6 +51,7 @@ class SpecArchiveTest {
 
     private final ReconcilerFixture fixture = new ReconcilerFixture(new InMemoryStateFolder());
     private SpecArchive archive = new SpecArchive(fixture.environment());
+    /** The content of every object's spec. */
     private String specJson = "password";
 
     private record SwarmObject(DroppedChange.Kind kind, String name, int version) {
@@ -140,6 +145,7 @@ class SpecArchiveTest {
         scan(ALL_PRESENT, scenario.justBeforeLoss);
         assertThat(fileExists()).isFalse();
 
+        // While m3 is lost, the archive must survive restarts, and its changes must not expire.
         scan(M3_LOST, scenario.justBeforeLoss);
         restartAgent();
         fixture.clock.advance(Duration.ofDays(1));
@@ -147,11 +153,13 @@ class SpecArchiveTest {
         // The lost manager is back with its state, but the agent has not detected the force yet.
         scan(M3_LOST, scenario.afterForce, "m3");
 
+        // Once the force is detected, the dropped changes are reported, even after another restart.
         restartAgent();
         assertThat(scan(FORCED, scenario.afterForce, "m3")).isEqualTo(expected);
         restartAgent();
         assertThat(scan(FORCED, scenario.afterForce, "m3")).isEqualTo(expected);
 
+        // The operator restores the objects as they were before the force.
         List<SwarmObject> redeployed =
                 scenario.duringLoss.stream().map(SwarmObject::redeployed).toList();
         assertThat(scan(FORCED, redeployed, "m3")).isEmpty();
@@ -168,8 +176,10 @@ class SpecArchiveTest {
 
     @Test
     void listsChangeBeyondSizeLimitWithoutSpecUntilDismissed() throws IOException {
+        // The archive holds about a million characters, so only the first of these specs fits.
         specJson = "x".repeat(600_000);
         List<SwarmObject> afterForce = List.of(API_V1, DB, WEB);
+        // The archive's first scan happens during the loss, so it records every object as changed.
         scan(M3_LOST, List.of(API_V2, service("db", 2), WEB));
         assertThat(scan(FORCED, afterForce)).isEqualTo("api changed; db changed");
         assertThat(archive.findSpec("service api")).contains(new Secret(specJson));
@@ -185,7 +195,7 @@ class SpecArchiveTest {
             objects.stream().map(this::toSpec).forEach((Consumer<Spec>) arguments[0]);
             return new ApiReply.Ok<>(Set.of(healthyNodeIds));
         });
-        return archive.findDroppedChanges(query, fixture.reconciler.world())
+        return archive.scanAndUpdate(query, fixture.reconciler.world())
                 .map(changes -> changes.stream()
                         .map(change -> change.name() + " " + change.type().label())
                         .collect(Collectors.joining("; ")))
