@@ -100,8 +100,18 @@ import org.slf4j.LoggerFactory;
  * The running daemon and its composition root: creates the VRRP engine, health trackers, notify hooks, Swarm
  * healing, the channel to other agents, the HTTP server and the control socket, and connects them.
  *
- * <p>{@link AgentSignalLoop} drives the life cycle: {@link #start}, any number of {@link #reload}s,
- * {@link #stop}. VRRP starts first, so that loading the other components does not delay the first advertisement.
+ * <p>{@link AgentSignalLoop} drives the life cycle:
+ * <ol>
+ * <li>{@link #start} locks the directories and starts the components. VRRP starts first, so that loading the
+ * others does not delay the first advertisement.
+ * <li>{@link #reload} may run any number of times. The VRRP engine gets the new configuration first, because it
+ * may reject it. The other components follow only if it does not.
+ * <li>{@link #stop} ends healing, hands the addresses over, and closes the rest. An agent cannot be restarted.
+ * </ol>
+ *
+ * <p>These three steps hold this object's lock. Status queries and the components' callbacks run on other
+ * threads, including the VRRP event loop, and must not take the lock, because its holder waits for that loop.
+ * The mutable fields that they read are volatile.
  */
 public final class Agent {
     private static final Logger LOG = LoggerFactory.getLogger(Agent.class);
@@ -124,36 +134,46 @@ public final class Agent {
     /** The number of simulated take-overs that gives the JIT compiler time to finish compiling the take-over code. */
     private static final int FULL_WARM_UP_ITERATIONS = 4 * VrrpEngine.REHEARSALS_TO_COMPILE;
 
-    private final ConfigWatcher configSource;
+    private final ConfigWatcher configWatcher;
     private final RunDir runDir;
     private final Path stateDir;
-    private final NotifyHooks notifier = new NotifyHooks(this::scriptsMayForce);
+    private final NotifyHooks hooks = new NotifyHooks(this::scriptsMayForce);
     private final Scheduler scheduler = new Scheduler();
     private final AgentTimers timers = new AgentTimers();
     private final Alerts alerts;
-    private final EventPublisher events = new EventPublisher();
+    private final EventPublisher notifyFifo = new EventPublisher();
     private final HistoryRecorder history;
     private final MasterStateTracker mastership = new MasterStateTracker();
     private final TransitionLog transitions;
     private final PriorityLog priorityChanges;
     private final Trackers trackers;
-    private final AddressFollower addresses;
+    /** Manages the virtual addresses that follow a Swarm service from host to host. */
+    private final AddressFollower serviceAddresses;
+
     private final VrrpEngineApi engine;
+    /** Runs the healer, which is the loop that monitors and repairs the Swarm, while {@code swarm.enabled} is set. */
     private final SwarmSupervisor swarm;
+    /** Holds the agents' shared member list, and configures the VRRP engine from that list and the file. */
     private final ClusterHost cluster;
+
     private final PeerChannelWiring peers;
+    /** Merges the values of {@code holdfast set} with the file, and passes the result to alerts and healing. */
     private final ClusterSettings settings;
+
     private final Maintenance maintenance;
+    /** Passes the healer's latest view of the Swarm to the trackers, which derive VRRP priorities from it. */
     private final LatestSwarmSnapshot swarmPolls =
             new LatestSwarmSnapshot(this::canLeaveHealingToOthers, this::shouldNotPreempt);
+
     private final StatusService statusService;
-    private final FirewallProbes probes;
+    private final FirewallProbes firewallProbes;
     private final StatusPageFeed statusFeed;
-    private final ServerSentEvents streams;
+    private final ServerSentEvents eventStreams;
     private final HttpPages pages;
     private final AtomicLong reloads = new AtomicLong();
     private final AtomicLong reloadsRefused = new AtomicLong();
     private volatile HoldfastConfig config;
+    /** The path and warnings of the file in use, and the error of a reload that could not be applied. */
     private volatile AgentStatus.Configuration configStatus =
             new AgentStatus.Configuration("", List.of(), Optional.empty());
     /** Whether the VRRP engine has been configured and not yet stopped. */
@@ -161,34 +181,38 @@ public final class Agent {
 
     private volatile @Nullable StateFile stateFile;
     private volatile Runnable changeListener = () -> {};
+    /** Null until a configuration needs the state directory; then held until the agent stops. */
     private @Nullable DirectoryLock stateLock;
+
     private @Nullable ControlServer control;
     private volatile @Nullable HttpApi http;
 
     private Agent(
-            ConfigSupplier configSource,
+            ConfigSupplier configSupplier,
             HoldfastConfig config,
             RunDir runDir,
             Path stateDir,
             Function<EngineListener, VrrpEngineApi> engineFactory) {
-        this.configSource = new ConfigWatcher(configSource);
+        this.configWatcher = new ConfigWatcher(configSupplier);
         this.config = config;
         this.runDir = runDir;
         this.stateDir = stateDir;
-        this.probes = new FirewallProbes(() -> this.config, swarmPolls::latest);
+        // The components depend on each other in cycles. Lambdas and method references break the cycles, because they
+        // read a field only when called. For the same reason, "() -> this.config" follows reloads.
+        this.firewallProbes = new FirewallProbes(() -> this.config, swarmPolls::latest);
         this.history = new HistoryRecorder(stateDir, () -> this.config.node(), this::otherAgents, scheduler);
         this.alerts = new Alerts(history, scheduler);
         this.statusService =
                 new StatusService(this::status, () -> this.config, this::otherAgents, this::members, history);
         this.statusFeed = new StatusPageFeed(statusService, scheduler);
-        this.streams = new ServerSentEvents(statusFeed);
+        this.eventStreams = new ServerSentEvents(statusFeed);
         this.pages = new HttpPages(statusService, statusFeed, timers, () -> this.config, this::isAlive, () -> running);
         this.trackers = new Trackers(this::onPriorityChanged, swarmPolls, timers::recordCheck);
         this.transitions =
-                new TransitionLog(history::recordMove, mastership, trackers, this::onTransition, notifier::onRivalGone);
-        this.priorityChanges = new PriorityLog(transitions::state, events::publish);
+                new TransitionLog(history::recordMove, mastership, trackers, this::onTransition, hooks::onRivalGone);
+        this.priorityChanges = new PriorityLog(transitions::state, notifyFifo::publish);
         this.engine = engineFactory.apply(transitions);
-        this.addresses = new AddressFollower(trackers, transitions::state, engine);
+        this.serviceAddresses = new AddressFollower(trackers, transitions::state, engine);
         this.swarm = new SwarmSupervisor(
                 stateDir,
                 mastership,
@@ -196,8 +220,8 @@ public final class Agent {
                 timers::recordDockerRequest,
                 this::otherAgents,
                 this::competingMasters);
-        this.cluster =
-                new ClusterHost(engine, config, () -> Path.of(configStatus.file()), swarm::healer, addresses, stateDir);
+        this.cluster = new ClusterHost(
+                engine, config, () -> Path.of(configStatus.file()), swarm::healer, serviceAddresses, stateDir);
         this.peers = new PeerChannelWiring(mastership::isMaster, swarm::healer, this::handlePeerRequest, cluster);
         this.maintenance = new Maintenance(stateDir, cluster, engine, peers);
         this.settings = new ClusterSettings(config, cluster.membership(), peers, effective -> {
@@ -220,18 +244,18 @@ public final class Agent {
      * @throws StartupException if the run directory is unusable, another agent has locked either directory, or the VRRP
      *     engine cannot run on this host
      */
-    public static Agent start(ConfigSupplier configSource, Path runDir, Path stateDir)
+    public static Agent start(ConfigSupplier configSupplier, Path runDir, Path stateDir)
             throws ConfigException, StartupException {
-        return start(configSource, runDir, stateDir, VrrpEngineApi::open);
+        return start(configSupplier, runDir, stateDir, VrrpEngineApi::open);
     }
 
     static Agent start(
-            ConfigSupplier configSource,
+            ConfigSupplier configSupplier,
             Path runDir,
             Path stateDir,
             Function<EngineListener, VrrpEngineApi> engineFactory)
             throws ConfigException, StartupException {
-        LoadedConfig loaded = configSource.load();
+        LoadedConfig loaded = configSupplier.load();
         LogSetup.apply(loaded.config().log(), Path.of(loaded.positions().file()));
         logWarnings(loaded.warnings());
         RunDir lockedRunDir;
@@ -242,7 +266,7 @@ public final class Agent {
         }
         @Nullable Agent agent = null;
         try {
-            agent = new Agent(configSource, loaded.config(), lockedRunDir, stateDir, engineFactory);
+            agent = new Agent(configSupplier, loaded.config(), lockedRunDir, stateDir, engineFactory);
             agent.open(loaded);
             return agent;
         } catch (EngineException | IllegalArgumentException | IOException e) {
@@ -262,8 +286,8 @@ public final class Agent {
                 HoldfastVersion.current(),
                 config.node(),
                 config.vrrp().instances().size());
-        notifier.replaceHooks(NotifyHooks.bySubject(config));
-        events.writeTo(config.vrrp().fifo());
+        hooks.replaceHooks(NotifyHooks.bySubject(config));
+        notifyFifo.writeTo(config.vrrp().fifo());
         stateFile = new StateFile(
                 runDir.path(),
                 () -> StateFile.format(
@@ -278,29 +302,30 @@ public final class Agent {
                         engine,
                         swarm,
                         peers,
-                        probes,
+                        firewallProbes,
                         alerts,
                         settings,
                         maintenance,
                         this::reload));
-        http = new HttpApi(config.http().listen(), config.http().allowedHosts(), pages, streams);
+        http = new HttpApi(config.http().listen(), config.http().allowedHosts(), pages, eventStreams);
         // Healing starts last because the Docker client takes longest to load.
         applySwarmAndPeers(config);
         history.start();
-        new ClusterMonitor(statusService, history, alerts)
-                .start(scheduler, () -> config.vrrp().isBusy());
-        checkHost(loaded);
-        configSource.start(
-                scheduler,
-                Path.of(loaded.positions().file()),
-                () -> config.vrrp().isBusy());
+        new ClusterMonitor(statusService, history, alerts).start(scheduler, this::hasHighAdvertRate);
+        startHostChecks(loaded);
+        configWatcher.start(scheduler, Path.of(loaded.positions().file()), this::hasHighAdvertRate);
+    }
+
+    /** Returns whether adverts are so frequent that interpreted code or a garbage collection could delay them. */
+    private boolean hasHighAdvertRate() {
+        return config.vrrp().isBusy();
     }
 
     /** Starts the VRRP instances and their trackers, and warms up the code that a take-over runs. */
     private void startVrrp() {
         applyRealTime(config.vrrp().realTime());
         // At high advert rates, interpreted code misses its deadlines, so the warm-up has to finish first.
-        boolean warmUpFirst = config.vrrp().isBusy();
+        boolean warmUpFirst = hasHighAdvertRate();
         if (warmUpFirst) {
             engine.rehearse(FULL_WARM_UP_ITERATIONS);
         }
@@ -345,7 +370,7 @@ public final class Agent {
     }
 
     /** Checks in the background that the scripts and other resources named in the configuration are usable. */
-    private void checkHost(LoadedConfig loaded) {
+    private void startHostChecks(LoadedConfig loaded) {
         String file = loaded.positions().file();
         configStatus = new AgentStatus.Configuration(file, loaded.warnings(), Optional.empty());
         Thread.ofPlatform().daemon().name("host-checks").start(() -> {
@@ -364,8 +389,8 @@ public final class Agent {
      * healing and the peer channel are disabled.
      */
     private void lockStateDir(HoldfastConfig newConfig) throws IOException {
-        if (stateLock != null
-                || !(newConfig.swarm().enabled() || newConfig.peers().isEnabled())) {
+        boolean needsStateDir = newConfig.swarm().enabled() || newConfig.peers().isEnabled();
+        if (stateLock != null || !needsStateDir) {
             return;
         }
         try {
@@ -395,7 +420,7 @@ public final class Agent {
         }
         LoadedConfig loaded;
         try {
-            loaded = configSource.load();
+            loaded = configWatcher.load();
         } catch (ConfigException e) {
             return rejectInvalidConfig(e);
         }
@@ -404,20 +429,20 @@ public final class Agent {
         try {
             lockStateDir(next);
         } catch (IOException e) {
-            return refuseReload(e);
+            return rejectInapplicableConfig(e);
         }
         // Old and new hooks are both registered during the change, so removed instances still run their stop hooks.
-        notifier.addHooks(NotifyHooks.bySubject(next));
+        hooks.addHooks(NotifyHooks.bySubject(next));
         try {
             cluster.apply(next, ENGINE_TIMEOUT);
         } catch (IllegalArgumentException | EngineException e) {
-            notifier.replaceHooks(NotifyHooks.bySubject(config));
-            return refuseReload(e);
+            hooks.replaceHooks(NotifyHooks.bySubject(config));
+            return rejectInapplicableConfig(e);
         }
         applyAcceptedConfig(next);
         LogSetup.apply(next.log(), Path.of(loaded.positions().file()));
         reloads.incrementAndGet();
-        checkHost(loaded);
+        startHostChecks(loaded);
         stateMayHaveChanged();
         LOG.info(
                 "Configuration reloaded, instances: {}", next.vrrp().instances().size());
@@ -432,12 +457,12 @@ public final class Agent {
             applyRealTime(next.vrrp().realTime());
         }
         trackers.apply(next.vrrp());
-        notifier.replaceHooks(NotifyHooks.bySubject(next));
-        events.writeTo(next.vrrp().fifo());
+        hooks.replaceHooks(NotifyHooks.bySubject(next));
+        notifyFifo.writeTo(next.vrrp().fifo());
         applySwarmAndPeers(next);
         if (http != null && !previous.http().equals(next.http())) {
             http.close();
-            http = new HttpApi(next.http().listen(), next.http().allowedHosts(), pages, streams);
+            http = new HttpApi(next.http().listen(), next.http().allowedHosts(), pages, eventStreams);
         }
     }
 
@@ -456,7 +481,8 @@ public final class Agent {
         }
     }
 
-    private ReloadResult refuseReload(Exception reason) {
+    /** Rejects a configuration that is valid, but that cannot be applied on this host. */
+    private ReloadResult rejectInapplicableConfig(Exception reason) {
         String message = String.valueOf(reason.getMessage());
         reloadsRefused.incrementAndGet();
         configStatus =
@@ -471,29 +497,12 @@ public final class Agent {
      */
     public synchronized void stop() {
         LOG.info("Leaving");
-        settings.stop();
-        // Alerts are left to the hosts that keep running.
-        alerts.apply(AlertsConfig.DISABLED);
-        trackers.close();
-        // Healing stops before the hand-over, so that a stopping agent cannot start to re-form the Swarm.
-        swarm.close();
-        history.stop();
-        peers.close();
-        cluster.stop();
-        try {
-            await(engine.leave(HANDOVER_TIMEOUT), HANDOVER_TIMEOUT.plus(ENGINE_TIMEOUT));
-        } catch (EngineException e) {
-            LOG.error("The engine did not stop cleanly: {}", e.getMessage());
-        }
-        running = false;
+        stopClusterWork();
+        handOverAndStopVrrp();
         history.close();
         scheduler.close();
-        try {
-            notifier.close(STOP_HOOKS_TIMEOUT);
-        } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
-        }
-        events.close();
+        awaitStopHooks();
+        notifyFifo.close();
         statusFeed.close();
         if (http != null) {
             http.close();
@@ -511,12 +520,42 @@ public final class Agent {
         LOG.info("Gone");
     }
 
+    /** Runs before the hand-over, so that a stopping agent cannot start to re-form the Swarm. */
+    private void stopClusterWork() {
+        settings.stop();
+        // Alerts are left to the hosts that keep running.
+        alerts.apply(AlertsConfig.DISABLED);
+        trackers.close();
+        swarm.close();
+        history.stop();
+        peers.close();
+        cluster.stop();
+    }
+
+    private void handOverAndStopVrrp() {
+        try {
+            await(engine.leave(HANDOVER_TIMEOUT), HANDOVER_TIMEOUT.plus(ENGINE_TIMEOUT));
+        } catch (EngineException e) {
+            LOG.error("The engine did not stop cleanly: {}", e.getMessage());
+        }
+        running = false;
+    }
+
+    private void awaitStopHooks() {
+        try {
+            hooks.close(STOP_HOOKS_TIMEOUT);
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+        }
+    }
+
     /** Makes a running {@link #stop} release the addresses at once, even if no host takes over. */
     public void skipHandOver() {
         LOG.info("Not waiting for a successor any longer");
         CompletableFuture<Void> _ = engine.stop();
     }
 
+    /** Returns whether this host need not become MASTER to heal, because another has a Swarm leader or can heal. */
     private boolean canLeaveHealingToOthers() {
         return swarm.healer()
                 .map(Reconciler::world)
@@ -530,6 +569,7 @@ public final class Agent {
         return config.scriptsMayForce();
     }
 
+    /** Returns whether this host, which has no Swarm leader, should leave the addresses with their MASTER. */
     private boolean shouldNotPreempt() {
         return swarm.healer()
                 .map(Reconciler::world)
@@ -547,16 +587,18 @@ public final class Agent {
                 .toList();
     }
 
+    /** Routes a request from another agent. All requests that are not listed here concern healing. */
     private PeerReply handlePeerRequest(String from, PeerRequest request) {
         return switch (request) {
             case PeerRequest.Status status -> statusService.handleStatusRequest(status);
             case PeerRequest.Notes notes -> history.handleSync(notes);
-            case PeerRequest.Probe probe -> probes.answer(probe);
+            case PeerRequest.Probe probe -> firewallProbes.answer(probe);
             default ->
                 swarm.healer().isPresent() ? swarm.answer(from, request) : PeerReply.refused(Reason.DISABLED, "");
         };
     }
 
+    /** Returns whether the HTTP server listens. Also true before the server exists, which is not a failure. */
     private boolean isHttpOpen() {
         HttpApi api = http;
         return api == null || api.address().isPresent();
@@ -570,6 +612,7 @@ public final class Agent {
         return queryInstances().isPresent();
     }
 
+    /** Returns the status of all VRRP instances, or empty if the event loop fails or does not respond in time. */
     private Optional<List<InstanceStatus>> queryInstances() {
         return engine.status()
                 .thenApply(Optional::of)
@@ -602,7 +645,7 @@ public final class Agent {
                     awaitStatus(engineStatus),
                     awaitStatus(engine.rejectedByInterface()),
                     trackers.statuses(),
-                    notifier.totals(),
+                    hooks.totals(),
                     swarm.status().filter(_ -> !swarm.isWithoutDocker()),
                     peers.peersStatus(),
                     alerts.status(),
@@ -627,7 +670,7 @@ public final class Agent {
         return new AgentStatus.Configuration(
                 configStatus.file(),
                 configStatus.warnings(),
-                configSource.fault().or(configStatus::reloadError));
+                configWatcher.fault().or(configStatus::reloadError));
     }
 
     private MaintenanceStatus maintenanceStatus() {
@@ -641,9 +684,9 @@ public final class Agent {
                 reloads.get(),
                 reloadsRefused.get(),
                 LogSetup.droppedLines(),
-                events.droppedEvents(),
+                notifyFifo.droppedEvents(),
                 isHttpOpen(),
-                streams.refusals(),
+                eventStreams.refusals(),
                 scheduler.failingTasks());
     }
 
@@ -670,8 +713,8 @@ public final class Agent {
     /** Passes a VRRP transition on to hooks, the notify FIFO and healing. Runs on the VRRP event loop. */
     private void onTransition(NotifyEvent transition) {
         if (!ServiceRouters.isServiceRouter(transition.name())) {
-            notifier.onTransition(transition);
-            events.publish(transition);
+            hooks.onTransition(transition);
+            notifyFifo.publish(transition);
         }
         swarm.healer().ifPresent(Reconciler::wake);
         stateMayHaveChanged();
@@ -679,7 +722,7 @@ public final class Agent {
 
     /** Updates the addresses that follow Swarm services, and publishes the healer's report to the other agents. */
     private void onAddressesAssessed(AddressTracking latest) {
-        addresses
+        serviceAddresses
                 .update(latest)
                 .ifPresent(observation -> swarm.healer().ifPresent(reconciler -> reconciler.submit(observation)));
         peers.publish(latest.report());

@@ -50,8 +50,8 @@ final class AgentSignalLoop {
         onSignal("INT", () -> requests.add(SignalRequest.STOP));
         onSignal("HUP", () -> requests.add(SignalRequest.RELOAD));
         Agent agent = Agent.start(source, runDir, stateDir);
-        StartCache.warningIfUnused(
-                        Path.of(System.getProperty("java.library.path", "")), System.getProperty("java.vm.info", ""))
+        Path libDirectory = Path.of(System.getProperty("java.library.path", ""));
+        StartCache.warningIfUnused(libDirectory, System.getProperty("java.vm.info", ""))
                 .ifPresent(LOG::warn);
         HeapTrimmer.start(agent.scheduler(), agent::advertisesSlowly);
         SystemdNotifier systemd =
@@ -64,6 +64,7 @@ final class AgentSignalLoop {
         }
     }
 
+    /** Reloads for each SIGHUP until the first stop signal arrives, and then stops the agent. */
     private static void handleSignals(
             Agent agent, BlockingQueue<SignalRequest> requests, SystemdNotifier systemd, SystemdWatchdog watchdog) {
         try {
@@ -80,7 +81,10 @@ final class AgentSignalLoop {
         agent.stop();
     }
 
-    /** Skips the hand-over if a second stop signal arrives, and halts the JVM if the stop times out. */
+    /**
+     * Skips the hand-over if a second stop signal arrives, and halts the JVM if the stop times out. Runs on a daemon
+     * thread that is never cancelled: after a timely stop, the process exits before the deadline.
+     */
     private static void superviseStop(Agent agent, BlockingQueue<SignalRequest> requests) {
         long deadline = System.nanoTime() + STOP_TIMEOUT.toNanos();
         try {
@@ -105,20 +109,22 @@ final class AgentSignalLoop {
      */
     static void onSignal(String name, Runnable action) {
         try {
-            Class<?> signal = Class.forName("sun.misc.Signal");
-            Class<?> handler = Class.forName("sun.misc.SignalHandler");
+            // Without reflection, this would be: Signal.handle(new Signal(name), _ -> action.run()).
+            Class<?> signalClass = Class.forName("sun.misc.Signal");
+            Class<?> handlerClass = Class.forName("sun.misc.SignalHandler");
             MethodHandle run = MethodHandles.lookup()
                     .findVirtual(Runnable.class, "run", MethodType.methodType(void.class))
                     .bindTo(action);
-            Object proxy =
-                    MethodHandleProxies.asInterfaceInstance(handler, MethodHandles.dropArguments(run, 0, signal));
-            Object namedSignal = signal.getConstructor(String.class).newInstance(name);
-            Method handle = signal.getMethod("handle", signal, handler);
-            Object ignored = handler.getField("SIG_IGN").get(null);
-            if (ignored.equals(handle.invoke(null, namedSignal, proxy))) {
+            Object proxy = MethodHandleProxies.asInterfaceInstance(
+                    handlerClass, MethodHandles.dropArguments(run, 0, signalClass));
+            Object namedSignal = signalClass.getConstructor(String.class).newInstance(name);
+            Method handle = signalClass.getMethod("handle", signalClass, handlerClass);
+            Object ignored = handlerClass.getField("SIG_IGN").get(null);
+            Object previousHandler = handle.invoke(null, namedSignal, proxy);
+            if (ignored.equals(previousHandler)) {
                 // The JVM installs no handler for a signal that the parent process ignored, as nohup and background
                 // jobs do. Restore the default disposition and try again.
-                Libc.resetSignal((int) signal.getMethod("getNumber").invoke(namedSignal));
+                Libc.resetSignal((int) signalClass.getMethod("getNumber").invoke(namedSignal));
                 Object _ = handle.invoke(null, namedSignal, proxy);
             }
         } catch (ReflectiveOperationException e) {

@@ -8,6 +8,7 @@ import static org.awaitility.Awaitility.await;
 import com.fasterxml.jackson.databind.JsonNode;
 import dev.holdfast.agent.api.control.ControlClient;
 import dev.holdfast.agent.cli.Cli;
+import dev.holdfast.agent.cli.CliFixtures;
 import dev.holdfast.agent.cli.ExitCode;
 import dev.holdfast.agent.monitoring.status.HostReport;
 import dev.holdfast.agent.monitoring.status.HostStatusText;
@@ -54,10 +55,17 @@ import org.junit.jupiter.api.io.TempDir;
  * server, and a {@link FakeVrrpEngine} in place of the network.
  *
  * <p>Each test starts with one instance, VI_1, at priority 100. Its hook appends every transition to a log file,
- * and its tracker script lowers the priority by 30 while the file {@code unhealthy} exists.
+ * and its tracker script lowers the priority by 30 while the file {@code unhealthy} exists. Its password, "s3cret",
+ * must never appear in any output. Swarm healing is off.
+ *
+ * <p>The fake engine starts each instance as BACKUP. It always reports three adverts rejected for a wrong password,
+ * an address conflict with 02:00:00:00:00:07, and a clock difference of one hour to 10.0.0.61.
  */
 @Timeout(60)
 class AgentTest {
+    /** VRRP priorities end at 255. */
+    private static final int INVALID_PRIORITY = 300;
+
     @TempDir
     private Path folder;
 
@@ -86,8 +94,12 @@ class AgentTest {
     }
 
     @Test
-    void publishesTransitionToStateFileHooksAndStatus() throws Exception {
+    void enablesRealTimeSchedulingByDefault() {
         assertThat(engine.get().realTime).isTrue();
+    }
+
+    @Test
+    void publishesTransitionToStateFileHooksAndStatus() throws Exception {
         engine.get().enter("VI_1", VrrpState.MASTER, TransitionReason.MASTER_DOWN);
         await().until(() -> readStateFile().equals("INSTANCE VI_1 MASTER 100\n"));
         await().until(() -> readOrEmpty(hookLog).equals("INSTANCE VI_1 BACKUP 100\nINSTANCE VI_1 MASTER 100\n"));
@@ -138,6 +150,7 @@ class AgentTest {
     @Test
     void publishesSyncGroupTransitionToHooksFifoAndStatus() throws Exception {
         Path fifo = folder.resolve("fifo");
+        // The group has the same name as its member, and the two must not be confused.
         Files.writeString(configFile, readOrEmpty(configFile) + """
                 holdfast.vrrp {
                   notify.fifo = "%s"
@@ -208,7 +221,7 @@ class AgentTest {
 
     @Test
     void reloadStartsNewInstancesAndStopsRemovedOnes() throws IOException {
-        writeConfig(180, "VI_2", 52);
+        writeConfig(180, "VI_2", /* virtualRouterId= */ 52);
         agent.reload();
         assertThat(engine.get().specs()).extracting(InstanceSpec::name).containsExactly("VI_2");
         await().until(() -> readStateFile().equals("INSTANCE VI_2 BACKUP 180\n"));
@@ -222,6 +235,7 @@ class AgentTest {
     @Test
     void keepsRoleOfRenamedInstance() throws IOException {
         engine.get().enter("VI_1", VrrpState.MASTER, TransitionReason.MASTER_DOWN);
+        // The interface and the virtual router id stay the same, so this is the same router.
         writeConfig(100, "Gateway");
         agent.reload();
         await().until(() -> readStateFile().equals("INSTANCE Gateway MASTER 100\n"));
@@ -231,7 +245,7 @@ class AgentTest {
     @Test
     void keepsConfigurationWhenReloadedFileIsInvalidOrMissing() throws Exception {
         var before = engine.get().specs();
-        writeConfig(300, "VI_1");
+        writeConfig(INVALID_PRIORITY, "VI_1");
         agent.reload();
         assertThat(engine.get().specs()).isEqualTo(before);
         assertThat(fetchStatus().at("/process/reloadsRefused").asLong()).isEqualTo(1);
@@ -244,10 +258,10 @@ class AgentTest {
     @Test
     void reloadCommandPrintsFaultsOrAppliesFile() throws Exception {
         StringWriter printed = new StringWriter();
-        Cli cli = new Cli((_, _, _) -> {}, new PrintWriter(printed), new PrintWriter(printed));
+        Cli cli = CliFixtures.nonInteractive(new PrintWriter(printed), new PrintWriter(printed));
         String[] reload = {"reload", "--run-dir", folder.resolve("run").toString()};
 
-        writeConfig(300, "VI_2");
+        writeConfig(INVALID_PRIORITY, "VI_2");
         assertThat(cli.run(reload)).isEqualTo(ExitCode.CONFIGURATION);
         assertThat(printed.toString())
                 .contains("error: " + configFile, "priority = 300 is not accepted", "Not reloaded");
@@ -261,7 +275,9 @@ class AgentTest {
 
     @Test
     void statusCheckFailsOnErrorsButNotOnUndeliveredAlerts() throws Exception {
-        assertThat(runCommand("alerts test")).isEqualTo(ExitCode.FAILED);
+        assertThat(runCommand("alerts test"))
+                .as("no receiver is configured yet")
+                .isEqualTo(ExitCode.FAILED);
         // Remove all instances, because the fake engine reports an address conflict (an error) for each.
         Files.writeString(
                 configFile, "holdfast { vrrp = null, alerts.command = /usr/bin/false }", StandardOpenOption.APPEND);
@@ -270,7 +286,8 @@ class AgentTest {
         assertThat(problemCodes()).contains("alerts-failing");
         assertThat(runCommand("status --check localhost")).isEqualTo(ExitCode.DONE);
 
-        writeConfig(300, "VI_2");
+        // Undelivered alerts were only a warning. A refused configuration is an error.
+        writeConfig(INVALID_PRIORITY, "VI_2");
         assertThat(runCommand("reload")).isEqualTo(ExitCode.CONFIGURATION);
         assertThat(runCommand("status")).isEqualTo(ExitCode.DONE);
         assertThat(runCommand("status --check")).isEqualTo(ExitCode.FAILED);
@@ -279,7 +296,7 @@ class AgentTest {
 
     private ExitCode runCommand(String line) {
         PrintWriter discarded = new PrintWriter(new StringWriter());
-        return new Cli((_, _, _) -> {}, discarded, discarded)
+        return CliFixtures.nonInteractive(discarded, discarded)
                 .run(Stream.concat(
                                 Stream.of(line.split(" ")),
                                 Stream.of("--run-dir", folder.resolve("run").toString()))
@@ -288,7 +305,7 @@ class AgentTest {
 
     @Test
     void reportsInvalidFileUntilFixedEvenWithoutReload() throws Exception {
-        writeConfig(300, "VI_2");
+        writeConfig(INVALID_PRIORITY, "VI_2");
         await().until(() -> problemCodes().contains("configuration-refused"));
 
         writeConfig(120, "VI_2");
@@ -318,6 +335,7 @@ class AgentTest {
         assertThat(readOrEmpty(hookLog)).endsWith("INSTANCE VI_1 STOP 100\n");
         assertThat(readStateFile()).isEqualTo("INSTANCE VI_1 INIT 100\n");
         assertThat(folder.resolve("run/control.sock")).doesNotExist();
+        // This would throw if the directory were still locked.
         agent = launch(folder.resolve("run"));
     }
 
@@ -360,7 +378,7 @@ class AgentTest {
     void statusCommandPrintsInstanceTable() {
         StringWriter out = new StringWriter();
         StringWriter err = new StringWriter();
-        Cli cli = new Cli(
+        Cli cli = CliFixtures.nonInteractive(
                 (_, _, _) -> {
                     throw new AssertionError("nothing is to be started");
                 },
@@ -389,6 +407,8 @@ class AgentTest {
     @Test
     void skipsForceNewClusterHookOnceHealingIsEnabled() throws Exception {
         Path hookMarker = folder.resolve("ran");
+        // The hook adds one line to the marker per run. It exits before the Docker command, which is only there for
+        // the agent to detect. Under the policy "observe" the agent does not heal, so the hook may run.
         Files.writeString(configFile, readOrEmpty(configFile) + """
                 holdfast.swarm { enabled = true, docker-host = "unix:///no/engine", heal.policy = observe }
                 holdfast.vrrp.instances.VI_1.notify.master = ["/bin/sh -c 'echo >> %s; exit; docker swarm init --force-new-cluster'"]
@@ -397,6 +417,7 @@ class AgentTest {
         engine.get().enter("VI_1", VrrpState.MASTER, TransitionReason.MASTER_DOWN);
         await().until(() -> readOrEmpty(hookMarker).equals("\n"));
 
+        // Under "guarded" the agent heals the Swarm itself, so becoming MASTER again must not add a second line.
         Files.writeString(configFile, readOrEmpty(configFile).replace("policy = observe", "policy = guarded"));
         agent.reload();
         engine.get().enter("VI_1", VrrpState.BACKUP, TransitionReason.MASTER_DOWN);
@@ -416,6 +437,7 @@ class AgentTest {
         assertThatThrownBy(() -> launch(folder.resolve("other")))
                 .isInstanceOf(StartupException.class)
                 .hasMessage("another agent runs with the state-dir " + state + "; give each its own with --state-dir");
+        // Stopping the first agent releases the lock.
         agent.stop();
         agent = launch(folder.resolve("other"));
     }
@@ -429,6 +451,7 @@ class AgentTest {
                 .isInstanceOf(StartupException.class)
                 .hasMessage("CAP_NET_RAW is missing");
         agent.stop();
+        // This would throw if the failed start had kept the lock.
         agent = launch(folder.resolve("other"));
     }
 

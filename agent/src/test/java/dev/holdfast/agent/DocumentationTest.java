@@ -3,6 +3,7 @@ package dev.holdfast.agent;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.holdfast.agent.cli.Cli;
+import dev.holdfast.agent.cli.CliFixtures;
 import dev.holdfast.agent.cli.ExitCode;
 import dev.holdfast.keepalived.ConfigLoader;
 import java.io.IOException;
@@ -24,8 +25,10 @@ import org.junit.jupiter.params.provider.MethodSource;
 class DocumentationTest {
     private static final Path ROOT = Path.of("..").toAbsolutePath().normalize();
     private static final Pattern HOCON_BLOCK = Pattern.compile("```hocon\\n(.*?)```", Pattern.DOTALL);
+    /** Captures the arguments of a command that starts a line (group 1) or is inline code (group 2). */
     private static final Pattern COMMAND_LINE =
             Pattern.compile("(?m)^(?:sudo )?holdfast ([a-z-][^\n]*)$|`(?:sudo )?holdfast ([a-z][^`\n]*)`");
+
     private static final Pattern DEV_COMMAND = Pattern.compile("(?m)^(?:sudo )?\\./dev (\\w+)");
 
     /** Returns the text of the README and of every Markdown page. */
@@ -113,6 +116,7 @@ class DocumentationTest {
         List<String> words = new ArrayList<>(List.of(line.split("\\s+", -1)));
         if (Stream.of("status", "heal", "handover", "dropped", "reload", "history", "alerts", "get")
                 .anyMatch(line::startsWith)) {
+            // An empty run directory keeps these commands away from a real agent on this machine.
             words.addAll(List.of("--run-dir", folder.toString()));
         }
         if (Stream.of("init", "join", "token", "sign", "forget", "address", "set", "maintenance")
@@ -121,7 +125,7 @@ class DocumentationTest {
             words.add("--help");
         }
         StringWriter messages = new StringWriter();
-        Cli cli = new Cli((_, _, _) -> {}, new PrintWriter(new StringWriter()), new PrintWriter(messages));
+        Cli cli = CliFixtures.nonInteractive(new PrintWriter(new StringWriter()), new PrintWriter(messages));
 
         assertThat(cli.run(words.toArray(String[]::new)))
                 .as("holdfast %s: %s", line, messages)

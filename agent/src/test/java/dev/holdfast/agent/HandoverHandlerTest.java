@@ -2,7 +2,7 @@ package dev.holdfast.agent;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.holdfast.agent.cli.Cli;
+import dev.holdfast.agent.cli.CliFixtures;
 import dev.holdfast.agent.cli.ExitCode;
 import dev.holdfast.keepalived.ConfigLoader;
 import dev.holdfast.vrrp.engine.status.HandOverResult;
@@ -69,7 +69,7 @@ class HandoverHandlerTest {
         List<String> arguments = new ArrayList<>(List.of("handover"));
         arguments.addAll(List.of(instance));
         arguments.addAll(List.of("--run-dir", folder.resolve("run").toString()));
-        return new Cli((_, _, _) -> {}, new PrintWriter(out), new PrintWriter(err))
+        return CliFixtures.nonInteractive(new PrintWriter(out), new PrintWriter(err))
                 .run(arguments.toArray(String[]::new));
     }
 

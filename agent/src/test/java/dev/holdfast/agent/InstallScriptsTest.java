@@ -23,6 +23,10 @@ import org.junit.jupiter.api.io.TempDir;
  * <li>{@code docker}: the state of Docker's unit
  * <li>{@code output}: the output of the last script
  * </ul>
+ *
+ * <p>Each test starts with the old version running as MASTER, a valid configuration (the word "good"), and no other
+ * host to take over. The unpacked tarball is in {@code tar}. The scripts protect the address: they stop the old agent
+ * early only if it is no longer MASTER, and replace a running agent only if the new version accepts the configuration.
  */
 class InstallScriptsTest {
     private static final String SETUP = "usr/lib/holdfast/lib/setup";
@@ -80,12 +84,16 @@ class InstallScriptsTest {
 
     @Test
     void reportsFailedStartAndRetriesOnNextUpgrade() throws Exception {
-        write("backup", "");
+        letAnotherHostTakeOver();
         write("etc/holdfast/holdfast.conf", "bad");
         assertThat(run(UPGRADE)).isEqualTo("failed");
         assertThat(root.resolve("output")).content().contains("is not running", "cannot use");
+
+        // The next upgrade starts the failed service again.
         write("etc/holdfast/holdfast.conf", "good");
         assertThat(run(UPGRADE)).isEqualTo("new");
+
+        // A service that the operator has stopped stays stopped.
         write("service", "stopped");
         assertThat(run(UPGRADE)).isEqualTo("stopped");
     }
@@ -99,7 +107,8 @@ class InstallScriptsTest {
 
     @Test
     void keepsAddressIfPolicyRcForbidsRestart() throws Exception {
-        write("backup", "");
+        letAnotherHostTakeOver();
+        // On Debian, exit status 101 of this script forbids packages to start or stop services.
         write("usr/sbin/policy-rc.d", "exit 101");
         assertThat(run(UPGRADE)).isEqualTo("old");
         assertThat(root.resolve("run/holdfast/state")).content().contains("MASTER");
@@ -108,6 +117,7 @@ class InstallScriptsTest {
 
     @Test
     void stopsAgentOnRemovalRegardlessOfPolicy() throws Exception {
+        // If the policy forbids an action, Debian's wrapper for systemctl succeeds without doing anything.
         write("bin/deb-systemd-invoke", "true");
         assertThat(run(SETUP + " before-remove")).isEqualTo("stopped");
     }
@@ -123,6 +133,7 @@ class InstallScriptsTest {
 
     @Test
     void replacesOldAgentWhenUpgradeResumesAfterReboot() throws Exception {
+        // The reboot has started the old agent again, and has erased the marker that before-upgrade left in /run.
         assertThat(run(SETUP + " after-upgrade")).isEqualTo("new");
     }
 
@@ -131,6 +142,8 @@ class InstallScriptsTest {
         write("bin/chcon", "echo \"$*\" >>\"$ROOT/labels\"");
         run(SETUP + " after-install");
         assertThat(root.resolve("labels")).doesNotExist();
+
+        // Turn SELinux on. The new agent now fails unless chcon has been called before.
         write("sys/fs/selinux/enforce", "1");
         write("tar/usr/lib/holdfast/bin/holdfast", "test -e \"$ROOT/labels\"");
         run("tar/install.sh");
@@ -141,8 +154,9 @@ class InstallScriptsTest {
 
     @Test
     void handsOverThroughSystemdRunIfSelinuxBlocksJava() throws Exception {
-        write("backup", "");
+        letAnotherHostTakeOver();
         write("sys/fs/selinux/enforce", "1");
+        // The agent works only under systemd-run. That stub skips its options, but rejects --pipe as the policy does.
         write("usr/bin/holdfast", "test \"$SERVICE\" && usr/lib/holdfast/bin/holdfast \"$@\"");
         write(
                 "bin/systemd-run",
@@ -160,6 +174,7 @@ class InstallScriptsTest {
 
     @Test
     void doesNotStopAgentThatBecomesMasterDuringHandover() throws Exception {
+        // While VI_1 is handed over, another host hands VI_2 to this one.
         write("backup", "VI_2 MASTER 90");
         assertThat(run(SETUP + " before-upgrade")).isEqualTo("old");
     }
@@ -172,7 +187,7 @@ class InstallScriptsTest {
 
     @Test
     void tarballKeepsAgentRunningIfCopyFails() throws Exception {
-        write("backup", "");
+        letAnotherHostTakeOver();
         write("tar/usr/share/page", "");
         write("usr/share", "not a folder");
         assertThat(run("tar/install.sh")).isEqualTo("old");
@@ -182,12 +197,14 @@ class InstallScriptsTest {
 
     @Test
     void tarballFinishesInstallingAfterSighup() throws Exception {
+        // The installed setup script sends SIGHUP to install.sh, as a dropped SSH session would.
         write(SETUP, script("common/setup") + "kill -HUP $PPID\n");
         assertThat(run("tar/install.sh")).isEqualTo("new");
     }
 
     @Test
     void tarballRejectsConcurrentInstall() throws Exception {
+        // install.sh calls restorecon midway. The stub removes itself and starts a second installation.
         write("bin/restorecon", "rm \"$0\"; \"$ROOT/tar/install.sh\"; true");
         assertThat(run("tar/install.sh")).isEqualTo("new");
         assertThat(root.resolve("output")).content().contains("is running already");
@@ -212,6 +229,7 @@ class InstallScriptsTest {
 
     @Test
     void tarballRefusesIfDpkgStillOwnsConfiguration() throws Exception {
+        // dpkg lists only the configuration file, as after "apt remove" without a purge.
         write("bin/dpkg-query", "echo $2 | grep -q holdfast.conf");
         assertThat(run("tar/install.sh")).isEqualTo("old");
         assertThat(root.resolve("output")).content().contains("apt purge");
@@ -226,14 +244,21 @@ class InstallScriptsTest {
         assertThat(root.resolve("usr/share/page")).doesNotExist();
     }
 
+    private void letAnotherHostTakeOver() throws IOException {
+        write("backup", "");
+    }
+
     /** Returns a script from {@code deploy}, with its absolute paths redirected to the temporary root. */
     private static String script(String name) throws IOException {
         return Files.readString(Path.of("../deploy", name))
+                // Prefix $ROOT to each word that starts with /usr/, /etc/, /run/, /sys/ or /$variable.
                 .replaceAll("(?<=[ =\">])/(?=usr/|etc/|run/|sys/|\\$)", "\\$ROOT/")
+                // These two expressions are paths within the tarball, which must stay relative.
                 .replace("${home#/}", "usr/lib/holdfast")
                 .replace(".$home", "usr/lib/holdfast");
     }
 
+    /** Writes a file under the root. Every file is executable, so that those in {@code bin} replace real commands. */
     private void write(String name, String content) throws IOException {
         Path file = root.resolve(name);
         Files.createDirectories(file.getParent());

@@ -24,6 +24,9 @@ import picocli.CommandLine.ParseResult;
 /**
  * Implements {@code holdfast check}, which validates a configuration file without applying it. Interfaces,
  * scripts and keys that are missing on this host are only warnings, so a file can be checked on another machine.
+ *
+ * <p>Install scripts use {@code --strict}, which answers a different question: would the agent start here? An
+ * unreadable key file then fails the check. An error in a script does not, because the agent starts in spite of it.
  */
 record CheckCommand(Output output) implements Subcommand {
     private static final String STRICT = "--strict";
@@ -62,24 +65,28 @@ record CheckCommand(Output output) implements Subcommand {
                 ? ConfigLoader.loadForCheck(file)
                 : ConfigFileOptions.loadForCheck(parsed);
         boolean strict = parsed.hasMatchedOption(STRICT);
-        // Install scripts use --strict, and they cannot read the credentials that systemd passes to the agent.
         List<ConfigWarning> warnings = loaded.warningsOnThisHost().stream()
-                .filter(warning -> !(strict && isMissingKey(warning) && warning.hasKeySuffix(".credential")))
+                .filter(warning -> !(strict && isMissingCredential(warning)))
                 .toList();
         output.printWarnings(warnings);
         if (strict && warnings.stream().anyMatch(CheckCommand::isMissingKey)) {
             output.err().println(file + ": the agent can't use this file, because it can't read a key");
             return ExitCode.CONFIGURATION;
         }
-        int errors = (int) warnings.stream().filter(ConfigWarning::isError).count();
-        if (errors > 0) {
-            output.err().println(file + ": " + pluralize(errors, "error") + " in its scripts");
-            // --strict only tests whether the agent would start, and script errors do not prevent that.
+        int scriptErrors =
+                (int) warnings.stream().filter(ConfigWarning::isError).count();
+        if (scriptErrors > 0) {
+            output.err().println(file + ": " + pluralize(scriptErrors, "error") + " in its scripts");
             return strict ? ExitCode.DONE : ExitCode.CONFIGURATION;
         }
         List<Finding> risks = findRedundancyRisks(CommonOptions.runDir(parsed), file);
         risks.forEach(
                 risk -> output.err().println("warning: in the running cluster, " + TextFormat.textWithHost(risk)));
+        printSummary(file, loaded, warnings, risks);
+        return ExitCode.DONE;
+    }
+
+    private void printSummary(Path file, LoadedConfig loaded, List<ConfigWarning> warnings, List<Finding> risks) {
         boolean skipsScript =
                 warnings.stream().anyMatch(warning -> warning.reason() == ConfigWarning.WarningReason.SCRIPT_NOT_RUN);
         int instances = loaded.config().vrrp().instances().size();
@@ -87,7 +94,11 @@ record CheckCommand(Output output) implements Subcommand {
                 .println(file + (skipsScript ? ": usable, but a script is not run; " : ": good, ")
                         + pluralize(instances, "instance") + ", "
                         + pluralize(warnings.size() + risks.size(), "warning"));
-        return ExitCode.DONE;
+    }
+
+    /** Only the agent can read the credentials that systemd passes to it, so their absence here proves nothing. */
+    private static boolean isMissingCredential(ConfigWarning warning) {
+        return isMissingKey(warning) && warning.hasKeySuffix(".credential");
     }
 
     private static boolean isMissingKey(ConfigWarning warning) {

@@ -3,6 +3,7 @@ package dev.holdfast.agent.cli;
 import dev.holdfast.agent.monitoring.status.HoldfastVersion;
 import dev.holdfast.agent.runtime.ConfigSupplier;
 import dev.holdfast.agent.runtime.ControlException;
+import dev.holdfast.agent.runtime.DefaultPaths;
 import dev.holdfast.agent.runtime.StartupException;
 import dev.holdfast.agent.runtime.log.LogSetup;
 import dev.holdfast.agent.runtime.text.Printable;
@@ -65,24 +66,15 @@ public final class Cli {
     /** The commands by their full name, such as "heal now", in the order of the reference documentation. */
     private final Map<String, Subcommand> commands = new LinkedHashMap<>();
 
-    /**
-     * Creates a non-interactive command line.
-     *
-     * @param runner starts the agent for {@code holdfast run}
-     */
-    public Cli(Runner runner, PrintWriter out, PrintWriter err) {
-        this(runner, new Output(out, Printable.writer(err), Terminal.NON_INTERACTIVE));
-    }
-
     Cli(Runner runner, Output output) {
         this.output = output;
         commands.put("run", new RunCommand(runner, output));
         commands.put("check", new CheckCommand(output));
         commands.put("reload", new ReloadCommand(output));
         commands.put("import", new ImportCommand(output));
-        commands.put("init", new InitCommand(output, InitCommand.KEEPALIVED_CONF));
+        commands.put("init", new InitCommand(output, DefaultPaths.KEEPALIVED_CONF));
         commands.put("token", new TokenCommand(output));
-        commands.put("join", new JoinCommand(output, InitCommand.KEEPALIVED_CONF));
+        commands.put("join", new JoinCommand(output, DefaultPaths.KEEPALIVED_CONF));
         commands.put("sign", new SignCommand(output));
         commands.put("doctor", new DoctorCommand(output));
         commands.put("status", new StatusCommand(output));
@@ -90,20 +82,24 @@ public final class Cli {
         commands.put("whatif", new WhatIfCommand(output));
         commands.put("set", new SetCommand(output));
         commands.put("get", new GetCommand(output));
-        commands.put("maintenance on", new MaintenanceCommand(output, true));
-        commands.put("maintenance off", new MaintenanceCommand(output, false));
+        commands.put("maintenance on", new MaintenanceCommand(output, /* on= */ true));
+        commands.put("maintenance off", new MaintenanceCommand(output, /* on= */ false));
         commands.put("handover", new HandoverCommand(output));
         commands.put("dropped", new DroppedCommand(output));
         commands.put("forget", new ForgetCommand(output));
-        commands.put("address allow", new AddressCommand(output, true));
-        commands.put("address remove", new AddressCommand(output, false));
+        commands.put("address allow", new AddressCommand(output, /* allows= */ true));
+        commands.put("address remove", new AddressCommand(output, /* allows= */ false));
         commands.put("alerts test", new AlertsTestCommand(output));
         commands.put("heal status", new HealStatusCommand(output));
         commands.put("heal now", new HealNowCommand(output));
         commands.put("completion bash", new CompletionCommand(output, this::buildRootSpec));
     }
 
-    /** Creates a command line that uses this process's terminal, if it has one. */
+    /**
+     * Creates a command line that uses this process's terminal, if it has one.
+     *
+     * @param runner starts the agent for {@code holdfast run}
+     */
     public static Cli ofThisProcess(Runner runner, PrintWriter out, PrintWriter err) {
         PrintWriter errors = Printable.writer(err);
         if (LogSetup.isStderrJournal(System.getenv())) {
@@ -213,6 +209,7 @@ public final class Cli {
                 command.parent().commandLine().usage(output.out(), CommandLine.Help.Ansi.OFF);
                 yield ExitCode.DONE;
             }
+            // The name is that of a group, such as "heal", without its second word.
             default ->
                 throw new ParameterException(
                         command.commandLine(),

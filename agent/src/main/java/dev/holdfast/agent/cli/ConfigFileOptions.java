@@ -1,6 +1,7 @@
 package dev.holdfast.agent.cli;
 
 import dev.holdfast.agent.runtime.ConfigSupplier;
+import dev.holdfast.agent.runtime.DefaultPaths;
 import dev.holdfast.config.loader.LoadedConfig;
 import dev.holdfast.config.report.ConfigException;
 import dev.holdfast.keepalived.ConfigLoader;
@@ -17,8 +18,6 @@ import picocli.CommandLine.ParseResult;
  * or {@code --keepalived-conf} and {@code --config-id} for a keepalived.conf.
  */
 final class ConfigFileOptions {
-    static final Path DEFAULT_FILE = Path.of("/etc/holdfast/holdfast.conf");
-
     private static final String KEEPALIVED = "--keepalived-conf";
     private static final String CONFIG_ID = "--config-id";
 
@@ -28,7 +27,7 @@ final class ConfigFileOptions {
         return ArgGroupSpec.builder()
                 .exclusive(true)
                 .multiplicity("0..1")
-                .addArg(CommonOptions.pathOption("-c", "FILE", "the configuration (" + DEFAULT_FILE + ")"))
+                .addArg(CommonOptions.pathOption("-c", "FILE", "the configuration (" + DefaultPaths.CONFIG_FILE + ")"))
                 .addArg(CommonOptions.pathOption(KEEPALIVED, "FILE", "a keepalived.conf instead"))
                 .build();
     }
@@ -53,7 +52,7 @@ final class ConfigFileOptions {
             throw new ParameterException(
                     parsed.commandSpec().commandLine(), CONFIG_ID + " only works with --keepalived-conf");
         }
-        return parsed.matchedOptionValue(KEEPALIVED, parsed.matchedOptionValue("-c", DEFAULT_FILE));
+        return parsed.matchedOptionValue(KEEPALIVED, parsed.matchedOptionValue("-c", DefaultPaths.CONFIG_FILE));
     }
 
     /** Returns whether the command line specifies a file in either format. */

@@ -4,6 +4,7 @@ import dev.holdfast.agent.api.control.ControlClient;
 import dev.holdfast.agent.cli.doctor.Doctor;
 import dev.holdfast.agent.monitoring.status.ClusterReport;
 import dev.holdfast.agent.runtime.ControlException;
+import dev.holdfast.agent.runtime.DefaultPaths;
 import dev.holdfast.agent.runtime.text.TextFormat;
 import dev.holdfast.config.report.ConfigException;
 import dev.holdfast.keepalived.ConfigLoader;
@@ -47,6 +48,11 @@ record DoctorCommand(Output output) implements Subcommand {
         return result.findings().isEmpty() ? ExitCode.DONE : ExitCode.FAILED;
     }
 
+    /**
+     * Selects the configuration file, and runs the checks that are possible with it.
+     *
+     * @param cluster the status from the local agent; empty if no agent is running
+     */
     private Doctor.Result examine(ParseResult parsed, Optional<ClusterReport> cluster)
             throws ConfigException, InterruptedException {
         ControlClient agent = new ControlClient(CommonOptions.runDir(parsed), PROBE_TIMEOUT);
@@ -60,8 +66,9 @@ record DoctorCommand(Output output) implements Subcommand {
                     this::printProgress);
         }
         // Check the file that the running agent uses.
-        Path file = cluster.flatMap(ClusterReport::configFile).map(Path::of).orElse(ConfigFileOptions.DEFAULT_FILE);
-        if (cluster.isPresent() && !Files.isReadable(file) && !isDeleted(file)) {
+        Path file = cluster.flatMap(ClusterReport::configFile).map(Path::of).orElse(DefaultPaths.CONFIG_FILE);
+        boolean onlyAgentCanReadFile = cluster.isPresent() && !Files.isReadable(file) && !isDeleted(file);
+        if (onlyAgentCanReadFile) {
             return Doctor.clusterOnlyResult(cluster.get());
         }
         if (!Files.exists(file)) {
@@ -108,7 +115,7 @@ record DoctorCommand(Output output) implements Subcommand {
         }
     }
 
-    private static String format(Doctor.Result result, boolean running, boolean verbose) {
+    private static String format(Doctor.Result result, boolean agentRunning, boolean verbose) {
         StringBuilder text = new StringBuilder();
         text.append(TextFormat.findings(result.findings()));
         if (!result.findings().isEmpty()) {
@@ -116,7 +123,7 @@ record DoctorCommand(Output output) implements Subcommand {
         } else {
             text.append("Nothing to complain about: ")
                     .append(result.checks())
-                    .append(running ? " checks.\n" : " checks. But no agent is running here.\n");
+                    .append(agentRunning ? " checks.\n" : " checks. But no agent is running here.\n");
         }
         result.unmeasured()
                 .forEach(check -> text.append("not measured: ").append(check).append('\n'));

@@ -4,6 +4,7 @@ import dev.holdfast.agent.cli.init.ConfigDraft;
 import dev.holdfast.agent.cli.init.InitConfigFile;
 import dev.holdfast.agent.cluster.survey.HostSurvey;
 import dev.holdfast.agent.cluster.survey.InitRefusedException;
+import dev.holdfast.agent.runtime.DefaultPaths;
 import dev.holdfast.config.loader.EffectiveSettings;
 import dev.holdfast.config.loader.HoconLoader;
 import dev.holdfast.config.loader.LoadedConfig;
@@ -39,9 +40,6 @@ import picocli.CommandLine.ParseResult;
  * @param keepalivedConf the path at which to look for a keepalived.conf
  */
 record InitCommand(Output output, Path keepalivedConf) implements Subcommand {
-    /** The default location of keepalived's configuration. */
-    static final Path KEEPALIVED_CONF = Path.of("/etc/keepalived/keepalived.conf");
-
     private static final Path STDOUT = Path.of("-");
     private static final String SHARE_TOKEN_HINT =
             "Then give them one token: sudo holdfast token on one host, and sudo holdfast join THAT_HOST on the others.";
@@ -81,7 +79,7 @@ record InitCommand(Output output, Path keepalivedConf) implements Subcommand {
                 .addOption(CommonOptions.pathOption(
                         "--output",
                         "FILE",
-                        "the file to write, or - for standard output (" + ConfigFileOptions.DEFAULT_FILE + ")"))
+                        "the file to write, or - for standard output (" + DefaultPaths.CONFIG_FILE + ")"))
                 .addOption(
                         CommonOptions.flag(
                                 "--force",
@@ -92,7 +90,7 @@ record InitCommand(Output output, Path keepalivedConf) implements Subcommand {
 
     @Override
     public ExitCode run(ParseResult parsed) {
-        Path file = parsed.matchedOptionValue("--output", ConfigFileOptions.DEFAULT_FILE);
+        Path file = parsed.matchedOptionValue("--output", DefaultPaths.CONFIG_FILE);
         try {
             boolean hasExistingConfig = !file.equals(STDOUT) && ConfigDraft.hasSettings(file);
             boolean force = parsed.hasMatchedOption("--force");
@@ -100,16 +98,16 @@ record InitCommand(Output output, Path keepalivedConf) implements Subcommand {
                 return output.reportFailure(
                         file + " is a configuration already; --force replaces it, --output writes another one");
             }
-            if (!parsed.hasMatchedOption("--vip")
-                    && Files.isReadable(keepalivedConf)
-                    && confirm(parsed, "Take over " + keepalivedConf + "?", true)) {
+            boolean canImport = !parsed.hasMatchedOption("--vip") && Files.isReadable(keepalivedConf);
+            if (canImport && confirm(parsed, "Take over " + keepalivedConf + "?", /* defaultAnswer= */ true)) {
                 return importKeepalived(parsed, file);
             }
-            HostSurvey host = HostSurvey.collect(URI.create(SwarmConfig.dockerHostOf(System.getenv())));
+            HostSurvey host = HostSurvey.collect(dockerHost());
             InitWizard wizard = new InitWizard(output, parsed, host);
             // --force overrides one safety check at a time. If it is needed to replace a file, it does not also permit
             // an address conflict.
-            return createConfiguration(parsed, wizard, wizard.chooseVip(force && !hasExistingConfig), file);
+            boolean allowAddressConflict = force && !hasExistingConfig;
+            return createConfiguration(parsed, wizard, wizard.chooseVip(allowAddressConflict), file);
         } catch (IllegalArgumentException e) {
             throw new ParameterException(parsed.commandSpec().commandLine(), String.valueOf(e.getMessage()), e);
         } catch (InitRefusedException | EngineException e) {
@@ -168,12 +166,18 @@ record InitCommand(Output output, Path keepalivedConf) implements Subcommand {
         return offerSwitchFromKeepalived(parsed, file, !hasErrors && !usesUnsupportedFeatures);
     }
 
+    /**
+     * Offers to replace the keepalived service with Holdfast's, which reads only the default file. If that is not
+     * possible or is declined, prints the command for a later switch.
+     *
+     * @param recommended the default answer to the question
+     */
     private ExitCode offerSwitchFromKeepalived(ParseResult parsed, Path file, boolean recommended)
             throws InterruptedException {
         output.err().flush();
         output.out().flush();
         KeepalivedSwitch services = KeepalivedSwitch.onThisHost(output);
-        if (file.equals(ConfigFileOptions.DEFAULT_FILE)
+        if (file.equals(DefaultPaths.CONFIG_FILE)
                 && services.isPossible()
                 && confirm(parsed, "Stop and disable keepalived, and start Holdfast now?", recommended)) {
             return services.run();
@@ -192,17 +196,21 @@ record InitCommand(Output output, Path keepalivedConf) implements Subcommand {
         String address = location.vip().address().toString();
         Optional<URI> alerts = wizard.chooseAlertUrl();
         ConfigDraft draft = createDraft(parsed, file, configFile.text(), alerts);
-        String nextSteps = "This host will be a standby for " + address + ", unless you gave it the highest priority.\n"
-                + "Its adverts are not signed, like the others'. Run holdfast init on those hosts too.\n"
-                + SHARE_TOKEN_HINT;
-        if (location.master().isEmpty()) {
+        boolean joinsExistingRouter = location.master().isPresent();
+        String nextSteps;
+        if (joinsExistingRouter) {
+            nextSteps = "This host will be a standby for " + address + ", unless you gave it the highest priority.\n"
+                    + "Its adverts are not signed, like the others'. Run holdfast init on those hosts too.\n"
+                    + SHARE_TOKEN_HINT;
+        } else {
+            // A new cluster can sign its adverts from the start, because every other host will join with the token.
             draft.setSecret(loadOrCreateSecret(file));
             draft.set("peers.sign-adverts", "always");
             nextSteps = "Then, on each other host: sudo holdfast join " + address
                     + "\nIt asks for the token. To print that here: sudo holdfast token";
             if (file.equals(STDOUT)) {
                 output.err()
-                        .println("Give all hosts the same " + ConfigDraft.secretFile(ConfigFileOptions.DEFAULT_FILE)
+                        .println("Give all hosts the same " + ConfigDraft.secretFile(DefaultPaths.CONFIG_FILE)
                                 + ", with mode 600. To make one: openssl rand -hex 32");
             }
         }
@@ -223,12 +231,15 @@ record InitCommand(Output output, Path keepalivedConf) implements Subcommand {
                 : ClusterSecret.random();
     }
 
+    /**
+     * Returns a draft of the text, with the alert URL and {@code --node} added. A draft for standard output refers
+     * to the default location, where the user is expected to save it.
+     */
     private static ConfigDraft createDraft(ParseResult parsed, Path file, String text, Optional<URI> alerts) {
         String comment = alerts.isEmpty()
                 ? ""
                 : "# Only the first value. To change it on all hosts: sudo holdfast set alerts URL\n";
-        ConfigDraft draft =
-                new ConfigDraft(file.equals(STDOUT) ? ConfigFileOptions.DEFAULT_FILE : file, text + comment);
+        ConfigDraft draft = new ConfigDraft(file.equals(STDOUT) ? DefaultPaths.CONFIG_FILE : file, text + comment);
         alerts.ifPresent(url -> draft.set("alerts.initial-url", url.toString()));
         if (parsed.hasMatchedOption("--node")) {
             draft.set("node", parsed.matchedOptionValue("--node", ""));
@@ -244,22 +255,19 @@ record InitCommand(Output output, Path keepalivedConf) implements Subcommand {
      */
     private ExitCode checkAndWrite(ConfigDraft draft, List<ConfigWarning> printedWarnings, Path file, String nextSteps)
             throws IOException {
-        boolean print = file.equals(STDOUT);
+        boolean toStdout = file.equals(STDOUT);
         try (draft) {
-            LoadedConfig loaded =
-                    print ? HoconLoader.ofThisHost().forCheck().load("the configuration", draft.text()) : draft.check();
+            LoadedConfig loaded = toStdout
+                    ? HoconLoader.ofThisHost().forCheck().load("the configuration", draft.text())
+                    : draft.check();
             Set<String> alreadyPrinted =
                     printedWarnings.stream().map(ConfigWarning::text).collect(Collectors.toSet());
             output.printWarnings(ConfigDraft.warnings(loaded).stream()
                     .filter(warning -> !alreadyPrinted.contains(warning.text()))
                     .toList());
-            for (Finding finding : HostSurvey.findDataAtRisk(URI.create(SwarmConfig.dockerHostOf(System.getenv())))) {
-                output.err()
-                        .print("warning: " + finding.text() + "\n"
-                                + String.join("\n", finding.remedy()).indent(4));
-            }
+            warnAboutDataAtRisk();
             output.err().flush();
-            if (print) {
+            if (toStdout) {
                 output.out().print(draft.text());
             } else {
                 draft.commit();
@@ -269,5 +277,18 @@ record InitCommand(Output output, Path keepalivedConf) implements Subcommand {
         } catch (ConfigException e) {
             return output.reportInvalidConfig(e);
         }
+    }
+
+    /** Warns about Swarm services whose data would stay behind if their tasks moved to another node. */
+    private void warnAboutDataAtRisk() {
+        for (Finding finding : HostSurvey.findDataAtRisk(dockerHost())) {
+            output.err()
+                    .print("warning: " + finding.text() + "\n"
+                            + String.join("\n", finding.remedy()).indent(4));
+        }
+    }
+
+    private static URI dockerHost() {
+        return URI.create(SwarmConfig.dockerHostOf(System.getenv()));
     }
 }

@@ -50,6 +50,8 @@ record InitWizard(Output output, ParseResult parsed, HostSurvey host) {
     /**
      * Determines the virtual address and its interface, and scans the network for a current holder. An interactive
      * user is asked for another address if this one cannot be used safely.
+     *
+     * @param force whether to accept an unsafe address with a warning, and treat it as free
      */
     VipLocation chooseVip(boolean force) throws InterruptedException, InitRefusedException {
         Optional<Integer> id = Optional.ofNullable(parsed.<String>matchedOptionValue("--virtual-router-id", null))
@@ -76,8 +78,9 @@ record InitWizard(Output output, ParseResult parsed, HostSurvey host) {
                     output.err().println("warning: " + e.getMessage());
                     return new VipLocation(vip, nic, adverts, Optional.empty());
                 }
-                boolean canAskAgain =
-                        isInteractive() && !parsed.hasMatchedOption("--vip") && e.refusal() != InitRefusal.CLUSTER_RUNS;
+                // If a Holdfast cluster has the address, the user needs "holdfast join" and not another address.
+                boolean shouldJoinInstead = e.refusal() == InitRefusal.CLUSTER_RUNS;
+                boolean canAskAgain = isInteractive() && !parsed.hasMatchedOption("--vip") && !shouldJoinInstead;
                 if (!canAskAgain) {
                     throw e;
                 }
@@ -93,7 +96,9 @@ record InitWizard(Output output, ParseResult parsed, HostSurvey host) {
         master.ifPresent(router -> output.err()
                 .println(router.source() + " has " + address + " now, with the virtual router id "
                         + router.virtualRouterId() + ". This host joins it."));
-        InitDefaults.allVirtualAddresses(location.vip(), master, host).stream()
+        List<VipAddress> addresses = InitDefaults.allVirtualAddresses(location.vip(), master, host);
+        // The first address is the one that the user asked for.
+        addresses.stream()
                 .skip(1)
                 .forEach(extraVip -> output.err()
                         .println("It also advertises " + extraVip.address() + ", which this host will take over too."));
@@ -101,15 +106,16 @@ record InitWizard(Output output, ParseResult parsed, HostSurvey host) {
         List<IpAddress> peers = choosePeers(location);
         int id = master.isPresent() ? master.get().virtualRouterId() : chooseRouterId(location);
         Map<String, Integer> priorities = choosePriorities(location);
+        boolean unicast = parsed.hasMatchedOption("--peers") || isUnicast(master);
         return new InitConfigFile(
-                InitDefaults.allVirtualAddresses(location.vip(), master, host),
+                addresses,
                 location.nic().name(),
                 Host.isWireless(location.nic().name()),
                 id,
                 master.map(ObservedAdvert::settings).orElse(ObservedAdvert.Settings.USUAL),
                 priorities,
                 peers,
-                parsed.hasMatchedOption("--peers") || isUnicast(master),
+                unicast,
                 host.defaultRoute().map(DefaultGateway.DefaultRoute::gateway));
     }
 
@@ -140,6 +146,7 @@ record InitWizard(Output output, ParseResult parsed, HostSurvey host) {
         return master.filter(router -> router.settings().unicast()).isPresent();
     }
 
+    /** Returns the VRRP priorities by host name. A host that joins a MASTER sets only its own by default. */
     private Map<String, Integer> choosePriorities(VipLocation location) {
         if (location.master().isPresent() && !parsed.hasMatchedOption("--nodes")) {
             return Map.of(
@@ -154,13 +161,16 @@ record InitWizard(Output output, ParseResult parsed, HostSurvey host) {
                 text -> InitDefaults.assignPriorities(splitList(text)));
     }
 
-    /** Returns the unicast peers. They are mandatory if the MASTER that this host joins uses unicast. */
+    /**
+     * Returns the unicast peers. They are mandatory if the MASTER that this host joins uses unicast. Otherwise they
+     * default to the Swarm's nodes, which the file then lists only in a comment, as an alternative to multicast.
+     */
     private List<IpAddress> choosePeers(VipLocation location) throws InitRefusedException {
         IpFamily family = location.vip().address().family();
         if (!isUnicast(location.master())) {
             return resolvePeers(
                     parsed.matchedOptionValue("--peers", PEERS_FROM_SWARM).strip(),
-                    parsed.hasMatchedOption("--peers"),
+                    /* required= */ parsed.hasMatchedOption("--peers"),
                     family,
                     location.nic());
         }
@@ -202,8 +212,9 @@ record InitWizard(Output output, ParseResult parsed, HostSurvey host) {
         }
         // The Swarm's addresses are usable only if the Swarm runs on the VRRP interface. Otherwise the peers would
         // reject adverts for their unexpected source address.
-        boolean usable = nodeAddresses.size() >= host.nodeNames().size()
-                && nic.addresses().stream().anyMatch(own -> nodeAddresses.contains(own.address()));
+        boolean swarmUsesInterface = nic.addresses().stream().anyMatch(own -> nodeAddresses.contains(own.address()));
+        boolean coversAllNodes = nodeAddresses.size() >= host.nodeNames().size();
+        boolean usable = swarmUsesInterface && coversAllNodes;
         if (required && !usable) {
             throw new IllegalArgumentException(
                     "--peers swarm: the Swarm does not list every node's address on the network of " + nic.name()

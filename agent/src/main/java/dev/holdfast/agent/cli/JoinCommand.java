@@ -8,6 +8,7 @@ import dev.holdfast.agent.cluster.survey.HostSurvey;
 import dev.holdfast.agent.cluster.survey.InitRefusedException;
 import dev.holdfast.agent.cluster.survey.InitRefusedException.InitRefusal;
 import dev.holdfast.agent.runtime.ControlException;
+import dev.holdfast.agent.runtime.DefaultPaths;
 import dev.holdfast.agent.runtime.log.LogSetup;
 import dev.holdfast.config.HoldfastConfig;
 import dev.holdfast.config.HoldfastConfig.PeersConfig;
@@ -72,7 +73,7 @@ record JoinCommand(Output output, Path keepalivedConf) implements Subcommand {
                         .description("1..254 (default: below all other hosts)")
                         .build())
                 .addOption(CommonOptions.pathOption(
-                        "--output", "FILE", "the configuration (" + ConfigFileOptions.DEFAULT_FILE + ")"))
+                        "--output", "FILE", "the configuration (" + DefaultPaths.CONFIG_FILE + ")"))
                 .addOption(CommonOptions.flag("--force", "replaces this host's settings with the cluster's"))
                 .addOption(
                         CommonOptions.flag(
@@ -83,7 +84,7 @@ record JoinCommand(Output output, Path keepalivedConf) implements Subcommand {
 
     @Override
     public ExitCode run(ParseResult parsed) throws ControlException, InterruptedException {
-        Path file = parsed.matchedOptionValue("--output", ConfigFileOptions.DEFAULT_FILE);
+        Path file = parsed.matchedOptionValue("--output", DefaultPaths.CONFIG_FILE);
         boolean force = parsed.hasMatchedOption("--force");
         try {
             InetSocketAddress address = parseAddress(parsed.matchedPositionalValue(0, ""));
@@ -95,9 +96,7 @@ record JoinCommand(Output output, Path keepalivedConf) implements Subcommand {
                 throw new IllegalArgumentException(
                         file + " has an interface and a priority already; edit it, or add --force");
             }
-            boolean needsImport =
-                    keepSettings ? ConfigLoader.isKeepalived(file) : !force && Files.exists(keepalivedConf);
-            if (needsImport) {
+            if (!force && needsKeepalivedImport(file, keepSettings)) {
                 return output.reportFailure(
                         "this host has a keepalived.conf; take it over with holdfast init, then join. --force ignores it");
             }
@@ -114,18 +113,28 @@ record JoinCommand(Output output, Path keepalivedConf) implements Subcommand {
             return output.reportInvalidConfig(e);
         } catch (IOException e) {
             return output.reportFailure(file + " can't be written: " + e);
-        } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
-            return output.reportFailure("interrupted");
         }
         if (ReloadCommand.isAgentRunningWith(parsed, file)) {
             return new ReloadCommand(output).run(parsed);
         }
-        return ServiceStarter.onThisHost(output).offerToStart(file, !parsed.hasMatchedOption("--token-file"));
+        return ServiceStarter.onThisHost(output).offerToStart(file, isPromptAllowed(parsed));
+    }
+
+    /** Returns whether this host's only VRRP settings are still in keepalived's format. */
+    private boolean needsKeepalivedImport(Path file, boolean fileHasSettings) {
+        return fileHasSettings ? ConfigLoader.isKeepalived(file) : Files.exists(keepalivedConf);
+    }
+
+    /** {@code --token-file} indicates that a script runs the command, and a script cannot answer prompts. */
+    private static boolean isPromptAllowed(ParseResult parsed) {
+        return !parsed.hasMatchedOption("--token-file");
     }
 
     /**
      * Fetches the cluster's settings, validates this host's new configuration, registers, and then writes the files.
+     *
+     * @param keepSettings whether the new configuration is based on the existing file, and not on the member's
+     *     settings
      */
     private void join(ParseResult parsed, JoinClient client, ClusterSecret secret, Path file, boolean keepSettings)
             throws InitRefusedException, InterruptedException, ConfigException, IOException {
@@ -133,10 +142,8 @@ record JoinCommand(Output output, Path keepalivedConf) implements Subcommand {
         SharedSettings shared = SharedSettings.parse(String.join("\n", cluster.lines()));
         HostSurvey host = HostSurvey.collectWithoutDocker();
         JoinPlan plan = new JoinPlan(cluster.members(), cluster.running(), host);
-        if (cluster.members()
-                .entry(client.awaitMemberName())
-                .filter(plan::isThisHost)
-                .isPresent()) {
+        Optional<Member> contactedMember = cluster.members().entry(client.awaitMemberName());
+        if (contactedMember.filter(plan::isThisHost).isPresent()) {
             throw new InitRefusedException(InitRefusal.ADDRESS_IS_HERE, "that is this host; name another one");
         }
         HoldfastConfig baseConfig =
@@ -149,18 +156,9 @@ record JoinCommand(Output output, Path keepalivedConf) implements Subcommand {
         String text = keepSettings
                 ? Files.readString(file)
                 : copySettings(parsed, plan, shared, client.awaitMemberName(), name);
-        boolean signed = cluster.members().signing() == MemberList.Signing.REQUIRED;
+        boolean signed = requiresSignedAdverts(cluster.members());
         try (ConfigDraft draft = new ConfigDraft(file, text)) {
-            if (!name.equals(baseConfig.node())) {
-                draft.set("node", name);
-            }
-            if (!baseConfig.peers().secrets().contains(secret)) {
-                draft.setSecret(secret);
-            }
-            draft.set("peers.seeds", plan.seeds(name));
-            if (baseConfig.peers().signAdverts() != HoldfastConfig.SignAdverts.NEVER) {
-                draft.set("peers.sign-adverts", signed ? "always" : "auto");
-            }
+            addMembershipSettings(draft, baseConfig, name, secret, plan);
             LoadedConfig checked = draft.check();
             output.printWarnings(ConfigDraft.warnings(checked));
             Member.Details details =
@@ -177,6 +175,25 @@ record JoinCommand(Output output, Path keepalivedConf) implements Subcommand {
                             + (keepSettings ? "Kept the settings in " : "Wrote ") + file + ".");
         }
         printFollowUps(name, requestedName, baseConfig, shared, cluster.members());
+    }
+
+    /** Adds what a member needs: its name, the token, the members to contact first, and whether to sign adverts. */
+    private static void addMembershipSettings(
+            ConfigDraft draft, HoldfastConfig baseConfig, String name, ClusterSecret secret, JoinPlan plan) {
+        if (!name.equals(baseConfig.node())) {
+            draft.set("node", name);
+        }
+        if (!baseConfig.peers().secrets().contains(secret)) {
+            draft.setSecret(secret);
+        }
+        draft.set("peers.seeds", plan.seeds(name));
+        if (baseConfig.peers().signAdverts() != HoldfastConfig.SignAdverts.NEVER) {
+            draft.set("peers.sign-adverts", requiresSignedAdverts(plan.members()) ? "always" : "auto");
+        }
+    }
+
+    private static boolean requiresSignedAdverts(MemberList members) {
+        return members.signing() == MemberList.Signing.REQUIRED;
     }
 
     /** Returns the text of a new configuration: the settings of {@code member}, adapted to this host. */
@@ -200,14 +217,15 @@ record JoinCommand(Output output, Path keepalivedConf) implements Subcommand {
                     .println("warning: a host at another address is called " + requestedName
                             + " too. If this one replaces it, join again with --node " + requestedName);
         }
-        if (!baseConfig.alerts().isEnabled()
-                && members.setting(SettingKey.ALERTS).isEmpty()
-                && shared.load().alerts().isEnabled()) {
+        // If the member has its receiver only in its own file, a host that keeps its settings does not get it.
+        boolean hasReceiver = baseConfig.alerts().isEnabled()
+                || members.setting(SettingKey.ALERTS).isPresent();
+        if (!hasReceiver && shared.load().alerts().isEnabled()) {
             output.err()
                     .println(
                             "warning: this host sends no messages; to give all hosts a URL: sudo holdfast set alerts URL");
         }
-        if (members.signing() != MemberList.Signing.REQUIRED) {
+        if (!requiresSignedAdverts(members)) {
             output.out().println("The adverts are not signed yet. When the last host has joined: sudo holdfast sign");
         }
     }
@@ -223,10 +241,8 @@ record JoinCommand(Output output, Path keepalivedConf) implements Subcommand {
         output.err().println("These settings of " + member + " would run programs or write files here, as root:");
         shared.describePrivilegedSettings().forEach(line -> output.err().println("    " + line));
         output.err().flush();
-        // --token-file indicates a script, which must not be prompted.
-        boolean promptAllowed = !parsed.hasMatchedOption("--token-file");
         if (parsed.hasMatchedOption("--accept-commands")
-                || (promptAllowed && output.terminal().confirm("Copy them?", false))) {
+                || (isPromptAllowed(parsed) && output.terminal().confirm("Copy them?", /* defaultAnswer= */ false))) {
             return shared;
         }
         output.err()

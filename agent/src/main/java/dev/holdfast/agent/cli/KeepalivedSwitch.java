@@ -40,9 +40,7 @@ record KeepalivedSwitch(Output output, Systemctl systemctl) {
         boolean wasActive = systemctl.succeeds("is-active keepalived");
         for (String step : List.of("disable --now keepalived", "enable holdfast", "restart holdfast")) {
             if (!systemctl.succeeds(step)) {
-                boolean rolledBack = systemctl.succeeds("disable --now holdfast");
-                rolledBack &= !wasEnabled || systemctl.succeeds("enable keepalived");
-                rolledBack &= !wasActive || systemctl.succeeds("start keepalived");
+                boolean rolledBack = rollBack(wasEnabled, wasActive);
                 return output.reportFailure("systemctl " + step + " failed, "
                         + (rolledBack ? "so keepalived is back as it was" : "and so did going back to keepalived")
                         + "; see: systemctl status holdfast keepalived");
@@ -50,6 +48,18 @@ record KeepalivedSwitch(Output output, Systemctl systemctl) {
         }
         output.out().println("keepalived is stopped and disabled, and Holdfast runs. Next: holdfast status");
         return ExitCode.DONE;
+    }
+
+    /** Restores keepalived's state. Tries every step even if one fails, and returns whether all succeeded. */
+    private boolean rollBack(boolean wasEnabled, boolean wasActive) throws InterruptedException {
+        boolean succeeded = systemctl.succeeds("disable --now holdfast");
+        if (wasEnabled) {
+            succeeded &= systemctl.succeeds("enable keepalived");
+        }
+        if (wasActive) {
+            succeeded &= systemctl.succeeds("start keepalived");
+        }
+        return succeeded;
     }
 
     /** Implements {@link Systemctl}. Always returns false on a host that was not booted with systemd. */

@@ -1,6 +1,7 @@
 package dev.holdfast.agent.cli;
 
 import dev.holdfast.agent.api.control.ControlClient;
+import dev.holdfast.agent.runtime.DefaultPaths;
 import java.nio.file.Path;
 
 /** Offers to enable and start Holdfast's systemd service, as the last step of {@code init} and {@code join}. */
@@ -20,16 +21,23 @@ record ServiceStarter(Output output, KeepalivedSwitch.Systemctl systemctl) {
         output.out().flush();
         boolean canOffer = promptAllowed
                 && output.terminal().isInteractive()
-                && file.equals(ConfigFileOptions.DEFAULT_FILE)
-                && systemctl.succeeds("cat holdfast");
-        if (!canOffer || !output.terminal().confirm("Start Holdfast now, and at each boot?", true)) {
+                && file.equals(DefaultPaths.CONFIG_FILE)
+                && isServiceInstalled();
+        boolean accepted = canOffer
+                && output.terminal().confirm("Start Holdfast now, and at each boot?", /* defaultAnswer= */ true);
+        if (!accepted) {
             output.out().println("To start Holdfast: " + ControlClient.START_COMMAND);
             return ExitCode.DONE;
         }
-        if (!systemctl.succeeds("enable holdfast") || !systemctl.succeeds("restart holdfast")) {
+        boolean started = systemctl.succeeds("enable holdfast") && systemctl.succeeds("restart holdfast");
+        if (!started) {
             return output.reportFailure("Holdfast did not start; see: systemctl status holdfast");
         }
         output.out().println("Holdfast runs. To see the cluster: holdfast status");
         return ExitCode.DONE;
+    }
+
+    private boolean isServiceInstalled() throws InterruptedException {
+        return systemctl.succeeds("cat holdfast");
     }
 }

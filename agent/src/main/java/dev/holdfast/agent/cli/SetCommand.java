@@ -73,6 +73,7 @@ record SetCommand(Output output) implements Subcommand {
             return value.strip();
         }
         try {
+            // Read beyond the limit, so that an overlong value is rejected and not silently cut off.
             byte[] input = System.in.readNBytes(2 * EffectiveSettings.MAX_LENGTH);
             return new String(input, StandardCharsets.UTF_8).strip();
         } catch (IOException e) {

@@ -66,7 +66,8 @@ record StatusCommand(Output output) implements Subcommand {
         if (!output.terminal().isInteractive()) {
             return output.reportFailure("--watch needs a terminal");
         }
-        do {
+        boolean keepWatching = true;
+        while (keepWatching) {
             String text;
             try {
                 text = fetchView(parsed).text().get();
@@ -77,7 +78,8 @@ record StatusCommand(Output output) implements Subcommand {
             output.clearScreen();
             output.printText(text);
             output.out().flush();
-        } while (output.terminal().sleep(REFRESH_INTERVAL));
+            keepWatching = output.terminal().sleep(REFRESH_INTERVAL);
+        }
         return ExitCode.DONE;
     }
 
@@ -91,7 +93,11 @@ record StatusCommand(Output output) implements Subcommand {
      */
     private record View(Record report, List<Finding> problems, Supplier<String> text) {}
 
-    /** Text output shows the whole cluster by default. JSON shows only this host, like {@code /api/v1/status}. */
+    /**
+     * Text output covers the whole cluster unless a host is named. JSON covers one host, like
+     * {@code /api/v1/status}, except with {@code --all}, or when {@code --check} without a host has to evaluate
+     * every host.
+     */
     private static boolean showsAllHosts(ParseResult parsed) {
         boolean hostGiven = parsed.hasMatchedPositional(0);
         if (!parsed.hasMatchedOption("--json")) {

@@ -2,6 +2,7 @@ package dev.holdfast.agent.cli;
 
 import dev.holdfast.agent.cli.init.ConfigDraft;
 import dev.holdfast.agent.runtime.ControlException;
+import dev.holdfast.agent.runtime.DefaultPaths;
 import dev.holdfast.config.report.ConfigException;
 import dev.holdfast.keepalived.ConfigLoader;
 import dev.holdfast.peer.ClusterSecret;
@@ -23,15 +24,15 @@ record TokenCommand(Output output) implements Subcommand {
                 .addOption(CommonOptions.pathOption(
                         "-c",
                         "FILE",
-                        "the configuration (default: the running agent's, or " + ConfigFileOptions.DEFAULT_FILE + ")"))
+                        "the configuration (default: the running agent's, or " + DefaultPaths.CONFIG_FILE + ")"))
                 .addOption(CommonOptions.runDirOption());
     }
 
     @Override
     public ExitCode run(ParseResult parsed) throws ControlException {
         Path file = parsed.hasMatchedOption("-c")
-                ? parsed.matchedOptionValue("-c", ConfigFileOptions.DEFAULT_FILE)
-                : ReloadCommand.findRunningConfigFile(parsed).orElse(ConfigFileOptions.DEFAULT_FILE);
+                ? parsed.matchedOptionValue("-c", DefaultPaths.CONFIG_FILE)
+                : ReloadCommand.findRunningConfigFile(parsed).orElse(DefaultPaths.CONFIG_FILE);
         try {
             if (!ConfigDraft.hasSettings(file) || ConfigLoader.isKeepalived(file)) {
                 return output.reportFailure(file + " is not a configuration of Holdfast; run holdfast init first");
@@ -55,6 +56,7 @@ record TokenCommand(Output output) implements Subcommand {
             if (!ReloadCommand.isAgentRunningWith(parsed, file)) {
                 return ExitCode.DONE;
             }
+            // The running agent needs the new token. The reload's messages must not mix with it on standard output.
             Output stderrOnly = new Output(output.err(), output.err(), output.terminal());
             return new ReloadCommand(stderrOnly).run(parsed);
         } catch (ConfigException e) {

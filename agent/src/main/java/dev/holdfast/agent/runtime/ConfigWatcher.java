@@ -23,7 +23,10 @@ public final class ConfigWatcher {
     private static final int POLLS_PER_REVALIDATION = 15;
 
     private final ConfigSupplier source;
+    /** Written under this object's lock, because a reload and the polling job may load the file at the same time. */
     private volatile Optional<String> fault = Optional.empty();
+
+    // After start(), only the polling job uses these two fields.
     private long lastModified;
     private long unchangedPolls;
 
@@ -63,12 +66,19 @@ public final class ConfigWatcher {
 
     private void poll(Path file, BooleanSupplier busy) {
         long modified = file.toFile().lastModified();
-        if (modified != lastModified || (++unchangedPolls % POLLS_PER_REVALIDATION == 0 && !busy.getAsBoolean())) {
+        if (modified != lastModified) {
             lastModified = modified;
+            validate();
+            return;
+        }
+        unchangedPolls++;
+        boolean revalidationDue = unchangedPolls % POLLS_PER_REVALIDATION == 0;
+        if (revalidationDue && !busy.getAsBoolean()) {
             validate();
         }
     }
 
+    /** Loads the file only to update {@link #fault()}, and logs a warning when it turns from valid to invalid. */
     private synchronized void validate() {
         boolean wasValid = fault.isEmpty();
         try {

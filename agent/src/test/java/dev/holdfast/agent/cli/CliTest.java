@@ -49,6 +49,7 @@ class CliTest {
 
     private final StringWriter out = new StringWriter();
     private final StringWriter err = new StringWriter();
+    /** One entry per instance that {@code holdfast run} would start: "NAME PRIORITY in RUN_DIR and STATE_DIR". */
     private final List<String> started = new ArrayList<>();
 
     @ParameterizedTest
@@ -249,7 +250,7 @@ class CliTest {
 
     @Test
     void reportsStartupFailureInOneLine() throws IOException {
-        Cli cli = new Cli(
+        Cli cli = CliFixtures.nonInteractive(
                 (_, _, _) -> {
                     throw new StartupException("CAP_NET_RAW is missing\nsecond line");
                 },
@@ -285,7 +286,8 @@ class CliTest {
     }
 
     private ExitCode run(String... args) {
-        return new Cli(this::recordStart, new PrintWriter(out), new PrintWriter(err)).run(args);
+        return CliFixtures.nonInteractive(this::recordStart, new PrintWriter(out), new PrintWriter(err))
+                .run(args);
     }
 
     private void recordStart(ConfigSupplier source, Path runDir, Path stateDir) throws ConfigException {
@@ -307,7 +309,7 @@ class CliTest {
         assertThat(out.toString())
                 .containsPattern("Every day:\n  status ")
                 .containsSubsequence("Every day:", "Set-up:");
-        new Cli((_, _, _) -> {}, new PrintWriter(out), new PrintWriter(err))
+        CliFixtures.nonInteractive(new PrintWriter(out), new PrintWriter(err))
                 .buildRootSpec()
                 .subcommands()
                 .keySet()

@@ -51,7 +51,7 @@ public final class CommandReference {
 
     private static Stream<CommandSpec> commands() {
         PrintWriter discarded = new PrintWriter(Writer.nullWriter());
-        return leafCommands(new Cli((_, _, _) -> {}, discarded, discarded).buildRootSpec());
+        return leafCommands(CliFixtures.nonInteractive(discarded, discarded).buildRootSpec());
     }
 
     private static Stream<CommandSpec> leafCommands(CommandSpec command) {

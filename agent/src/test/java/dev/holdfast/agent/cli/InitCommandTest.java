@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.holdfast.agent.monitoring.status.HostFindings;
+import dev.holdfast.agent.runtime.DefaultPaths;
 import dev.holdfast.keepalived.ConfigLoader;
 import dev.holdfast.swarm.core.finding.FindingCode;
 import java.io.PrintWriter;
@@ -76,14 +77,20 @@ class InitCommandTest {
     private Path folder;
 
     @ParameterizedTest
-    @CsvSource({"'', true, true, true", "no, true, true, false", "yes, false, true, false", "yes, true, false, false"})
+    @CsvSource({
+        // answer, prompt allowed, default file, expect start
+        "'',  true,  true,  true", // the default answer is yes
+        "no,  true,  true,  false",
+        "yes, false, true,  false", // the question is never asked
+        "yes, true,  false, false" // the service would not read the file
+    })
     void startsServiceOnlyAfterConfirmation(
             String answer, boolean promptAllowed, boolean defaultFile, boolean expectStart) throws Exception {
         List<String> calls = new ArrayList<>();
         new ServiceStarter(
                         new Output(new PrintWriter(out), new PrintWriter(err), new ScriptedTerminal(answer)),
                         calls::add)
-                .offerToStart(defaultFile ? ConfigFileOptions.DEFAULT_FILE : folder, promptAllowed);
+                .offerToStart(defaultFile ? DefaultPaths.CONFIG_FILE : folder, promptAllowed);
 
         assertThat(calls.contains("restart holdfast")).isEqualTo(expectStart);
         assertThat(out.toString()).contains(expectStart ? "Holdfast runs" : "To start Holdfast");
@@ -98,7 +105,7 @@ class InitCommandTest {
                 KEEPALIVED.replace("interface eth0", "interface eth0\n  notify \"" + script + "\""));
         Path file = folder.resolve("etc/holdfast.conf");
 
-        assertThat(init(new ScriptedTerminal(""), keepalived, file)).isEqualTo(ExitCode.DONE);
+        assertThat(init(acceptingImport(), keepalived, file)).isEqualTo(ExitCode.DONE);
 
         // The script would break a healthy Swarm, so init must warn about it without a separate "holdfast check".
         assertThat(err.toString())
@@ -120,7 +127,7 @@ class InitCommandTest {
                         + KEEPALIVED.replace("interface eth0", "interface eth0\ntrack_script {\ngone\n}"));
         Path file = folder.resolve("holdfast.conf");
 
-        assertThat(init(new ScriptedTerminal(""), keepalived, file)).isEqualTo(ExitCode.DONE);
+        assertThat(init(acceptingImport(), keepalived, file)).isEqualTo(ExitCode.DONE);
 
         assertThat(ConfigLoader.loadForCheck(file).config().vrrp().scripts()).isEmpty();
         assertThat(err.toString()).contains("/no/such does not exist");
@@ -138,7 +145,7 @@ class InitCommandTest {
         CheckCommand check =
                 new CheckCommand(new Output(new PrintWriter(out), new PrintWriter(err), Terminal.NON_INTERACTIVE));
 
-        assertThat(init(new ScriptedTerminal(""), keepalived, file)).isEqualTo(ExitCode.CONFIGURATION);
+        assertThat(init(acceptingImport(), keepalived, file)).isEqualTo(ExitCode.CONFIGURATION);
         assertThat(err.toString()).contains("error: ", script + ":2 stops keepalived", "`exit 1`", "without a weight");
         assertThat(file).doesNotExist();
         assertThat(check.run(new CommandLine(check.spec()).parseArgs(keepalived.toString())))
@@ -152,7 +159,7 @@ class InitCommandTest {
         Path keepalived =
                 Files.writeString(folder.resolve("keepalived.conf"), KEEPALIVED + "virtual_server 10.0.0.70 80 {\n}\n");
 
-        assertThat(init(new ScriptedTerminal(""), keepalived, folder.resolve("holdfast.conf")))
+        assertThat(init(acceptingImport(), keepalived, folder.resolve("holdfast.conf")))
                 .isEqualTo(ExitCode.DONE);
 
         assertThat(out.toString()).contains("keepalived also balances load");
@@ -163,11 +170,20 @@ class InitCommandTest {
         List<String> calls = new ArrayList<>();
         Output output = new Output(new PrintWriter(out), new PrintWriter(err), Terminal.NON_INTERACTIVE);
 
-        ExitCode result =
-                new KeepalivedSwitch(output, call -> calls.add(call) && !call.equals("restart holdfast")).run();
+        KeepalivedSwitch.Systemctl failsToStartHoldfast = call -> {
+            calls.add(call);
+            return !call.equals("restart holdfast");
+        };
+
+        ExitCode result = new KeepalivedSwitch(output, failsToStartHoldfast).run();
 
         assertThat(result).isEqualTo(ExitCode.FAILED);
         assertThat(calls).endsWith("disable --now holdfast", "enable keepalived", "start keepalived");
+    }
+
+    /** Returns a terminal that accepts the default answer, yes, to the offer to import the keepalived.conf. */
+    private static Terminal acceptingImport() {
+        return new ScriptedTerminal("");
     }
 
     private ExitCode init(Terminal terminal, Path keepalived, Path file) {
@@ -178,6 +194,7 @@ class InitCommandTest {
 
     @Test
     void repeatsOnlyTheQuestionWithInvalidAnswer() {
+        // Two invalid addresses, a valid one, and an unknown interface. The input ends at the fifth question.
         ScriptedTerminal terminal = new ScriptedTerminal("10.0.0", "224.0.0.18/24", "192.0.2.70/24", "nosuch0");
         Path file = folder.resolve("holdfast.conf");
 

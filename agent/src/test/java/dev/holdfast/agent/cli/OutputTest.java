@@ -26,7 +26,8 @@ class OutputTest {
         output.printText("text" + control + "ü\n");
         output.out().println("line" + control);
         output.printJson(TextNode.valueOf("json" + control));
-        var _ = new Cli((_, _, _) -> {}, writer, writer).run("error" + control + "x");
+        // The error message repeats the unknown command.
+        var _ = Cli.ofThisProcess((_, _, _) -> {}, writer, writer).run("error" + control + "x");
 
         assertThat(screen.toString())
                 .contains("text?ü\nline?\n", "json", "error")

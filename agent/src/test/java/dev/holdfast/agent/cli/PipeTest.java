@@ -55,13 +55,17 @@ class PipeTest {
                     }
                 }
                 """);
-        runPipeline(0, holdfast("import", original.toString()), holdfast("check", "-c", "/dev/stdin"));
+        runPipeline(
+                /* expectedExitCode= */ 0,
+                holdfast("import", original.toString()),
+                holdfast("check", "-c", "/dev/stdin"));
     }
 
     @Test
     void reportsLineNumberOfFaultInPipedInput() throws Exception {
         ProcessBuilder check = holdfast("check", "-c", "/dev/stdin").redirectErrorStream(true);
-        String output = runPipeline(3, new ProcessBuilder("printf", "holdfast {\n\n  hppt = 1\n}\n"), check);
+        String output = runPipeline(
+                /* expectedExitCode= */ 3, new ProcessBuilder("printf", "holdfast {\n\n  hppt = 1\n}\n"), check);
         assertThat(output).contains("/dev/stdin:3: holdfast.hppt is not a key");
     }
 }

@@ -48,10 +48,12 @@ class StatusAndHealCommandsTest {
             {"result": "success", "networkWorks": true, "detail": "the engine answered m1", "reason": "quorum-lost", "explanation": ""}""";
     private static final String OUTCOME_FAILED = """
             {"result": "failure", "detail": "the engine answered 500", "reason": "quorum-lost", "explanation": ""}""";
+    /** The healer's maintenance of the Swarm's managers: a rejoin is waiting for its grace period. */
     private static final String MANAGERS = """
             {"mode": "on", "wanted": 3, "repairs": {}, "tasks": [
               {"task": "rejoin", "plan": "wait", "reason": "grace", "explanation": "two minutes",
                "waitingUntil": "2020-01-01T00:02:00Z"}]}""";
+    /** A Swarm without a leader, which the healer would force if its policy were not "observe". */
     private static final String SWARM = """
             {"enabled": true, "state": "NO_LEADER", "detail": "it says", "since": "2020-01-01T00:00:00Z", "master": true,
              "policy": "observe",
@@ -59,6 +61,7 @@ class StatusAndHealCommandsTest {
              "lastForce": {"at": "2020-01-01T00:00:00Z", "result": "failure"},
              "diagnosis": {"reason": "engine-stuck", "text": "it is stuck", "steps": ["systemctl restart docker"]},
              "refusals": {"witness-silent": 2}, "managers": []}""";
+
     private static final String HOST_STATUS = """
             {"node": "a", "version": "1", "instances": [
               {"name": "VI_1", "state": "MASTER", "since": "2020-01-01T00:00:00Z", "reason": "r", "priority": 100,
@@ -67,6 +70,7 @@ class StatusAndHealCommandsTest {
             {"swarm": %s, "managers": %s, "journal": [
               {"at": "2020-01-01T00:00:00Z", "event": "decision", "decision": "wait", "reason": "hold", "detail": "d"}]}
             """.formatted(SWARM, MANAGERS);
+    /** This host "a" and its peer "b" are both MASTER, and a third host is unreachable. */
     private static final String CLUSTER_STATUS = """
             {"agents": [
               {"address": "this host", "status": %s},
@@ -107,6 +111,7 @@ class StatusAndHealCommandsTest {
         runDir.close();
     }
 
+    /** Records the command, and returns the canned JSON with defaults for the fields that it omits. */
     private Object respond(String command, String text) {
         receivedCommands.add(command);
         try {
@@ -163,7 +168,7 @@ class StatusAndHealCommandsTest {
     void healNowShowsPreviewAndRequiresExplicitYes() {
         assertThat(run(Terminal.NON_INTERACTIVE, "heal", "now")).isEqualTo(ExitCode.FAILED);
         assertThat(run(answering("y"), "heal", "now")).isEqualTo(ExitCode.FAILED);
-        assertThat(run(withoutInput(1), "heal", "now")).isEqualTo(ExitCode.FAILED);
+        assertThat(run(withoutInput(/* refreshes= */ 1), "heal", "now")).isEqualTo(ExitCode.FAILED);
         assertThat(receivedCommands).containsOnly("heal-preview");
         assertThat(err.toString()).contains("nothing was done");
         assertThat(out.toString())
@@ -217,6 +222,8 @@ class StatusAndHealCommandsTest {
 
     @Test
     void statusListsAddressesAndHostsInAddressOrder() throws IOException {
+        // The JSON is in UTC, and the table in CLOCK's zone, UTC+1. The clock of "b" is an hour ahead, so its 13:00Z
+        // is really 12:00Z. "c" is not next for 10.0.0.70, because "b" has the higher priority.
         JsonNode cluster = json.readTree("""
                 {"agents": [
                   {"address": "this host", "status": {"node": "a", "interfaces": {"eth0": ["10.0.0.10/24"]},
@@ -322,14 +329,14 @@ class StatusAndHealCommandsTest {
     void watchRequiresTerminalAndRefreshesUntilStopped() {
         assertThat(run(Terminal.NON_INTERACTIVE, "status", "--watch")).isEqualTo(ExitCode.FAILED);
         assertThat(receivedCommands).isEmpty();
-        assertThat(run(withoutInput(3), "--watch")).isEqualTo(ExitCode.DONE);
+        assertThat(run(withoutInput(/* refreshes= */ 3), "--watch")).isEqualTo(ExitCode.DONE);
         assertThat(receivedCommands).containsExactly("status-all", "status-all", "status-all");
         assertThat(out.toString()).startsWith("\u001b[H\u001b[2J");
     }
 
     @Test
     void completionScriptCompletesCommandsInBash() throws Exception {
-        Cli cli = new Cli((_, _, _) -> {}, new PrintWriter(out), new PrintWriter(err));
+        Cli cli = CliFixtures.nonInteractive(new PrintWriter(out), new PrintWriter(err));
         assertThat(cli.run("completion", "bash")).isEqualTo(ExitCode.DONE);
         assertThat(out.toString()).contains("complete -F", "handover", "maintenance");
         Path script = Files.writeString(folder.resolve("completion"), out.toString());

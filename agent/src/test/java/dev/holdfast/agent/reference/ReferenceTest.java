@@ -138,6 +138,7 @@ class ReferenceTest {
     /** Extracts an enum constant's Javadoc from its source file in the given Maven module, as one line of Markdown. */
     private static String javadoc(String module, Enum<?> constant) {
         String file = constant.getDeclaringClass().getNestHost().getName().replace('.', '/') + ".java";
+        // Captures the text of the Javadoc comment that directly precedes the constant's name.
         Matcher comment = Pattern.compile("/\\*\\*((?:[^*]++|\\*(?!/))*+)\\*/\\s*" + constant.name() + "\\b")
                 .matcher(contentOf(Path.of("..", module, "src/main/java", file).toFile(), StandardCharsets.UTF_8));
         assertThat(comment.find())
@@ -153,6 +154,11 @@ class ReferenceTest {
         assertSection(PAGES.resolve(page), "<!-- %s -->\n", name, "\n" + expected + "\n");
     }
 
+    /**
+     * Compares one generated section of a file with the expected text, or rewrites it in update mode.
+     *
+     * @param commentFormat a comment line in the file's language, with {@code %s} for its text
+     */
     private static void assertSection(Path file, String commentFormat, String name, String expected)
             throws IOException {
         String text = Files.readString(file);

@@ -82,26 +82,17 @@ public final class ControlCommands {
                 new HashMap<>(new HealCommandHandler(swarm::healer, swarm::status).handlers());
         commands.putAll(new DroppedHandler(swarm::healer).handlers());
         commands.put("status", _ -> requireStatus(statusService.localReport()));
-        commands.put(
-                "history",
-                _ -> new HistoryResponse(
-                        statusService.history(),
-                        statusService
-                                .clusterReport()
-                                .map(ClusterReport::problems)
-                                .orElse(List.of())));
+        commands.put("history", _ -> history(statusService));
         commands.put("status-all", _ -> requireStatus(statusService.clusterReport()));
+        // For "holdfast doctor": exchanges test packets with the other hosts, to detect firewalls.
         commands.put("probe", _ -> probes.measure(requireStatus(statusService.clusterReport()), peers.peers()));
         commands.put(
                 "whatif",
                 Handler.of(
                         WhatIfRequest.class,
                         request -> whatIf(request.lose(), statusService, config.get(), swarm, peers.peers())));
-        commands.put(
-                "handover",
-                Handler.of(
-                        HandoverHandler.Request.class,
-                        new HandoverHandler(engine::handOver, peers::announceHandOver)::handle));
+        HandoverHandler handover = new HandoverHandler(engine::handOver, peers::announceHandOver);
+        commands.put("handover", Handler.of(HandoverHandler.Request.class, handover::handle));
         commands.put("set", Handler.of(ClusterSettings.Request.class, request -> {
             settings.set(request);
             return new ControlServer.Empty();
@@ -146,10 +137,21 @@ public final class ControlCommands {
         return commands;
     }
 
+    private static HistoryResponse history(StatusService statusService) throws InterruptedException {
+        List<Event> events = statusService.history();
+        List<Finding> openProblems =
+                statusService.clusterReport().map(ClusterReport::problems).orElse(List.of());
+        return new HistoryResponse(events, openProblems);
+    }
+
     private static <T> T requireStatus(Optional<T> status) throws ControlException {
         return status.orElseThrow(() -> new ControlException("the agent's event loop does not answer"));
     }
 
+    /**
+     * Forecasts the effects of losing the hosts, networks or witnesses in {@code lost}. The forecast sends requests
+     * to the agents' healers: directly on this host, and over the peer channel to the others.
+     */
     private static WhatIf whatIf(
             String lost, StatusService statusService, HoldfastConfig config, SwarmSupervisor swarm, Peers peers)
             throws ControlException, InterruptedException {
@@ -159,6 +161,7 @@ public final class ControlCommands {
         }
         Optional<Placements> placements = swarm.healer().flatMap(ControlCommands::fetchPlacements);
         ClusterReport cluster = requireStatus(statusService.clusterReport());
+        // A cluster report lists this host first.
         String localAgent = cluster.agents().getFirst().name();
         try {
             return WhatIf.forecast(

@@ -1,6 +1,7 @@
 package dev.holdfast.agent.api.control;
 
 import dev.holdfast.agent.runtime.ControlException;
+import dev.holdfast.agent.runtime.DefaultPaths;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.StandardProtocolFamily;
@@ -27,7 +28,6 @@ public final class ControlClient {
             System.getenv("HOLDFAST_CONTAINER") == null ? "sudo systemctl start holdfast" : "docker compose up -d";
 
     private static final int MAX_RESPONSE_BYTES = 16 << 20;
-    private static final Path DEFAULT_CONFIG_FILE = Path.of("/etc/holdfast/holdfast.conf");
     private static final String START_HINT = "Start it: " + START_COMMAND;
 
     private final Path runDir;
@@ -65,8 +65,8 @@ public final class ControlClient {
     }
 
     /**
-     * Chooses the public status socket only if this user lacks access to the control socket, which other users
-     * cannot overload.
+     * Prefers the control socket, because any local user could use up the connections of the public status socket.
+     * Only a read-only command from a user without access to the control socket goes to the status socket.
      */
     private Path socketFor(String command) {
         Path controlSocket = RunDir.controlSocket(runDir);
@@ -96,6 +96,7 @@ public final class ControlClient {
         }
     }
 
+    /** Starts a timer that aborts the exchange, because a blocking channel has no timeout. An interrupt cancels it. */
     private Thread closeOnTimeout(SocketChannel channel, AtomicBoolean timedOut) {
         return Thread.ofVirtual().start(() -> {
             try {
@@ -123,11 +124,12 @@ public final class ControlClient {
             return "the agent at " + socket + " did not answer within " + timeout.toSeconds() + " s";
         }
         if (Files.notExists(socket)) {
-            return notRunningMessage(runDir, DEFAULT_CONFIG_FILE);
+            return notRunningMessage(runDir, DefaultPaths.CONFIG_FILE);
         }
         if (e instanceof AccessDeniedException || !Files.isWritable(socket)) {
             return "only the agent's user may do this. Try it with sudo";
         }
+        // An agent removes its sockets when it stops, so a socket that fails was probably left by a crash.
         return "the agent has stopped unexpectedly (" + socket + ": " + e.getMessage() + "). " + START_HINT;
     }
 

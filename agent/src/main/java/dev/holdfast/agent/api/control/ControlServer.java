@@ -116,7 +116,10 @@ public final class ControlServer implements AutoCloseable {
         return server;
     }
 
-    /** Caches a response for one second, so that local users cannot overload the agent with requests. */
+    /**
+     * Caches a response for one second, so that local users cannot overload the agent with requests. The public
+     * commands have no arguments, so one response fits every request.
+     */
     private static final class CachingResponder implements Responder {
         private static final long CACHE_NANOS = Duration.ofSeconds(1).toNanos();
 
@@ -154,42 +157,60 @@ public final class ControlServer implements AutoCloseable {
     }
 
     private void serve(Channel client, Map<String, Responder> commands) {
-        // The time limit applies to reading and writing, not to running the command.
         Deadline deadline = new Deadline(client, () -> NetworkLoop.close(client));
         deadline.start(clientTimeout);
         client.pipeline()
                 .addLast(new LineBasedFrameDecoder(
                         MAX_REQUEST_BYTES - 1, /* stripDelimiter= */ true, /* failFast= */ true));
-        client.pipeline().addLast(new SimpleChannelInboundHandler<ByteBuf>() {
-            @Override
-            protected void channelRead0(ChannelHandlerContext context, ByteBuf line) {
-                String request = line.toString(StandardCharsets.UTF_8);
-                replyOnce(() -> respond(commands, request));
-            }
+        client.pipeline().addLast(new Connection(client, deadline, commands));
+    }
 
-            @Override
-            public void exceptionCaught(ChannelHandlerContext context, Throwable cause) {
-                replyOnce(() ->
-                        ControlCodec.encodeError("a request is one line of at most " + MAX_REQUEST_BYTES + " bytes"));
-            }
+    /**
+     * Reads one request on the event loop, runs the command on a virtual thread, writes the response and disconnects.
+     * The deadline applies to reading and to writing, but not to the command, which may take minutes.
+     */
+    private final class Connection extends SimpleChannelInboundHandler<ByteBuf> {
+        private final Channel client;
+        private final Deadline deadline;
+        private final Map<String, Responder> commands;
 
-            // With reading stopped, a disconnect is not noticed until the command ends. The connection limit therefore
-            // also bounds the number of threads.
-            private void replyOnce(Supplier<byte[]> reply) {
-                if (client.config().isAutoRead()) {
-                    client.config().setAutoRead(false);
-                    deadline.cancel();
-                    Thread.startVirtualThread(() -> {
-                        try {
-                            var _ = client.writeAndFlush(Unpooled.wrappedBuffer(reply.get()))
-                                    .addListener(ChannelFutureListener.CLOSE);
-                        } finally {
-                            client.eventLoop().execute(() -> deadline.start(clientTimeout));
-                        }
-                    });
+        Connection(Channel client, Deadline deadline, Map<String, Responder> commands) {
+            this.client = client;
+            this.deadline = deadline;
+            this.commands = commands;
+        }
+
+        @Override
+        protected void channelRead0(ChannelHandlerContext context, ByteBuf line) {
+            String request = line.toString(StandardCharsets.UTF_8);
+            replyOnce(() -> respond(commands, request));
+        }
+
+        /** Handles an oversized request. After an I/O error, which also arrives here, the reply is simply lost. */
+        @Override
+        public void exceptionCaught(ChannelHandlerContext context, Throwable cause) {
+            replyOnce(
+                    () -> ControlCodec.encodeError("a request is one line of at most " + MAX_REQUEST_BYTES + " bytes"));
+        }
+
+        private void replyOnce(Supplier<byte[]> reply) {
+            boolean alreadyReplying = !client.config().isAutoRead();
+            if (alreadyReplying) {
+                return;
+            }
+            // With reading stopped, a client that disconnects counts towards the connection limit until its command
+            // ends. So clients cannot start any number of threads by reconnecting.
+            client.config().setAutoRead(false);
+            deadline.cancel();
+            Thread.startVirtualThread(() -> {
+                try {
+                    var _ = client.writeAndFlush(Unpooled.wrappedBuffer(reply.get()))
+                            .addListener(ChannelFutureListener.CLOSE);
+                } finally {
+                    client.eventLoop().execute(() -> deadline.start(clientTimeout));
                 }
-            }
-        });
+            });
+        }
     }
 
     private static byte[] respond(Map<String, Responder> commands, String line) {

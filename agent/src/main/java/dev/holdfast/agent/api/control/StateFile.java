@@ -30,9 +30,14 @@ public final class StateFile implements AutoCloseable {
     private final Path file;
     private final Supplier<String> content;
     private final Duration retryInterval;
+    /** Has a permit for each change that is not written yet. One write covers all of them. */
     private final Semaphore changes = new Semaphore(0);
+
     private final Thread writer;
     private volatile boolean closed;
+
+    /** Only the writer thread uses this field. */
+    private boolean lastWriteFailed;
 
     /** Starts the writer thread, which calls {@code content} for each write. */
     public StateFile(Path runDir, Supplier<String> content) {
@@ -81,38 +86,41 @@ public final class StateFile implements AutoCloseable {
         }
     }
 
+    /** Writes the file at once, and then after each change, until it is closed and no change is pending. */
     private void writeLoop() {
-        boolean lastWriteOk = true;
-        boolean firstWrite = true;
+        writePendingChanges();
         while (!closed || changes.availablePermits() > 0) {
             try {
-                if (!lastWriteOk) {
-                    boolean _ = changes.tryAcquire(retryInterval.toNanos(), TimeUnit.NANOSECONDS);
-                } else if (!firstWrite) {
-                    changes.acquire();
-                }
+                awaitChangeOrRetry();
             } catch (InterruptedException e) {
                 return;
             }
-            changes.drainPermits();
-            lastWriteOk = write(lastWriteOk);
-            firstWrite = false;
+            writePendingChanges();
         }
     }
 
-    private boolean write(boolean lastWriteOk) {
+    private void awaitChangeOrRetry() throws InterruptedException {
+        if (lastWriteFailed) {
+            boolean _ = changes.tryAcquire(retryInterval.toNanos(), TimeUnit.NANOSECONDS);
+        } else {
+            changes.acquire();
+        }
+    }
+
+    private void writePendingChanges() {
+        changes.drainPermits();
         try {
             AtomicFile.write(file, content.get().getBytes(StandardCharsets.UTF_8), AtomicFile.Mode.PUBLIC_VOLATILE);
-            if (!lastWriteOk) {
+            if (lastWriteFailed) {
                 LOG.info("{} can be written again", file);
             }
-            return true;
+            lastWriteFailed = false;
         } catch (IOException e) {
             // Warn once, not on every retry.
-            if (lastWriteOk) {
+            if (!lastWriteFailed) {
                 LOG.warn("{} can't be written and is out of date: {}", file, RunDir.describeError(e));
             }
-            return false;
+            lastWriteFailed = true;
         }
     }
 }

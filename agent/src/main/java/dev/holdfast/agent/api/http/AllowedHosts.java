@@ -81,7 +81,7 @@ record AllowedHosts(Set<String> names) {
      * and the metrics need protection only from browsers.
      */
     boolean permits(String path, HttpHeaders headers) {
-        // JavaScript in a browser can change these headers, but cannot remove them.
+        // A malicious script could pose as Prometheus. It can change these headers, but cannot remove them.
         boolean browser = headers.contains("Accept-Language")
                 || headers.get("User-Agent", "").startsWith("Mozilla/");
         return path.equals("/healthz")
@@ -91,6 +91,7 @@ record AllowedHosts(Set<String> names) {
     }
 
     private boolean isSafe(String host) {
+        // A name without a dot, such as "localhost", cannot be registered by an attacker.
         return !host.contains(".")
                 || names.contains(host)
                 || NetUtil.isValidIpV4Address(host)

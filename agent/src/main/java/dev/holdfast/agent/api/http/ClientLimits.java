@@ -22,6 +22,8 @@ import java.util.function.Consumer;
  */
 final class ClientLimits {
     /** Above this many connections, the source network with the most connections loses its oldest one. */
+    private static final int IPV6_PREFIX_BYTES = 8;
+
     static final int MAX_CLIENTS = 128;
 
     /**
@@ -32,8 +34,10 @@ final class ClientLimits {
 
     private final Consumer<HttpRefusal> refusals;
 
-    // Both maps are ordered from oldest to newest.
+    /** The source network of each open connection, oldest first. A ByteBuffer compares by content, unlike an array. */
     private final SequencedMap<Channel, ByteBuffer> networkByClient = new LinkedHashMap<>();
+
+    /** The body that is still being sent to each client, oldest first. */
     private final SequencedMap<Channel, byte[]> unread = new LinkedHashMap<>();
 
     ClientLimits(Consumer<HttpRefusal> refusals) {
@@ -45,16 +49,20 @@ final class ClientLimits {
         byte[] address =
                 ((InetSocketAddress) client.remoteAddress()).getAddress().getAddress();
         // Group clients by IPv4 address or by IPv6 /64 prefix, because one host can use any address in a /64.
-        networkByClient.put(client, ByteBuffer.wrap(address, 0, Math.min(address.length, Long.BYTES)));
+        networkByClient.put(client, ByteBuffer.wrap(address, 0, Math.min(address.length, IPV6_PREFIX_BYTES)));
         var _ = client.closeFuture().addListener(_ -> networkByClient.remove(client));
         if (networkByClient.size() > MAX_CLIENTS) {
-            Map<ByteBuffer, List<Channel>> byNetwork = new LinkedHashMap<>();
-            networkByClient.forEach((channel, network) ->
-                    byNetwork.computeIfAbsent(network, _ -> new ArrayList<>()).add(channel));
-            refusals.accept(HttpRefusal.TOO_MANY_CONNECTIONS);
-            NetworkLoop.reset(Collections.max(byNetwork.values(), Comparator.comparingInt(List::size))
-                    .getFirst());
+            evictOldestClientOfBusiestNetwork();
         }
+    }
+
+    private void evictOldestClientOfBusiestNetwork() {
+        Map<ByteBuffer, List<Channel>> byNetwork = new LinkedHashMap<>();
+        networkByClient.forEach((channel, network) ->
+                byNetwork.computeIfAbsent(network, _ -> new ArrayList<>()).add(channel));
+        List<Channel> busiestNetwork = Collections.max(byNetwork.values(), Comparator.comparingInt(List::size));
+        refusals.accept(HttpRefusal.TOO_MANY_CONNECTIONS);
+        NetworkLoop.reset(busiestNetwork.getFirst());
     }
 
     /** Writes a message, and counts its body towards the memory limit until it is sent. Any thread may call this. */
@@ -63,6 +71,7 @@ final class ClientLimits {
         client.eventLoop().execute(() -> {
             unread.put(client, body);
             var _ = client.writeAndFlush(message, sent);
+            // The last client is spared, so that a response larger than the limit can still be delivered.
             while (unread.size() > 1 && unreadBytes() > MAX_UNREAD_BYTES) {
                 disconnect(unread.sequencedKeySet().getFirst());
             }
@@ -80,11 +89,13 @@ final class ClientLimits {
 
     /** Disconnects a client, and counts it as a slow reader if its response is still pending. */
     void disconnect(Channel client) {
-        if (unread.remove(client) == null) {
-            NetworkLoop.close(client);
-        } else {
+        boolean hadPendingResponse = unread.remove(client) != null;
+        if (hadPendingResponse) {
             refusals.accept(HttpRefusal.SLOW_READER);
+            // A TCP reset also frees the data that is queued in the kernel.
             NetworkLoop.reset(client);
+        } else {
+            NetworkLoop.close(client);
         }
     }
 }

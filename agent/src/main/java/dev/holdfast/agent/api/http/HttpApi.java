@@ -24,6 +24,9 @@ import org.slf4j.LoggerFactory;
  *
  * <p>If the address cannot be bound, the agent runs without HTTP and retries. The server also shuts down
  * temporarily when the process is almost out of file descriptors, to free those that its clients hold.
+ *
+ * <p>A supervisor thread opens and closes the listening socket, from construction until {@link #close}. Requests are
+ * routed on Netty's event loop, which must not block, so {@link PageCache} builds the pages on other threads.
  */
 public final class HttpApi implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(HttpApi.class);
@@ -38,8 +41,13 @@ public final class HttpApi implements AutoCloseable {
     private final BooleanSupplier hasSpareDescriptors;
     private final Thread supervisor;
     private volatile AllowedHosts allowedHosts = new AllowedHosts(Set.of());
+    /** Null while not listening. Written under this object's lock. */
     private volatile @Nullable Listener server;
+    /** Keeps the supervisor from reopening the socket after {@link #close}. Guarded by this object's lock. */
     private boolean closed;
+
+    /** Whether the current outage has been logged, so that retries are quiet. Only the supervisor uses it. */
+    private boolean outageLogged;
 
     /**
      * Starts serving as soon as the address can be bound.
@@ -90,31 +98,15 @@ public final class HttpApi implements AutoCloseable {
     private void supervise() {
         // Load the page now, so that the event loop never reads from disk.
         var _ = StatusPage.get();
-        String addressText = NetUtil.toSocketAddressString(listenAddress);
-        boolean warned = false;
-        boolean serving = false;
         while (true) {
             // DHCP may name the host after the agent has started.
             allowedHosts = AllowedHosts.ofThisHost(names);
-            try {
-                if (serving && !hasSpareDescriptors.getAsBoolean()) {
-                    stopServing();
-                    serving = false;
-                    warned = true;
-                    LOG.warn("HTTP closes {} and its connections and will try again: {}", addressText, TOO_MANY_FILES);
-                } else if (!serving) {
-                    serving = tryOpen();
-                    if (!serving) {
-                        return;
-                    }
-                    warned = false;
-                    LOG.info("HTTP listens on {}", addressText);
-                }
-            } catch (IOException e) {
-                if (!warned) {
-                    LOG.warn("HTTP can't listen on {}, will try again: {}", addressText, e.getMessage());
-                    warned = true;
-                }
+            if (server == null) {
+                tryStartServing();
+            } else if (!hasSpareDescriptors.getAsBoolean()) {
+                stopServing();
+                outageLogged = true;
+                LOG.warn("HTTP closes {} and its connections and will try again: {}", addressText(), TOO_MANY_FILES);
             }
             try {
                 Thread.sleep(retryInterval);
@@ -131,19 +123,35 @@ public final class HttpApi implements AutoCloseable {
         }
     }
 
-    /** Starts listening. Returns false if the server was closed in the meantime. */
-    private synchronized boolean tryOpen() throws IOException {
+    private synchronized void tryStartServing() {
         if (closed) {
-            return false;
+            return;
         }
+        try {
+            server = listen();
+            outageLogged = false;
+            LOG.info("HTTP listens on {}", addressText());
+        } catch (IOException e) {
+            if (!outageLogged) {
+                LOG.warn("HTTP can't listen on {}, will try again: {}", addressText(), e.getMessage());
+                outageLogged = true;
+            }
+        }
+    }
+
+    private String addressText() {
+        return NetUtil.toSocketAddressString(listenAddress);
+    }
+
+    private Listener listen() throws IOException {
         if (!hasSpareDescriptors.getAsBoolean()) {
             // A server that starts only partly would leak its descriptors.
             throw new IOException(TOO_MANY_FILES);
         }
         ClientLimits limits = new ClientLimits(streams::recordRefusal);
-        server = new Listener(
+        // The listener itself accepts any number of clients, because ClientLimits evicts the surplus.
+        return new Listener(
                 listenAddress, Integer.MAX_VALUE, client -> new HttpExchange(client, limits, this::route).start());
-        return true;
     }
 
     private void route(HttpRequest request, HttpExchange exchange) {

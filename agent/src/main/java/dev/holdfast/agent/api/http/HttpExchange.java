@@ -37,6 +37,10 @@ import org.slf4j.LoggerFactory;
 /**
  * Handles one HTTP connection, which carries a single request without a body and its response. Both have a
  * deadline, so that slow clients cannot hold connections open.
+ *
+ * <p>{@link #start} waits for the request and passes it to the router. The router responds with exactly one call of
+ * {@code send}, {@link #refuse} or {@link #stream}, each of which closes the connection in the end. Everything runs on
+ * Netty's event loop, except for the body of a stream.
  */
 final class HttpExchange extends SimpleChannelInboundHandler<HttpObject> {
     /** The limit for the request line, and for the headers, in bytes. */
@@ -45,11 +49,13 @@ final class HttpExchange extends SimpleChannelInboundHandler<HttpObject> {
     private static final Logger LOG = LoggerFactory.getLogger(HttpExchange.class);
     private static final Duration REQUEST_TIMEOUT = Duration.ofSeconds(10);
     private static final Duration RESPONSE_TIMEOUT = Duration.ofSeconds(30);
+    /** How long the connection stays open after {@link #refuse}, so that the client can read the error. */
     private static final Duration LINGER = Duration.ofMillis(500);
 
     private final Channel client;
     private final ClientLimits limits;
     private final BiConsumer<HttpRequest, HttpExchange> router;
+    /** Disconnects the client when it expires. Starting it again replaces the previous timeout. */
     private final Deadline deadline;
 
     /** Browsers must not cache the response, guess its type, run scripts in it or embed it. */
@@ -140,7 +146,8 @@ final class HttpExchange extends SimpleChannelInboundHandler<HttpObject> {
     void stream(HttpRequest request, String contentType, Runnable body) {
         HttpResponse head = new DefaultHttpResponse(
                 HttpVersion.HTTP_1_1, HttpResponseStatus.OK, headers.set("Content-Type", contentType));
-        HttpUtil.setTransferEncodingChunked(head, request.protocolVersion().minorVersion() > 0);
+        boolean isHttp11 = request.protocolVersion().minorVersion() > 0;
+        HttpUtil.setTransferEncodingChunked(head, isHttp11);
         var _ = client.write(head);
         Thread writer = Thread.startVirtualThread(() -> {
             if (!request.method().equals(HttpMethod.HEAD)) {

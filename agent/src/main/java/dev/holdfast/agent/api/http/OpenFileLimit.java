@@ -20,11 +20,13 @@ final class OpenFileLimit {
             openTogether(SPARE_DESCRIPTORS);
             return true;
         } catch (IOException e) {
-            // The open may have failed because the file is missing. Checking that needs no descriptor.
+            // Without /dev/null the test proves nothing, so assume that there are enough descriptors. Files.exists
+            // needs no descriptor.
             return !Files.exists(DEV_NULL);
         }
     }
 
+    /** Opens {@code count} files. The recursion keeps all of them open until the last one has been opened. */
     private static void openTogether(int count) throws IOException {
         try (InputStream _ = Files.newInputStream(DEV_NULL)) {
             if (count > 1) {

@@ -13,8 +13,10 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Caches one HTTP page, to limit the CPU time that clients can consume. A page is cached for ten times as long
- * as it took to build, but for 500 ms at most. So any number of clients use about a tenth of a core, while a
- * single client still gets current data.
+ * as it took to build, but for 500 ms at most, so that its data stays current.
+ *
+ * <p>If a build takes up to 50 ms, any number of clients therefore cost about a tenth of a core. Slower builds
+ * take a larger share, but only one runs at a time.
  */
 final class PageCache {
     private static final Logger LOG = LoggerFactory.getLogger(PageCache.class);
@@ -22,7 +24,9 @@ final class PageCache {
     private static final long MAX_CACHE_NANOS = Duration.ofMillis(500).toNanos();
 
     private final Supplier<Pages.Page> source;
+    /** The running or most recent build; null before the first request. Only the event loop uses this field. */
     private @Nullable Promise<Response> latest;
+    /** The {@link System#nanoTime} at which {@link #latest} expires. The builder sets it before it completes. */
     private volatile long expiryNanos;
 
     /**
@@ -50,12 +54,16 @@ final class PageCache {
      * becomes a 500 response. Must be called on the event loop.
      */
     Future<Response> get() {
-        if (latest == null || (latest.isDone() && System.nanoTime() - expiryNanos >= 0)) {
+        if (latest == null || (latest.isDone() && hasExpired())) {
             Promise<Response> next = NetworkLoop.LOOP.newPromise();
             Thread.startVirtualThread(() -> build(next));
             latest = next;
         }
         return latest;
+    }
+
+    private boolean hasExpired() {
+        return System.nanoTime() - expiryNanos >= 0;
     }
 
     private void build(Promise<Response> result) {

@@ -26,11 +26,15 @@ public final class ServerSentEvents {
     /** The longest time between two events. After 1.5 s without one, the page treats the host as unreachable. */
     private static final Duration HEARTBEAT_INTERVAL = Duration.ofSeconds(1);
 
+    /** The first chunk of a stream. It makes the browser reconnect 500 ms after the stream ends. */
     private static final byte[] RECONNECT_DELAY_FIELD = bytes("retry: 500\n\n");
+
     private static final byte[] HEARTBEAT = bytes("event: beat\ndata: 1\n\n");
 
     private final Feed feed;
     private final Map<HttpRefusal, Long> refusals = new EnumMap<>(HttpRefusal.class);
+
+    // The cache of encode(): a version's bytes and its number. Guarded by this object's lock.
     private byte @Nullable [] latestChunk;
     private long latestNumber;
 
@@ -45,16 +49,16 @@ public final class ServerSentEvents {
         }
     }
 
-    /** Streams events until the stream's lifetime ends or the client disconnects. */
+    /** Streams events until the stream's lifetime ends or the client disconnects. Each client has its own thread. */
     void serve(HttpExchange exchange) {
         long deadline = System.nanoTime() + STREAM_LIFETIME.toNanos();
         try {
-            byte[] next = RECONNECT_DELAY_FIELD;
-            long lastSent = 0;
-            while (exchange.writeChunk(next) && deadline - System.nanoTime() > 0) {
-                Optional<Feed.Version> version = feed.next(lastSent, HEARTBEAT_INTERVAL);
-                lastSent = version.map(Feed.Version::number).orElse(lastSent);
-                next = version.map(this::encode).orElse(HEARTBEAT);
+            boolean connected = exchange.writeChunk(RECONNECT_DELAY_FIELD);
+            long lastSent = Feed.BEFORE_FIRST_VERSION;
+            while (connected && deadline - System.nanoTime() > 0) {
+                Optional<Feed.Version> update = feed.next(lastSent, HEARTBEAT_INTERVAL);
+                lastSent = update.map(Feed.Version::number).orElse(lastSent);
+                connected = exchange.writeChunk(update.map(this::encode).orElse(HEARTBEAT));
             }
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
@@ -89,6 +93,9 @@ public final class ServerSentEvents {
      * memory.
      */
     public interface Feed {
+        /** A number below that of every version, with which {@link #next} accepts any version. */
+        long BEFORE_FIRST_VERSION = 0;
+
         /**
          * One version of the value.
          *
@@ -100,7 +107,7 @@ public final class ServerSentEvents {
         /**
          * Waits for a version newer than the given one. Several virtual threads may call this at once.
          *
-         * @param afterVersion a version number; 0 accepts any version
+         * @param afterVersion the number of the last version that the caller has, or {@link #BEFORE_FIRST_VERSION}
          * @param timeout how long to wait
          * @return empty if there was none in time
          */

@@ -38,8 +38,10 @@ record StatusPage(String contentSecurityPolicy, PageCache.Response response) {
         }
     }
 
+    /** Returns the policy's hash expression for the content of the page's first element with the given name. */
     private static String hash(String html, String element) {
-        int start = html.indexOf("<" + element + ">") + element.length() + 2;
+        String openingTag = "<" + element + ">";
+        int start = html.indexOf(openingTag) + openingTag.length();
         String content = html.substring(start, html.indexOf("</" + element + ">", start));
         try {
             byte[] hash = MessageDigest.getInstance("SHA-256").digest(content.getBytes(StandardCharsets.UTF_8));

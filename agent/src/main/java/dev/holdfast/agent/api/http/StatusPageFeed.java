@@ -19,9 +19,18 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Publishes the status of all agents to the web status page, as numbered versions that clients wait for. Polling
- * runs only while a client is reading. This host and its peers are polled by separate jobs, so an unresponsive
- * peer never delays this host's status.
+ * Publishes the status of all agents to the web status page, as numbered versions that clients wait for. The
+ * feed polls only while clients are reading:
+ * <ol>
+ * <li>A call of {@link #next} on an idle feed discards the outdated data, and wakes two jobs.
+ * <li>The peers job fetches the other agents' reports. The local job adds this host's report, and publishes a
+ * version if the content has changed. With separate jobs, an unresponsive peer never delays this host's status.
+ * <li>Until the first poll of the peers has ended, versions cover only this host. Later versions are
+ * <em>complete</em>.
+ * <li>When no client has called for {@link #IDLE_TIMEOUT}, the feed becomes idle again.
+ * </ol>
+ *
+ * <p>This object's lock guards all non-final fields, and clients wait on it. It is never held during a poll.
  */
 public final class StatusPageFeed implements Feed, AutoCloseable {
     /** How often the status is polled. VRRP transitions also trigger an update. */
@@ -31,21 +40,35 @@ public final class StatusPageFeed implements Feed, AutoCloseable {
     private static final Duration IDLE_TIMEOUT = Duration.ofSeconds(15);
 
     private final StatusSource source;
-    private List<Agent> peerReports = List.of();
+    private final Scheduler.Job localJob;
+    private final Scheduler.Job peersJob;
+
+    /** The last answer of each peer, by address. Only the local job uses this map, so it needs no lock. */
     private final Map<String, LastAnswer> lastAnswers = new HashMap<>();
+
+    /** False while the feed is idle. */
+    private boolean polling;
+
+    /** The {@link System#nanoTime} after which the feed becomes idle. Each call of {@link #next} sets it anew. */
+    private long activeUntilNanos;
+
+    private boolean closed;
+
+    /** Whether {@link #peerReports} has been fetched since polling last started. */
     private boolean peersPolled;
+
+    private List<Agent> peerReports = List.of();
+
+    /** Null from each start of polling until the first version is published. */
     private @Nullable Version latest;
+
     private boolean latestIsComplete;
 
     /** The checksum of the latest version, without its timestamp. */
     private @Nullable String latestChecksum;
 
-    private long activeUntilNanos;
-    private final Scheduler.Job localJob;
-    private final Scheduler.Job peersJob;
-    private long lastVersionNumber;
-    private boolean running;
-    private boolean closed;
+    /** Never reset, so that version numbers keep increasing across idle periods. */
+    private long lastVersionNumber = BEFORE_FIRST_VERSION;
 
     /** The name and time of an agent's last answer. */
     private record LastAnswer(String node, Instant at) {}
@@ -60,12 +83,13 @@ public final class StatusPageFeed implements Feed, AutoCloseable {
     public synchronized Optional<Version> next(long afterVersion, Duration timeout) throws InterruptedException {
         long deadline = System.nanoTime() + timeout.toNanos();
         activeUntilNanos = System.nanoTime() + timeout.plus(IDLE_TIMEOUT).toNanos();
-        start();
+        startPollingIfIdle();
         while (latest == null || latest.number() <= afterVersion) {
             long remaining = deadline - System.nanoTime();
             if (remaining <= 0 || closed) {
                 return Optional.empty();
             }
+            // Round up, because wait(0) would wait forever.
             wait(TimeUnit.NANOSECONDS.toMillis(remaining) + 1);
         }
         return Optional.of(latest);
@@ -74,7 +98,7 @@ public final class StatusPageFeed implements Feed, AutoCloseable {
     /** Waits for a version that has the other agents' answers. Returns the latest version after the timeout. */
     public synchronized Optional<Version> awaitComplete(Duration timeout) throws InterruptedException {
         long deadline = System.nanoTime() + timeout.toNanos();
-        Optional<Version> version = next(0, timeout);
+        Optional<Version> version = next(BEFORE_FIRST_VERSION, timeout);
         while (version.isPresent() && !latestIsComplete) {
             Duration remaining = Duration.ofNanos(deadline - System.nanoTime());
             if (!remaining.isPositive()) {
@@ -97,9 +121,9 @@ public final class StatusPageFeed implements Feed, AutoCloseable {
         notifyAll();
     }
 
-    private void start() {
-        if (!running && !closed) {
-            running = true;
+    private void startPollingIfIdle() {
+        if (!polling && !closed) {
+            polling = true;
             latest = null;
             latestChecksum = null;
             latestIsComplete = false;
@@ -111,13 +135,15 @@ public final class StatusPageFeed implements Feed, AutoCloseable {
     }
 
     private void pollLocal() {
-        if (hasReaders()) {
-            publish(source.localReport());
+        stopPollingIfUnused();
+        if (isPolling()) {
+            publishIfChanged(source.localReport());
         }
     }
 
     private void pollPeers() throws InterruptedException {
-        if (hasReaders()) {
+        stopPollingIfUnused();
+        if (isPolling()) {
             List<Agent> answers = source.peerReports();
             synchronized (this) {
                 peerReports = answers;
@@ -128,28 +154,33 @@ public final class StatusPageFeed implements Feed, AutoCloseable {
     }
 
     private Duration nextDelay() {
-        return hasReaders() ? POLL_INTERVAL : Scheduler.UNTIL_WOKEN;
+        stopPollingIfUnused();
+        return isPolling() ? POLL_INTERVAL : Scheduler.UNTIL_WOKEN;
     }
 
-    private synchronized boolean hasReaders() {
-        running = running && !closed && System.nanoTime() - activeUntilNanos <= 0;
-        return running;
+    private synchronized void stopPollingIfUnused() {
+        boolean idleTimeoutElapsed = System.nanoTime() - activeUntilNanos > 0;
+        if (closed || idleTimeoutElapsed) {
+            polling = false;
+        }
     }
 
-    private void publish(Optional<HostReport> localReport) {
+    private synchronized boolean isPolling() {
+        return polling;
+    }
+
+    private void publishIfChanged(Optional<HostReport> localReport) {
         List<Agent> answers;
         boolean isComplete;
         synchronized (this) {
             answers = peerReports;
             isComplete = peersPolled;
         }
-        lastAnswers
-                .keySet()
-                .retainAll(answers.stream()
-                        .flatMap(agent -> agent.address().stream())
-                        .toList());
+        List<String> currentPeerAddresses =
+                answers.stream().flatMap(agent -> agent.address().stream()).toList();
+        lastAnswers.keySet().retainAll(currentPeerAddresses);
         List<Agent> agents = Stream.concat(
-                        Stream.of(Agent.local(localReport)), answers.stream().map(this::withLastAnswer))
+                        Stream.of(Agent.local(localReport)), answers.stream().map(this::recordOrRestoreLastAnswer))
                 .toList();
         ClusterReport report =
                 isComplete ? ClusterReport.of(agents, Instant.now()) : partialReport(agents, localReport);
@@ -167,11 +198,11 @@ public final class StatusPageFeed implements Feed, AutoCloseable {
     /** Returns a report with only this host's problems, for use until the peers have been polled. */
     private static ClusterReport partialReport(List<Agent> agents, Optional<HostReport> localReport) {
         List<Finding> problems = localReport.map(HostReport::problems).orElse(List.of());
-        return new ClusterReport(agents, problems, List.of(), false, Instant.now());
+        return new ClusterReport(agents, problems, /* addresses= */ List.of(), /* complete= */ false, Instant.now());
     }
 
     /** Remembers when an agent responds, and fills in that name and time once it stops responding. */
-    private Agent withLastAnswer(Agent agent) {
+    private Agent recordOrRestoreLastAnswer(Agent agent) {
         if (agent.address().isEmpty()) {
             return agent;
         }

@@ -5,6 +5,7 @@ import dev.holdfast.agent.monitoring.firewall.FirewallProbes;
 import dev.holdfast.agent.monitoring.status.ClusterReport;
 import dev.holdfast.agent.monitoring.status.HostFindings;
 import dev.holdfast.agent.runtime.ControlException;
+import dev.holdfast.agent.runtime.DefaultPaths;
 import dev.holdfast.config.HoldfastConfig;
 import dev.holdfast.config.TrackConfig;
 import dev.holdfast.config.loader.ConfigHostChecks.Host;
@@ -46,6 +47,9 @@ import java.util.stream.Stream;
  * Runs the checks of {@code holdfast doctor}: the configuration file, scripts, capabilities, Docker's socket,
  * network interfaces, other VRRP routers and firewalls. Each problem becomes a {@link Finding} with a command
  * that fixes it. The checks change nothing, but block for a few seconds while they listen for VRRP adverts.
+ *
+ * <p>{@link #examine} creates one instance per run, which collects the results. Each check either calls
+ * {@link #recordCheck}, with an empty list if it passed, or notes in {@link #skipped} why it could not run.
  */
 public final class Doctor {
     /** The word in {@link Result#openPorts} that the user has to replace with the hosts' subnet. */
@@ -93,7 +97,7 @@ public final class Doctor {
 
     /** Returns the result for a host that has no configuration file. */
     public static Result missingConfigResult(Path file) {
-        Path keepalived = Path.of("/etc/keepalived/keepalived.conf");
+        Path keepalived = DefaultPaths.KEEPALIVED_CONF;
         String remedy = Files.exists(keepalived)
                 ? "holdfast init   # takes over " + keepalived
                 : "holdfast init   # asks, and writes it";
@@ -102,7 +106,7 @@ public final class Doctor {
                 file.toString(),
                 "there is no " + file + ", and no other file was given with -c",
                 remedy);
-        return new Result(1, List.of(missing), List.of(), List.of(), List.of());
+        return new Result(/* checks= */ 1, List.of(missing), List.of(), List.of(), List.of());
     }
 
     /**
@@ -127,7 +131,7 @@ public final class Doctor {
         Doctor doctor = new Doctor(config, new ConfigFix(file, hocon), progress);
         progress.accept("the configuration " + file);
         doctor.checkFilePermissions(file);
-        ScriptCheck.checkAll(config, doctor::add);
+        ScriptCheck.checkAll(config, doctor::recordCheck);
         doctor.checkConfigWarnings(loaded);
         if (cluster.isEmpty()) {
             // A running agent has its capabilities, even if this user does not.
@@ -153,7 +157,7 @@ public final class Doctor {
 
     private void checkCapabilities() {
         host.readCapabilities()
-                .ifPresent(effective -> add(SystemSettingsCheck.checkCapabilities(
+                .ifPresent(effective -> recordCheck(SystemSettingsCheck.checkCapabilities(
                         effective, config.vrrp().realTime())));
     }
 
@@ -161,7 +165,7 @@ public final class Doctor {
         progress.accept("the status of the agents");
         // Warnings about this file have already been reported, with more specific fixes.
         boolean sameFile = cluster.configFile().equals(Optional.of(fix.file().toString()));
-        add(cluster.findings()
+        recordCheck(cluster.findings()
                 .filter(problem -> !(sameFile && HostFindings.isLocalConfigWarning(problem)))
                 .toList());
     }
@@ -171,10 +175,11 @@ public final class Doctor {
         progress.accept("packets to and from the other hosts");
         try {
             FirewallProbes.Report report = agent.send("probe", FirewallProbes.Report.class);
+            // Each firewall tool runs once, however many packets were lost.
             Map<String, String> outputs = new HashMap<>();
             FirewallAdvice advice =
                     new FirewallAdvice(command -> outputs.computeIfAbsent(command, this::commandOutput));
-            add(report.lost().stream().map(advice::toFinding).toList());
+            recordCheck(report.lost().stream().map(advice::toFinding).toList());
             return report.unmeasured();
         } catch (ControlException e) {
             return List.of("packets between the hosts: " + e.getMessage());
@@ -193,7 +198,7 @@ public final class Doctor {
     /** Returns only the problems that the agents report, for a user who may not read the configuration. */
     public static Result clusterOnlyResult(ClusterReport cluster) {
         return new Result(
-                1,
+                /* checks= */ 1,
                 cluster.problems(),
                 List.of("everything else: this user may not read the configuration"),
                 List.of("packets between the hosts: that needs sudo"),
@@ -214,7 +219,8 @@ public final class Doctor {
                 })
                 .toList();
         List<Finding> problems = HostFindings.ofWarnings(warnings, fix.file().toString());
-        add(problems);
+        recordCheck(problems);
+        // The remaining warnings are too minor to be findings, so they are only counted.
         if (warnings.size() > problems.size()) {
             skipped.add(
                     (warnings.size() - problems.size()) + " notes on the configuration: holdfast check " + fix.file());
@@ -222,7 +228,7 @@ public final class Doctor {
     }
 
     /** Counts one check and records its findings. */
-    private void add(List<Finding> problems) {
+    private void recordCheck(List<Finding> problems) {
         checks++;
         findings.addAll(problems);
     }
@@ -231,19 +237,18 @@ public final class Doctor {
         boolean hasPassword =
                 config.vrrp().specs().stream().anyMatch(spec -> spec.authentication() instanceof Authentication.Pass);
         if (hasPassword && HostInspector.hasAnyPermission(file, WORLD_READABLE)) {
-            add(List.of(new Finding(
+            recordCheck(List.of(new Finding(
                     FindingCode.PASSWORD_READABLE,
                     file.toString(),
                     "everybody may read " + file + ", which holds a password",
                     "chmod o= " + file)));
         } else {
-            add(List.of());
+            recordCheck(List.of());
         }
     }
 
     private void checkDockerSocket(boolean agentRuns) {
-        if (!config.swarm().enabled()
-                || !"unix".equals(config.swarm().dockerHost().getScheme())) {
+        if (!config.swarm().enabled()) {
             return;
         }
         Path socket = Path.of(config.swarm().dockerHost().getPath());
@@ -255,28 +260,29 @@ public final class Doctor {
         if (!Files.exists(socket) && !expectsDocker()) {
             skipped.add("Docker: it is not installed; it will be watched when it comes");
         } else if (!Files.exists(socket)) {
-            add(List.of(new Finding(
+            recordCheck(List.of(new Finding(
                     FindingCode.DOCKER_SOCKET_MISSING,
                     socket.toString(),
                     "the Swarm is watched, and " + socket + " is not there",
                     "systemctl start docker")));
         } else if (!Files.isReadable(socket) || !Files.isWritable(socket)) {
-            add(List.of(new Finding(
+            recordCheck(List.of(new Finding(
                     FindingCode.DOCKER_SOCKET_REFUSED,
                     socket.toString(),
                     "this user may not use " + socket,
                     "sudo holdfast doctor   # or: usermod -aG docker USER, which gives that user root access")));
         } else if (!acceptsConnections(socket)) {
-            add(List.of(new Finding(
+            recordCheck(List.of(new Finding(
                     FindingCode.DOCKER_SOCKET_REFUSED,
                     socket.toString(),
                     "the Swarm is watched, and Docker does not run: nobody listens at " + socket,
                     "systemctl start docker   # if it stops again: journalctl -u docker, and holdfast heal status")));
         } else {
-            add(List.of());
+            recordCheck(List.of());
         }
     }
 
+    /** Returns whether a missing socket is a problem: Docker is installed, or an instance requires a Swarm. */
     private boolean expectsDocker() {
         boolean hasUnit = Stream.of("/etc", "/lib", "/usr/lib")
                 .anyMatch(root -> Files.exists(Path.of(root, "systemd/system/docker.service")));
@@ -294,6 +300,7 @@ public final class Doctor {
         }
     }
 
+    /** Checks each instance's interface, and looks for conflicting routers on this host and on the network. */
     private void checkNetwork() throws InterruptedException {
         List<InterfaceInfo> interfaces;
         try {
@@ -309,16 +316,18 @@ public final class Doctor {
                 .map(VipAddress::address)
                 .collect(Collectors.toSet());
         List<InstanceSpec> runningKeepalived = host.findRunningKeepalivedInstances();
+        // A running keepalived is usually enabled too, and should be reported only once.
         List<InstanceSpec> enabledKeepalived =
                 runningKeepalived.isEmpty() ? host.findEnabledKeepalivedInstances() : List.of();
         Map<Segment, List<InstanceSpec>> segments = new LinkedHashMap<>();
         for (InstanceSpec spec : specs) {
             checkInterface(spec, interfaces, virtualAddresses);
-            add(OtherRoutersCheck.checkRunningKeepalived(spec, runningKeepalived));
-            add(OtherRoutersCheck.checkEnabledKeepalived(spec, enabledKeepalived));
+            recordCheck(OtherRoutersCheck.checkRunningKeepalived(spec, runningKeepalived));
+            recordCheck(OtherRoutersCheck.checkEnabledKeepalived(spec, enabledKeepalived));
             for (InterfaceInfo nic : interfaces) {
                 if (nic.name().equals(spec.interfaceName())) {
                     checkNetworkd(spec, nic);
+                    // Other routers' adverts can be observed only if they are multicast.
                     if (nic.up() && spec.transport() instanceof Transport.Multicast) {
                         segments.computeIfAbsent(new Segment(nic.index(), spec.family()), _ -> new ArrayList<>())
                                 .add(spec);
@@ -332,26 +341,27 @@ public final class Doctor {
     }
 
     private void checkInterface(InstanceSpec spec, List<InterfaceInfo> interfaces, Set<IpAddress> virtualAddresses) {
-        add(InterfaceCheck.checkLinkAndPrefix(spec, interfaces, virtualAddresses, fix));
-        add(InterfaceCheck.checkSideEffects(spec, interfaces, virtualAddresses, fix));
-        add(InterfaceCheck.checkBridgeOrBondPort(spec, Host.ofThisHost()::masterOf, fix));
+        recordCheck(InterfaceCheck.checkLinkAndPrefix(spec, interfaces, virtualAddresses, fix));
+        recordCheck(InterfaceCheck.checkSideEffects(spec, interfaces, virtualAddresses, fix));
+        recordCheck(InterfaceCheck.checkBridgeOrBondPort(spec, Host.ofThisHost()::masterOf, fix));
         if (Host.isWireless(spec.interfaceName())) {
-            add(InterfaceCheck.checkWireless(spec, fix));
+            recordCheck(InterfaceCheck.checkWireless(spec, fix));
         }
-        add(SystemSettingsCheck.checkSysctls(spec, HostInspector::readSysctl));
+        recordCheck(SystemSettingsCheck.checkSysctls(spec, HostInspector::readSysctl));
     }
 
     private void checkNetworkd(InstanceSpec spec, InterfaceInfo nic) {
         // networkd treats an address with a lifetime as a DHCP lease, and no safe setting preserves one.
         if (spec.vipLifetime().isZero()) {
             host.readNetworkdFiles(nic.index())
-                    .ifPresent(
-                            files -> add(SystemSettingsCheck.checkNetworkd(nic.name(), files.link(), files.network())));
+                    .ifPresent(files ->
+                            recordCheck(SystemSettingsCheck.checkNetworkd(nic.name(), files.link(), files.network())));
         }
     }
     /** An interface and IP family. One scan covers all instances on it. */
     private record Segment(int ifindex, IpFamily family) {}
 
+    /** Listens for the adverts on a segment, long enough for its slowest instance, and reports conflicts. */
     private void checkAdverts(Segment segment, List<InstanceSpec> specs) throws InterruptedException {
         Set<IpAddress> groups = new HashSet<>();
         Duration listenTime = Duration.ZERO;
@@ -367,7 +377,7 @@ public final class Doctor {
                 + Math.max(1, listenTime.toSeconds()) + " s");
         try {
             Set<ObservedAdvert> adverts = NetworkScan.overhear(segment.ifindex(), segment.family(), groups, listenTime);
-            specs.forEach(spec -> add(OtherRoutersCheck.checkAdverts(spec, adverts, fix)));
+            specs.forEach(spec -> recordCheck(OtherRoutersCheck.checkAdverts(spec, adverts, fix)));
         } catch (EngineException e) {
             skipped.add("adverts on " + specs.getFirst().interfaceName() + ": " + e.getMessage());
         }

@@ -19,11 +19,17 @@ import java.util.stream.Collectors;
 /**
  * Turns a lost test packet into a {@link Finding} with the command that opens this host's firewall. It detects
  * which firewall is in use (firewalld, ufw, nftables or iptables), but does not interpret the existing rules.
+ *
+ * <p>Throughout this class, {@code peer} is the address or subnet of the other host, and {@code inbound} is true for
+ * traffic that this host receives.
  */
 final class FirewallAdvice {
     /** Matches a table header or a filter chain in the output of {@code nft list chains}. */
     private static final Pattern TABLE_OR_CHAIN = Pattern.compile("(?m)^table (?<table>\\w+ \\S+)"
             + "|chain (?<chain>[\\w.-]+) \\{[^}]*?type filter hook (?<hook>input|prerouting|output|postrouting)");
+
+    /** The IP protocol number of VRRP, which has no ports. */
+    private static final String VRRP_PROTOCOL = "112";
 
     private final Function<String, String> commandOutput;
 
@@ -41,10 +47,10 @@ final class FirewallAdvice {
                     packets + " do not reach " + lost.to() + ", but small ones do",
                     "ip link show   # on both: the MTU must be the same, and the network between them must carry it");
         }
+        // Unless the sender's own firewall rejected the packet, the receiver's firewall is the suspect.
         String host = lost.droppedBySender() ? lost.from() : lost.to();
-        // The other host is at fault if it dropped a packet to this host when sending, or a packet from this host when
-        // receiving.
-        boolean droppedByOtherHost = lost.inbound() == lost.droppedBySender();
+        boolean otherHostIsSender = lost.inbound();
+        boolean droppedByOtherHost = lost.droppedBySender() ? otherHostIsSender : !otherHostIsSender;
         String remedy = droppedByOtherHost
                 ? "sudo holdfast doctor   # on " + host + ": it prints the command for that firewall"
                 : commandsToAllow(lost.traffic(), lost.address(), lost.inbound());
@@ -59,14 +65,17 @@ final class FirewallAdvice {
     /** Returns one command for each firewall chain in use, because a packet has to pass all of them. */
     private String commandsToAllow(RequiredTraffic traffic, String peer, boolean inbound) {
         String family = nftFamily(traffic.group().orElse(peer));
-        String iptables = family + "tables";
+        String iptables = family.equals("ip6") ? "ip6tables" : "iptables";
         Set<String> commands = nftablesCommands(traffic, peer, inbound, family);
 
         String chain = inbound ? "INPUT" : "OUTPUT";
         String rules = commandOutput.apply(iptables + " -S " + chain).strip();
-        if (rules.contains("-j ufw") && commandOutput.apply("ufw status").contains(": active")) {
+        boolean managedByUfw =
+                rules.contains("-j ufw") && commandOutput.apply("ufw status").contains(": active");
+        boolean acceptsEverything = rules.isEmpty() || rules.equals("-P " + chain + " ACCEPT");
+        if (managedByUfw) {
             commands.add(ufwCommand(traffic, peer, inbound));
-        } else if (!rules.isEmpty() && !rules.equals("-P " + chain + " ACCEPT")) {
+        } else if (!acceptsEverything) {
             commands.add(iptables + " -I " + chain + " " + iptablesRule(traffic, peer, inbound));
         }
         if (commands.isEmpty()) {
@@ -82,6 +91,7 @@ final class FirewallAdvice {
     /** Returns the commands for firewalld and for the nftables chains that the administrator manages directly. */
     private Set<String> nftablesCommands(RequiredTraffic traffic, String peer, boolean inbound, String family) {
         Set<String> commands = new LinkedHashSet<>();
+        // The output has a header such as "table inet filter", followed by the chains of that table.
         String table = "";
         Matcher match = TABLE_OR_CHAIN.matcher(commandOutput.apply("nft list chains"));
         while (match.find()) {
@@ -92,6 +102,7 @@ final class FirewallAdvice {
             String chain = table + " " + match.group("chain");
             boolean isCustomTable = table.matches("(inet|" + family + ") (?!firewalld|docker)[\\w.-]+");
             boolean isInboundChain = match.group("hook").matches("input|prerouting");
+            // iptables keeps its chains in nftables too, such as "ip filter INPUT". The caller covers those.
             boolean belongsToIptables = chain.matches("ip6? (filter|raw|mangle|security) [A-Z]+");
             if (inbound && table.equals("inet firewalld")) {
                 commands.add(firewalldCommand(List.of(traffic), peer));
@@ -161,13 +172,15 @@ final class FirewallAdvice {
 
     private static String nftRule(RequiredTraffic traffic, String peer, boolean inbound) {
         String source = inbound && needsSourceFilter(traffic) ? nftFamily(peer) + " saddr " + peer + " " : "";
-        String match = traffic.isVrrp() ? "meta l4proto 112" : traffic.protocolName() + " dport " + traffic.port();
+        String match = traffic.isVrrp()
+                ? "meta l4proto " + VRRP_PROTOCOL
+                : traffic.protocolName() + " dport " + traffic.port();
         return source + match + " accept";
     }
 
     private static String iptablesRule(RequiredTraffic traffic, String peer, boolean inbound) {
         String source = inbound && needsSourceFilter(traffic) ? "-s " + peer + " " : "";
-        String match = traffic.isVrrp() ? "112" : traffic.protocolName() + " --dport " + traffic.port();
+        String match = traffic.isVrrp() ? VRRP_PROTOCOL : traffic.protocolName() + " --dport " + traffic.port();
         return source + "-p " + match + " -j ACCEPT";
     }
 

@@ -1,5 +1,6 @@
 package dev.holdfast.agent.cli.doctor;
 
+import dev.holdfast.agent.runtime.DefaultPaths;
 import dev.holdfast.config.report.ConfigException;
 import dev.holdfast.keepalived.ConfigLoader;
 import dev.holdfast.keepalived.KeepalivedImporter;
@@ -184,7 +185,7 @@ final class HostInspector {
                 return Path.of(argument.substring("--use-file=".length()));
             }
         }
-        return Path.of("/etc/keepalived/keepalived.conf");
+        return DefaultPaths.KEEPALIVED_CONF;
     }
 
     private static boolean isInOwnNetworkNamespace(String pid) {

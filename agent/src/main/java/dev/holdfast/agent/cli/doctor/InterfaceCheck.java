@@ -20,6 +20,7 @@ import java.util.stream.Stream;
 /** The {@link Doctor}'s checks of a VRRP instance's network interface: link, subnet, bridge or bond, and Wi-Fi. */
 final class InterfaceCheck {
     private static final int IPV6_HOST_PREFIX_LENGTH = 128;
+    /** The suggested number of missed adverts after which a BACKUP on Wi-Fi takes over. */
     private static final int WIFI_DOWN_TIMER_ADVERTS = 8;
 
     private InterfaceCheck() {}
@@ -66,6 +67,7 @@ final class InterfaceCheck {
         return List.copyOf(findings);
     }
 
+    /** Checks that the interface has an address of its own in the VIP's subnet, with the same prefix length. */
     private static Optional<Finding> checkPrefix(
             InstanceSpec spec, VipAddress vip, InterfaceInfo nic, Set<IpAddress> virtualAddresses, ConfigFix fix) {
         List<VipAddress> sameSubnet = nic.addresses().stream()
@@ -100,8 +102,13 @@ final class InterfaceCheck {
     }
 
     /**
-     * Checks whether a virtual address disturbs other programs: an IPv4 address by being the source of outgoing
-     * connections, or an IPv6 address by leaking its short lifetime into router advertisements.
+     * Checks whether a virtual address disturbs other programs:
+     * <ul>
+     * <li>If an IPv4 VIP was added before the host's own address, the kernel uses it as the source of outgoing
+     * connections, which then break when the VIP moves.
+     * <li>If an IPv6 VIP is the only address of its prefix, dnsmasq copies its short lifetime into router
+     * advertisements, and clients keep losing their addresses.
+     * </ul>
      */
     static List<Finding> checkSideEffects(
             InstanceSpec spec, List<InterfaceInfo> interfaces, Set<IpAddress> virtualAddresses, ConfigFix fix) {
@@ -124,17 +131,21 @@ final class InterfaceCheck {
                     .filter(address -> !virtualAddresses.contains(address))
                     .findFirst();
             if (vip.address().family() == IpFamily.IPV4) {
-                ownAddress
-                        .filter(_ -> subnet.getFirst().equals(vip.address()))
-                        .ifPresent(address -> findings.add(vipIsSourceFinding(vip, address, device)));
-            } else if (ownAddress.isEmpty()
-                    && vip.prefixLength() < IPV6_HOST_PREFIX_LENGTH
-                    && !vip.address().isLinkLocal()
-                    && !spec.vipLifetime().isZero()) {
+                if (ownAddress.isPresent() && subnet.getFirst().equals(vip.address())) {
+                    findings.add(vipIsSourceFinding(vip, ownAddress.get(), device));
+                }
+            } else if (ownAddress.isEmpty() && hasExpiringIpv6Prefix(spec, vip)) {
                 findings.add(lifetimeAdvertisedFinding(spec, vip, fix));
             }
         }
         return List.copyOf(findings);
+    }
+
+    private static boolean hasExpiringIpv6Prefix(InstanceSpec spec, VipAddress vip) {
+        boolean isAdvertisablePrefix =
+                vip.prefixLength() < IPV6_HOST_PREFIX_LENGTH && !vip.address().isLinkLocal();
+        boolean isPermanent = spec.vipLifetime().isZero();
+        return isAdvertisablePrefix && !isPermanent;
     }
 
     private static Finding vipIsSourceFinding(VipAddress vip, IpAddress ownAddress, String device) {

@@ -24,8 +24,11 @@ import org.jspecify.annotations.Nullable;
  */
 public final class ConfigDraft implements AutoCloseable {
     private final Path file;
+    /** The temporary files written so far. {@link #close} deletes those that were not committed. */
     private final List<AtomicFile> staged = new ArrayList<>();
+
     private String text;
+    /** Null if the secret file is to stay as it is. */
     private @Nullable ClusterSecret secret;
 
     /** Creates a draft with the initial {@code text}, to be written to {@code file}. */
@@ -59,7 +62,9 @@ public final class ConfigDraft implements AutoCloseable {
         String assignment = "holdfast." + key + " = ";
         // JSON is valid HOCON.
         String json = JsonCodec.writeVerbatim(value);
-        text = text.replaceAll("(?m)^" + Pattern.quote(assignment) + ".*[\"\\]]\n", "") + assignment + json + "\n";
+        // Only a line that ends in a quote or a bracket is removed; any other may open a value of several lines.
+        String previousLine = "(?m)^" + Pattern.quote(assignment) + ".*[\"\\]]\n";
+        text = text.replaceAll(previousLine, "") + assignment + json + "\n";
     }
 
     /** Sets the secret that {@link #commit} writes, and points the configuration at the secret file. */
@@ -91,14 +96,17 @@ public final class ConfigDraft implements AutoCloseable {
      * Replaces each file atomically. Only the owner can read them, because URLs and commands may contain passwords.
      */
     public void commit() throws IOException {
+        // If the file is a symbolic link, replace its target and keep the link.
         Path target = Files.exists(file) ? file.toRealPath() : file;
         AtomicFile config = stage(target, text);
+        // The secret is committed first, so that the configuration never refers to a missing file.
         if (secret != null) {
             stage(secretFile(file), secret.token() + "\n").commit();
         }
         config.commit();
     }
 
+    /** Writes the content to a temporary file, creating the target's directory if needed. */
     private AtomicFile stage(Path target, String content) throws IOException {
         Files.createDirectories(target.resolveSibling(""));
         AtomicFile pending = new AtomicFile(target, AtomicFile.Mode.PRIVATE_DURABLE);

@@ -106,6 +106,7 @@ public record InitConfigFile(
     /** Renders the shared settings that differ from the defaults. */
     private String renderSharedSettings() {
         List<String> lines = new ArrayList<>();
+        // IPv6 implies version 3.
         if (settings.version() == 3 && addresses.getFirst().address().family() == IpFamily.IPV4) {
             lines.add("version = 3");
         }

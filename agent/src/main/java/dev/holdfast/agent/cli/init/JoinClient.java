@@ -49,6 +49,8 @@ public final class JoinClient implements AutoCloseable {
     public JoinClient(InetSocketAddress address, ClusterSecret secret) throws GeneralSecurityException {
         this.address = address;
         this.memberHost = address.getAddress().getHostAddress();
+        // The channel connects and retries in the background. This client serves no requests, so its handler is a
+        // stub.
         this.channel = new PeerChannel(
                 "join-" + UUID.randomUUID(),
                 new InetSocketAddress(0),

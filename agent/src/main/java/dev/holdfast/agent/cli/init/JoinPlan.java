@@ -77,15 +77,15 @@ public record JoinPlan(MemberList members, List<String> reachableMembers, HostSu
         SharedSettings adapted = shared;
         HoldfastConfig config = shared.load();
         for (InstanceSpec spec : config.vrrp().specs()) {
+            // The file may assign priorities by host name, also to hosts that have not joined yet.
             List<Integer> reserved = config.vrrp().nodes().stream()
                     .flatMap(node -> shared.priorityOf(spec.name(), node).stream())
                     .toList();
+            String chosenInterface = interfaceName.orElseGet(() -> chooseInterface(spec));
+            int chosenPriority = priority.or(() -> shared.priorityOf(spec.name(), name))
+                    .orElseGet(() -> choosePriority(name, reserved));
             adapted = adapted.withInstance(
-                    spec.name(),
-                    interfaceName.orElseGet(() -> chooseInterface(spec)),
-                    priority.or(() -> shared.priorityOf(spec.name(), name))
-                            .orElseGet(() -> choosePriority(name, reserved)),
-                    ClusterAdverts.transport(spec, name, members));
+                    spec.name(), chosenInterface, chosenPriority, ClusterAdverts.transport(spec, name, members));
         }
         return adapted;
     }
@@ -97,6 +97,7 @@ public record JoinPlan(MemberList members, List<String> reachableMembers, HostSu
     private String chooseInterface(InstanceSpec spec) {
         boolean hasSameName =
                 host.interfaces().stream().anyMatch(nic -> nic.name().equals(spec.interfaceName()));
+        // An address that is link-local or is bound to another device reveals nothing about the VRRP interface.
         Optional<IpAddress> firstVip = spec.addresses().stream()
                 .filter(vip ->
                         vip.options().device().isEmpty() && !vip.address().isLinkLocal())
@@ -106,6 +107,7 @@ public record JoinPlan(MemberList members, List<String> reachableMembers, HostSu
             return spec.interfaceName();
         }
         IpAddress vip = firstVip.get();
+        // Without a matching subnet, findInterface returns the default interface, which ranks below the same name.
         return InitDefaults.findInterface(vip, host)
                 .filter(nic -> !hasSameName || nic.addresses().stream().anyMatch(own -> own.networkContains(vip)))
                 .map(InterfaceInfo::name)

@@ -4,6 +4,7 @@ import dev.holdfast.agent.monitoring.status.AddressGroup.Member;
 import dev.holdfast.agent.monitoring.status.ClusterReport.Agent;
 import dev.holdfast.agent.monitoring.status.ClusterReport.UnreachableReason;
 import dev.holdfast.agent.monitoring.status.InstanceReport.TransportMode;
+import dev.holdfast.agent.runtime.DefaultPaths;
 import dev.holdfast.agent.runtime.text.Printable;
 import dev.holdfast.config.TrackerKind;
 import dev.holdfast.swarm.core.finding.Advice;
@@ -230,8 +231,10 @@ final class VrrpFindings {
 
     /** Returns the command that edits the configuration. It uses this host's path, because a peer's is untrusted. */
     private String editCommand(String hint) {
-        String file =
-                agents.getFirst().status().map(local -> local.config().file()).orElse("/etc/holdfast/holdfast.conf");
+        String file = agents.getFirst()
+                .status()
+                .map(local -> local.config().file())
+                .orElse(DefaultPaths.CONFIG_FILE.toString());
         return "sudoedit " + file + "   # " + hint;
     }
 

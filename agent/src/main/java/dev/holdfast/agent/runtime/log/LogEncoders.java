@@ -14,9 +14,17 @@ import ch.qos.logback.core.encoder.LayoutWrappingEncoder;
  * so that untrusted text can neither forge a log entry nor send escape sequences to a terminal.
  */
 final class LogEncoders {
-    /** The message on one line of limited length, then the stack trace with each line indented. */
-    private static final String MESSAGE_PATTERN = "%replace(%.-2000msg){'[\\p{Cc}\\p{Cf}]', ' '}%n"
-            + "%replace(%replace(%ex){'[\\p{Cc}\\p{Cf}&&[^\\n]]', ' '}){'(.{1,2000}).*', '    $1'}%nopex";
+    /** The message, cut off after 2000 characters, with spaces in place of control and formatting characters. */
+    private static final String MESSAGE_LINE = "%replace(%.-2000msg){'[\\p{Cc}\\p{Cf}]', ' '}%n";
+
+    /** The stack trace with the same replacement, except that it keeps its line breaks. */
+    private static final String SANITIZED_TRACE = "%replace(%ex){'[\\p{Cc}\\p{Cf}&&[^\\n]]', ' '}";
+
+    /** Each line of the trace is cut off too, and indented so that it cannot pass for a log entry. */
+    private static final String INDENTED_TRACE = "%replace(" + SANITIZED_TRACE + "){'(.{1,2000}).*', '    $1'}";
+
+    /** {@code %nopex} keeps Logback from appending its own, unsanitized copy of the stack trace. */
+    private static final String MESSAGE_PATTERN = MESSAGE_LINE + INDENTED_TRACE + "%nopex";
 
     private LogEncoders() {}
 

@@ -16,10 +16,18 @@ import org.slf4j.Marker;
 import org.slf4j.MarkerFactory;
 
 /**
- * Limits the rate of log lines, so that remote input cannot flood the log. Lines with the same format string
- * share a bucket. When a bucket overflows, a summary at the end of the period reports how many lines were
- * suppressed, and the next period is twice as long. Logback's own {@code DuplicateMessageFilter} would suppress
- * such lines forever.
+ * Limits the rate of log lines, so that remote input cannot flood the log. Logback's own
+ * {@code DuplicateMessageFilter} would suppress repeated lines forever.
+ *
+ * <p>Lines with the same format string share a bucket, which works in periods:
+ * <ol>
+ * <li>The first {@link #MAX_LINES} lines of a period pass, and the rest are suppressed.
+ * <li>The first suppressed line sets a timer for the end of the period. The timer logs how many lines were
+ * suppressed, and starts a period that is twice as long, up to a maximum.
+ * <li>If a period ends without suppressed lines, the next line starts a period of the initial length.
+ * </ol>
+ *
+ * <p>Any thread may log, so this object's lock guards all buckets.
  */
 public final class LogRateLimiter extends TurboFilter {
     /** Marks lines that the limit does not apply to. */
@@ -34,7 +42,7 @@ public final class LogRateLimiter extends TurboFilter {
     /** Bounds memory, because libraries may build any number of format strings. Further formats share one bucket. */
     private static final int MAX_BUCKETS = 500;
 
-    private static final String OVERFLOW_KEY = "";
+    private static final String SHARED_BUCKET_KEY = "";
 
     private final Map<String, Bucket> buckets = new HashMap<>();
     private final LongSupplier clock;
@@ -46,6 +54,14 @@ public final class LogRateLimiter extends TurboFilter {
         private long period;
         private int count;
         private @Nullable LoggingEvent lastSuppressed;
+
+        boolean hasSuppressedLines() {
+            return lastSuppressed != null;
+        }
+
+        Bucket(long now) {
+            startPeriod(now, FIRST_PERIOD_NANOS);
+        }
 
         void startPeriod(long now, long length) {
             start = now;
@@ -74,34 +90,36 @@ public final class LogRateLimiter extends TurboFilter {
             @Nullable String format,
             Object @Nullable [] arguments,
             @Nullable Throwable thrown) {
+        // Logback calls a TurboFilter before it checks the level, and without a format for isDebugEnabled() etc.
         if (format == null || ALWAYS.equals(marker) || !level.isGreaterOrEqual(logger.getEffectiveLevel())) {
             return FilterReply.NEUTRAL;
         }
         synchronized (this) {
             long now = clock.getAsLong();
-            String key = buckets.containsKey(format) || buckets.size() < MAX_BUCKETS ? format : OVERFLOW_KEY;
-            Bucket bucket = buckets.computeIfAbsent(key, _ -> new Bucket());
-            boolean isNew = bucket.period == 0;
-            boolean expiredWithinLimit = now - bucket.start >= bucket.period && bucket.lastSuppressed == null;
-            if (isNew || expiredWithinLimit) {
+            String key = buckets.containsKey(format) || buckets.size() < MAX_BUCKETS ? format : SHARED_BUCKET_KEY;
+            Bucket bucket = buckets.computeIfAbsent(key, _ -> new Bucket(now));
+            boolean periodEnded = now - bucket.start >= bucket.period;
+            if (periodEnded && !bucket.hasSuppressedLines()) {
                 bucket.startPeriod(now, FIRST_PERIOD_NANOS);
             }
-            if (++bucket.count <= MAX_LINES) {
+            bucket.count++;
+            if (bucket.count <= MAX_LINES) {
                 return FilterReply.NEUTRAL;
             }
-            if (bucket.lastSuppressed == null) {
-                timer.accept(() -> logSummary(bucket, logger), bucket.start + bucket.period - now);
+            if (!bucket.hasSuppressedLines()) {
+                timer.accept(() -> logSummaryAndStartNextPeriod(bucket, logger), bucket.start + bucket.period - now);
             }
             bucket.lastSuppressed = new LoggingEvent(Logger.FQCN, logger, level, format, null, arguments);
             return FilterReply.DENY;
         }
     }
 
-    private synchronized void logSummary(Bucket bucket, Logger logger) {
+    private synchronized void logSummaryAndStartNextPeriod(Bucket bucket, Logger logger) {
         LoggingEvent last = Objects.requireNonNull(bucket.lastSuppressed);
         String text = (bucket.count - MAX_LINES) + " more lines of this kind were left out, the last: "
                 + last.getFormattedMessage();
         bucket.startPeriod(clock.getAsLong(), Math.min(LONGEST_PERIOD_NANOS, 2 * bucket.period));
+        // Calling the appenders directly bypasses this filter.
         logger.callAppenders(new LoggingEvent(Logger.FQCN, logger, last.getLevel(), text, null, null));
     }
 }

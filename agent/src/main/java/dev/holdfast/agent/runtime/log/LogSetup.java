@@ -32,6 +32,9 @@ import org.slf4j.LoggerFactory;
  * defaults.
  *
  * <p>In both cases each appender is wrapped in a non-blocking queue, because the VRRP event loop logs too.
+ *
+ * <p>Logback loads this class as a service, and calls {@link #configure} before the first line is logged. The agent
+ * calls {@link #apply(LogFormat, Path)} at startup and on each reload, and {@link #flush} before it exits.
  */
 public final class LogSetup extends ContextAwareBase implements Configurator {
     static final int QUEUE_CAPACITY = 4096;
@@ -40,7 +43,11 @@ public final class LogSetup extends ContextAwareBase implements Configurator {
     /** The settings in use. {@code modified} is the {@link java.io.File#lastModified} of the user's logback.xml. */
     private record Applied(LogFormat format, long modified) {}
 
-    private static Applied applied = new Applied(LogFormat.TEXT, 0);
+    /** What {@link java.io.File#lastModified} returns for a missing file. */
+    private static final long NO_XML_FILE = 0;
+
+    /** Guarded by the class's lock. The initial value matches what {@link #configure} sets up. */
+    private static Applied applied = new Applied(LogFormat.TEXT, NO_XML_FILE);
 
     @Override
     public ExecutionStatus configure(LoggerContext context) {
@@ -63,6 +70,7 @@ public final class LogSetup extends ContextAwareBase implements Configurator {
         }
     }
 
+    /** Configures the context from the XML file, or for stderr if that file is missing or invalid. */
     static void apply(LoggerContext context, LogFormat format, Path xml) {
         Optional<String> error = Optional.empty();
         if (Files.isRegularFile(xml)) {
@@ -116,14 +124,29 @@ public final class LogSetup extends ContextAwareBase implements Configurator {
 
     /** Wraps each appender in a queue, adds the rate limit, and mutes the loggers that would print secrets. */
     static void installSafeguards(LoggerContext context) {
-        IdentityHashMap<Appender<ILoggingEvent>, AsyncAppender> queues = new IdentityHashMap<>();
-        // Below WARN, the Docker client logs its HTTP traffic, which includes Swarm join tokens.
-        List<String> dockerClient = List.of("org.apache.hc", "com.github.dockerjava");
-        dockerClient.forEach(context::getLogger);
+        muteDockerClient(context);
+        queueAllAppenders(context);
+        context.addTurboFilter(new LogRateLimiter(System::nanoTime, (task, nanos) -> {
+            var _ = context.getScheduledExecutorService().schedule(task, nanos, TimeUnit.NANOSECONDS);
+        }));
+    }
+
+    /** Below WARN, the Docker client logs its HTTP traffic, which includes Swarm join tokens. */
+    private static void muteDockerClient(LoggerContext context) {
+        List<String> packages = List.of("org.apache.hc", "com.github.dockerjava");
+        // Create the packages' loggers now, so that loggers created later inherit their level.
+        packages.forEach(context::getLogger);
         for (Logger logger : context.getLoggerList()) {
-            if (dockerClient.stream().anyMatch(logger.getName()::startsWith) && logger.isInfoEnabled()) {
+            if (packages.stream().anyMatch(logger.getName()::startsWith) && logger.isInfoEnabled()) {
                 logger.setLevel(Level.WARN);
             }
+        }
+    }
+
+    private static void queueAllAppenders(LoggerContext context) {
+        // An appender that is attached to several loggers gets a single queue.
+        IdentityHashMap<Appender<ILoggingEvent>, AsyncAppender> queues = new IdentityHashMap<>();
+        for (Logger logger : context.getLoggerList()) {
             List<Appender<ILoggingEvent>> appenders = new ArrayList<>();
             logger.iteratorForAppenders().forEachRemaining(appenders::add);
             for (Appender<ILoggingEvent> appender : appenders) {
@@ -131,13 +154,12 @@ public final class LogSetup extends ContextAwareBase implements Configurator {
                 logger.addAppender(queues.computeIfAbsent(appender, _ -> wrapInQueue(context, appender)));
             }
         }
-        context.addTurboFilter(new LogRateLimiter(System::nanoTime, (task, nanos) -> {
-            var _ = context.getScheduledExecutorService().schedule(task, nanos, TimeUnit.NANOSECONDS);
-        }));
     }
 
     private static AsyncAppender wrapInQueue(LoggerContext context, Appender<ILoggingEvent> appender) {
         AsyncAppender queue = new AsyncAppender() {
+            // Logback has no callback for dropped lines. It calls this method only when the queue is full (see the
+            // threshold below), so each call stands for one dropped line.
             @Override
             protected boolean isDiscardable(ILoggingEvent event) {
                 DROPPED.incrementAndGet();

@@ -14,7 +14,7 @@ import org.slf4j.LoggerFactory;
  * virtual thread, so one that blocks delays no other.
  */
 public final class Scheduler implements AutoCloseable {
-    /** The pause of a task that runs only when it is woken. */
+    /** The pause of a task that needs to run only after {@link Job#wake}. Such a task still runs once a day. */
     public static final Duration UNTIL_WOKEN = Duration.ofDays(1);
 
     private static final Logger LOG = LoggerFactory.getLogger(Scheduler.class);
@@ -72,6 +72,7 @@ public final class Scheduler implements AutoCloseable {
         private void loop(Supplier<Duration> pause, Task task) {
             try {
                 while (!cancelled) {
+                    // Sleep for the pause or until woken. Several wake-ups cause a single run.
                     boolean _ = wakeUps.tryAcquire(pause.get().toNanos(), TimeUnit.NANOSECONDS);
                     wakeUps.drainPermits();
                     runOnce(task);
@@ -86,6 +87,7 @@ public final class Scheduler implements AutoCloseable {
                 task.run();
                 failing = false;
             } catch (RuntimeException | Error e) {
+                // Log only the first failure of a series, and none that the interrupt from cancel() may have caused.
                 if (!failing && !cancelled) {
                     LOG.error("The task {} has failed, and is tried again", thread.getName(), e);
                 }

@@ -9,7 +9,8 @@ import java.lang.foreign.MemorySegment;
 import java.util.Optional;
 
 /**
- * A close-on-exec pipe(7) that a script's standard error is redirected to.
+ * A close-on-exec pipe(7) that a script's standard error is redirected to. Java cannot open a stream on a raw file
+ * descriptor, so both ends are exposed as paths under {@code /proc/self/fd}.
  *
  * @param readFd the file descriptor of the read end
  * @param writeFd the file descriptor of the write end

@@ -31,6 +31,11 @@ import java.util.function.Consumer;
  * Runs a user's check script or hook with a timeout. Each script gets its own process group, so that its
  * children can be killed with it. As under keepalived, scripts inherit the agent's environment. Stdout is
  * discarded, and the end of stderr is kept for the log.
+ *
+ * <p>A run has three steps: check that the script is safe and build its command line, start the process, and wait for
+ * it. The result goes to a callback because it can be known before {@code run} returns. If a script hangs in the
+ * kernel, for example on a dead NFS mount, the timeout is reported at once, but {@code run} keeps blocking. A caller
+ * that repeats the script therefore does not pile up hung processes.
  */
 public final class ScriptRunner {
     /** The variable in which the launcher saves the original open-file limit, before the JVM raises it. */
@@ -52,6 +57,8 @@ public final class ScriptRunner {
 
     /** The first preparation loads classes, which must not count as a hang under a very short timeout. */
     private static final Duration MIN_PREPARATION_TIMEOUT = Duration.ofSeconds(2);
+
+    private static final long INIT_PID = 1;
 
     private ScriptRunner() {}
 
@@ -97,56 +104,61 @@ public final class ScriptRunner {
         // Prepare on another thread, because a hung mount or directory service can block a lookup forever.
         FutureTask<List<String>> preparation = new FutureTask<>(() -> prepare(command, user, writers, mayForce));
         Thread preparer = Thread.ofPlatform().daemon().name("script-start").start(preparation);
-        boolean ownGroup = findTool("setsid").isPresent();
+        // Without setsid(1), the script stays in the agent's process group, which must not be killed.
+        boolean hasOwnProcessGroup = findTool("setsid").isPresent();
         Process process;
         StderrTail stderr;
         try {
             List<String> argv = preparation.get(
                     Math.max(timeout.toNanos(), MIN_PREPARATION_TIMEOUT.toNanos()), TimeUnit.NANOSECONDS);
             stderr = new StderrTail();
+            // This closes only the agent's copy of the pipe. The script's output is still collected afterwards.
             try (stderr) {
                 process = start(argv, input, stderr.sink());
             }
         } catch (TimeoutException e) {
             onResult.accept(
                     new ScriptResult.TimedOut(timeout, List.of("not started: looking up its paths or its user hangs")));
+            // Block until the lookup ends, so that repeated runs do not pile up hung threads.
             preparer.join();
             return;
         } catch (ExecutionException e) {
-            String reason =
-                    String.valueOf(Objects.requireNonNullElse(e.getCause(), e).getMessage());
-            onResult.accept(
-                    e.getCause() instanceof UnsafeException
-                            ? new ScriptResult.Unsafe(reason)
-                            : new ScriptResult.NotStarted(reason));
+            onResult.accept(toPreparationFailure(e));
             return;
         } catch (IOException e) {
             onResult.accept(new ScriptResult.NotStarted(String.valueOf(e.getMessage())));
             return;
         }
-        awaitResult(process, ownGroup, stderr, timeout, onResult);
+        awaitResult(process, hasOwnProcessGroup, stderr, timeout, onResult);
+    }
+
+    private static ScriptResult toPreparationFailure(ExecutionException failure) {
+        Throwable cause = Objects.requireNonNullElse(failure.getCause(), failure);
+        String reason = String.valueOf(cause.getMessage());
+        return cause instanceof UnsafeException ? new ScriptResult.Unsafe(reason) : new ScriptResult.NotStarted(reason);
     }
 
     private static void awaitResult(
             Process process,
-            boolean ownGroup,
+            boolean hasOwnProcessGroup,
             StderrTail stderr,
             Duration timeout,
             Consumer<? super ScriptResult> onResult)
             throws InterruptedException {
         try {
-            if (process.waitFor(timeout.toNanos(), TimeUnit.NANOSECONDS)) {
+            boolean exitedInTime = process.waitFor(timeout.toNanos(), TimeUnit.NANOSECONDS);
+            if (exitedInTime) {
                 int status = process.exitValue();
                 onResult.accept(new ScriptResult.Exited(status, stderr.lastLines(STDERR_WAIT)));
                 return;
             }
         } catch (InterruptedException e) {
-            kill(process, ownGroup);
+            kill(process, hasOwnProcessGroup);
             // After this wait, only a process that the kernel can't kill remains.
             process.waitFor(1, TimeUnit.SECONDS);
             throw e;
         }
-        kill(process, ownGroup);
+        kill(process, hasOwnProcessGroup);
         onResult.accept(new ScriptResult.TimedOut(timeout, stderr.lastLines(Duration.ZERO)));
         process.waitFor();
     }
@@ -226,7 +238,9 @@ public final class ScriptRunner {
             findTool("prlimit")
                     .ifPresent(prlimit -> argv.addAll(List.of(prlimit, "--nofile=" + openFiles + ":", "--")));
         }
-        if (runAs.uid() != Libc.geteuid() || (runAs.uid() == 0 && runAs.gid() != 0)) {
+        boolean isOtherUser = runAs.uid() != Libc.geteuid();
+        boolean isRootWithOtherGroup = runAs.uid() == 0 && runAs.gid() != 0;
+        if (isOtherUser || isRootWithOtherGroup) {
             argv.addAll(List.of(
                     findTool("setpriv").orElseThrow(() -> new IOException("running it as another user needs setpriv")),
                     "--reuid=" + Integer.toUnsignedString(runAs.uid()),
@@ -247,14 +261,21 @@ public final class ScriptRunner {
         }
     }
 
-    private static void kill(Process process, boolean ownGroup) {
+    private static void kill(Process process, boolean hasOwnProcessGroup) {
         // List descendants before their parent dies. Killing the group also catches those that are already orphans.
         List<ProcessHandle> descendants = process.descendants().toList();
-        if (ownGroup && process.isAlive()) {
-            Libc.kill(-process.pid(), Linux.SIGKILL);
+        if (hasOwnProcessGroup && process.isAlive()) {
+            killProcessGroup(process.pid());
         }
         process.destroyForcibly();
         descendants.forEach(ProcessHandle::destroyForcibly);
+    }
+
+    private static void killProcessGroup(long leaderPid) {
+        // kill(2) takes a group as a negative pid. But -1 means every process, and 0 the agent's own group.
+        if (leaderPid > INIT_PID) {
+            Libc.kill(-leaderPid, Linux.SIGKILL);
+        }
     }
 
     private static Optional<String> findTool(String name) {

@@ -15,6 +15,14 @@ import org.jspecify.annotations.Nullable;
 /**
  * Reads a script's stderr and keeps the end of it. Reads until the last process closes the pipe, so that a service
  * started by the script does not block or get SIGPIPE.
+ *
+ * <p>{@link ScriptRunner} uses an instance from one thread, in this order:
+ * <ol>
+ * <li>The constructor opens a pipe and starts a reader thread. If it cannot, the script's stderr is discarded.
+ * <li>The script is started with its stderr redirected to {@link #sink}.
+ * <li>{@link #close} releases the agent's write end. The reader thread keeps running.
+ * <li>{@link #lastLines} returns what has been read.
+ * </ol>
  */
 final class StderrTail implements AutoCloseable {
     /** How many characters of a line are kept. */
@@ -28,7 +36,9 @@ final class StderrTail implements AutoCloseable {
     private static final Pattern ANSI_ESCAPES = Pattern.compile("\u001b\\[[0-9;?]*[ -/]*[@-~]");
     private static final Pattern UNPRINTABLE = Pattern.compile("[\\p{C}\\p{Zl}\\p{Zp}\\s]+");
 
+    /** The first {@link #length} bytes are the most recent output. This object's lock guards both fields. */
     private final byte[] tail = new byte[TAIL_BYTES];
+
     private int length;
     private @Nullable Pipe pipe;
     private @Nullable Thread reader;
@@ -78,6 +88,7 @@ final class StderrTail implements AutoCloseable {
         }
     }
 
+    /** Appends the first {@code read} bytes of the chunk, and drops the oldest bytes that no longer fit. */
     private synchronized void append(byte[] chunk, int read) {
         int newBytes = Math.min(read, TAIL_BYTES);
         int retainedBytes = Math.min(length, TAIL_BYTES - newBytes);

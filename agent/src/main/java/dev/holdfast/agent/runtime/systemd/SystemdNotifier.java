@@ -24,6 +24,7 @@ public final class SystemdNotifier {
     private final Optional<String> socket;
 
     private final Optional<Duration> watchdogTimeout;
+    /** Set after a failed send and cleared by a successful one, so that a series of failures is logged once. */
     private final AtomicBoolean warned = new AtomicBoolean();
 
     private SystemdNotifier(Optional<String> socket, Optional<Duration> watchdogTimeout) {
@@ -46,9 +47,14 @@ public final class SystemdNotifier {
         String watchedPid = environment.getOrDefault(WATCHDOG_PID, "");
         try {
             long micros = Long.parseLong(environment.getOrDefault(WATCHDOG_USEC, "0"));
-            return micros > 0 && (watchedPid.isEmpty() || Long.parseLong(watchedPid) == pid)
-                    ? Optional.of(Duration.ofNanos(Math.multiplyExact(micros, 1_000)))
-                    : Optional.empty();
+            if (micros <= 0) {
+                return Optional.empty();
+            }
+            boolean watchesThisProcess = watchedPid.isEmpty() || Long.parseLong(watchedPid) == pid;
+            if (!watchesThisProcess) {
+                return Optional.empty();
+            }
+            return Optional.of(Duration.ofNanos(Math.multiplyExact(micros, 1_000)));
         } catch (NumberFormatException | ArithmeticException e) {
             LOG.warn("{} or {} is invalid, so there is no watchdog", WATCHDOG_USEC, WATCHDOG_PID);
             return Optional.empty();

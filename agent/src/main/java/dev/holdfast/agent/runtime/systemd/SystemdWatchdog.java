@@ -9,17 +9,24 @@ import java.util.function.Supplier;
 /**
  * Sends keep-alives to systemd for as long as the VRRP event loop responds, so that systemd restarts an agent
  * that hangs. It also sends the agent's status line whenever that changes.
+ *
+ * <p>One thread does both, from {@link #start} until {@link #close}. It sleeps until the next keep-alive is due, or
+ * until another thread wakes it. After {@link #onStopping}, it sends keep-alives without checking the event loop.
  */
 public final class SystemdWatchdog implements AutoCloseable {
+    /** Without a watchdog no keep-alives are sent, and the thread wakes up only to check the status line. */
     private static final Duration PERIOD_WITHOUT_WATCHDOG = Duration.ofMinutes(1);
+
     private static final int KEEP_ALIVES_PER_TIMEOUT = 4;
 
     private final SystemdNotifier notifier;
     private final BooleanSupplier healthy;
     private final Supplier<String> status;
     private final Duration period;
-    private final Semaphore changes = new Semaphore(0);
+    private final Semaphore wakeUps = new Semaphore(0);
+    /** The status line that was sent last. Only the watchdog's thread uses it. */
     private String lastStatus = "";
+
     private volatile boolean stopping;
     private volatile boolean closed;
 
@@ -49,7 +56,7 @@ public final class SystemdWatchdog implements AutoCloseable {
 
     /** Signals that the status may have changed. Never blocks. */
     public void onStatusChanged() {
-        changes.release();
+        wakeUps.release();
     }
 
     /**
@@ -59,32 +66,43 @@ public final class SystemdWatchdog implements AutoCloseable {
     public void onStopping() {
         notifier.notifyStopping();
         stopping = true;
-        changes.release();
+        wakeUps.release();
     }
 
     @Override
     public void close() {
         closed = true;
-        changes.release();
+        wakeUps.release();
     }
 
     private void run() {
         long nextKeepAlive = System.nanoTime();
         while (!closed) {
-            if (System.nanoTime() - nextKeepAlive >= 0) {
+            boolean keepAliveDue = System.nanoTime() - nextKeepAlive >= 0;
+            if (keepAliveDue) {
                 nextKeepAlive = System.nanoTime() + period.toNanos();
-                if (notifier.watchdogTimeout().isPresent() && (stopping || healthy.getAsBoolean())) {
-                    notifier.sendKeepAlive();
-                }
+                sendKeepAliveIfHealthy();
             }
             sendStatusIfChanged();
             try {
-                if (changes.tryAcquire(Math.max(0, nextKeepAlive - System.nanoTime()), TimeUnit.NANOSECONDS)) {
-                    changes.drainPermits();
-                }
+                sleepUntilWokenOr(nextKeepAlive);
             } catch (InterruptedException e) {
                 return;
             }
+        }
+    }
+
+    private void sendKeepAliveIfHealthy() {
+        if (notifier.watchdogTimeout().isPresent() && (stopping || healthy.getAsBoolean())) {
+            notifier.sendKeepAlive();
+        }
+    }
+
+    private void sleepUntilWokenOr(long deadlineNanos) throws InterruptedException {
+        boolean woken = wakeUps.tryAcquire(Math.max(0, deadlineNanos - System.nanoTime()), TimeUnit.NANOSECONDS);
+        if (woken) {
+            // One pass of the loop serves all wake-ups so far.
+            wakeUps.drainPermits();
         }
     }
 

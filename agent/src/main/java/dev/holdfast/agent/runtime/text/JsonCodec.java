@@ -46,7 +46,7 @@ public final class JsonCodec {
     /** Bounds parsed timestamps, because larger values would overflow when they are formatted. */
     private static final long MAX_EPOCH_SECONDS = 1L << 40;
 
-    /** By default, Jackson would cache thousands of field names that clients invent. */
+    /** Field names are not canonicalized, because Jackson would cache thousands of names that clients invent. */
     private static final ObjectMapper JSON = JsonMapper.builder(JsonFactory.builder()
                     .disable(JsonFactory.Feature.CANONICALIZE_FIELD_NAMES)
                     .build())
@@ -199,6 +199,7 @@ public final class JsonCodec {
                     .toArray(String[]::new);
         }
 
+        /** Returns two policies: the first for a missing or null component, the second for nulls within it. */
         @Override
         public JsonSetter.Value findSetterInfo(Annotated member) {
             if (!(member instanceof AnnotatedParameter parameter)

@@ -114,9 +114,11 @@ class ControlServerTest {
         for (int i = 0; i < 20; i++) {
             sendRaw(RunDir.statusSocket(runDir.path()), "{\"command\":\"status\"}\n");
         }
+        int elapsedSeconds = (int) Duration.ofNanos(System.nanoTime() - start).toSeconds();
         assertThat(statusCalls.get())
-                .isBetween(
-                        1, 1 + (int) Duration.ofNanos(System.nanoTime() - start).toSeconds());
+                .as("one call, and at most one more per second")
+                .isBetween(1, 1 + elapsedSeconds);
+
         int before = statusCalls.get();
         assertThat(new ControlClient(runDir.path())
                         .send("status", JsonNode.class)
@@ -181,10 +183,9 @@ class ControlServerTest {
      */
     @Test
     void rejectsRunDirTooLongForSocketPath() throws IOException {
-        Path longest = folder.resolve("x"
-                .repeat(MAX_SOCKET_PATH_BYTES
-                        - RunDir.controlSocket(folder).toString().length()
-                        - 1));
+        int spareBytes =
+                MAX_SOCKET_PATH_BYTES - RunDir.controlSocket(folder).toString().length();
+        Path longest = folder.resolve("x".repeat(spareBytes - "/".length()));
         try (RunDir locked = RunDir.acquire(longest);
                 var _ = locked.listen(RunDir.controlSocket(longest), _ -> {})) {
             SocketChannel.open(UnixDomainSocketAddress.of(RunDir.controlSocket(longest)))
@@ -266,6 +267,7 @@ class ControlServerTest {
                 .hasMessageContaining("did not answer within");
     }
 
+    /** Opens a server with stub commands. "status" returns its call count, and "long" overfills a socket's buffer. */
     private ControlServer openServer(Duration clientTimeout) throws IOException {
         return ControlServer.open(
                 runDir,

@@ -42,8 +42,10 @@ class ClientLimitsTest {
     private Channel respondToNewClient(byte[] body) throws IOException {
         CompletableFuture<Channel> written = new CompletableFuture<>();
         listeners.add(new Listener(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 1, client -> {
+            // A small send buffer keeps the response pending, because the kernel cannot take all of it.
             client.config().setOption(ChannelOption.SO_SNDBUF, 4096);
             var _ = limits.write(client, Unpooled.wrappedBuffer(body), body);
+            // write() queues a task on the event loop. This task runs after that one, and so after any eviction.
             client.eventLoop().execute(() -> written.complete(client));
         }));
         sockets.add(new Socket());
@@ -72,6 +74,7 @@ class ClientLimitsTest {
         for (int i = 0; i < 6; i++) {
             clients.add(respondToNewClient(new byte[QUARTER_OF_LIMIT]));
         }
+        // Four responses fit within the limit, so the fifth and the sixth each evict the oldest client.
         assertThat(clients.subList(0, 2)).noneMatch(Channel::isOpen);
         assertThat(clients.subList(2, 6)).allMatch(Channel::isOpen);
         await().untilAtomic(disconnects, org.hamcrest.Matchers.is(2));

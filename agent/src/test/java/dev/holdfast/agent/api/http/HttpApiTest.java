@@ -44,7 +44,9 @@ class HttpApiTest {
 
     private final HttpClient client =
             HttpClient.newBuilder().connectTimeout(Duration.ofSeconds(5)).build();
+    /** Runs while {@code /api/v1/cluster} is built, so that a test can make that page hang or fail. */
     private volatile Runnable whileBuilding = () -> {};
+
     private final Pages pages = new Pages() {
         @Override
         public Page metrics() {
@@ -159,6 +161,7 @@ class HttpApiTest {
     @ParameterizedTest
     @ValueSource(strings = {"/", "/api/v1/status", "/api/v1/cluster", "/api/v1/events", "/metrics", "/%6detrics?x"})
     void rejectsDnsRebindingRequests(String path) throws Exception {
+        // Accept-Language marks the client as a browser, for which even /metrics checks the host name.
         String rest = path + " HTTP/1.1\r\nAccept-Language: en\r\nHost: ";
         assertThat(sendRaw("GET " + rest + "evil.example:9651\r\n\r\n"))
                 .startsWith("HTTP/1.1 403 ")
@@ -229,6 +232,7 @@ class HttpApiTest {
     void servesNewClientDuringFloodFromSeveralAddresses() throws Exception {
         List<Socket> greedy = new ArrayList<>();
         try {
+            // Open twice as many connections as allowed, from eight addresses. The server evicts half of them.
             for (int i = 0; i < 2 * ClientLimits.MAX_CLIENTS; i++) {
                 Socket socket = new Socket();
                 greedy.add(socket);
@@ -257,6 +261,7 @@ class HttpApiTest {
 
     @ParameterizedTest
     @CsvSource({
+        // The start of the request, the bytes appended to it (the limit is 8192), and the expected status.
         "'GET / HTTP/1.1\r\nX: ', 9000, 431",
         "'GET /', 9000, 431",
         "'nonsense\r\n\r\n', 0, 400",

@@ -28,7 +28,9 @@ class PageCacheTest {
         while (builds.get() < 3) {
             bodies.add(cache.get().syncUninterruptibly().getNow().body());
         }
-        assertThat(System.nanoTime() - start).isGreaterThan(2 * 10 * buildNanos);
+        // Three builds have two cache periods between them, and all requests of a period get the same array.
+        long cachePeriodNanos = 10 * buildNanos;
+        assertThat(System.nanoTime() - start).isGreaterThan(2 * cachePeriodNanos);
         assertThat(bodies).hasSize(3);
     }
 }

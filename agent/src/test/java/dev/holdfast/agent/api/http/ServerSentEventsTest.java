@@ -109,7 +109,7 @@ class ServerSentEventsTest {
         feed.publish("{\"n\":3}");
         awaitLine(lines, "event: cluster");
         awaitLine(lines, "data: {\"n\":3}");
-        // Without updates, heartbeats let the page distinguish an idle host from an unreachable one.
+        // Without updates, a heartbeat comes every second, so that the page can detect an unreachable host.
         reader.setSoTimeout(2500);
         awaitLine(lines, "event: beat");
     }
@@ -127,6 +127,7 @@ class ServerSentEventsTest {
     @Test
     @Tag("soak")
     void disconnectsAndCountsClientThatDoesNotRead() throws Exception {
+        // 16 MiB exceed the socket buffers, so the write cannot finish.
         feed.publish("\"" + "x".repeat(16 << 20) + "\"");
         openStream();
         await().atMost(Duration.ofSeconds(60))

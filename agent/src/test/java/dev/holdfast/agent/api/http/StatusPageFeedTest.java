@@ -34,7 +34,9 @@ class StatusPageFeedTest {
 
     /** Simulates this host, "a", and one peer, "b". A test can make either of them fail or hang. */
     private static final class FakeSource implements StatusSource {
+        /** A counter that differs in every report, like the advert counters of a real agent. */
         private final AtomicInteger adverts = new AtomicInteger();
+
         private final AtomicInteger peerPolls = new AtomicInteger();
         private final CountDownLatch releasePeer = new CountDownLatch(1);
         private volatile String state = "BACKUP";
@@ -99,7 +101,7 @@ class StatusPageFeedTest {
     @Test
     void publishesLocalChangeWhilePeerHangs() throws Exception {
         source.peerHangs = true;
-        Feed.Version first = feed.next(0, TIMEOUT).orElseThrow();
+        Feed.Version first = feed.next(Feed.BEFORE_FIRST_VERSION, TIMEOUT).orElseThrow();
         source.state = "MASTER";
         feed.refresh();
         JsonNode cluster = read(feed.next(first.number(), TIMEOUT));
@@ -111,7 +113,8 @@ class StatusPageFeedTest {
     void doesNotPublishWhenOnlyCountersChange() throws Exception {
         Feed.Version version = feed.awaitComplete(TIMEOUT).orElseThrow();
         int advertsBefore = source.adverts.get();
-        assertThat(feed.next(version.number(), Duration.ofMillis(2500))).isEmpty();
+        Duration moreThanTwoPolls = Duration.ofMillis(2500);
+        assertThat(feed.next(version.number(), moreThanTwoPolls)).isEmpty();
         assertThat(source.adverts.get()).as("the source is still polled").isGreaterThan(advertsBefore);
         assertThat(version.json()).doesNotContain("advertsReceived");
     }
@@ -131,7 +134,8 @@ class StatusPageFeedTest {
     @Test
     void reportsUnresponsiveLocalEventLoop() throws Exception {
         source.eventLoopHangs = true;
-        assertThat(read(feed.next(0, TIMEOUT)).at("/agents/0/error").asText()).contains("event loop");
+        JsonNode cluster = read(feed.next(Feed.BEFORE_FIRST_VERSION, TIMEOUT));
+        assertThat(cluster.at("/agents/0/error").asText()).contains("event loop");
     }
 
     @Test

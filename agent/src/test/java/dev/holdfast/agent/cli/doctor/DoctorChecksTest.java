@@ -48,6 +48,7 @@ class DoctorChecksTest {
 
     @ParameterizedTest
     @CsvSource(textBlock = """
+            # interface, up, carrier, its addresses (10.0.0.70 is the virtual one), finding
             eth1, true,  true,  10.0.0.60/24,              interface-missing
             eth0, false, false, 10.0.0.60/24,              interface-down
             eth0, true,  false, 10.0.0.60/24,              no-carrier
@@ -92,10 +93,14 @@ class DoctorChecksTest {
 
     @Test
     void reportsRouterIdUsedForOtherAddresses() {
-        assertThat(OtherRoutersCheck.checkAdverts(SPEC, List.of(advert("10.0.0.61", 51, 90, "10.0.0.70")), CONFIG_FIX))
+        ObservedAdvert sameIdAndAddress = advert("10.0.0.61", 51, 90, "10.0.0.70");
+        ObservedAdvert otherIdAndAddress = advert("10.0.0.1", 50, 90, "10.0.0.99");
+        assertThat(OtherRoutersCheck.checkAdverts(SPEC, List.of(sameIdAndAddress), CONFIG_FIX))
                 .isEmpty();
-        assertThat(OtherRoutersCheck.checkAdverts(SPEC, List.of(advert("10.0.0.1", 50, 90, "10.0.0.99")), CONFIG_FIX))
+        assertThat(OtherRoutersCheck.checkAdverts(SPEC, List.of(otherIdAndAddress), CONFIG_FIX))
                 .isEmpty();
+
+        // A foreign router uses the ids 51 and 52, so the next free id is 53.
         List<Finding> findings = OtherRoutersCheck.checkAdverts(
                 SPEC,
                 List.of(advert("10.0.0.1", 51, 90, "10.0.0.99"), advert("10.0.0.1", 52, 90, "10.0.0.98")),
@@ -114,14 +119,15 @@ class DoctorChecksTest {
         assertThat(labels(OtherRoutersCheck.checkAdverts(
                         SPEC, List.of(master, advert("10.0.0.62", 51, 80, "10.0.0.70")), CONFIG_FIX)))
                 .containsExactly("two-masters");
-        assertThat(OtherRoutersCheck.checkAdverts(
-                        SPEC, List.of(master, advert("10.0.0.62", 51, 0, "10.0.0.70")), CONFIG_FIX))
+        ObservedAdvert resigning = advert("10.0.0.62", 51, /* priority= */ 0, "10.0.0.70");
+        assertThat(OtherRoutersCheck.checkAdverts(SPEC, List.of(master, resigning), CONFIG_FIX))
                 .isEmpty();
     }
 
     /** The capability bits are 0x1000 for NET_ADMIN, 0x2000 for NET_RAW and 0x800000 for SYS_NICE. */
     @ParameterizedTest
     @CsvSource(textBlock = """
+            # capabilities, real-time scheduling configured, findings
             ffffffffffffffff, true,  ''
             803000,           true,  ''
             3000,             true,  real-time-refused
@@ -192,6 +198,7 @@ class DoctorChecksTest {
 
     @ParameterizedTest
     @CsvSource(textBlock = """
+            # exists, executable, writable by others, finding
             false, false, false, script-missing
             true,  false, false, script-not-executable
             true,  true,  true,  script-writable-by-others

@@ -186,8 +186,8 @@ class InitConfigFileTest {
 
     @Test
     void rendersLoadableConfiguration() throws Exception {
-        HoldfastConfig config =
-                load(newClusterFile("10.0.0.70/22", List.of(), false, Optional.of(InetAddress.ofLiteral("10.0.0.1"))));
+        HoldfastConfig config = load(newClusterFile(
+                "10.0.0.70/22", List.of(), /* unicast= */ false, Optional.of(InetAddress.ofLiteral("10.0.0.1"))));
         InstanceSpec spec = config.vrrp().specs().getFirst();
         assertThat(spec.interfaceName()).isEqualTo("eth0.5");
         assertThat(spec.virtualRouterId()).isEqualTo(51);
@@ -214,16 +214,17 @@ class InitConfigFileTest {
     @Test
     void commentsOutPeersUnlessUnicastIsRequested() throws Exception {
         List<IpAddress> peers = List.of(IpAddress.parse("10.0.0.60"), IpAddress.parse("10.0.0.61"));
-        HoldfastConfig config = load(newClusterFile("10.0.0.70/24", peers, true, Optional.empty()));
+        HoldfastConfig config = load(newClusterFile("10.0.0.70/24", peers, /* unicast= */ true, Optional.empty()));
         assertThat(config.vrrp().specs().getFirst().transport()).isInstanceOf(Transport.Unicast.class);
 
-        InitConfigFile multicast = newClusterFile("10.0.0.70/24", peers, false, Optional.empty());
+        InitConfigFile multicast = newClusterFile("10.0.0.70/24", peers, /* unicast= */ false, Optional.empty());
         assertThat(multicast.text()).contains("#unicast.peers = [\"10.0.0.60\", \"10.0.0.61\"]");
         assertThat(load(multicast).vrrp().specs().getFirst().transport()).isInstanceOf(Transport.Multicast.class);
     }
 
     @ParameterizedTest
     @CsvSource(delimiter = '|', textBlock = """
+            # address | VRRP version | advert interval in ms | password
             10.0.0.70/22 | 2 | 1000 | ''
             10.0.0.70/22 | 2 | 5000 | s3"c\\ret
             10.0.0.70/22 | 3 | 100  | ''
@@ -280,7 +281,13 @@ class InitConfigFileTest {
     }
 
     @ParameterizedTest
-    @CsvSource({"100, 10.0.0.61, 89", "100, 10.0.0.62, 88", "255, 10.0.0.60, 245", "12, 10.0.0.65, 1"})
+    @CsvSource({
+        // The MASTER's priority, minus 10, minus the last digit of this host's address, but at least 1.
+        "100, 10.0.0.61, 89",
+        "100, 10.0.0.62, 88",
+        "255, 10.0.0.60, 245",
+        "12, 10.0.0.65, 1"
+    })
     void derivesPriorityBelowMasterFromOwnAddress(int masterPriority, String ownAddress, int expectedPriority) {
         InterfaceInfo nic = nic("eth0", true, "fe80::1/64", ownAddress + "/24");
         assertThat(InitDefaults.priorityBelow(

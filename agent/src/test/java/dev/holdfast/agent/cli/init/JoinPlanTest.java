@@ -35,9 +35,10 @@ class JoinPlanTest {
 
     private static Member.Details memberDetails(int priority, String... addresses) {
         List<Integer> routerIds = List.of(7);
-        return new Member.Details(List.of(addresses), PeersConfig.DEFAULT_PORT, routerIds, priority, true);
+        return new Member.Details(List.of(addresses), PeersConfig.DEFAULT_PORT, routerIds, priority, /* signs= */ true);
     }
 
+    /** Returns the plan for a joining host whose only interface, enp1s0, has the given address. */
     private static JoinPlan planForHostAt(String address) {
         InterfaceInfo nic = new InterfaceInfo(2, "enp1s0", true, true, List.of(VipAddress.parse(address + "/24")));
         return new JoinPlan(
@@ -46,6 +47,7 @@ class JoinPlanTest {
 
     @ParameterizedTest
     @CsvSource({
+        // The joining host's address, the requested name, whether it came from --node, and the expected name.
         "10.0.0.3, c, false, c", // the name is free
         "10.0.0.3, a, false, a-2",
         "10.0.0.3, b, false, b-2",
@@ -77,11 +79,13 @@ class JoinPlanTest {
                   }
                 }
                 """);
+        // Member "a" shares its file without the values that apply only to itself.
         String sharedText = SharedSettings.read(
                         file, ConfigLoader.loadForCheck(file).config())
                 .toHocon();
         assertThat(sharedText).doesNotContain("/only/on", "node", "10.0.0.1");
 
+        // The joining host fills in its own values.
         HoldfastConfig adapted = planForHostAt("10.0.0.3")
                 .adaptSettings(SharedSettings.parse(sharedText), name, Optional.empty(), Optional.empty())
                 .load();
@@ -93,6 +97,7 @@ class JoinPlanTest {
         assertThat(spec.initialState()).isEqualTo(VrrpState.BACKUP);
         assertThat(spec.advertInterval()).hasSeconds(2);
         assertThat(spec.authentication()).isEqualTo(new Authentication.Pass("007=x"));
+        // The file's peer is kept. Each member is added with its address in this subnet, and the same min-ttl.
         assertThat(((Transport.Unicast) spec.transport()).peers())
                 .extracting(peer -> peer.address() + " " + peer.minHopLimit())
                 .containsExactly("10.0.0.9 250", "10.0.0.1 250", "10.0.0.2 250");

@@ -145,9 +145,11 @@ class LogTest {
 
     @Test
     void rateLimitsEachFormatSeparatelyAndLogsSummary() {
+        // The clock stands still, so a period ends only when the test runs its timer. The keys are the delays.
         Map<Long, Runnable> timers = new HashMap<>();
         context.addTurboFilter(new LogRateLimiter(() -> 0, (task, nanos) -> timers.put(nanos, task)));
         Logger logger = logger(written);
+        // Interleave a flood of 5000 lines, 10 lines of another format, and 500 lines that are exempt from the limit.
         for (int i = 1; i <= 5_000; i++) {
             logger.warn("a stranger says {}", i);
             if (i % 500 == 0) {
@@ -157,6 +159,8 @@ class LogTest {
                 logger.info(LogRateLimiter.ALWAYS, "({}) Entering {} STATE", "VI_" + i, "MASTER");
             }
         }
+
+        // End the first period. Of the flood, MAX_LINES (100) have passed and 4900 were suppressed.
         timers.remove(LogRateLimiter.FIRST_PERIOD_NANOS).run();
         assertThat(text().lines().filter(line -> line.matches(".*Z WARN  a stranger says \\d+")))
                 .hasSize(LogRateLimiter.MAX_LINES);
@@ -166,6 +170,7 @@ class LogTest {
         assertThat(text())
                 .contains("WARN  4900 more lines of this kind were left out, the last: a stranger says 5000\n");
 
+        // Exceed the limit again, by one line.
         IntStream.rangeClosed(0, LogRateLimiter.MAX_LINES).forEach(i -> logger.warn("a stranger says {}", i));
         assertThat(timers)
                 .as("the next period is twice as long")
@@ -175,6 +180,7 @@ class LogTest {
     @Test
     void truncatesLongLines() {
         logger(written).warn("it answers {}", "x".repeat(1 << 20), new IOException("y".repeat(1 << 20)));
+        // The limit is 2000 characters, plus the time and the level.
         assertThat(text().lines()).isNotEmpty().allMatch(line -> line.length() < 2_100);
     }
 

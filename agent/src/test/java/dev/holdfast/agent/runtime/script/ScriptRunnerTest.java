@@ -72,7 +72,7 @@ class ScriptRunnerTest {
                             shellCommand("exit 0"),
                             Optional.of("nobody"),
                             ScriptWritePolicy.EVERYBODY,
-                            false,
+                            /* mayForce= */ false,
                             Duration.ofSeconds(1),
                             results::add);
                 } catch (InterruptedException e) {
@@ -105,6 +105,7 @@ class ScriptRunnerTest {
     @ValueSource(booleans = {true, false})
     void runsScriptThatForcesNewSwarmOnlyIfAllowed(boolean mayForce) throws Exception {
         Path marker = folder.resolve("ran");
+        // The script exits before the Docker command, which is only there for the runner to detect.
         Path script = Files.writeString(
                 folder.resolve("hook"), "touch " + marker + "\nexit\ndocker swarm init --force-new-cluster");
         AtomicReference<ScriptResult> result = new AtomicReference<>();
@@ -129,31 +130,17 @@ class ScriptRunnerTest {
 
     @Test
     void reportsUnknownUser() throws InterruptedException {
-        AtomicReference<ScriptResult> result = new AtomicReference<>();
-        ScriptRunner.run(
-                shellCommand("exit 0"),
-                Optional.of("nobody-of-that-name"),
-                ScriptWritePolicy.GROUP,
-                false,
-                LONG_TIMEOUT,
-                result::set);
-        assertThat(result.get().isSuccess()).isFalse();
-        assertThat(result.get().describe()).contains("no user \"nobody-of-that-name\"");
+        ScriptResult result = runAs("nobody-of-that-name", ScriptWritePolicy.GROUP, shellCommand("exit 0"));
+        assertThat(result.isSuccess()).isFalse();
+        assertThat(result.describe()).contains("no user \"nobody-of-that-name\"");
     }
 
     @Test
     void runsScriptAsConfiguredUser() throws InterruptedException {
         assumeTrue(Libc.geteuid() == 0, "switching users requires root");
         User nobody = NameService.find("nobody").orElseThrow();
-        AtomicReference<ScriptResult> result = new AtomicReference<>();
-        ScriptRunner.run(
-                shellCommand("[ $(id -u) = " + nobody.uid() + " ] && [ $(id -g) = " + nobody.gid() + " ]"),
-                Optional.of("nobody"),
-                ScriptWritePolicy.GROUP,
-                false,
-                LONG_TIMEOUT,
-                result::set);
-        assertThat(result.get()).isEqualTo(new ScriptResult.Exited(0, List.of()));
+        Command checkIds = shellCommand("[ $(id -u) = " + nobody.uid() + " ] && [ $(id -g) = " + nobody.gid() + " ]");
+        assertThat(runAs("nobody", ScriptWritePolicy.GROUP, checkIds)).isEqualTo(new ScriptResult.Exited(0, List.of()));
     }
 
     @Test
@@ -205,6 +192,8 @@ class ScriptRunnerTest {
     void keepsStderrOpenForBackgroundChild() throws InterruptedException {
         Path gate = folder.resolve("gate");
         Path output = folder.resolve("said");
+        // The child waits for the gate, which appears only after the script has exited. It then writes more than a
+        // pipe can buffer, so it reports "alive" only if stderr is still being read.
         String service = "while [ ! -e $1 ]; do sleep 0.02; done; head -c 200000 /dev/zero >&2 && echo alive >$2";
         assertThat(run(
                         shellCommand(
@@ -218,15 +207,8 @@ class ScriptRunnerTest {
     @Test
     void letsUnprivilegedScriptReopenStderr() throws InterruptedException {
         assumeTrue(Libc.geteuid() == 0, "switching users requires root");
-        AtomicReference<ScriptResult> result = new AtomicReference<>();
-        ScriptRunner.run(
-                shellCommand("echo me >/dev/stderr && exit 5"),
-                Optional.of("nobody"),
-                ScriptWritePolicy.ROOT,
-                false,
-                LONG_TIMEOUT,
-                result::set);
-        assertThat(result.get()).isEqualTo(new ScriptResult.Exited(5, List.of("me")));
+        ScriptResult result = runAs("nobody", ScriptWritePolicy.ROOT, shellCommand("echo me >/dev/stderr && exit 5"));
+        assertThat(result).isEqualTo(new ScriptResult.Exited(5, List.of("me")));
     }
 
     @Test
@@ -241,16 +223,31 @@ class ScriptRunnerTest {
                 .isEqualTo(new ScriptResult.Unsafe(
                         "not run as root: any user can change " + script + "; chmod o-w " + script));
         assertThat(run(shellCommand(script + " >/dev/null"), LONG_TIMEOUT)).isInstanceOf(ScriptResult.Unsafe.class);
+
+        // The same script may run as an unprivileged user, or if the policy lets everybody write to it.
+        assertThat(runAs("nobody", ScriptWritePolicy.ROOT, command)).isEqualTo(new ScriptResult.Exited(0, List.of()));
         AtomicReference<ScriptResult> result = new AtomicReference<>();
-        ScriptRunner.run(command, Optional.of("nobody"), ScriptWritePolicy.ROOT, false, LONG_TIMEOUT, result::set);
+        ScriptRunner.run(
+                command,
+                Optional.empty(),
+                ScriptWritePolicy.EVERYBODY,
+                /* mayForce= */ false,
+                LONG_TIMEOUT,
+                result::set);
         assertThat(result.get()).isEqualTo(new ScriptResult.Exited(0, List.of()));
-        ScriptRunner.run(command, Optional.empty(), ScriptWritePolicy.EVERYBODY, false, LONG_TIMEOUT, result::set);
-        assertThat(result.get()).isEqualTo(new ScriptResult.Exited(0, List.of()));
+    }
+
+    private static ScriptResult runAs(String user, ScriptWritePolicy writers, Command command)
+            throws InterruptedException {
+        AtomicReference<ScriptResult> result = new AtomicReference<>();
+        ScriptRunner.run(command, Optional.of(user), writers, /* mayForce= */ false, LONG_TIMEOUT, result::set);
+        return result.get();
     }
 
     private static ScriptResult run(Command command, Duration timeout) throws InterruptedException {
         AtomicReference<ScriptResult> result = new AtomicReference<>();
-        ScriptRunner.run(command, Optional.empty(), ScriptWritePolicy.GROUP, false, timeout, result::set);
+        ScriptRunner.run(
+                command, Optional.empty(), ScriptWritePolicy.GROUP, /* mayForce= */ false, timeout, result::set);
         return result.get();
     }
 
@@ -282,7 +279,7 @@ class ScriptRunnerTest {
                         shellCommand("echo $$ >$1; sleep 600", pid.toString()),
                         Optional.empty(),
                         ScriptWritePolicy.GROUP,
-                        false,
+                        /* mayForce= */ false,
                         Duration.ofSeconds(4),
                         outcome::complete);
             } catch (InterruptedException e) {
@@ -296,9 +293,13 @@ class ScriptRunnerTest {
             // Skip the test in containers that forbid ptrace.
             assumeTrue(tracer.getInputStream().read() == Tracer.ATTACHED);
             assertThat(outcome).as("traced before the deadline").isNotDone();
+
+            // The timeout is reported, but run() keeps blocking while the process exists.
             assertThat(outcome.get(20, TimeUnit.SECONDS)).isInstanceOf(ScriptResult.TimedOut.class);
             assertThat(runner.isAlive()).isTrue();
             assertThat(Path.of("/proc", readOrEmpty(pid).strip())).exists();
+
+            // Closing its input ends the tracer, which releases the process.
             tracer.getOutputStream().close();
             assertThat(runner.join(Duration.ofSeconds(20))).isTrue();
             assertThat(Path.of("/proc", readOrEmpty(pid).strip())).doesNotExist();

@@ -12,6 +12,7 @@ import java.util.Optional;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.BooleanSupplier;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -78,14 +79,15 @@ class SystemdNotifierTest {
 
     @ParameterizedTest
     @CsvSource({
+        // WATCHDOG_USEC, WATCHDOG_PID, expected timeout in ms; an empty column is an absent value
         "10000000,        , 10000",
-        "10000000,    4711, 10000",
-        "10000000,    4712,",
+        "10000000,    4711, 10000", // meant for this process
+        "10000000,    4712,", // meant for another process
         "       0,        ,",
         "        ,        ,",
         "     -5 ,        ,",
         "     ten,        ,",
-        "9223372036854775807, ,",
+        "9223372036854775807, ,", // overflows in nanoseconds
     })
     void readsWatchdogTimeoutFromEnvironment(String micros, String pid, Long millis) {
         Map<String, String> environment = new HashMap<>(Map.of("NOTIFY_SOCKET", "/run/nobody"));
@@ -121,20 +123,21 @@ class SystemdNotifierTest {
             AtomicReference<String> statusLine = new AtomicReference<>("VI_1 BACKUP");
             SystemdNotifier notifier =
                     SystemdNotifier.of(Map.of("NOTIFY_SOCKET", socket.name(), "WATCHDOG_USEC", "200000"), PID);
-            try (SystemdWatchdog watchdog = SystemdWatchdog.start(
-                    notifier,
-                    () -> {
-                        boolean isHealthy = healthy.get();
-                        if (!isHealthy) {
-                            failedHealthChecks.release();
-                        }
-                        return isHealthy;
-                    },
-                    statusLine::get)) {
+            BooleanSupplier healthCheck = () -> {
+                boolean isHealthy = healthy.get();
+                if (!isHealthy) {
+                    failedHealthChecks.release();
+                }
+                return isHealthy;
+            };
+            try (SystemdWatchdog watchdog = SystemdWatchdog.start(notifier, healthCheck, statusLine::get)) {
+                // While healthy, keep-alives repeat and the status is sent once.
                 assertThat(socket.next()).isEqualTo("WATCHDOG=1");
                 assertThat(socket.next()).isEqualTo("STATUS=VI_1 BACKUP");
                 assertThat(socket.next()).isEqualTo("WATCHDOG=1");
 
+                // While unhealthy, a new status is still sent. Reading up to it also consumes all earlier keep-alives,
+                // so nothing may arrive during the next four health checks.
                 healthy.set(false);
                 failedHealthChecks.acquire();
                 statusLine.set("VI_1 MASTER");
@@ -143,6 +146,7 @@ class SystemdNotifierTest {
                 failedHealthChecks.acquire(4);
                 assertThat(socket.pending()).isEmpty();
 
+                // While stopping, keep-alives resume although the agent is still unhealthy.
                 watchdog.onStopping();
                 socket.next("STOPPING=1"::equals);
                 socket.next("STATUS=leaving"::equals);

@@ -1,0 +1,14 @@
+package dev.holdfast.agent.runtime;
+
+import java.nio.file.Path;
+
+/** The locations of the configuration files, unless the command line names others. */
+public final class DefaultPaths {
+    /** Holdfast's own configuration, which the systemd service reads. */
+    public static final Path CONFIG_FILE = Path.of("/etc/holdfast/holdfast.conf");
+
+    /** The configuration of keepalived, which {@code holdfast init} offers to import. */
+    public static final Path KEEPALIVED_CONF = Path.of("/etc/keepalived/keepalived.conf");
+
+    private DefaultPaths() {}
+}
