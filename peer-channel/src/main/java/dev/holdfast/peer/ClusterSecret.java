@@ -82,6 +82,7 @@ public final class ClusterSecret {
         return 1 + Byte.toUnsignedInt(derive("advert key id, 1", 1)[0]) % 255;
     }
 
+    /** Derives a value for one purpose. The purpose strings are part of the protocol and must never change. */
     private byte[] derive(String purpose, int length) {
         try {
             return CertificateAuthority.derive(this, purpose, length);

@@ -1,5 +1,6 @@
 package dev.holdfast.peer;
 
+import dev.holdfast.peer.net.SocketAddresses;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.security.GeneralSecurityException;
@@ -21,12 +22,18 @@ import java.util.stream.Collectors;
  */
 public final class PeerChannel implements AutoCloseable {
     private final ConnectionsByName connectionsByName = new ConnectionsByName();
+
+    /** One client for each address passed to {@link #connect}. Guarded by this object's lock. */
     private final Map<InetSocketAddress, PeerClient> clients = new HashMap<>();
+
     private final RefusalLog refusalLog;
     private final TlsIdentity identity;
     private final PeerLimits limits;
     private final PeerServer server;
+
+    /** The clients' IP addresses, which the server reads on the event loop without taking the lock. */
     private volatile Set<InetAddress> peerAddresses = Set.of();
+
     private boolean closed;
 
     /**
@@ -64,14 +71,9 @@ public final class PeerChannel implements AutoCloseable {
         return server.listenError();
     }
 
-    /** Returns the bound port, or empty if the channel is not listening. */
-    public Optional<Integer> port() {
-        return server.port();
-    }
-
-    /** Returns the number of incoming connections, including unauthenticated ones. */
-    public int connectionCount() {
-        return server.connectionCount();
+    /** Returns the listening side. Visible for testing. */
+    PeerServer server() {
+        return server;
     }
 
     /** Connects to these addresses and disconnects from all others. */
@@ -108,7 +110,7 @@ public final class PeerChannel implements AutoCloseable {
     public synchronized List<PeerState> peers() {
         return clients.values().stream()
                 .map(PeerClient::state)
-                .sorted(Comparator.comparing(state -> PeerServer.formatAddress(state.address())))
+                .sorted(Comparator.comparing(state -> SocketAddresses.format(state.address())))
                 .toList();
     }
 
@@ -194,5 +196,15 @@ public final class PeerChannel implements AutoCloseable {
             Optional<String> name,
             boolean connected,
             Optional<PeerRefusal> refusal,
-            String detail) {}
+            String detail) {
+
+        /** Returns the names of the agents that are connected. */
+        public static Set<String> connectedNames(List<PeerState> states) {
+            return states.stream()
+                    .filter(PeerState::connected)
+                    .map(PeerState::name)
+                    .flatMap(Optional::stream)
+                    .collect(Collectors.toSet());
+        }
+    }
 }

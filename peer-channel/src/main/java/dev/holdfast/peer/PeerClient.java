@@ -4,6 +4,7 @@ import dev.holdfast.peer.PeerChannel.ChannelResponse;
 import dev.holdfast.peer.PeerChannel.PeerState;
 import dev.holdfast.peer.PeerTrustManager.AuthenticatedPeer;
 import dev.holdfast.peer.net.NetworkLoop;
+import dev.holdfast.peer.net.SocketAddresses;
 import io.netty.bootstrap.Bootstrap;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelFuture;
@@ -29,7 +30,20 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Maintains the outgoing connection to one address for a {@link PeerChannel}, and sends requests over it. A
- * virtual thread connects, waits until the connection ends, and reconnects with exponential backoff.
+ * virtual thread repeats these steps until {@link #close}:
+ *
+ * <ol>
+ *   <li>Connect, run the TLS handshake, and wait for the greeting: an empty frame by which the server confirms
+ *       that it has accepted this agent's certificate.
+ *   <li>Claim the peer's name in {@link ConnectionsByName}. A peer with several addresses has one client for each,
+ *       and only the first to claim the name keeps its connection.
+ *   <li>If the claim was granted, publish the session for {@link #request}, and wait until the connection ends.
+ *   <li>Sleep for the backoff, which doubles after each failed attempt.
+ * </ol>
+ *
+ * <p>Only that thread writes {@code session}, {@code name}, {@code failure} and {@code backoffNanos}. Any thread
+ * may send requests and read the state. The callbacks of a session run on the event loop, and pass their results
+ * on through futures.
  */
 final class PeerClient implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(PeerChannel.class);
@@ -44,13 +58,23 @@ final class PeerClient implements AutoCloseable {
     private final PeerLimits limits;
     private final ConnectionsByName connectionsByName;
     private final RefusalLog refusalLog;
-    private final Consumer<PeerClient> onRelease;
+    private final Consumer<PeerClient> onDisconnected;
+
+    /** Releasing a permit ends the backoff early. */
     private final Semaphore wakeUps = new Semaphore(0);
+
     private final AtomicInteger requestIds = new AtomicInteger();
     private volatile boolean closed;
+
+    /** The connection that carries requests, or null if there is none. */
     private volatile @Nullable Session session;
+
+    /** The agent that last authenticated at this address. The name is kept after a disconnect. */
     private volatile @Nullable String name;
+
+    /** Why the last attempt or connection ended; null initially and after a successful attempt. */
     private volatile @Nullable RefusedException failure;
+
     private long backoffNanos;
 
     /** A connection and its pending requests. */
@@ -100,7 +124,7 @@ final class PeerClient implements AutoCloseable {
     /**
      * Creates a client that does not connect until {@link #start} is called.
      *
-     * @param onRelease called after an established connection has ended, so that the peer's other addresses can be
+     * @param onDisconnected called after an established connection has ended, so that the peer's other addresses can be
      *     tried
      */
     PeerClient(
@@ -109,18 +133,18 @@ final class PeerClient implements AutoCloseable {
             PeerLimits limits,
             ConnectionsByName connectionsByName,
             RefusalLog refusalLog,
-            Consumer<PeerClient> onRelease) {
+            Consumer<PeerClient> onDisconnected) {
         this.address = address;
         this.identity = identity;
         this.limits = limits;
         this.connectionsByName = connectionsByName;
         this.refusalLog = refusalLog;
-        this.onRelease = onRelease;
+        this.onDisconnected = onDisconnected;
         this.backoffNanos = limits.minBackoff().toNanos();
     }
 
     void start() {
-        Thread.ofVirtual().name("peer-to-" + PeerServer.formatAddress(address)).start(this::run);
+        Thread.ofVirtual().name("peer-to-" + SocketAddresses.format(address)).start(this::run);
     }
 
     InetSocketAddress address() {
@@ -163,7 +187,7 @@ final class PeerClient implements AutoCloseable {
             } catch (RefusedException e) {
                 recordFailure(e);
             } catch (RuntimeException e) {
-                LOG.error("Peers: the connection to {} failed", PeerServer.formatAddress(address), e);
+                LOG.error("Peers: the connection to {} failed", SocketAddresses.format(address), e);
                 failure = new RefusedException(PeerRefusal.CUT_OFF, e.toString());
             }
             backOff();
@@ -226,13 +250,15 @@ final class PeerClient implements AutoCloseable {
         name = peer.name();
         failure = null;
         backoffNanos = limits.minBackoff().toNanos();
-        LOG.info("Peers: connected to {} at {}", name, PeerServer.formatAddress(address));
+        LOG.info("Peers: connected to {} at {}", name, SocketAddresses.format(address));
+        // If close() ran before the session was published, it could not close the session.
         if (closed) {
             current.close();
         }
         RefusedException reason = current.closeReason.join();
+        // A connection that merely ended (CUT_OFF), for example because the peer stopped, is not a refusal.
         if (reason.refusal() != PeerRefusal.CUT_OFF) {
-            refusalLog.record(reason.refusal(), name + " at " + PeerServer.formatAddress(address), reason.detail());
+            refusalLog.record(reason.refusal(), name + " at " + SocketAddresses.format(address), reason.detail());
         }
         failure = reason;
         session = null;
@@ -242,7 +268,7 @@ final class PeerClient implements AutoCloseable {
                     "Peers: no longer connected to {}: {}",
                     name,
                     reason.detail().isEmpty() ? reason.refusal().text() : reason.detail());
-            onRelease.accept(this);
+            onDisconnected.accept(this);
         }
     }
 
@@ -251,15 +277,19 @@ final class PeerClient implements AutoCloseable {
         backoffNanos = Math.min(backoffNanos * 2, limits.maxBackoff().toNanos());
         // An agent that is down does not count as a refusal.
         if (!closed && e.refusal() != PeerRefusal.UNREACHABLE && e.refusal() != PeerRefusal.CUT_OFF) {
-            refusalLog.record(e.refusal(), PeerServer.formatAddress(address), e.detail());
+            refusalLog.record(e.refusal(), SocketAddresses.format(address), e.detail());
         }
     }
 
     /** Sleeps for a random 50 to 100 percent of the backoff, or until {@link #reconnectNow} is called. */
     private void backOff() {
+        if (closed) {
+            return;
+        }
         long delayNanos = backoffNanos / 2 + ThreadLocalRandom.current().nextLong(backoffNanos / 2 + 1);
         try {
-            if (!closed && wakeUps.tryAcquire(delayNanos, TimeUnit.NANOSECONDS)) {
+            boolean wokenEarly = wakeUps.tryAcquire(delayNanos, TimeUnit.NANOSECONDS);
+            if (wokenEarly) {
                 wakeUps.drainPermits();
             }
         } catch (InterruptedException e) {
@@ -283,11 +313,13 @@ final class PeerClient implements AutoCloseable {
         current.pending.put(requestId, response);
         try {
             var _ = current.send(requestId, request);
+            // If the connection ended before the request was registered, nothing will complete the future.
             return current.closeReason.isDone()
                     ? response.getNow(CONNECTION_CLOSED)
                     : response.get(timeout.toNanos(), TimeUnit.NANOSECONDS);
         } catch (TimeoutException e) {
-            if (current.timeSinceLastRead().compareTo(limits.deadPeerTimeout()) >= 0) {
+            boolean peerSeemsDead = current.timeSinceLastRead().compareTo(limits.deadPeerTimeout()) >= 0;
+            if (peerSeemsDead) {
                 // The host or the route is down. The kernel would need 15 minutes to notice.
                 current.close();
             }

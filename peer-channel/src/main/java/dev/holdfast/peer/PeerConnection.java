@@ -44,9 +44,16 @@ abstract class PeerConnection extends SimpleChannelInboundHandler<ByteBuf> {
     final Channel channel;
     private final TlsIdentity identity;
     private final PeerLimits limits;
+
+    /** The timeout of the current phase: the handshake, the wait for a frame, or the rest of a begun frame. */
     private final Deadline deadline;
+
+    /** How many more raw bytes may arrive before the handshake or the current frame must be complete. */
     private long bytesLeft = MAX_HANDSHAKE_BYTES;
+
+    /** Whether the connection is waiting for the first byte of the next frame. */
     private boolean idle;
+
     private boolean disconnected;
     private volatile long lastByteNanos = System.nanoTime();
 
@@ -183,6 +190,7 @@ abstract class PeerConnection extends SimpleChannelInboundHandler<ByteBuf> {
         disconnect(PeerRefusal.TOO_SLOW, "timed out");
     }
 
+    /** Returns the time since the last byte arrived. Any thread may call it. */
     final Duration timeSinceLastRead() {
         return Duration.ofNanos(System.nanoTime() - lastByteNanos);
     }

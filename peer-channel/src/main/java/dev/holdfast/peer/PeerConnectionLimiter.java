@@ -10,15 +10,16 @@ import java.util.concurrent.ThreadLocalRandom;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Limits the incoming connections of a {@link PeerServer}, so that a connection flood cannot lock out real
- * peers.
+ * Limits the incoming connections of a {@link PeerServer}, so that a connection flood cannot lock out real peers.
  *
  * <p>Unauthenticated connections wait in pools of a fixed size, and a full pool evicts a random connection. Each
- * known peer address has its own pool; all other addresses share one. A connection that sends the
- * {@linkplain CertificateAuthority#serverNameHint server name hint} is promoted to a separate pool, out of the flood's
- * reach.
+ * known peer address has its own pool; all other addresses share one. A real agent's first TLS message carries a
+ * server name that is derived from the cluster's secret (the "server name hint"). Its connection then moves to a
+ * separate, prioritized pool, out of the flood's reach.
  *
  * <p>A handshake costs the server more CPU than the client, so each pool also limits the handshake rate.
+ *
+ * <p>The limiter's lock guards all pools and slots. Eviction callbacks run outside it.
  */
 final class PeerConnectionLimiter {
     private final PeerLimits limits;
@@ -29,7 +30,7 @@ final class PeerConnectionLimiter {
     private final Map<InetAddress, Integer> authenticatedByAddress = new HashMap<>();
 
     /** Identifies a pool. The peer address is empty for the pools that all unknown addresses share. */
-    private record PoolKey(Optional<InetAddress> peerAddress, boolean promoted) {}
+    private record PoolKey(Optional<InetAddress> peerAddress, boolean prioritized) {}
 
     /** A group of unauthenticated connections that share a size limit and a handshake rate. */
     private static final class Pool {
@@ -49,7 +50,7 @@ final class PeerConnectionLimiter {
      */
     Slot admit(InetAddress address, boolean isPeerAddress, Runnable evict) {
         Slot slot = new Slot(address, isPeerAddress ? Optional.of(address) : Optional.empty(), evict);
-        slot.moveToPool(false);
+        slot.moveToPool(/* prioritized= */ false);
         return slot;
     }
 
@@ -69,7 +70,10 @@ final class PeerConnectionLimiter {
         private final InetAddress address;
         private final Optional<InetAddress> peerAddress;
         private final Runnable evict;
+
+        /** The pool in which the connection waits; null once it is authenticated, evicted or closed. */
         private @Nullable Pool pool;
+
         private boolean authenticated;
 
         private Slot(InetAddress address, Optional<InetAddress> peerAddress, Runnable evict) {
@@ -78,11 +82,11 @@ final class PeerConnectionLimiter {
             this.evict = evict;
         }
 
-        private void moveToPool(boolean promoted) {
+        private void moveToPool(boolean prioritized) {
             Slot victim = null;
             synchronized (PeerConnectionLimiter.this) {
                 leavePool();
-                Pool target = pools.computeIfAbsent(new PoolKey(peerAddress, promoted), _ -> new Pool());
+                Pool target = pools.computeIfAbsent(new PoolKey(peerAddress, prioritized), _ -> new Pool());
                 if (target.slots.size() >= limits.maxPendingHandshakes()) {
                     victim = target.slots.remove(ThreadLocalRandom.current().nextInt(target.slots.size()));
                     victim.pool = null;
@@ -96,9 +100,9 @@ final class PeerConnectionLimiter {
         }
 
         /** Moves the connection to the pool for clients that sent a valid server name hint. */
-        void promote() {
+        void prioritize() {
             if (isInPool()) {
-                moveToPool(true);
+                moveToPool(/* prioritized= */ true);
             }
         }
 

@@ -4,6 +4,7 @@ import dev.holdfast.peer.PeerTrustManager.AuthenticatedPeer;
 import dev.holdfast.peer.net.Deadline;
 import dev.holdfast.peer.net.Listener;
 import dev.holdfast.peer.net.NetworkLoop;
+import dev.holdfast.peer.net.SocketAddresses;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.handler.ssl.AbstractSniHandler;
@@ -24,8 +25,21 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The listening side of a {@link PeerChannel}. It accepts connections, authenticates them by mutual TLS, and
- * passes their requests to the handler. If the address cannot be bound, it retries periodically.
+ * The listening side of a {@link PeerChannel}. If the address cannot be bound, it retries periodically. Each
+ * incoming connection goes through these steps:
+ *
+ * <ol>
+ *   <li>It gets a slot in the {@link PeerConnectionLimiter}. Until it is authenticated, newer connections can
+ *       evict it.
+ *   <li>Its TLS ClientHello arrives. A real agent sends a server name (SNI) that is derived from the cluster's
+ *       secret, the "server name hint". Such a connection is prioritized: connections without the hint can no
+ *       longer evict it.
+ *   <li>The mutual TLS handshake runs, as soon as the rate limit permits.
+ *   <li>The server sends the greeting, an empty frame which confirms that the client's certificate was accepted.
+ *   <li>Requests are passed to the handler, several at a time.
+ * </ol>
+ *
+ * <p>{@link #start} and {@link #close} block, so they must not be called on the event loop.
  */
 final class PeerServer implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(PeerChannel.class);
@@ -75,9 +89,9 @@ final class PeerServer implements AutoCloseable {
             // The listener needs no client limit, because the PeerConnectionLimiter evicts connections.
             listener = new Listener(listenAddress, Integer.MAX_VALUE, client -> new Session(client).open());
             listenError = null;
-            LOG.info("Peers: listening at {}", formatAddress(listenAddress));
+            LOG.info("Peers: listening at {}", SocketAddresses.format(listenAddress));
         } catch (IOException e) {
-            String reason = "cannot listen at " + formatAddress(listenAddress) + ": " + e.getMessage();
+            String reason = "cannot listen at " + SocketAddresses.format(listenAddress) + ": " + e.getMessage();
             if (!reason.equals(listenError)) {
                 LOG.warn("Peers: {}; trying again", reason);
             }
@@ -111,12 +125,19 @@ final class PeerServer implements AutoCloseable {
         }
     }
 
-    /** One incoming connection. The request handler may block, so it is called on virtual threads. */
+    /**
+     * One incoming connection. Its mutable fields are confined to the event loop, where the listeners of {@code
+     * send} also run. {@link #sendGreeting} and {@link #handleRequest} call code that may block, so they run on
+     * virtual threads.
+     */
     private final class Session extends PeerConnection {
         private final InetSocketAddress remoteAddress;
         private final PeerConnectionLimiter.Slot slot;
         private final Queue<Frame> queuedRequests = new ArrayDeque<>();
+
+        /** The client, or null until the greeting is written. Requests stay queued until then. */
         private @Nullable AuthenticatedPeer greetedPeer;
+
         private boolean authenticated;
         private int activeRequests;
 
@@ -132,10 +153,12 @@ final class PeerServer implements AutoCloseable {
             start(new HandshakeThrottle());
         }
 
+        /** Drops this unauthenticated connection to make room for a newer one. */
         private void evict() {
             disconnect(PeerRefusal.TOO_MANY, "");
             NetworkLoop.reset(channel);
-            // Pause accepting briefly, so that a real peer can send its hint before a flood evicts it.
+            // In a flood, each accepted connection evicts another. Pause accepting briefly, so that a real agent's
+            // ClientHello can arrive before its connection is evicted.
             var server = channel.parent().config();
             if (server.isAutoRead()) {
                 server.setAutoRead(false);
@@ -148,11 +171,13 @@ final class PeerServer implements AutoCloseable {
          * handshake until the rate limit permits it.
          */
         private final class HandshakeThrottle extends AbstractSniHandler<Boolean> {
+            /** Netty suspends the handshake until this promise completes. Its value is unused. */
             private final Promise<Boolean> permit = channel.eventLoop().newPromise();
+
             private final Deadline retryTimer = new Deadline(channel, this::tryAcquirePermit);
 
             HandshakeThrottle() {
-                super(MAX_HANDSHAKE_BYTES, 0);
+                super(MAX_HANDSHAKE_BYTES, /* handshakeTimeoutMillis= */ 0);
             }
 
             @Override
@@ -160,7 +185,7 @@ final class PeerServer implements AutoCloseable {
                 if (serverName != null
                         && channel.localAddress() instanceof InetSocketAddress local
                         && identity.isServerNameHint(serverName, local.getAddress())) {
-                    slot.promote();
+                    slot.prioritize();
                 }
                 tryAcquirePermit();
                 return permit;
@@ -189,10 +214,10 @@ final class PeerServer implements AutoCloseable {
             }
             authenticated = true;
             expectFrame();
-            Thread.startVirtualThread(() -> greet(peer));
+            Thread.startVirtualThread(() -> sendGreeting(peer));
         }
 
-        private void greet(AuthenticatedPeer peer) {
+        private void sendGreeting(AuthenticatedPeer peer) {
             try {
                 var _ = send(GREETING_ID, "").addListener(_ -> {
                     greetedPeer = peer;
@@ -224,6 +249,7 @@ final class PeerServer implements AutoCloseable {
                 activeRequests++;
                 Thread.startVirtualThread(() -> handleRequest(peer, request));
             }
+            // Stop reading while requests are waiting, which bounds the queue.
             channel.config().setAutoRead(queuedRequests.isEmpty());
         }
 
@@ -247,15 +273,11 @@ final class PeerServer implements AutoCloseable {
 
         @Override
         void onDisconnect(RefusedException reason) {
+            // CUT_OFF only means that the connection has ended, as it does whenever an agent stops.
             boolean isNormalClose = authenticated && reason.refusal() == PeerRefusal.CUT_OFF;
             if (!closed && !isNormalClose) {
-                refusalLog.record(reason.refusal(), formatAddress(remoteAddress), reason.detail());
+                refusalLog.record(reason.refusal(), SocketAddresses.format(remoteAddress), reason.detail());
             }
         }
-    }
-
-    static String formatAddress(InetSocketAddress address) {
-        String host = address.getAddress().getHostAddress();
-        return host.indexOf(':') < 0 ? host + ":" + address.getPort() : "[" + host + "]:" + address.getPort();
     }
 }

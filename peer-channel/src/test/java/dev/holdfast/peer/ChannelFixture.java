@@ -32,7 +32,11 @@ final class ChannelFixture implements AutoCloseable {
     record Agent(PeerChannel channel, RefusalCounters counters) {
         InetSocketAddress address() {
             return new InetSocketAddress(
-                    InetAddress.getLoopbackAddress(), channel.port().orElseThrow());
+                    InetAddress.getLoopbackAddress(), channel.server().port().orElseThrow());
+        }
+
+        int incomingConnections() {
+            return channel.server().connectionCount();
         }
 
         long refusalCount(PeerRefusal refusal) {
@@ -70,7 +74,7 @@ final class ChannelFixture implements AutoCloseable {
     }
 
     Agent startAgent(String name, PeerLimits limits, PeerHandler handler, ClusterSecret... secrets) {
-        return startAgent(name, 0, limits, handler, secrets);
+        return startAgent(name, /* port= */ 0, limits, handler, secrets);
     }
 
     Agent startAgent(String name, int port, PeerLimits limits, PeerHandler handler, ClusterSecret... secrets) {

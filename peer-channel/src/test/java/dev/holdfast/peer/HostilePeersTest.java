@@ -43,11 +43,17 @@ import org.junit.jupiter.params.provider.ValueSource;
 /**
  * Tests that a channel refuses and counts hostile or foreign connections. Before each test, agent "a" connects
  * to agent "b". The test then attacks, usually "b", and afterwards "a" must still get responses.
+ *
+ * <p>After the TLS handshake, a frame consists of a 4-byte length, a 4-byte id and UTF-8 text. The length includes
+ * the id.
  */
 @Timeout(120)
 class HostilePeersTest {
     /** The first byte of a TLS handshake record. Two bytes of version and two of length follow. */
     private static final byte TLS_HANDSHAKE = 0x16;
+
+    private static final byte TLS_MAJOR_VERSION = 3;
+    private static final int FRAME_ID_BYTES = 4;
 
     private final ChannelFixture fixture = new ChannelFixture();
     private Agent a;
@@ -66,8 +72,12 @@ class HostilePeersTest {
         await(
                 "b's answer",
                 () -> a.request("b", "still there?").equals(new ChannelResponse.Success("a asked b: still there?")));
-        await("only a to be left", () -> b.channel().connectionCount() == 1);
+        await("only a to be left", () -> b.incomingConnections() == 1);
         fixture.close();
+    }
+
+    private static byte[] handshakeHeader(int minorVersion, int length) {
+        return new byte[] {TLS_HANDSHAKE, TLS_MAJOR_VERSION, (byte) minorVersion, (byte) (length >> 8), (byte) length};
     }
 
     private Socket connectPlain() throws IOException {
@@ -84,7 +94,8 @@ class HostilePeersTest {
         return socket;
     }
 
-    private static boolean isClosed(Socket socket) {
+    /** Reads until the server closes the connection. Returns false if that does not happen in time. */
+    private static boolean awaitClosedByServer(Socket socket) {
         try {
             socket.setSoTimeout((int) TIMEOUT.toMillis());
             while (socket.getInputStream().read() >= 0) {
@@ -103,7 +114,7 @@ class HostilePeersTest {
     void refusesPlainTextAsNotTls(String text) throws Exception {
         Socket socket = connectPlain();
         socket.getOutputStream().write(text.getBytes(StandardCharsets.UTF_8));
-        assertThat(isClosed(socket)).isTrue();
+        assertThat(awaitClosedByServer(socket)).isTrue();
         awaitRefusal(b, PeerRefusal.NOT_TLS);
     }
 
@@ -114,12 +125,12 @@ class HostilePeersTest {
             byte[] bytes = new byte[3 + random.nextInt(400)];
             random.nextBytes(bytes);
             bytes[0] = TLS_HANDSHAKE;
-            bytes[1] = 3;
+            bytes[1] = TLS_MAJOR_VERSION;
             // Connect sequentially, to stay below the limit for unauthenticated connections.
             try (Socket socket = connectPlain()) {
                 socket.getOutputStream().write(bytes);
                 socket.shutdownOutput();
-                assertThat(isClosed(socket)).isTrue();
+                assertThat(awaitClosedByServer(socket)).isTrue();
             }
         }
         assertThat(b.refusalCount(PeerRefusal.HANDSHAKE_FAILED) + b.refusalCount(PeerRefusal.CUT_OFF))
@@ -129,9 +140,9 @@ class HostilePeersTest {
     @Test
     void refusesOversizedHandshake() throws Exception {
         Socket socket = connectPlain();
-        socket.getOutputStream().write(new byte[] {TLS_HANDSHAKE, 3, 3, 0x40, 0});
+        socket.getOutputStream().write(handshakeHeader(/* minorVersion= */ 3, 2 * PeerConnection.MAX_HANDSHAKE_BYTES));
         socket.getOutputStream().write(new byte[PeerConnection.MAX_HANDSHAKE_BYTES]);
-        assertThat(isClosed(socket)).isTrue();
+        assertThat(awaitClosedByServer(socket)).isTrue();
         awaitRefusal(b, PeerRefusal.TOO_LARGE);
     }
 
@@ -148,7 +159,7 @@ class HostilePeersTest {
 
         Socket socket = connectPlain();
         socket.getOutputStream().write(recorded);
-        assertThat(isClosed(socket)).isTrue();
+        assertThat(awaitClosedByServer(socket)).isTrue();
         awaitRefusal(b, PeerRefusal.HANDSHAKE_FAILED);
     }
 
@@ -199,11 +210,11 @@ class HostilePeersTest {
 
     @Test
     void refusesOversizedFrameFromItsLengthPrefix() throws Exception {
-        for (int length : new int[] {Integer.MAX_VALUE, -1, LIMITS.maxFrameBytes() + 5}) {
+        for (int length : new int[] {Integer.MAX_VALUE, -1, LIMITS.maxFrameBytes() + FRAME_ID_BYTES + 1}) {
             long before = b.refusalCount(PeerRefusal.TOO_LARGE);
             SSLSocket socket = connectAuthenticated();
             new DataOutputStream(socket.getOutputStream()).writeInt(length);
-            assertThat(isClosed(socket)).isTrue();
+            assertThat(awaitClosedByServer(socket)).isTrue();
             await("the refusal of " + length, () -> b.refusalCount(PeerRefusal.TOO_LARGE) > before);
         }
     }
@@ -216,7 +227,7 @@ class HostilePeersTest {
             long before = b.refusalCount(PeerRefusal.MALFORMED);
             SSLSocket socket = connectAuthenticated();
             socket.getOutputStream().write(frame);
-            assertThat(isClosed(socket)).isTrue();
+            assertThat(awaitClosedByServer(socket)).isTrue();
             await("the refusal", () -> b.refusalCount(PeerRefusal.MALFORMED) > before);
         }
     }
@@ -225,17 +236,18 @@ class HostilePeersTest {
     @Test
     void timesOutHandshakeSentByteByByte() throws Exception {
         Socket socket = connectPlain();
-        sendSlowly(socket, new byte[] {TLS_HANDSHAKE, 3, 1, 2, 0});
+        sendSlowly(socket, handshakeHeader(/* minorVersion= */ 1, /* length= */ 512));
         awaitRefusal(b, PeerRefusal.TOO_SLOW);
-        assertThat(isClosed(socket)).isTrue();
+        assertThat(awaitClosedByServer(socket)).isTrue();
     }
 
     @Test
     void timesOutRequestSentByteByByte() throws Exception {
         SSLSocket socket = connectAuthenticated();
-        sendSlowly(socket, new byte[] {0, 0, 0x7F, 0});
+        byte[] lengthOfLargeFrame = {0, 0, 0x7F, 0};
+        sendSlowly(socket, lengthOfLargeFrame);
         awaitRefusal(b, PeerRefusal.TOO_SLOW);
-        assertThat(isClosed(socket)).isTrue();
+        assertThat(awaitClosedByServer(socket)).isTrue();
     }
 
     /** Sends the bytes and then zeros, one every 20 ms, until the connection ends. */
@@ -257,7 +269,7 @@ class HostilePeersTest {
     @Test
     void closesConnectionThatSendsNothing() throws Exception {
         Socket socket = connectPlain();
-        assertThat(isClosed(socket)).isTrue();
+        assertThat(awaitClosedByServer(socket)).isTrue();
         awaitRefusal(b, PeerRefusal.TOO_SLOW);
     }
 
@@ -269,15 +281,16 @@ class HostilePeersTest {
         Thread.startVirtualThread(() -> {
             try {
                 DataOutputStream out = new DataOutputStream(socket.getOutputStream());
+                // Send empty requests forever, until the unread responses fill the socket buffers.
                 for (int i = 1; ; i++) {
-                    out.writeInt(4);
+                    out.writeInt(FRAME_ID_BYTES);
                     out.writeInt(i);
                 }
             } catch (IOException e) {
                 // Closed by the other side.
             }
         });
-        await("the client to be disconnected", () -> chatty.channel().connectionCount() == 0);
+        await("the client to be disconnected", () -> chatty.incomingConnections() == 0);
         a.connect(b, chatty);
         awaitConnected(a, "chatty");
         assertThat(a.request("chatty", "x")).isInstanceOf(ChannelResponse.Success.class);
@@ -289,7 +302,7 @@ class HostilePeersTest {
         int peakConnections = 0;
         for (int i = 0; i < 2000; i++) {
             await("a place in the backlog", () -> tryConnect(sockets));
-            peakConnections = Math.max(peakConnections, b.channel().connectionCount());
+            peakConnections = Math.max(peakConnections, b.incomingConnections());
             if (i % 500 == 0) {
                 await("b's answer", () -> a.request("b", "x") instanceof ChannelResponse.Success);
             }
@@ -297,6 +310,7 @@ class HostilePeersTest {
         for (Socket socket : sockets) {
             socket.close();
         }
+        // The one authenticated connection is from "a".
         assertThat(peakConnections).isLessThanOrEqualTo(1 + LIMITS.maxPendingHandshakes());
         assertThat(b.refusalCount(PeerRefusal.TOO_MANY)).isPositive();
     }
@@ -323,6 +337,7 @@ class HostilePeersTest {
     void admitsPeerDuringFloodFromItsOwnAddress() throws Exception {
         AtomicBoolean finished = new AtomicBoolean();
         fixture.closeLater(() -> finished.set(true));
+        // This makes the loopback address, where the flood comes from, a known peer address for "b".
         b.connect(a);
         awaitConnected(b, "a");
         for (int i = 0; i < 3 * LIMITS.maxConnectionsPerAddress(); i++) {

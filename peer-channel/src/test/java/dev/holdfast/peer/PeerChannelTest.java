@@ -34,6 +34,9 @@ import org.junit.jupiter.params.provider.ValueSource;
 /**
  * Tests well-behaved channels on the loopback interface: authentication, secret rotation, reconnects and limits.
  * {@link HostilePeersTest} covers attacks.
+ *
+ * <p>An agent signs its certificate with its first secret, and accepts all its secrets. Unless a test passes a
+ * handler, an agent responds with "CALLER asked NAME: REQUEST".
  */
 class PeerChannelTest {
     private final ChannelFixture fixture = new ChannelFixture();
@@ -157,7 +160,7 @@ class PeerChannelTest {
         await(
                 "both addresses to count as connected",
                 () -> a.channel().peers().stream().filter(PeerState::connected).count() == 2);
-        await("the second connection to be closed", () -> b.channel().connectionCount() == 1);
+        await("the second connection to be closed", () -> b.incomingConnections() == 1);
         assertThat(a.request("b", "x")).isInstanceOf(ChannelResponse.Success.class);
         assertThat(a.refusalCount(PeerRefusal.NAME_TAKEN)).isZero();
     }
@@ -263,7 +266,7 @@ class PeerChannelTest {
         List<Thread> callers = Stream.generate(() -> Thread.startVirtualThread(() -> a.request("b", "x")))
                 .limit(10)
                 .toList();
-        await("two at once", () -> peak.get() == 2);
+        await("the limit to be reached", () -> peak.get() == LIMITS.maxRequestsPerConnection());
         release.countDown();
         await("all answers", () -> callers.stream().noneMatch(Thread::isAlive));
         assertThat(peak).hasValue(LIMITS.maxRequestsPerConnection());
@@ -287,6 +290,7 @@ class PeerChannelTest {
         Agent a = fixture.startAgent("a", SECRET);
         a.connect(fixture.startAgent("b", LIMITS, (from, request) -> request, SECRET));
         awaitConnected(a, "b");
+        // Each "é" takes two bytes in UTF-8.
         String longest = "é".repeat(LIMITS.maxFrameBytes() / 2);
         var answers = Stream.generate(
                         () -> CompletableFuture.supplyAsync(() -> a.request("b", longest), Thread::startVirtualThread))
@@ -299,6 +303,7 @@ class PeerChannelTest {
     @Test
     void releasesPortBeforeCloseReturns() throws Exception {
         SocketAddress address = new InetSocketAddress(InetAddress.ofLiteral("127.0.0.77"), 0);
+        // The first pass picks a free port. Each later pass throws if that port is still bound.
         for (int i = 0; i < 100; i++) {
             try (Listener listener = new Listener(address, 1, _ -> {})) {
                 address = listener.address();
@@ -328,10 +333,17 @@ class PeerChannelTest {
     }
 
     @Test
-    void limitsSecretLengthAndMasksToString() {
-        assertThat(ClusterSecret.parse("x".repeat(1024))).isEqualTo(ClusterSecret.parse("hex:" + "78".repeat(1024)));
-        assertThatThrownBy(() -> ClusterSecret.parse("x".repeat(1025))).isInstanceOf(IllegalArgumentException.class);
-        assertThatThrownBy(() -> ClusterSecret.parse("x".repeat(31))).isInstanceOf(IllegalArgumentException.class);
+    void limitsSecretLength() {
+        assertThat(ClusterSecret.parse("x".repeat(ClusterSecret.MAX_LENGTH)))
+                .isEqualTo(ClusterSecret.parse("hex:" + "78".repeat(ClusterSecret.MAX_LENGTH)));
+        assertThatThrownBy(() -> ClusterSecret.parse("x".repeat(ClusterSecret.MAX_LENGTH + 1)))
+                .isInstanceOf(IllegalArgumentException.class);
+        assertThatThrownBy(() -> ClusterSecret.parse("x".repeat(ClusterSecret.MIN_LENGTH - 1)))
+                .isInstanceOf(IllegalArgumentException.class);
+    }
+
+    @Test
+    void masksSecretInToString() {
         assertThat(SECRET).hasToString("ClusterSecret[********]").isNotEqualTo(OTHER_SECRET);
     }
 }

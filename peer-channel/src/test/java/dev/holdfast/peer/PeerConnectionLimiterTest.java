@@ -11,8 +11,13 @@ import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** Tests that connections are bounded, and that a flood cannot displace a real peer. */
+/**
+ * Tests that connections are bounded, and that a flood cannot displace a real peer. Unauthenticated connections
+ * wait in pools that evict at random when full. Peer addresses, unknown addresses and prioritized connections have
+ * separate pools.
+ */
 class PeerConnectionLimiterTest {
+    private static final int FLOOD_SIZE = 1000;
     private static final InetAddress PEER = InetAddress.ofLiteral("10.0.0.2");
 
     private final PeerConnectionLimiter limiter = new PeerConnectionLimiter(PeerLimits.DEFAULT);
@@ -28,7 +33,7 @@ class PeerConnectionLimiterTest {
 
     private List<Slot> floodFromUnknownAddresses() {
         List<Slot> slots = new ArrayList<>();
-        for (int i = 0; i < 1000; i++) {
+        for (int i = 0; i < FLOOD_SIZE; i++) {
             slots.add(admitFromUnknownAddress("192.0.2." + i % 250));
         }
         return slots;
@@ -38,9 +43,9 @@ class PeerConnectionLimiterTest {
     void admitsPeerDuringFloodFromUnknownAddresses() {
         List<Slot> flood = floodFromUnknownAddresses();
         assertThat(limiter.connectionCount()).isEqualTo(PeerLimits.DEFAULT.maxPendingHandshakes());
-        assertThat(evictions).hasValue(1000 - PeerLimits.DEFAULT.maxPendingHandshakes());
+        assertThat(evictions).hasValue(FLOOD_SIZE - PeerLimits.DEFAULT.maxPendingHandshakes());
         Slot peer = admitFromPeerAddress();
-        assertThat(evictions).hasValue(1000 - PeerLimits.DEFAULT.maxPendingHandshakes());
+        assertThat(evictions).hasValue(FLOOD_SIZE - PeerLimits.DEFAULT.maxPendingHandshakes());
         assertThat(peer.markAuthenticated()).isTrue();
         flood.forEach(Slot::close);
         peer.close();
@@ -49,7 +54,7 @@ class PeerConnectionLimiterTest {
 
     /**
      * Any user on a peer's host can connect from the peer's address. Eviction is random, so the peer usually
-     * survives the few connections that arrive before its promotion, and is safe afterwards.
+     * survives the few connections that arrive before it is prioritized, and is safe afterwards.
      */
     @Test
     void usuallyAdmitsPeerDuringFloodFromItsOwnAddress() {
@@ -59,8 +64,8 @@ class PeerConnectionLimiterTest {
             for (int i = 0; i < 8; i++) {
                 admitFromPeerAddress();
             }
-            peer.promote();
-            for (int i = 0; i < 1000; i++) {
+            peer.prioritize();
+            for (int i = 0; i < FLOOD_SIZE; i++) {
                 admitFromPeerAddress();
             }
             if (peer.markAuthenticated()) {
@@ -68,6 +73,7 @@ class PeerConnectionLimiterTest {
                 peer.close();
             }
         }
+        // In a full pool of 32, the peer survives 8 evictions with probability (31/32)^8: about 776 of 1000 rounds.
         assertThat(admitted).isGreaterThan(600);
         assertThat(limiter.connectionCount()).isLessThanOrEqualTo(PeerLimits.DEFAULT.maxPendingHandshakes());
     }
@@ -89,7 +95,7 @@ class PeerConnectionLimiterTest {
     @Test
     void limitsAuthenticatedConnectionsInTotal() {
         int authenticated = 0;
-        for (int i = 0; i < 1000; i++) {
+        for (int i = 0; i < FLOOD_SIZE; i++) {
             if (!admitFromUnknownAddress("198.51.100." + i % 250).markAuthenticated()) {
                 break;
             }
@@ -101,13 +107,14 @@ class PeerConnectionLimiterTest {
     @Test
     void limitsHandshakeRate() throws Exception {
         long start = System.nanoTime();
-        for (int i = 0; i < 5; i++) {
+        int handshakes = 5;
+        for (int i = 0; i < handshakes; i++) {
             try (Slot slot = admitFromPeerAddress()) {
                 ChannelFixture.await("a handshake permit", slot::tryStartHandshake);
             }
         }
         assertThat(Duration.ofNanos(System.nanoTime() - start))
-                .isGreaterThanOrEqualTo(PeerLimits.DEFAULT.handshakeInterval().multipliedBy(4));
+                .isGreaterThanOrEqualTo(PeerLimits.DEFAULT.handshakeInterval().multipliedBy(handshakes - 1));
     }
 
     @Test
@@ -115,13 +122,14 @@ class PeerConnectionLimiterTest {
     void limitsHandshakeRateSeparatelyForEachPool() throws Exception {
         PeerConnectionLimiter slowLimiter =
                 new PeerConnectionLimiter(ChannelFixture.limitsWithHandshakeInterval(Duration.ofHours(1)));
-        assertThat(slowLimiter.admit(PEER, true, () -> {}).tryStartHandshake()).isTrue();
+        assertThat(slowLimiter.admit(PEER, /* isPeerAddress= */ true, () -> {}).tryStartHandshake())
+                .isTrue();
         assertThat(slowLimiter
-                        .admit(InetAddress.ofLiteral("192.0.2.1"), false, () -> {})
+                        .admit(InetAddress.ofLiteral("192.0.2.1"), /* isPeerAddress= */ false, () -> {})
                         .tryStartHandshake())
                 .isTrue();
-        Slot peer = slowLimiter.admit(PEER, true, () -> {});
-        peer.promote();
+        Slot peer = slowLimiter.admit(PEER, /* isPeerAddress= */ true, () -> {});
+        peer.prioritize();
         assertThat(peer.tryStartHandshake()).isTrue();
         assertThat(peer.markAuthenticated()).isTrue();
     }

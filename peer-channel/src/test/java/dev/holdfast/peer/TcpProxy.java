@@ -54,8 +54,8 @@ final class TcpProxy implements Closeable {
                 upstream.connect(target);
                 sockets.add(client);
                 sockets.add(upstream);
-                Thread.startVirtualThread(() -> pump(client, upstream, true));
-                Thread.startVirtualThread(() -> pump(upstream, client, false));
+                Thread.startVirtualThread(() -> pump(client, upstream, /* towardsTarget= */ true));
+                Thread.startVirtualThread(() -> pump(upstream, client, /* towardsTarget= */ false));
             }
         } catch (IOException e) {
             // The proxy was closed.

@@ -35,12 +35,20 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Makes virtual addresses follow the services behind them, by connecting the Swarm reconciler to the VRRP
- * engine.
+ * Makes virtual addresses follow the services behind them, by connecting the Swarm reconciler to the VRRP engine.
+ * In each round, the reconciler rates how well this host can serve each address. This class applies that {@link
+ * Fitness} to the address's VRRP instance, carries out requested hand-overs, and reports the VRRP states back. It
+ * makes no decisions itself. There are two kinds of instances:
  *
- * <p>In each round, the reconciler rates how well this host can serve each address, as a {@link Fitness}. This
- * class turns the ratings into VRRP priorities, faults and hand-overs, and reports the VRRP states back. It
- * makes no decisions itself. It is thread-safe.
+ * <ul>
+ *   <li>A <em>service router</em> is generated for an address that containers claim by a label. It has the lowest
+ *       priority while another host serves better (OUTDONE), and is in FAULT while no local container is known to
+ *       serve (UNPROVEN, UNFIT).
+ *   <li>A <em>configured</em> instance comes from the configuration file. Its fitness goes to {@link Trackers},
+ *       which combines it with the instance's health checks.
+ * </ul>
+ *
+ * <p>This object's lock guards all mutable fields.
  */
 public final class AddressFollower {
     private static final Logger LOG = LoggerFactory.getLogger(AddressFollower.class);
@@ -59,6 +67,8 @@ public final class AddressFollower {
     private String localName = "";
     private boolean maintenance;
     private List<ManagedAddress> managedAddresses = List.of();
+
+    /** The ratings of the latest round, by virtual address. */
     private Map<String, Assessment> assessments = Map.of();
 
     /** A virtual address and its VRRP instance. The instance is empty if this host cannot run one for the address. */
@@ -81,6 +91,7 @@ public final class AddressFollower {
      */
     public synchronized void onConfigApplied(
             HoldfastConfig config, List<InstanceSpec> serviceRouters, List<AllowedAddress> allowed) {
+        // An address owner (priority 255) is left out, because its priority cannot be lowered.
         List<InstanceSpec> swarmTrackingInstances = config.vrrp().effectiveInstances().stream()
                 .filter(instance -> instance.track().swarm().isPresent()
                         && instance.spec().priority() != RouterSettings.OWNER_PRIORITY)
@@ -108,6 +119,10 @@ public final class AddressFollower {
         publishPriorities();
     }
 
+    /**
+     * Pairs an address that containers may claim with its instance. If that is a configured one, the address is
+     * SHARED.
+     */
     private static ManagedAddress withInstance(String address, List<InstanceSpec> candidates) {
         for (InstanceSpec spec : candidates) {
             if (ServiceRouters.hasAddress(spec, IpAddress.parse(address))) {
@@ -147,12 +162,7 @@ public final class AddressFollower {
                 fitnessChanged = true;
                 logFitnessChange(instance, previous, current);
             }
-            if (requestsNewHandOver(previous, current)) {
-                handedOver.add(managed.address());
-                var _ = engine.handOver(Optional.of(instance));
-            } else if (current.fitness() == Fitness.FIT && handedOver.remove(managed.address())) {
-                var _ = engine.standForElection(instance);
-            }
+            applyHandOver(managed.address(), instance, previous, current);
         }
         if (fitnessChanged) {
             publishPriorities();
@@ -165,6 +175,18 @@ public final class AddressFollower {
         return upToDate ? Optional.empty() : Optional.of(new Observation.RoutersChanged(localName, routers));
     }
 
+    /** Hands the address over if the reconciler requests it, and allows preemption again once this host is fit. */
+    private void applyHandOver(String address, String instance, Optional<Assessment> previous, Assessment current) {
+        if (requestsNewHandOver(previous, current)) {
+            handedOver.add(address);
+            var _ = engine.handOver(Optional.of(instance));
+        } else if (current.fitness() == Fitness.FIT && handedOver.contains(address)) {
+            handedOver.remove(address);
+            var _ = engine.standForElection(instance);
+        }
+    }
+
+    /** The reconciler requests a hand-over by setting a new {@link Assessment#lastHandOver} time. */
     private static boolean requestsNewHandOver(Optional<Assessment> previous, Assessment current) {
         return current.lastHandOver().isPresent()
                 && (previous.isEmpty()
@@ -199,6 +221,7 @@ public final class AddressFollower {
                 var _ = engine.track(
                         spec.name(), servicePriority(spec, maintenance ? Fitness.UNFIT : fitness(managed)));
             } else {
+                // An instance can have several addresses. Fitness is ordered from best to worst.
                 worstFitnessByInstance.merge(
                         spec.name(), fitness(managed), BinaryOperator.maxBy(Comparator.<Fitness>naturalOrder()));
             }
@@ -229,6 +252,7 @@ public final class AddressFollower {
         Predicate<InterfaceInfo> isVrrpInterface = nic -> nic.name().equals(vrrpInterface);
         Predicate<InterfaceInfo> inNetwork =
                 nic -> nic.addresses().stream().anyMatch(local -> local.networkContains(virtual));
+        // The criteria are in order of preference.
         Optional<InterfaceInfo> bestInterface = Stream.of(isVrrpInterface.and(inNetwork), inNetwork, isVrrpInterface)
                 .flatMap(criterion -> interfaces.stream().filter(criterion))
                 .findFirst();
@@ -255,9 +279,9 @@ public final class AddressFollower {
         return switch (states.apply(spec)) {
             case MASTER -> AddressReport.ElectionRole.HOLDER;
             case BACKUP -> {
-                boolean ready = fitness(managed) == Fitness.FIT
-                        && !trackers.effectivePriority(spec.name(), spec.priority())
-                                .inDoubt();
+                boolean mayPreempt = !trackers.effectivePriority(spec.name(), spec.priority())
+                        .inDoubt();
+                boolean ready = fitness(managed) == Fitness.FIT && mayPreempt;
                 yield ready ? AddressReport.ElectionRole.STANDBY : AddressReport.ElectionRole.LAST_RESORT;
             }
             case INIT, FAULT -> AddressReport.ElectionRole.OUT;

@@ -1,6 +1,7 @@
 package dev.holdfast.agent.cluster;
 
 import dev.holdfast.agent.cluster.peers.ClusterAdverts;
+import dev.holdfast.agent.cluster.peers.LocalMember;
 import dev.holdfast.agent.cluster.peers.Membership;
 import dev.holdfast.agent.cluster.peers.PeerMessenger;
 import dev.holdfast.agent.failover.vrrp.ServiceRouters;
@@ -44,8 +45,12 @@ import org.slf4j.LoggerFactory;
  * Keeps this host's VRRP engine in line with both its configuration file and the cluster's {@link MemberList},
  * which contributes unicast peers, advert signing and {@linkplain ServiceRouters routers for service addresses}.
  * It also provides {@link PeerMessenger} with this host's own entry for that list.
+ *
+ * <p>Two paths reconfigure the engine. The agent calls {@link #apply} at startup and at each reload. The messenger's
+ * thread calls {@link #applyMemberList} every few seconds, which applies the configuration again if a change of the
+ * list affects VRRP. This object's lock serializes both paths and guards all mutable fields.
  */
-public final class ClusterHost implements PeerMessenger.LocalMember {
+public final class ClusterHost implements LocalMember {
     private static final Logger LOG = LoggerFactory.getLogger(ClusterHost.class);
     private static final Duration ENGINE_TIMEOUT = Duration.ofSeconds(5);
 
@@ -56,6 +61,8 @@ public final class ClusterHost implements PeerMessenger.LocalMember {
     private final Membership membership;
     private HoldfastConfig config;
     private boolean maintenance;
+
+    /** The list that the engine reflects. It stays behind if reconfiguring fails, so the next call retries. */
     private MemberList appliedList = MemberList.EMPTY;
     /** The VRRP setup in use, without service routers. It is null before the first apply and after {@link #stop}. */
     private @Nullable EngineSpec appliedSpec;
@@ -64,7 +71,7 @@ public final class ClusterHost implements PeerMessenger.LocalMember {
      * Creates the host with an empty member list. The VRRP engine is not configured until {@link #apply}.
      *
      * @param configFile supplies the path of the configuration file
-     * @param healer supplies the Swarm reconciler, or empty while healing is disabled
+     * @param healer supplies the Swarm reconciler, or empty while Swarm support is disabled
      */
     public ClusterHost(
             VrrpEngineApi engine,
@@ -150,6 +157,7 @@ public final class ClusterHost implements PeerMessenger.LocalMember {
         List<InetAddress> extraAddresses = new ArrayList<>();
         swarmNodeAddress().ifPresent(extraAddresses::add);
         extraAddresses.addAll(retainedAddresses(list, interfaces));
+        // Report what the engine really does: once all members report that they sign, unsigned adverts are rejected.
         boolean signsAdverts = ClusterAdverts.signingStage(config.peers(), appliedList) != MemberList.Signing.OFF;
         return ClusterAdverts.describeLocalHost(config, interfaces, extraAddresses, signsAdverts);
     }
@@ -221,6 +229,7 @@ public final class ClusterHost implements PeerMessenger.LocalMember {
 
     @Override
     public synchronized Set<InetAddress> signers() {
+        // A signature with an instance's own key does not show that the sender has the cluster's token.
         Set<String> withOwnKeys = config.vrrp().specs().stream()
                 .filter(spec -> spec.hmac().isPresent())
                 .map(InstanceSpec::name)

@@ -38,13 +38,15 @@ public final class PeerChannelWiring implements AutoCloseable {
     private final PeerMessenger messenger;
     private final Membership membership;
     private volatile String localName = "";
+
+    /** The argument of the latest {@link #publish}, kept to detect changes. */
     private volatile AddressReport published = AddressReport.EMPTY;
 
     /**
      * Creates the messenger. Its channel stays closed until the first {@link #apply}.
      *
      * @param isMaster supplies whether this host is MASTER of any VRRP instance
-     * @param healer supplies the Swarm reconciler, or empty while healing is disabled
+     * @param healer supplies the Swarm reconciler, or empty while Swarm support is disabled
      * @param requestHandler handles requests about the Swarm, the status and test packets
      * @param host provides the member list
      */

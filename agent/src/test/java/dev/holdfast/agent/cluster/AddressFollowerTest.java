@@ -20,11 +20,16 @@ class AddressFollowerTest {
 
     private static InterfaceInfo networkInterface(String name, String... addresses) {
         return new InterfaceInfo(
-                1, name, true, true, Stream.of(addresses).map(VipAddress::parse).toList());
+                /* index= */ 1,
+                name,
+                /* up= */ true,
+                /* carrier= */ true,
+                Stream.of(addresses).map(VipAddress::parse).toList());
     }
 
     @ParameterizedTest
     @CsvSource(textBlock = """
+            # Columns: virtual address, VRRP interface, expected host address.
             # The VRRP interface is in the subnet of the virtual address.
             10.0.0.70,    eth0, 10.0.0.60
             # Only another interface is in that subnet.

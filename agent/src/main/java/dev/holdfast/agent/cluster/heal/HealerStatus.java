@@ -12,7 +12,7 @@ import java.util.stream.Stream;
 /**
  * A snapshot of the Swarm healer, for the status and the metrics.
  *
- * @param round the latest reconciliation round
+ * @param round a fresh evaluation of all healing rules, made for this snapshot without acting on it
  * @param operationCounts the numbers of operations run since the agent started, by action and result
  * @param refusals how often the healer has refused to act since the agent started, by reason
  */

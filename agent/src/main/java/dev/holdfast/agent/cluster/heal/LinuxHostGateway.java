@@ -58,9 +58,11 @@ public final class LinuxHostGateway implements HostGateway {
 
     @Override
     public ApiReply<String> restartDocker(List<String> command) {
+        // An agent in a container cannot run the host's commands directly.
         if (System.getenv().containsKey("HOLDFAST_CONTAINER")) {
             return HostCommand.restartDocker(new DockerClient(dockerHost), command, COMMAND_TIMEOUT);
         }
+        // The initial value remains only if the thread is interrupted before the command has a result.
         AtomicReference<ScriptResult> result =
                 new AtomicReference<>(new ScriptResult.TimedOut(COMMAND_TIMEOUT, List.of("interrupted")));
         try {
@@ -78,6 +80,7 @@ public final class LinuxHostGateway implements HostGateway {
         if (outcome.isSuccess()) {
             return new ApiReply.Ok<>(command + " succeeded");
         }
+        // NOT_RUNNING means that the command had no effect. After NO_ANSWER, Docker may have been restarted.
         boolean neverStarted = outcome instanceof ScriptResult.NotStarted || outcome instanceof ScriptResult.Unsafe;
         ConnectionFault fault = neverStarted ? ConnectionFault.NOT_RUNNING : ConnectionFault.NO_ANSWER;
         return new ApiReply.Failed<>(fault, command + ": " + outcome.describeWithStderr());

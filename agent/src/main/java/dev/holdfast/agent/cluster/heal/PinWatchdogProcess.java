@@ -41,6 +41,8 @@ final class PinWatchdogProcess implements HostGateway.Watchdog {
     private static final int READY_BYTE = 0;
 
     private final Process process;
+
+    /** Whether the child has received the pins. It then outlives {@link #close}, and exits by itself. */
     private boolean armed;
 
     private PinWatchdogProcess(Process process) {
@@ -81,16 +83,19 @@ final class PinWatchdogProcess implements HostGateway.Watchdog {
 
     @Override
     public void awaitReady() throws IOException {
+        // A read from a pipe has no timeout. Killing the child ends the read.
         CompletableFuture<Void> killTimer = CompletableFuture.runAsync(
                 process::destroyForcibly,
                 CompletableFuture.delayedExecutor(READY_TIMEOUT.toSeconds(), TimeUnit.SECONDS));
         try {
             // Skip any warnings that the JVM prints before the ready byte.
-            for (int read; (read = process.getInputStream().read()) != READY_BYTE; ) {
+            int read;
+            do {
+                read = process.getInputStream().read();
                 if (read < 0) {
                     throw new IOException("it ended, or was not ready within a minute; is the memory full?");
                 }
-            }
+            } while (read != READY_BYTE);
         } finally {
             killTimer.cancel(false);
         }

@@ -59,6 +59,8 @@ public final class SwarmSupervisor implements AutoCloseable {
     private final DockerRequestListener requestListener;
     private final Supplier<Peers> peers;
     private final Supplier<List<InetAddress>> competingMasters;
+
+    /** The current healer, or null if none runs. It is written under the lock, and read without it. */
     private volatile @Nullable Running running;
 
     private record Running(URI dockerHost, SwarmHealer healer) {}
@@ -143,7 +145,10 @@ public final class SwarmSupervisor implements AutoCloseable {
         return Optional.ofNullable(running).map(current -> current.healer().reconciler());
     }
 
-    /** Returns the latest reconciliation round and the healer's counters, or empty if Swarm support is disabled. */
+    /**
+     * Evaluates the healing rules now, without acting, and returns the result with the healer's counters. Returns
+     * empty if Swarm support is disabled.
+     */
     public Optional<HealerStatus> status() {
         return Optional.ofNullable(running).map(current -> {
             Reconciler reconciler = current.healer().reconciler();
@@ -157,11 +162,11 @@ public final class SwarmSupervisor implements AutoCloseable {
      * has never been in a Swarm.
      */
     public boolean isWithoutDocker() {
-        return healer().map(Reconciler::world)
-                        .filter(world -> !world.persistentState().everInSwarm()
-                                && world.config().dockerHost().equals(SwarmConfig.DEFAULT_DOCKER_HOST))
-                        .isPresent()
-                && Files.notExists(Path.of(SwarmConfig.DEFAULT_DOCKER_HOST.getPath()));
+        boolean hasUnusedDefaultSocket = healer().map(Reconciler::world)
+                .filter(world -> !world.persistentState().everInSwarm()
+                        && world.config().dockerHost().equals(SwarmConfig.DEFAULT_DOCKER_HOST))
+                .isPresent();
+        return hasUnusedDefaultSocket && Files.notExists(Path.of(SwarmConfig.DEFAULT_DOCKER_HOST.getPath()));
     }
 
     /** Answers another agent's request about the Swarm. */
@@ -183,6 +188,7 @@ public final class SwarmSupervisor implements AutoCloseable {
         }
     }
 
+    /** Returns the time since each host last sent data, on TCP connections to this remote port. */
     private static Collection<Duration> connectionIdleTimes(int port) {
         try {
             return TcpConnections.silencesTo(port).values();

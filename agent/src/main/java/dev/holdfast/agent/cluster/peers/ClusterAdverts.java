@@ -67,15 +67,20 @@ public final class ClusterAdverts {
                 configured.linkDelays());
     }
 
+    /**
+     * Signing is rolled out in three stages, so that hosts in adjacent stages accept each other: signed adverts
+     * are first accepted, then also sent, and finally required.
+     */
     private static HmacSettings hmac(InstanceSpec spec, List<HmacKey> keys, MemberList.Signing stage) {
         int id = keys.getFirst().id();
-        int window = HmacSettings.defaultWindowSeconds(spec.advertInterval().toNanos());
+        int replayWindowSeconds =
+                HmacSettings.defaultWindowSeconds(spec.advertInterval().toNanos());
         return switch (stage) {
-            // Tolerating clock skew requires sending a signed challenge, so this stage ignores the adverts' wall-clock
-            // time.
+            // Rejecting replays by wall-clock time needs a signed challenge whenever clocks differ. This stage sends
+            // nothing signed, so it ignores the adverts' wall-clock time.
             case OFF -> new HmacSettings(keys, id, HmacMode.RECEIVE_ONLY, HmacSettings.MONOTONIC);
-            case STARTED -> new HmacSettings(keys, id, HmacMode.PERMISSIVE, window);
-            case REQUIRED -> new HmacSettings(keys, id, HmacMode.ENFORCE, window);
+            case STARTED -> new HmacSettings(keys, id, HmacMode.PERMISSIVE, replayWindowSeconds);
+            case REQUIRED -> new HmacSettings(keys, id, HmacMode.ENFORCE, replayWindowSeconds);
         };
     }
 
@@ -91,6 +96,8 @@ public final class ClusterAdverts {
         if (signed) {
             peers.removeIf(peer -> list.isForgottenAddress(peer.address().toInetAddress()));
         }
+        // A member may have several addresses. A configured peer, or else the virtual address, shows which network
+        // this instance uses.
         Optional<Transport.Peer> template = configured.peers().stream()
                 .findFirst()
                 .or(() -> spec.addresses().stream().findFirst().map(vip -> new Transport.Peer(vip.address())));

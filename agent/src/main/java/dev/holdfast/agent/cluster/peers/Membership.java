@@ -31,11 +31,23 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Holds this agent's replica of the {@link MemberList}: the cluster's hosts, shared settings and allowed service
- * addresses. Operator commands change the replica, {@link PeerMessenger} merges the other agents' replicas into
- * it, and each change is saved to the state folder.
+ * addresses. Operator commands change the replica, the other agents' replicas are merged into it, and each change
+ * is saved to the state folder. In a merge, the entry with the higher version wins. A removed ("forgotten") host
+ * keeps an entry as a tombstone.
  *
- * <p>The list is tied to the tokens (cluster secrets) under which it was written. When a token is retired, the
- * list is rebuilt, because whoever held that token could have forged entries. This class is thread-safe.
+ * <p>Anybody who has a token (cluster secret) can forge entries. The list therefore records the tokens under which
+ * it was written, and replacing a leaked token cleans it:
+ *
+ * <ol>
+ *   <li>The operator adds a new token. {@link #open} records it next to the old token, and keeps the list.
+ *   <li>The operator removes the old token, and the members reconnect with the new one.
+ *   <li>{@link #renewIfTokenRetired} keeps only the members that have reconnected, and marks the old token as
+ *       retired.
+ *   <li>A host that was down meanwhile may return with the old list. {@link #merge} takes at most that host's own
+ *       entry from it.
+ * </ol>
+ *
+ * <p>This object's lock guards all mutable fields. Only {@link #list()} reads without it.
  */
 public final class Membership {
     private static final String FILE = "members";
@@ -49,7 +61,7 @@ public final class Membership {
     private volatile MemberList list = MemberList.EMPTY;
 
     /** The ids of the tokens whose holders could have written to the list. */
-    private Set<String> tokenIds = Set.of();
+    private Set<String> writerTokenIds = Set.of();
 
     /** The ids of the tokens that the configuration accepts. */
     private Set<String> acceptedTokenIds = Set.of();
@@ -63,7 +75,14 @@ public final class Membership {
     private Consumer<Change> listener = _ -> {};
     private boolean loaded;
     private boolean maintenance;
+
+    /**
+     * Whether the state file is up to date. If not, the next {@link #store} writes it even if the list is
+     * unchanged.
+     */
     private boolean saved = true;
+
+    /** The view from the latest {@link #updateLocalEntry}. */
     private NetworkView network = new NetworkView("", Set.of(), Set.of(), Set.of());
 
     /**
@@ -115,11 +134,11 @@ public final class Membership {
                     .tryLoad(FILE, SavedState.class)
                     .orElse(new SavedState(Set.of(), Set.of(), MemberList.EMPTY));
             loaded = true;
-            tokenIds = state.tokenIds();
+            writerTokenIds = state.tokenIds();
             retiredTokenIds.addAll(state.retiredTokenIds());
             list = state.list();
         }
-        return secrets.stream().map(Membership::idOf).anyMatch(tokenIds::contains) ? list : MemberList.EMPTY;
+        return secrets.stream().map(Membership::idOf).anyMatch(writerTokenIds::contains) ? list : MemberList.EMPTY;
     }
 
     /** Switches to these secrets. Must be called while the peer channel is closed. */
@@ -127,11 +146,12 @@ public final class Membership {
         MemberList kept = loadFor(secrets);
         if (!kept.equals(list)) {
             LOG.warn("Peers: the token is new, so the members and the cluster's settings start anew");
-            tokenIds = Set.of();
+            writerTokenIds = Set.of();
         }
         list = kept;
         acceptedTokenIds = secrets.stream().map(Membership::idOf).collect(Collectors.toSet());
-        tokenIds = Stream.concat(tokenIds.stream(), acceptedTokenIds.stream()).collect(Collectors.toSet());
+        writerTokenIds = Stream.concat(writerTokenIds.stream(), acceptedTokenIds.stream())
+                .collect(Collectors.toSet());
         retiredTokenIds.removeAll(acceptedTokenIds);
         saved = false;
         peerLists.clear();
@@ -145,12 +165,12 @@ public final class Membership {
      * @return whether the list was rebuilt
      */
     synchronized boolean renewIfTokenRetired() {
-        if (tokenIds.equals(acceptedTokenIds)) {
+        if (writerTokenIds.equals(acceptedTokenIds)) {
             return false;
         }
-        retiredTokenIds.addAll(tokenIds);
+        retiredTokenIds.addAll(writerTokenIds);
         retiredTokenIds.removeAll(acceptedTokenIds);
-        tokenIds = acceptedTokenIds;
+        writerTokenIds = acceptedTokenIds;
         saved = false;
         store(list().resetTo(verifiedMembers, System.currentTimeMillis()));
         LOG.warn("Peers: the old token is gone, so the members start anew: {}", new TreeSet<>(verifiedMembers));
@@ -159,9 +179,10 @@ public final class Membership {
 
     /** Returns the request that sends this replica to another agent. */
     synchronized PeerRequest.Members toSyncRequest() {
-        return new PeerRequest.Members(list, tokenIds);
+        return new PeerRequest.Members(list, writerTokenIds);
     }
 
+    /** Returns a hash that identifies a token without revealing it. */
     private static String idOf(ClusterSecret secret) {
         return StateFolder.checksum(HexFormat.of().formatHex(secret.advertKey()));
     }
@@ -186,12 +207,14 @@ public final class Membership {
 
     /** Merges another agent's replica into this one, and returns the result. */
     synchronized MemberList merge(String from, MemberList remoteList, Set<String> remoteTokenIds) {
-        // The first list after a start holds changes that the other hosts have already announced.
+        // A host that has restarted (it knows the sender) or is joining (it has seeds) finds old changes in the first
+        // list that it receives. The other hosts have already announced those to users.
         boolean isCatchingUp = peerLists.isEmpty()
                 && (list().hasMember(from) || !network.seeds().isEmpty());
         peerLists.put(from, remoteList);
-        if (Collections.disjoint(remoteTokenIds, retiredTokenIds)) {
-            store(list().merge(remoteList), !isCatchingUp);
+        boolean isTrusted = Collections.disjoint(remoteTokenIds, retiredTokenIds);
+        if (isTrusted) {
+            store(list().merge(remoteList), /* shouldAnnounce= */ !isCatchingUp);
         } else if (!list().hasMember(from)) {
             // The sender's list was written under a retired token, so only the sender's own entry can be trusted.
             remoteList.entry(from).ifPresent(entry -> store(list().join(from, entry.details())));
@@ -232,6 +255,7 @@ public final class Membership {
         if (configuredNames.contains(host) && next.entry(host).isEmpty()) {
             next = next.join(host, placeholderDetails(List.of()));
         }
+        // A tombstone and a current member can have the same address. Prefer the member.
         String name = next.entries().stream()
                 .filter(entry -> entry.name().equals(host)
                         || address.filter(entry.details()::hasAddress).isPresent())
@@ -251,7 +275,8 @@ public final class Membership {
     }
 
     private static Member.Details placeholderDetails(List<String> addresses) {
-        return new Member.Details(addresses, PeersConfig.DEFAULT_PORT, List.of(), /* priority= */ 0, false);
+        return new Member.Details(
+                addresses, PeersConfig.DEFAULT_PORT, List.of(), /* priority= */ 0, /* signs= */ false);
     }
 
     /**
@@ -329,7 +354,7 @@ public final class Membership {
     }
 
     private void store(MemberList next) {
-        store(next, true);
+        store(next, /* shouldAnnounce= */ true);
     }
 
     /** Saves and publishes a list. If saving fails the list is still used, because VRRP adverts depend on it. */
@@ -338,9 +363,17 @@ public final class Membership {
         if (saved && next.equals(before)) {
             return;
         }
+        logChanges(before, next);
+        saved = folder.get().trySave(FILE, new SavedState(writerTokenIds, retiredTokenIds, next));
+        list = next;
+        listener.accept(new Change(before, next, shouldAnnounce, runningAgents()));
+    }
+
+    private static void logChanges(MemberList before, MemberList next) {
         for (Member entry : next.entries()) {
             long previousGeneration =
                     before.entry(entry.name()).map(Member::generation).orElse(0L);
+            // The generation increases only when a host joins or is removed.
             if (entry.generation() > previousGeneration) {
                 LOG.info("Peers: {} {}", entry.name(), entry.isMember() ? "has joined" : "is forgotten");
             }
@@ -350,8 +383,5 @@ public final class Membership {
                     "Peers: signed adverts are {}",
                     next.signing() == MemberList.Signing.REQUIRED ? "required" : "sent");
         }
-        saved = folder.get().trySave(FILE, new SavedState(tokenIds, retiredTokenIds, next));
-        list = next;
-        listener.accept(new Change(before, next, shouldAnnounce, runningAgents()));
     }
 }

@@ -2,29 +2,21 @@ package dev.holdfast.agent.cluster.peers;
 
 import dev.holdfast.config.HoldfastConfig;
 import dev.holdfast.config.HoldfastConfig.PeersConfig;
-import dev.holdfast.config.loader.SharedSettings;
-import dev.holdfast.config.report.ConfigException;
 import dev.holdfast.peer.PeerChannel;
 import dev.holdfast.peer.PeerChannel.ChannelResponse;
 import dev.holdfast.peer.PeerChannel.PeerState;
 import dev.holdfast.peer.PeerLimits;
 import dev.holdfast.peer.PeerRefusal;
 import dev.holdfast.peer.RefusalLog.RefusalCounters;
+import dev.holdfast.peer.net.SocketAddresses;
 import dev.holdfast.swarm.api.PeerRequestHandler;
 import dev.holdfast.swarm.api.Peers;
-import dev.holdfast.swarm.core.cluster.Endpoint;
-import dev.holdfast.swarm.core.finding.FindingCode;
 import dev.holdfast.swarm.core.peer.AgentReport;
-import dev.holdfast.swarm.core.peer.Member;
 import dev.holdfast.swarm.core.peer.MemberList;
 import dev.holdfast.swarm.core.peer.PeerReply;
 import dev.holdfast.swarm.core.peer.PeerRequest;
-import dev.holdfast.swarm.core.peer.SettingKey;
 import dev.holdfast.swarm.core.world.KnownPeers;
 import java.net.InetAddress;
-import java.net.InetSocketAddress;
-import java.net.URI;
-import java.nio.charset.StandardCharsets;
 import java.security.GeneralSecurityException;
 import java.time.Duration;
 import java.util.Collection;
@@ -34,12 +26,10 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
-import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
-import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
@@ -47,97 +37,61 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Runs the protocol between agents on top of a {@link PeerChannel}. A background thread discovers the other
- * agents, exchanges an {@link AgentReport} with each of them once a second, and synchronizes the
- * {@link MemberList}. Healing sends its own requests through the {@link Peers} interface.
+ * Owns the {@link PeerChannel} to the other agents, and sends requests over it. Healing uses it through the {@link
+ * Peers} interface. Incoming messages go to the {@link PeerInbox}.
  *
- * <p>Without a cluster token the channel is never opened, and there are no peers.
+ * <ol>
+ *   <li>The first {@link #apply} with a cluster token starts a background thread, which opens the channel. Without
+ *       a token there is no channel, and there are no peers.
+ *   <li>The thread runs a round once a second, or earlier when it is woken. In a round, {@link PeerDiscovery}
+ *       chooses the addresses to connect to, and {@link PeerHeartbeats} exchanges reports with the connected
+ *       agents.
+ *   <li>If a reload changes the agent's name, listen address or tokens, the thread replaces the channel.
+ *   <li>{@link #close} announces the shutdown to the other agents, closes the channel and ends the thread.
+ * </ol>
+ *
+ * <p>This class is thread-safe. Its lock serializes configuring, opening and closing. Requests and status queries
+ * do not take that lock: they read the volatile fields once, and tolerate a missing or closed channel.
  */
 public final class PeerMessenger implements Peers, AutoCloseable {
     /** The time between reports. */
-    public static final Duration REPORT_INTERVAL = Duration.ofSeconds(1);
-
-    /** An exchange carries both agents' reports, so none is started if the peer's report is younger than this. */
-    private static final Duration FRESH_REPORT_AGE = Duration.ofMillis(900);
-
-    private static final Duration REPORT_TIMEOUT = Duration.ofSeconds(2);
-
-    /**
-     * While nothing changes, discovery runs only every few rounds. It lists all network interfaces, and a Docker
-     * host has one for each container.
-     */
-    private static final int STABLE_ROUNDS_PER_DISCOVERY = 5;
+    private static final Duration REPORT_INTERVAL = Duration.ofSeconds(1);
 
     /** How long the members have to reconnect after a token was retired. */
-    private static final Duration RENEWAL_DELAY = Duration.ofSeconds(15);
+    private static final Duration RECONNECT_GRACE_PERIOD = Duration.ofSeconds(15);
 
     /** The timeout for announcements. It is short, because shutdown waits for it. */
     private static final Duration ANNOUNCE_TIMEOUT = Duration.ofMillis(500);
 
-    private static final PeerReply ACKNOWLEDGED = new PeerReply.Done("");
     private static final Logger LOG = LoggerFactory.getLogger(PeerMessenger.class);
 
-    private final PeerRequestHandler requestHandler;
     private final Supplier<AgentReport> localReport;
-    private final Supplier<Set<InetAddress>> hostAddresses;
-    private final Supplier<Set<InetAddress>> swarmAddresses;
     private final Membership membership;
-    private final LocalMember host;
     private final RefusalCounters counters = new RefusalCounters();
     private final RequestCounts requests = new RequestCounts();
     private final PeerReports reports = new PeerReports();
 
-    private final Set<String> reportsInFlight = ConcurrentHashMap.newKeySet();
-    private final Set<String> reportsDue = ConcurrentHashMap.newKeySet();
-    private final Semaphore wakeUps = new Semaphore(0);
-    private volatile @Nullable Settings settings;
-    private volatile @Nullable PeerChannel channel;
-    private volatile PeerAddresses peerAddresses = PeerAddresses.EMPTY;
+    private final PeerDiscovery discovery;
+    private final PeerInbox inbox;
+    private final PeerHeartbeats heartbeats;
 
+    /** Releasing a permit starts the next round early. */
+    private final Semaphore wakeUps = new Semaphore(0);
+
+    /** The latest configuration, or null before the first {@link #apply}. */
+    private volatile @Nullable PeerSettings settings;
+
+    /** The open channel, or null if there is none. */
+    private volatile @Nullable PeerChannel channel;
+
+    /** Why the channel could not be created, or null. */
     private volatile @Nullable String openError;
+
     private volatile boolean closed;
     private @Nullable Thread thread;
-    private @Nullable DiscoveryInputs lastDiscoveryInputs;
-    private long stableRounds;
+
+    /** When the channel was opened. Only the background thread uses this field. */
     private long openedNanos;
-
-    /** The messenger's access to this host's VRRP engine and configuration. */
-    public interface LocalMember {
-        /** Applies the member list to the VRRP instances, and returns this host's up-to-date entry. */
-        Member.Details applyMemberList(MemberList list);
-
-        /** Called when another agent reports a change in its containers, its routers or its probes. */
-        default void onPeerAddressReportChanged() {}
-
-        /** Returns the addresses of the current MASTERs of the instances in which this host is BACKUP. */
-        Set<InetAddress> masters();
-
-        /** Returns the latest senders of adverts that were signed with the cluster's token. */
-        Set<InetAddress> signers();
-
-        /** Returns the alert URL to use if the cluster has none yet. */
-        Optional<URI> initialAlertUrl();
-
-        /** Returns the part of the configuration that a joining host copies. */
-        SharedSettings sharedSettings() throws ConfigException;
-    }
-
-    /** The arguments of the latest {@link #apply}. */
-    private record Settings(
-            String node, PeersConfig config, List<InetAddress> unicastPeers, Set<InetAddress> virtualAddresses) {
-        boolean usesSameChannelAs(Settings other) {
-            return node.equals(other.node)
-                    && config.listen().equals(other.config.listen())
-                    && config.secrets().equals(other.config.secrets());
-        }
-    }
-
-    /** The state that is cheap to read in each round. A change in it triggers discovery. */
-    private record DiscoveryInputs(Settings settings, MemberList list, List<PeerState> peers) {
-        boolean isFullyConnected() {
-            return !peers.isEmpty() && peers.stream().allMatch(PeerState::connected);
-        }
-    }
 
     /**
      * Creates a messenger that is idle until the first {@link #apply}.
@@ -154,12 +108,11 @@ public final class PeerMessenger implements Peers, AutoCloseable {
             Supplier<Set<InetAddress>> swarmAddresses,
             Membership membership,
             LocalMember host) {
-        this.requestHandler = requestHandler;
         this.localReport = localReport;
-        this.hostAddresses = hostAddresses;
-        this.swarmAddresses = swarmAddresses;
         this.membership = membership;
-        this.host = host;
+        this.discovery = new PeerDiscovery(localReport, hostAddresses, swarmAddresses, membership, reports, host);
+        this.inbox = new PeerInbox(requestHandler, membership, reports, host, counters, wakeUps::release);
+        this.heartbeats = new PeerHeartbeats(this, inbox, membership, reports, wakeUps::release);
     }
 
     /**
@@ -174,7 +127,7 @@ public final class PeerMessenger implements Peers, AutoCloseable {
         if (closed) {
             return;
         }
-        settings = new Settings(node, config, List.copyOf(unicastPeers), Set.copyOf(virtualAddresses));
+        settings = new PeerSettings(node, config, List.copyOf(unicastPeers), Set.copyOf(virtualAddresses));
         if (thread == null && config.isEnabled()) {
             thread = Thread.ofPlatform().daemon().name("peers").start(this::run);
         }
@@ -182,9 +135,9 @@ public final class PeerMessenger implements Peers, AutoCloseable {
     }
 
     private void run() {
-        Settings applied = null;
+        PeerSettings applied = null;
         while (!closed) {
-            Settings current = settings;
+            PeerSettings current = settings;
             try {
                 if (current != null && (applied == null || !current.usesSameChannelAs(applied))) {
                     reopen(current);
@@ -197,7 +150,8 @@ public final class PeerMessenger implements Peers, AutoCloseable {
                 LOG.error("Peers: a round failed; trying again", e);
             }
             try {
-                if (wakeUps.tryAcquire(REPORT_INTERVAL.toMillis(), TimeUnit.MILLISECONDS)) {
+                boolean wokenEarly = wakeUps.tryAcquire(REPORT_INTERVAL.toMillis(), TimeUnit.MILLISECONDS);
+                if (wokenEarly) {
                     wakeUps.drainPermits();
                 }
             } catch (InterruptedException e) {
@@ -207,10 +161,10 @@ public final class PeerMessenger implements Peers, AutoCloseable {
         }
     }
 
-    private synchronized void reopen(Settings current) {
+    private synchronized void reopen(PeerSettings current) {
         closeChannel();
         if (closed || !current.config().isEnabled()) {
-            peerAddresses = PeerAddresses.EMPTY;
+            discovery.clearAddresses();
             return;
         }
         try {
@@ -218,7 +172,7 @@ public final class PeerMessenger implements Peers, AutoCloseable {
                     current.node(),
                     current.config().listen(),
                     current.config().secrets(),
-                    this::handleMessage,
+                    inbox::handleMessage,
                     counters,
                     PeerLimits.DEFAULT);
             membership.open(current.config().secrets());
@@ -235,123 +189,28 @@ public final class PeerMessenger implements Peers, AutoCloseable {
     }
 
     /** Runs discovery if it is due, and starts an exchange with each connected agent that needs one. */
-    private void runRound(Settings current) {
+    private void runRound(PeerSettings current) {
         PeerChannel openChannel = channel;
         if (openChannel == null) {
             return;
         }
         List<PeerState> states = openChannel.peers();
-        if (System.nanoTime() - openedNanos > RENEWAL_DELAY.toNanos() && membership.renewIfTokenRetired()) {
+        boolean membersHadTimeToReconnect = System.nanoTime() - openedNanos > RECONNECT_GRACE_PERIOD.toNanos();
+        if (membersHadTimeToReconnect) {
+            rebuildMembersIfTokenRetired();
+        }
+        discovery.runIfDue(current, openChannel, states);
+        heartbeats.startDueExchanges(PeerState.connectedNames(states));
+    }
+
+    /** After a token was removed from the configuration, drops the members that have not reconnected without it. */
+    private void rebuildMembersIfTokenRetired() {
+        boolean rebuilt = membership.renewIfTokenRetired();
+        if (rebuilt) {
             reports.snapshot().stream()
                     .map(KnownPeers.Peer::name)
                     .filter(name -> !membership.list().hasMember(name))
                     .forEach(reports::forget);
-        }
-        DiscoveryInputs inputs = new DiscoveryInputs(current, membership.list(), states);
-        boolean stable = inputs.isFullyConnected() && inputs.equals(lastDiscoveryInputs);
-        if (!stable || ++stableRounds % STABLE_ROUNDS_PER_DISCOVERY == 0) {
-            discoverPeers(current, states);
-            openChannel.connect(peerAddresses.allAddresses());
-            lastDiscoveryInputs = inputs;
-        }
-        connectedNames(states).stream()
-                .filter(name -> reportsDue.contains(name)
-                        || !reports.hasReportWithin(name, FRESH_REPORT_AGE)
-                        || !membership.isInSyncWith(name))
-                .filter(reportsInFlight::add)
-                .forEach(name -> Thread.startVirtualThread(() -> syncWith(name)));
-    }
-
-    /** Updates the members and the addresses to connect to, from the interfaces, the routers and the Swarm. */
-    private void discoverPeers(Settings current, List<PeerState> states) {
-        reports.evictUnexpectedIfFull(
-                states.stream().map(PeerState::name).flatMap(Optional::stream).collect(Collectors.toSet()));
-        Set<InetAddress> localAddresses = hostAddresses.get();
-        int port = current.config().listen().getPort();
-        Set<InetAddress> candidates = new HashSet<>(swarmAddresses.get());
-        candidates.removeAll(current.virtualAddresses());
-        Predicate<InetSocketAddress> isLocal =
-                address -> address.getPort() == port && localAddresses.contains(address.getAddress());
-        Endpoint.parse(localReport.get().swarm().nodeAddress(), port)
-                .flatMap(Endpoint::address)
-                .ifPresent(candidates::remove);
-        Set<InetAddress> routers = findOtherRouters(current, localAddresses);
-        candidates.addAll(routers);
-        updateMembers(current, connectedNames(states), routers);
-        peerAddresses = PeerAddresses.of(current.config(), current.node(), membership.list(), candidates, isLocal);
-    }
-
-    /** Returns the other hosts that are known to take part in VRRP. */
-    private Set<InetAddress> findOtherRouters(Settings current, Set<InetAddress> localAddresses) {
-        Set<InetAddress> routers = new HashSet<>(host.masters());
-        if (membership.list().entries().size() < 2) {
-            // A MASTER that has lost its member list knows no other MASTER, so signed adverts are its only lead.
-            routers.addAll(host.signers());
-        }
-        routers.addAll(current.unicastPeers());
-        routers.removeAll(localAddresses);
-        routers.removeAll(current.virtualAddresses());
-        return routers;
-    }
-
-    private static Set<String> connectedNames(List<PeerState> states) {
-        return states.stream()
-                .filter(PeerState::connected)
-                .map(PeerState::name)
-                .flatMap(Optional::stream)
-                .collect(Collectors.toSet());
-    }
-
-    private void updateMembers(Settings current, Set<String> connected, Set<InetAddress> routers) {
-        Set<InetAddress> seeds = current.config().seeds().stream()
-                .map(InetSocketAddress::getAddress)
-                .collect(Collectors.toSet());
-        MemberList before = membership.list();
-        // A host that has lost its state folder no longer knows that the cluster signs adverts. It must resume
-        // signing, or the other hosts would reject its adverts and there would be two MASTERs.
-        boolean missedSigning =
-                before.signing() == MemberList.Signing.OFF && !host.signers().isEmpty();
-        membership.updateLocalEntry(
-                new Membership.NetworkView(current.node(), connected, routers, seeds),
-                host.applyMemberList(before),
-                ClusterAdverts.signingStage(
-                        current.config(),
-                        missedSigning ? before.advanceSigningTo(MemberList.Signing.STARTED) : before));
-        host.initialAlertUrl().ifPresent(url -> membership.setIfAbsent(SettingKey.ALERTS, url.toString()));
-        before.entries().stream()
-                .filter(entry -> !entry.isMember())
-                .map(Member::name)
-                .forEach(reports::forget);
-    }
-
-    /** Exchanges reports with an agent if that is due, and member lists if they differ. */
-    private void syncWith(String name) {
-        try {
-            if (reportsDue.remove(name) || !reports.hasReportWithin(name, FRESH_REPORT_AGE)) {
-                var _ = report(name, REPORT_TIMEOUT);
-            }
-            if (!membership.isInSyncWith(name)
-                    && ask(name, membership.toSyncRequest(), REPORT_TIMEOUT)
-                            instanceof PeerReply.Members(MemberList remoteList, Set<String> tokenIds)) {
-                merge(name, remoteList, tokenIds);
-            }
-        } finally {
-            reportsInFlight.remove(name);
-            if (reportsDue.contains(name)) {
-                wakeUps.release();
-            }
-        }
-    }
-
-    /**
-     * Merges an agent's member list. A change starts the next round immediately, because a new unicast peer must
-     * receive adverts before it times out and becomes MASTER.
-     */
-    private void merge(String from, MemberList remoteList, Set<String> tokenIds) {
-        MemberList before = membership.list();
-        MemberList after = membership.merge(from, remoteList, tokenIds);
-        if (!after.equals(before)) {
-            wakeUps.release();
         }
     }
 
@@ -361,7 +220,7 @@ public final class PeerMessenger implements Peers, AutoCloseable {
 
     /** Returns whether the channel is disabled because the configuration has no token. */
     public boolean isDisabled() {
-        Settings current = settings;
+        PeerSettings current = settings;
         return current != null && !current.config().isEnabled();
     }
 
@@ -411,133 +270,35 @@ public final class PeerMessenger implements Peers, AutoCloseable {
         return switch (openChannel.request(agent, PeerCodec.encode(request), timeout)) {
             case ChannelResponse.Failure(PeerRefusal reason, String detail) ->
                 new PeerReply.NoAnswer(detail.isEmpty() ? reason.text() : reason.text() + ": " + detail);
-            case ChannelResponse.Success(String body) -> decodeReply(agent, body);
+            case ChannelResponse.Success(String body) -> inbox.handleReply(agent, body);
         };
-    }
-
-    private PeerReply decodeReply(String agent, String body) {
-        PeerReply reply;
-        try {
-            reply = PeerCodec.decodeReply(body);
-        } catch (PeerCodec.DecodeException e) {
-            counters.increment(e.refusal());
-            return new PeerReply.NoAnswer(e.refusal().text() + ": " + e.getMessage());
-        }
-        if (reply instanceof PeerReply.Report(AgentReport report)) {
-            if (!report.agent().equals(agent)) {
-                counters.increment(PeerRefusal.BAD_NAME);
-                return new PeerReply.NoAnswer("it reported for another agent");
-            }
-            recordReport(report);
-        }
-        return reply;
-    }
-
-    private void recordReport(AgentReport report) {
-        if (reports.recordReport(report)) {
-            host.onPeerAddressReportChanged();
-        }
     }
 
     /** Sends this agent's report to all connected agents without waiting for the next round. Never blocks. */
     public void reportNow() {
         PeerChannel openChannel = channel;
         if (openChannel != null) {
-            reportsDue.addAll(connectedNames(openChannel.peers()));
-            wakeUps.release();
+            heartbeats.reportNow(PeerState.connectedNames(openChannel.peers()));
         }
-    }
-
-    /** Decodes and handles an incoming request, and encodes the reply. Runs on a thread of the channel. */
-    private String handleMessage(String from, String text) {
-        PeerReply reply;
-        try {
-            reply = handleRequest(from, PeerCodec.decodeRequest(text));
-        } catch (PeerCodec.DecodeException e) {
-            reply = refuse(e.refusal(), String.valueOf(e.getMessage()));
-        } catch (RuntimeException e) {
-            LOG.error("Peers: a request from {} failed", from, e);
-            reply = new PeerReply.Refused("failed", "the request could not be carried out");
-        }
-        if (reply instanceof PeerReply.NoAnswer(String detail)) {
-            reply = new PeerReply.Refused("no-answer", detail);
-        }
-        String encoded = PeerCodec.encode(reply);
-        int bytes = encoded.getBytes(StandardCharsets.UTF_8).length;
-        if (bytes > PeerLimits.DEFAULT.maxFrameBytes()) {
-            return PeerCodec.encode(refuse(PeerRefusal.TOO_LARGE, "the answer has " + bytes + " bytes"));
-        }
-        return encoded;
-    }
-
-    private PeerReply handleRequest(String from, PeerRequest request) {
-        return switch (request) {
-            case PeerRequest.Report(AgentReport report) -> {
-                if (!report.agent().equals(from)) {
-                    yield refuse(PeerRefusal.BAD_NAME, "a report for another agent");
-                }
-                recordReport(report);
-                yield requestHandler.handle(from, request);
-            }
-            case PeerRequest.Leaving _ -> {
-                reports.recordShutdown(from);
-                yield ACKNOWLEDGED;
-            }
-            case PeerRequest.HandedOver _ -> {
-                reports.recordHandOver(from);
-                yield ACKNOWLEDGED;
-            }
-            case PeerRequest.BackInService _ -> {
-                reports.recordBackInService(from);
-                yield ACKNOWLEDGED;
-            }
-            case PeerRequest.Members(MemberList remoteList, Set<String> tokenIds) -> {
-                merge(from, remoteList, tokenIds);
-                PeerRequest.Members merged = membership.toSyncRequest();
-                yield new PeerReply.Members(merged.members(), merged.tokenIds());
-            }
-            case PeerRequest.Settings _ -> sharedSettings();
-            case PeerRequest.Join join -> {
-                PeerReply reply = membership.join(join);
-                wakeUps.release();
-                yield reply;
-            }
-            default -> requestHandler.handle(from, request);
-        };
-    }
-
-    private PeerReply sharedSettings() {
-        try {
-            return new PeerReply.Settings(
-                    host.sharedSettings().toHocon().lines().toList(), membership.list(), membership.runningAgents());
-        } catch (ConfigException e) {
-            return new PeerReply.Refused(
-                    FindingCode.CONFIGURATION_REFUSED.label(), "its file is invalid; run holdfast check there");
-        }
-    }
-
-    private PeerReply refuse(PeerRefusal refusal, String detail) {
-        counters.increment(refusal);
-        return new PeerReply.Refused(refusal.label(), detail);
     }
 
     /** Returns the state of the channel and of the other agents, for {@code holdfast status}. */
     public PeersStatus status() {
         PeerChannel openChannel = channel;
-        Settings current = settings;
+        PeerSettings current = settings;
         if (current == null || !current.config().isEnabled()) {
             return PeersStatus.OFF;
         }
         Optional<String> error = openChannel == null ? Optional.ofNullable(openError) : openChannel.listenError();
-        String listenAddress = PeerStatusRows.formatAddress(current.config().listen());
-        PeerAddresses addresses = peerAddresses;
+        String listenAddress = SocketAddresses.format(current.config().listen());
+        PeerAddresses addresses = discovery.addresses();
         Map<String, Long> refusalsByLabel = counters.snapshot().entrySet().stream()
                 .collect(Collectors.toMap(entry -> entry.getKey().label(), Map.Entry::getValue));
         boolean signingPending = current.config().signAdverts() == HoldfastConfig.SignAdverts.AUTO
                 && membership.list().signing() != MemberList.Signing.REQUIRED;
         List<PeerState> states = openChannel == null ? List.of() : openChannel.peers();
         return new PeersStatus(
-                true,
+                /* enabled= */ true,
                 error.orElse("listening at " + listenAddress),
                 addresses.clusterSize(),
                 PeerStatusRows.of(states, addresses, reports.snapshot(), System.nanoTime()),
@@ -573,13 +334,14 @@ public final class PeerMessenger implements Peers, AutoCloseable {
         announce(membership.toSyncRequest());
     }
 
+    /** Sends a request to all connected agents in parallel, and waits for their replies or timeouts. */
     private void announce(PeerRequest announcement) {
         PeerChannel openChannel = channel;
         if (openChannel == null) {
             return;
         }
         try (ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor()) {
-            connectedNames(openChannel.peers())
+            PeerState.connectedNames(openChannel.peers())
                     .forEach(name -> threads.execute(() -> ask(name, announcement, ANNOUNCE_TIMEOUT)));
         }
     }

@@ -17,7 +17,7 @@ import java.util.TreeMap;
 final class PeerReports {
 
     /** Bounds the table, because anyone with the cluster's token could invent any number of agent names. */
-    private static final int MAX_AGENTS = 256;
+    static final int MAX_AGENTS = 256;
 
     private final SortedMap<String, KnownPeers.Peer> hosts = new TreeMap<>();
 

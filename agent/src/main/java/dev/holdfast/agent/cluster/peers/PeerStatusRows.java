@@ -2,6 +2,7 @@ package dev.holdfast.agent.cluster.peers;
 
 import dev.holdfast.peer.PeerChannel.PeerState;
 import dev.holdfast.peer.PeerRefusal;
+import dev.holdfast.peer.net.SocketAddresses;
 import dev.holdfast.swarm.core.peer.AgentReport;
 import dev.holdfast.swarm.core.peer.Member;
 import dev.holdfast.swarm.core.world.KnownPeers;
@@ -42,7 +43,7 @@ final class PeerStatusRows {
         for (PeerState state : states.stream().sorted(preferredFirst).toList()) {
             Optional<String> name = state.name().or(() -> addresses.findMemberName(state.address()));
             // The leading space sorts addresses without a name first.
-            String key = name.orElse(" " + formatAddress(state.address()));
+            String key = name.orElse(" " + SocketAddresses.format(state.address()));
             boolean isMember = memberAddresses.contains(state.address());
             rows.putIfAbsent(key, row(name, isMember, Optional.of(state), name.map(hostsByName::get), nowNanos));
         }
@@ -83,7 +84,7 @@ final class PeerStatusRows {
         String failure = state.map(PeerStatusRows::describeFailure).orElse("its address is unknown");
         return new PeersStatus.Peer(
                 name,
-                state.map(PeerState::address).map(PeerStatusRows::formatAddress),
+                state.map(PeerState::address).map(SocketAddresses::format),
                 isMember,
                 connected,
                 reportAgeSeconds,
@@ -98,10 +99,5 @@ final class PeerStatusRows {
         }
         PeerRefusal refusal = state.refusal().get();
         return refusal.label() + ": " + (state.detail().isEmpty() ? refusal.text() : state.detail());
-    }
-
-    static String formatAddress(InetSocketAddress address) {
-        String host = address.getAddress().getHostAddress();
-        return host.indexOf(':') < 0 ? host + ":" + address.getPort() : "[" + host + "]:" + address.getPort();
     }
 }

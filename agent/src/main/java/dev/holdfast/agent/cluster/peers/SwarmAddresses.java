@@ -23,7 +23,7 @@ public final class SwarmAddresses {
      * Refreshes the cache if Docker currently lists nodes, and returns the addresses of all known nodes and
      * managers.
      *
-     * @param world the healer's current view of the Swarm; empty if healing is disabled
+     * @param world the healer's current view of the Swarm; empty if Swarm support is disabled
      */
     public synchronized Set<InetAddress> updateAndGet(Optional<World> world) {
         Set<InetAddress> listed = world.stream()

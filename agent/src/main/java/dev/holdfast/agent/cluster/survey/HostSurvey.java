@@ -164,7 +164,7 @@ public record HostSurvey(
      */
     public VipScan scanForVip(IpAddress vip, InterfaceInfo nic) throws InitRefusedException, InterruptedException {
         if (hasAnyAddress(Set.of(vip))) {
-            return new VipScan(identifyLocalHolder(vip), Set.of(), false);
+            return new VipScan(identifyLocalHolder(vip), Set.of(), /* respondsToPing= */ false);
         }
         if (!nic.carrier()) {
             throw new InitRefusedException(
@@ -178,10 +178,15 @@ public record HostSurvey(
                     "Holdfast has " + vip + " on another host. To add this host: sudo holdfast join " + vip);
         }
         Set<ObservedAdvert> adverts = listenForAdverts(nic, vip.family(), LISTEN_TIME);
-        if (adverts.stream().anyMatch(router -> router.addresses().contains(vip)) || !respondsToPing(vip, nic)) {
-            return new VipScan(VipScan.LocalHolder.NOTHING, adverts, false);
+        boolean isAdvertised =
+                adverts.stream().anyMatch(router -> router.addresses().contains(vip));
+        if (isAdvertised || !respondsToPing(vip, nic)) {
+            return new VipScan(VipScan.LocalHolder.NOTHING, adverts, /* respondsToPing= */ false);
         }
-        return new VipScan(VipScan.LocalHolder.NOTHING, listenForAdverts(nic, vip.family(), EXTRA_LISTEN_TIME), true);
+        return new VipScan(
+                VipScan.LocalHolder.NOTHING,
+                listenForAdverts(nic, vip.family(), EXTRA_LISTEN_TIME),
+                /* respondsToPing= */ true);
     }
 
     /** Returns whether the agents' peer port is open at the address, which indicates an agent that has a token. */

@@ -70,11 +70,17 @@ public final class ServiceAddressAllocator {
         config.vrrp().specs().forEach(spec -> usedIds.add(spec.virtualRouterId()));
         list.allowedAddresses().forEach(entry -> usedIds.add(entry.routerId()));
         // Start at the address's last byte, so that concurrent allocations on two hosts choose different ids.
+        long lastByte = address.low() & 0xff;
         return IntStream.range(0, MAX_ROUTER_ID)
-                .map(step -> Math.floorMod((address.low() & 0xff) + step - 1, MAX_ROUTER_ID) + 1)
+                .map(step -> wrapToRouterId(lastByte + step))
                 .filter(id -> !usedIds.contains(id))
                 .findFirst()
                 .orElseThrow(() -> new ControlException("too-many: this network has no free virtual router id"));
+    }
+
+    /** Wraps a number around into the range of router ids, 1 to 255. */
+    private static int wrapToRouterId(long number) {
+        return Math.floorMod(number - 1, MAX_ROUTER_ID) + 1;
     }
 
     private static InterfaceInfo findInterface(IpAddress address, List<InstanceSpec> configured, HostSurvey survey)

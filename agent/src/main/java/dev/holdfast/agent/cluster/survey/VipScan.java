@@ -105,6 +105,7 @@ public record VipScan(LocalHolder localHolder, Set<ObservedAdvert> adverts, bool
                                 + " interval or password; give both the same first");
             }
         }
+        // Empty means that the authentication cannot be copied from the advert, not that there is none.
         if (master.settings().authentication().isEmpty()) {
             throw new InitRefusedException(
                     InitRefusal.ADVERTS_SIGNED,

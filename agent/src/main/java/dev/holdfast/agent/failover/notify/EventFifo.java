@@ -68,8 +68,9 @@ final class EventFifo implements AutoCloseable {
                 }
             }
         } catch (InterruptedException e) {
-            // The FIFO was closed.
+            // close() has stopped this thread.
         } catch (IOException e) {
+            // close() interrupts a blocked write, which then fails with an IOException.
             if (Thread.interrupted()) {
                 return;
             }
@@ -84,7 +85,7 @@ final class EventFifo implements AutoCloseable {
                 onDrop.run();
             }
         } catch (InterruptedException e) {
-            // The FIFO was closed.
+            // close() has stopped this thread.
         }
     }
 

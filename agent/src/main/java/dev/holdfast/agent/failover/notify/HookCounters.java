@@ -45,6 +45,11 @@ public final class HookCounters {
         failing.remove(new Key(instance, command));
     }
 
+    /**
+     * Counts a failed run.
+     *
+     * @param failure the state and the error, such as "MASTER failed: exit status 1"
+     */
     void recordFailure(String instance, Command command, String failure) {
         failed.merge(instance, 1L, Long::sum);
         failing.put(

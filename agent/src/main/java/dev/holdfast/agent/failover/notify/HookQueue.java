@@ -23,6 +23,10 @@ import org.slf4j.LoggerFactory;
  * Runs the hooks of one instance or sync group, each on its own virtual thread, in the order of the transitions. Each
  * hook waits a limited time for the previous one. So short hooks never overlap, and a slow hook does not block later
  * ones. If more than {@code capacity} hooks are waiting or running, the queue stops the oldest and counts it.
+ *
+ * <p>The hooks form a chain: each thread holds the {@link Progress} of the hook before it. It waits until that hook
+ * has begun, which keeps the order, and then until it has ended or the time limit has passed. Interrupting a thread
+ * kills or skips its hook. This object's lock guards {@code threads}, {@code last} and {@code closed}.
  */
 final class HookQueue {
     private static final Logger LOG = LoggerFactory.getLogger(HookQueue.class);
@@ -44,7 +48,9 @@ final class HookQueue {
     /** The threads of waiting and running hooks, oldest first. */
     private final Set<Thread> threads = new LinkedHashSet<>();
 
+    /** The progress of the most recently queued hook. */
     private Progress last = new Progress();
+
     private boolean closed;
 
     /**
@@ -58,6 +64,7 @@ final class HookQueue {
         this.subject = subject;
         this.capacity = capacity;
         this.counters = counters;
+        // The first hook has no predecessor to wait for.
         last.begun().countDown();
         last.ended().countDown();
     }
@@ -101,7 +108,8 @@ final class HookQueue {
             List<String> arguments) {
         try {
             previous.begun().await();
-            if (!previous.ended().await(startDeadline - System.nanoTime(), TimeUnit.NANOSECONDS)) {
+            boolean previousEnded = previous.ended().await(startDeadline - System.nanoTime(), TimeUnit.NANOSECONDS);
+            if (!previousEnded) {
                 LOG.info(
                         "({}) hook {} for {} starts although the previous hook is still running",
                         subject,

@@ -39,6 +39,7 @@ final class DnsQuery {
                 .putShort(FLAG_RECURSION_DESIRED)
                 .putShort(QUESTION_COUNT)
                 .position(HEADER_BYTES);
+        // Each label is prefixed with its length. The added dot yields the empty label that ends the name.
         for (String label : (name + ".").split("\\.", -1)) {
             message.put((byte) label.length()).put(label.getBytes(StandardCharsets.US_ASCII));
         }
@@ -46,6 +47,7 @@ final class DnsQuery {
         try (DatagramSocket socket = new DatagramSocket()) {
             socket.connect(server);
             socket.send(new DatagramPacket(message.array(), message.position()));
+            // The response overwrites the query in the same buffer.
             DatagramPacket answer = new DatagramPacket(message.array(), MAX_MESSAGE_BYTES);
             socket.receive(answer);
             int flags = message.getShort(FLAGS_OFFSET);
@@ -58,6 +60,7 @@ final class DnsQuery {
                         false,
                         name + ": " + (code < RESPONSE_CODES.size() ? RESPONSE_CODES.get(code) : "error " + code));
             }
+            // A truncated response means that the records did not fit into a datagram, so the name has some.
             boolean found = message.getShort(ANSWER_COUNT_OFFSET) != 0 || (flags & FLAG_TRUNCATED) != 0;
             return ProbeResult.of(found, name + (found ? " resolves" : " has no address"));
         } catch (PortUnreachableException e) {

@@ -25,13 +25,17 @@ import org.slf4j.LoggerFactory;
 record FileProbe(FileConfig config) implements Probe.Configured {
     private static final Logger LOG = LoggerFactory.getLogger(FileProbe.class);
     private static final int MAX_BYTES = 256;
+
+    /** Matches a leading integer that is followed by whitespace. The rest of the file is ignored. */
     private static final Pattern NUMBER = Pattern.compile("\\s*([+-]?\\d+)\\s.*", Pattern.DOTALL);
+
     private static final BigInteger MIN = BigInteger.valueOf(Integer.MIN_VALUE);
     private static final BigInteger MAX = BigInteger.valueOf(Integer.MAX_VALUE);
 
     /** A weighted value at or below this threshold puts the instance into FAULT. */
     private static final int FAULT_THRESHOLD = -TrackerState.MAX_WEIGHT;
 
+    /** Writes the configured initial value, if the file is missing or may be overwritten. */
     @Override
     public void prepare() {
         Path file = config.file();
@@ -88,9 +92,12 @@ record FileProbe(FileConfig config) implements Probe.Configured {
         }
         long product = (long) value * tracked.weight() * (tracked.reverse() ? -1 : 1);
         int clamped = Math.clamp(product, FAULT_THRESHOLD, -FAULT_THRESHOLD - 1);
-        // A weight counts while up if positive, while down if negative; a weight of 0 is a fault while down.
-        return clamped == FAULT_THRESHOLD
-                ? new TrackerState(name, 0, false, false)
-                : new TrackerState(name, clamped, false, clamped >= 0);
+        if (clamped == FAULT_THRESHOLD) {
+            // A tracker with weight 0 that is down causes a fault.
+            return new TrackerState(name, /* weight= */ 0, /* reverse= */ false, /* up= */ false);
+        }
+        // A positive weight is added only while a tracker is up, and a negative weight only while it is down.
+        boolean up = clamped >= 0;
+        return new TrackerState(name, clamped, /* reverse= */ false, up);
     }
 }

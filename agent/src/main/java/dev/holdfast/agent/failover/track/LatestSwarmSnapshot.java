@@ -13,7 +13,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class LatestSwarmSnapshot {
     private final BooleanSupplier othersLeadOrCanHeal;
-    private final BooleanSupplier isInDoubt;
+    private final BooleanSupplier shouldNotPreempt;
     private @Nullable Poll latest;
 
     /**
@@ -21,19 +21,19 @@ public final class LatestSwarmSnapshot {
      *
      * @param beforeFirstSwarm whether this host has never been in a Swarm
      * @param othersLeadOrCanHeal whether another agent sees a Swarm leader, or is MASTER and able to heal
-     * @param isInDoubt whether this host, while it sees no leader, should leave the virtual address to another
+     * @param shouldNotPreempt whether this host, while it sees no leader, should leave the virtual address to another
      *     MASTER
      */
     record Poll(
             SwarmSnapshot snapshot,
             boolean beforeFirstSwarm,
             BooleanSupplier othersLeadOrCanHeal,
-            BooleanSupplier isInDoubt) {}
+            BooleanSupplier shouldNotPreempt) {}
 
     /** Creates an empty holder. The arguments are passed on in each {@link Poll}. */
-    public LatestSwarmSnapshot(BooleanSupplier othersLeadOrCanHeal, BooleanSupplier isInDoubt) {
+    public LatestSwarmSnapshot(BooleanSupplier othersLeadOrCanHeal, BooleanSupplier shouldNotPreempt) {
         this.othersLeadOrCanHeal = othersLeadOrCanHeal;
-        this.isInDoubt = isInDoubt;
+        this.shouldNotPreempt = shouldNotPreempt;
     }
 
     /**
@@ -42,7 +42,7 @@ public final class LatestSwarmSnapshot {
      * @param everInSwarm whether this host was ever seen in a Swarm
      */
     public synchronized void update(SwarmSnapshot snapshot, boolean everInSwarm) {
-        Poll poll = new Poll(snapshot, !everInSwarm, othersLeadOrCanHeal, isInDoubt);
+        Poll poll = new Poll(snapshot, !everInSwarm, othersLeadOrCanHeal, shouldNotPreempt);
         if (!poll.equals(latest)) {
             latest = poll;
             notifyAll();

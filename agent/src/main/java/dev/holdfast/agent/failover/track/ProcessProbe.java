@@ -84,6 +84,10 @@ record ProcessProbe(ProcessConfig config) implements Probe.Configured {
         return Optional.of(stat.substring(open + 1, close));
     }
 
+    /**
+     * Compares a process with the configured program and arguments. With {@code fullCommand}, the program is
+     * compared with the first word of the command line, and otherwise with the kernel's truncated process name.
+     */
     private boolean matches(Path process) {
         Optional<String> name = findLiveName(process);
         if (name.isEmpty()) {

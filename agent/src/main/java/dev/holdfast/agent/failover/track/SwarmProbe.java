@@ -19,19 +19,24 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Checks whether the local Swarm node is healthy enough to hold a virtual address. It evaluates the snapshots
- * that the healer takes, instead of polling Docker itself.
+ * Checks whether the local Swarm node is healthy enough to hold a virtual address. It evaluates the snapshots that
+ * the healer takes, instead of polling Docker itself. A check has one of four outcomes:
  *
- * <p>Only a VRRP MASTER heals the Swarm, so a lost quorum must not put every host into FAULT. A node without a
- * leader therefore counts as healthy as long as its Docker daemon responds, even if the last leader had marked
- * it as down.
+ * <ul>
+ *   <li>Healthy.
+ *   <li>Healthy without preemption: the host takes the address if there is no MASTER, but never from a MASTER.
+ *   <li>Unhealthy, which puts the VRRP instance into FAULT after {@link #FALL} such results in a row.
+ *   <li>No result, so the tracker keeps its state. Examples are a leader election, a starting manager, and a
+ *       Docker socket that this process may not open.
+ * </ul>
  *
- * <p>An inconclusive snapshot yields no result, so the tracker keeps its state. Examples are a leader election,
- * a starting manager, and a Docker socket that this process may not open.
+ * <p>Only a VRRP MASTER heals the Swarm. If a lost quorum put every host into FAULT, no host would heal it. A node
+ * without a leader therefore counts as healthy as long as its Docker daemon responds. The exception is a host that
+ * has lost its Swarm address while another host can take over; see {@link #checkLostAddress}.
  */
 final class SwarmProbe implements Probe {
     /** The {@link ProbeResult#value} of a host that is healthy, but must not take the address from another MASTER. */
-    static final int IN_DOUBT = 1;
+    static final int MUST_NOT_PREEMPT = 1;
 
     private static final int RISE = 2;
     private static final int FALL = 3;
@@ -43,6 +48,8 @@ final class SwarmProbe implements Probe {
     private final SwarmTracking tracking;
     private final Set<InetAddress> vips;
     private final LatestSwarmSnapshot polls;
+
+    /** The poll that was evaluated last. Only the tracker's thread uses this field. */
     private LatestSwarmSnapshot.@Nullable Poll lastPoll;
 
     SwarmProbe(String name, SwarmTracking tracking, Set<InetAddress> vips, LatestSwarmSnapshot polls) {
@@ -64,6 +71,7 @@ final class SwarmProbe implements Probe {
 
     @Override
     public Duration interval() {
+        // No pause is needed, because each check waits for the next poll.
         return Duration.ZERO;
     }
 
@@ -80,7 +88,8 @@ final class SwarmProbe implements Probe {
     @Override
     public void check(Consumer<ProbeResult> onResult) throws InterruptedException {
         LatestSwarmSnapshot.Poll poll = polls.awaitNewer(Optional.ofNullable(lastPoll), POLL_OVERDUE);
-        if (poll.equals(lastPoll)) {
+        boolean nextPollIsOverdue = poll.equals(lastPoll);
+        if (nextPollIsOverdue) {
             checkOverduePoll(poll, tracking).ifPresent(onResult);
             return;
         }
@@ -91,8 +100,9 @@ final class SwarmProbe implements Probe {
     }
 
     /**
-     * Repeats the last failure while the next poll is overdue. A restarting Docker daemon blocks requests for ten
-     * seconds or more, which would otherwise delay the failover.
+     * Repeats the last failure while the next poll is overdue. When Docker restarts, one poll fails and the next
+     * one blocks for ten seconds or more. Without the repetition, the tracker would not reach {@link #FALL}
+     * failures in that time, and the failover would be delayed.
      */
     static Optional<ProbeResult> checkOverduePoll(LatestSwarmSnapshot.Poll lastPoll, SwarmTracking tracking) {
         if (lastPoll.beforeFirstSwarm() && tracking == SwarmTracking.AUTO) {
@@ -120,22 +130,19 @@ final class SwarmProbe implements Probe {
                 // The other hosts have a Swarm, whose services this new or reinstalled host cannot serve yet.
                 return healthyWithoutPreemption("not in the Swarm yet: it takes the address from no other MASTER");
             }
+            // The host may be used for VRRP alone, so Docker is ignored until it first joins a Swarm.
             return healthy("counts once this host is in a Swarm");
         }
         return switch (snapshot.state()) {
             case STARTING, ELECTING -> Optional.empty();
             case DOCKER_DOWN -> {
-
                 // A permission error or an unreadable response shows that the daemon is running.
                 boolean down =
                         snapshot.hasFault(ConnectionFault.NOT_RUNNING) || snapshot.hasFault(ConnectionFault.NO_ANSWER);
                 yield down ? unhealthy(snapshot.detail()) : Optional.empty();
             }
             case INACTIVE, LOCKED, BROKEN -> unhealthy(snapshot.detail());
-            case NO_LEADER ->
-                poll.isInDoubt().getAsBoolean()
-                        ? healthyWithoutPreemption("no leader: it takes the address from no other MASTER")
-                        : healthy("no leader: only Docker itself counts");
+            case NO_LEADER -> checkWithoutLeader(poll);
             case WORKER -> healthy("worker");
             case HAS_LEADER -> checkNodeState(snapshot);
         };
@@ -155,11 +162,20 @@ final class SwarmProbe implements Probe {
         if (!affectedState || nodeAddress.isEmpty() || vips.contains(nodeAddress.get())) {
             return Optional.empty();
         }
-        if (host.replacementFor(nodeAddress.get()).isPresent()
-                && poll.othersLeadOrCanHeal().getAsBoolean()) {
+        boolean addressChanged = host.replacementFor(nodeAddress.get()).isPresent();
+        if (addressChanged && poll.othersLeadOrCanHeal().getAsBoolean()) {
             return unhealthy("this host has lost " + snapshot.nodeAddress() + ", by which the Swarm knows it");
         }
         return Optional.empty();
+    }
+
+    private static Optional<ProbeResult> checkWithoutLeader(LatestSwarmSnapshot.Poll poll) {
+        // For example, the MASTER has healed the Swarm, and this host cannot serve until it has rejoined.
+        if (poll.shouldNotPreempt().getAsBoolean()) {
+            return healthyWithoutPreemption("no leader: it takes the address from no other MASTER");
+        }
+        // Only a leader knows whether this node is down or drained, so a responding Docker daemon is enough.
+        return healthy("no leader: only Docker itself counts");
     }
 
     private static Optional<ProbeResult> checkNodeState(SwarmSnapshot snapshot) {
@@ -185,13 +201,14 @@ final class SwarmProbe implements Probe {
     }
 
     private static Optional<ProbeResult> healthyWithoutPreemption(String detail) {
-        return Optional.of(new ProbeResult(true, IN_DOUBT, detail));
+        return Optional.of(new ProbeResult(true, MUST_NOT_PREEMPT, detail));
     }
 
     private static Optional<ProbeResult> unhealthy(String detail) {
         return Optional.of(ProbeResult.of(false, detail));
     }
 
+    /** Compares the settings only, so that a reload keeps an unchanged probe running. */
     @Override
     public boolean equals(@Nullable Object other) {
         return other instanceof SwarmProbe probe

@@ -13,6 +13,8 @@ import org.slf4j.LoggerFactory;
 /**
  * Runs one {@link Probe} at a fixed rate on its own virtual thread, and debounces the results into an UP or DOWN
  * state with {@link RiseFall}. Checks never overlap.
+ *
+ * <p>After {@link #start}, only that thread updates the state. Other threads read it through {@link #status()}.
  */
 final class TrackerThread implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(TrackerThread.class);
@@ -21,7 +23,10 @@ final class TrackerThread implements AutoCloseable {
     private final Runnable onChange;
     private final CheckListener checkListener;
     private final RiseFall riseFall;
+
+    /** Whether a reload has changed an existing tracker. Preparing again would overwrite a tracked file. */
     private final boolean replacesAnother;
+
     private final Thread thread;
     private volatile TrackerStatus status;
 
@@ -40,6 +45,7 @@ final class TrackerThread implements AutoCloseable {
         TrackerStatus initial = previous.orElseGet(() -> TrackerStatus.unknown(probe.name(), probe.kind()));
         RiseFall.State state = initial.state() == RiseFall.State.UNKNOWN ? probe.initialState() : initial.state();
         if (state != RiseFall.State.UNKNOWN) {
+            // The first recorded result sets the state at once, so this seeds the debouncer.
             riseFall.record(state == RiseFall.State.UP);
         }
         this.status = new TrackerStatus(probe.name(), probe.kind(), state, initial.value(), initial.detail());

@@ -6,8 +6,8 @@ import dev.holdfast.config.TrackerKind;
 import dev.holdfast.config.VrrpConfig;
 import dev.holdfast.swarm.core.world.AddressTracking;
 import dev.holdfast.vrrp.engine.status.LinkState;
-import dev.holdfast.vrrp.policy.EffectivePriority.TrackerState;
 import dev.holdfast.vrrp.policy.EffectivePriority;
+import dev.holdfast.vrrp.policy.EffectivePriority.TrackerState;
 import dev.holdfast.vrrp.policy.RiseFall;
 import java.net.InetAddress;
 import java.time.Duration;
@@ -33,6 +33,11 @@ import java.util.stream.Stream;
  * <p>A host that has just started must not take the address from a healthy host before it knows its own health.
  * So an instance does not preempt until all its trackers have a result, or {@link #FIRST_RESULTS_TIMEOUT} has
  * passed.
+ *
+ * <p>Each tracker has its own {@link TrackerThread}, which calls {@link #publish()} when its result changes. That
+ * recomputes all priorities and passes the changed ones to the listener. Two other inputs act like failed trackers:
+ * maintenance causes a fault, and another host that serves better ({@link #setFitness}) lowers the priority. All of
+ * this runs under this object's lock, which guards the mutable fields.
  */
 public final class Trackers implements AutoCloseable {
     /** The wait for trackers at shutdown. It is short, because it delays the hand-over of the addresses. */
@@ -47,16 +52,38 @@ public final class Trackers implements AutoCloseable {
 
     private final CheckListener checkListener;
 
+    /** The priorities that the listener received last, by instance. The map is also read without the lock. */
     private final Map<String, EffectivePriority> published = new ConcurrentHashMap<>();
+
+    /** The trackers in use. Probes with the same settings are equal, so a newly built probe finds its tracker. */
     private Map<Probe, TrackerThread> running = Map.of();
+
     private List<InstanceConfig> instances = List.of();
     /** New instances that still wait for the first result of a tracker. */
     private final Set<String> awaitingFirstResults = new HashSet<>();
 
+    /** The script, check, file and process probes that the configuration defines, whether used or not. */
     private Map<TrackerId, Probe> configured = Map.of();
+
     private Map<String, AddressTracking.Fitness> fitness = Map.of();
     private boolean maintenance;
     private boolean closed;
+
+    /** A tracker's current status, with the reference that gives its weight for one instance. */
+    private record Reading(TrackerReference reference, TrackerStatus status) {
+        boolean hasResult() {
+            return status.state() != RiseFall.State.UNKNOWN;
+        }
+
+        /** A run without a usable result, such as for an unreadable file, leaves only a detail text. */
+        boolean hasRun() {
+            return hasResult() || status.detail().isPresent();
+        }
+
+        boolean forbidsPreemption() {
+            return status.kind() == TrackerKind.SWARM && status.value() == SwarmProbe.MUST_NOT_PREEMPT;
+        }
+    }
 
     /** Identifies a tracker independently of its settings. */
     private record TrackerId(TrackerKind kind, String name) {
@@ -72,7 +99,8 @@ public final class Trackers implements AutoCloseable {
      *     order, so it must return at once
      * @param swarm the latest Swarm snapshot
      */
-    public Trackers(BiConsumer<String, EffectivePriority> listener, LatestSwarmSnapshot swarm, CheckListener checkListener) {
+    public Trackers(
+            BiConsumer<String, EffectivePriority> listener, LatestSwarmSnapshot swarm, CheckListener checkListener) {
 
         this.listener = listener;
         this.swarm = swarm;
@@ -108,6 +136,20 @@ public final class Trackers implements AutoCloseable {
                 .map(InstanceConfig::name)
                 .filter(name -> !previousNames.contains(name))
                 .forEach(this::startFirstResultsTimer);
+        List<TrackerThread> created = replaceTrackers();
+        published
+                .keySet()
+                .retainAll(instances.stream().map(InstanceConfig::name).toList());
+        // Publish every priority, because an instance that the reload has recreated has lost its own.
+        publish(/* includeUnchanged= */ true);
+        created.forEach(TrackerThread::start);
+    }
+
+    /**
+     * Keeps the unchanged trackers, stops the obsolete ones, and returns the new ones without starting them. A tracker
+     * whose settings have changed inherits the status of its predecessor.
+     */
+    private List<TrackerThread> replaceTrackers() {
         Map<Probe, TrackerThread> obsolete = new HashMap<>(running);
         Map<TrackerId, TrackerStatus> previousStatuses = statusById(obsolete.values());
         Map<Probe, TrackerThread> updated = new HashMap<>();
@@ -116,7 +158,9 @@ public final class Trackers implements AutoCloseable {
             TrackerThread tracker = obsolete.remove(probe);
             if (tracker == null) {
                 tracker = new TrackerThread(
-                        probe, Optional.ofNullable(previousStatuses.get(TrackerId.of(probe))), this::publish,
+                        probe,
+                        Optional.ofNullable(previousStatuses.get(TrackerId.of(probe))),
+                        this::publish,
                         checkListener);
                 created.add(tracker);
             }
@@ -124,12 +168,7 @@ public final class Trackers implements AutoCloseable {
         });
         running = updated;
         obsolete.values().forEach(TrackerThread::close);
-        published
-                .keySet()
-                .retainAll(instances.stream().map(InstanceConfig::name).toList());
-        // Publish every priority, because an instance that the reload has recreated has lost its own.
-        publish(/* includeUnchanged= */ true);
-        created.forEach(TrackerThread::start);
+        return created;
     }
 
     /** Returns the effective priority of an instance, or the base priority if the instance is unknown. Never blocks. */
@@ -148,10 +187,18 @@ public final class Trackers implements AutoCloseable {
     }
 
     private Stream<TrackerEffect> effectsOn(InstanceConfig instance) {
-        return Arrays.stream(TrackerKind.values())
-                .flatMap(kind -> instance.track().of(kind).stream()
-                        .map(tracked -> TrackerEffect.of(
-                                tracked, tracker(probe(instance, kind, tracked)).status())));
+        return readTrackers(instance).stream().map(reading -> TrackerEffect.of(reading.reference(), reading.status()));
+    }
+
+    private List<Reading> readTrackers(InstanceConfig instance) {
+        List<Reading> readings = new ArrayList<>();
+        for (TrackerKind kind : TrackerKind.values()) {
+            for (TrackerReference reference : instance.track().of(kind)) {
+                TrackerThread tracker = tracker(probe(instance, kind, reference));
+                readings.add(new Reading(reference, tracker.status()));
+            }
+        }
+        return readings;
     }
 
     /** Returns a synthetic tracker with the maximum penalty if another host would serve the instance's addresses better. */
@@ -159,8 +206,8 @@ public final class Trackers implements AutoCloseable {
         if (fitness.get(instance.name()) != AddressTracking.Fitness.OUTDONE) {
             return Optional.empty();
         }
-        TrackerStatus status =
-                new TrackerStatus("services", TrackerKind.SWARM, RiseFall.State.DOWN, 0, Optional.of("another host serves better"));
+        TrackerStatus status = new TrackerStatus(
+                "services", TrackerKind.SWARM, RiseFall.State.DOWN, 0, Optional.of("another host serves better"));
         int penalty = -TrackerState.MAX_WEIGHT;
         return Optional.of(new TrackerEffect(status, penalty, penalty, /* fault= */ false));
     }
@@ -199,53 +246,49 @@ public final class Trackers implements AutoCloseable {
     }
 
     private void publish() {
-        publish(false);
+        publish(/* includeUnchanged= */ false);
     }
 
     private synchronized void publish(boolean includeUnchanged) {
         for (InstanceConfig instance : instances) {
-            EffectivePriority priority = effectivePriority(instance);
-            if (!priority.equals(published.put(instance.name(), priority)) || includeUnchanged) {
+            // Read each status once, because the trackers' threads change them at any time.
+            List<Reading> readings = readTrackers(instance);
+            if (readings.stream().allMatch(Reading::hasRun)) {
+                awaitingFirstResults.remove(instance.name());
+            }
+            EffectivePriority priority = computePriority(instance, readings);
+            EffectivePriority previous = published.put(instance.name(), priority);
+            if (includeUnchanged || !priority.equals(previous)) {
                 listener.accept(instance.name(), priority);
             }
         }
     }
 
-    private EffectivePriority effectivePriority(InstanceConfig instance) {
+    private EffectivePriority computePriority(InstanceConfig instance, List<Reading> readings) {
         List<TrackerState> states = new ArrayList<>();
         if (maintenance) {
-            states.add(failedTracker("maintenance", 0));
+            states.add(failedTracker("maintenance", /* weight= */ 0));
         }
-        boolean allHaveRun = true;
-        boolean mustNotPreempt =
-                fitness.getOrDefault(instance.name(), AddressTracking.Fitness.FIT) != AddressTracking.Fitness.FIT;
         servicePenalty(instance)
                 .ifPresent(effect -> states.add(failedTracker(effect.tracker().name(), effect.weight())));
-        for (TrackerKind kind : TrackerKind.values()) {
-            for (TrackerReference tracked : instance.track().of(kind)) {
-                TrackerStatus status = tracker(probe(instance, kind, tracked)).status();
-                mustNotPreempt |= kind == TrackerKind.SWARM && status.value() == SwarmProbe.IN_DOUBT;
-                if (status.state() == RiseFall.State.UNKNOWN) {
-                    // A tracker that has run without a usable result, such as an unreadable file, is not waited for.
-                    allHaveRun &= status.detail().isPresent();
-                } else {
-                    states.add(TrackerEffect.state(tracked, status));
-                }
+        for (Reading reading : readings) {
+            if (reading.hasResult()) {
+                states.add(TrackerEffect.state(reading.reference(), reading.status()));
             }
         }
         EffectivePriority computed = EffectivePriority.of(instance.spec().priority(), states);
-        if (allHaveRun) {
-            awaitingFirstResults.remove(instance.name());
-        }
-        return new EffectivePriority(
-                computed.priority(),
-                computed.faults(),
-                mustNotPreempt || awaitingFirstResults.contains(instance.name()));
+
+        boolean isFit =
+                fitness.getOrDefault(instance.name(), AddressTracking.Fitness.FIT) == AddressTracking.Fitness.FIT;
+        boolean mustNotPreempt = !isFit
+                || readings.stream().anyMatch(Reading::forbidsPreemption)
+                || awaitingFirstResults.contains(instance.name());
+        return new EffectivePriority(computed.priority(), computed.faults(), mustNotPreempt);
     }
 
     /** Returns the state of a tracker that is down. A weight of 0 puts the instance into FAULT. */
     private static TrackerState failedTracker(String name, int weight) {
-        return new TrackerState(name, weight, false, false);
+        return new TrackerState(name, weight, /* reverse= */ false, /* up= */ false);
     }
 
     private void startFirstResultsTimer(String instance) {
@@ -253,7 +296,8 @@ public final class Trackers implements AutoCloseable {
         Thread.ofVirtual().name("first-results").start(() -> {
             LockSupport.parkNanos(FIRST_RESULTS_TIMEOUT.toNanos());
             synchronized (this) {
-                if (awaitingFirstResults.remove(instance)) {
+                boolean wasWaiting = awaitingFirstResults.remove(instance);
+                if (wasWaiting) {
                     publish();
                 }
             }

@@ -22,9 +22,10 @@ import java.util.stream.Stream;
 public final class ServiceRouters {
     /** The space prevents name clashes, because configured instance names cannot contain one. */
     private static final String NAME_PREFIX = "address ";
+
     /**
-     * VRRP's skew time is a fraction of this interval, so a short interval speeds up failover after a container
-     * crash.
+     * When a container crashes, its host resigns as MASTER, and a BACKUP takes over after a fraction of this
+     * interval (VRRP's skew time). So a short interval speeds up that failover.
      */
     private static final Duration ADVERT_INTERVAL = Duration.ofMillis(200);
     /**

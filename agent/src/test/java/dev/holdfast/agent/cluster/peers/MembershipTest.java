@@ -22,11 +22,18 @@ import org.junit.jupiter.api.io.TempDir;
 /**
  * Tests how agent "a" stores and merges the member list. All instances in a test share one state folder, so each
  * call of {@link #startAgent} simulates a restart.
+ *
+ * <p>A token is rotated by restarting first with both tokens and then with only the new one. The agent then rebuilds
+ * its list from the connected members, because a holder of the old token could have forged entries.
  */
 class MembershipTest {
     private static final ClusterSecret OLD_TOKEN = ClusterSecret.random();
     private static final ClusterSecret NEW_TOKEN = ClusterSecret.random();
     private static final InetAddress THIRD_HOST = InetAddress.ofLiteral("10.0.0.3");
+    private static final Set<String> NO_CONFIGURED_NAMES = Set.of();
+
+    /** A list that names no tokens names no retired token either, so it is merged in full. */
+    private static final Set<String> NO_TOKEN_IDS = Set.of();
 
     @TempDir
     Path stateDir;
@@ -34,13 +41,14 @@ class MembershipTest {
     private Membership startAgent(ClusterSecret... secrets) {
         Membership membership = new Membership(() -> StateFolder.in(stateDir));
         membership.open(List.of(secrets));
-        updateNetworkView(membership, Set.of(), Set.of());
+        updateNetworkView(membership, /* connected= */ Set.of(), /* routers= */ Set.of());
         return membership;
     }
 
     /** Returns the details of a member at 10.0.0.{@code host}. */
     private static Member.Details detailsOfHost(int host) {
-        return new Member.Details(List.of("10.0.0." + host), 9652, List.of(), 100, false);
+        return new Member.Details(
+                List.of("10.0.0." + host), /* port= */ 9652, List.of(), /* priority= */ 100, /* signs= */ false);
     }
 
     private static void updateNetworkView(Membership membership, Set<String> connected, Set<InetAddress> routers) {
@@ -56,7 +64,7 @@ class MembershipTest {
                 .merge(
                         "b",
                         MemberList.EMPTY.join("b", detailsOfHost(2)).advanceSigningTo(MemberList.Signing.REQUIRED),
-                        Set.of());
+                        NO_TOKEN_IDS);
         assertThat(startAgent(NEW_TOKEN, OLD_TOKEN).list()).isEqualTo(list);
         assertThat(startAgent(NEW_TOKEN).list()).isEqualTo(list);
         assertThat(startAgent(ClusterSecret.random()).list()).isEqualTo(MemberList.EMPTY.join("a", detailsOfHost(1)));
@@ -65,12 +73,12 @@ class MembershipTest {
     @Test
     void refusesToSignWhileMemberIsUnreachableOrRouterHasNotJoined() throws ControlException {
         Membership membership = startAgent(OLD_TOKEN);
-        membership.merge("b", membership.list().join("b", detailsOfHost(2)), Set.of());
+        membership.merge("b", membership.list().join("b", detailsOfHost(2)), NO_TOKEN_IDS);
         assertThatThrownBy(membership::startSigning).hasMessageStartingWith("host-silent: b");
-        updateNetworkView(membership, Set.of("b"), Set.of(THIRD_HOST));
+        updateNetworkView(membership, /* connected= */ Set.of("b"), /* routers= */ Set.of(THIRD_HOST));
         assertThatThrownBy(membership::startSigning).hasMessageStartingWith("not-joined: 10.0.0.3");
 
-        membership.forget("10.0.0.3", Set.of());
+        membership.forget("10.0.0.3", NO_CONFIGURED_NAMES);
         membership.startSigning();
         assertThat(membership.list().signing()).isEqualTo(MemberList.Signing.STARTED);
     }
@@ -78,10 +86,10 @@ class MembershipTest {
     @Test
     void forgetsOnlyStoppedMembersAndPersistsRemoval() throws ControlException {
         Membership membership = startAgent(OLD_TOKEN);
-        membership.merge("b", membership.list().join("b", detailsOfHost(2)).join("c", detailsOfHost(3)), Set.of());
-        assertThatThrownBy(() -> membership.forget("x", Set.of())).hasMessageStartingWith("unknown-host");
-        assertThatThrownBy(() -> membership.forget("a", Set.of())).hasMessageStartingWith("host-runs");
-        membership.forget("10.0.0.3", Set.of());
+        membership.merge("b", membership.list().join("b", detailsOfHost(2)).join("c", detailsOfHost(3)), NO_TOKEN_IDS);
+        assertThatThrownBy(() -> membership.forget("x", NO_CONFIGURED_NAMES)).hasMessageStartingWith("unknown-host");
+        assertThatThrownBy(() -> membership.forget("a", NO_CONFIGURED_NAMES)).hasMessageStartingWith("host-runs");
+        membership.forget("10.0.0.3", NO_CONFIGURED_NAMES);
         assertThat(startAgent(OLD_TOKEN).list().members())
                 .extracting(Member::name)
                 .containsExactly("a", "b");
@@ -90,11 +98,15 @@ class MembershipTest {
     @Test
     void keepsNewerSettingAfterTokenRotation() {
         startAgent(NEW_TOKEN, OLD_TOKEN)
-                .merge("b", MemberList.EMPTY.set(SettingKey.POLICY, "observe", "b", 2_000), Set.of());
+                .merge(
+                        "b",
+                        MemberList.EMPTY.set(SettingKey.POLICY, "observe", "b", /* epochMillis= */ 2_000),
+                        NO_TOKEN_IDS);
         Membership membership = startAgent(NEW_TOKEN);
         assertThat(membership.renewIfTokenRetired()).isTrue();
 
-        membership.merge("c", MemberList.EMPTY.set(SettingKey.POLICY, "eager", "c", 1_000), Set.of());
+        membership.merge(
+                "c", MemberList.EMPTY.set(SettingKey.POLICY, "eager", "c", /* epochMillis= */ 1_000), NO_TOKEN_IDS);
 
         assertThat(membership.list().settings())
                 .extracting(ClusterSetting::value)
@@ -108,25 +120,29 @@ class MembershipTest {
         MemberList forged = new MemberList(
                 List.of(
                         new Member("a", maxVersion, maxVersion, detailsOfHost(8), true),
-                        new Member("b", 1, 0, detailsOfHost(2), false),
-                        new Member("c", 1, 0, detailsOfHost(3), false),
+                        new Member("b", /* generation= */ 1, /* revision= */ 0, detailsOfHost(2), false),
+                        new Member("c", /* generation= */ 1, /* revision= */ 0, detailsOfHost(3), false),
                         new Member("ghost", maxVersion, maxVersion, detailsOfHost(9), false)),
                 MemberList.Signing.REQUIRED,
-                List.of(new AllowedAddress("10.0.0.3", 7, maxVersion)),
+                List.of(new AllowedAddress("10.0.0.3", /* routerId= */ 7, maxVersion)),
                 List.of(new ClusterSetting(SettingKey.POLICY, "observe", maxVersion, "ghost")));
+
+        // While the old token is accepted, the forged entries get in and cannot be changed.
         Membership duringRotation = startAgent(NEW_TOKEN, OLD_TOKEN);
         Set<String> bothTokenIds = duringRotation.toSyncRequest().tokenIds();
         duringRotation.merge("b", forged, bothTokenIds);
         assertThat(duringRotation.renewIfTokenRetired()).isFalse();
-        assertThatThrownBy(() -> duringRotation.forget("ghost", Set.of())).hasMessageStartingWith("forged-entry");
+        assertThatThrownBy(() -> duringRotation.forget("ghost", NO_CONFIGURED_NAMES))
+                .hasMessageStartingWith("forged-entry");
         assertThatThrownBy(() -> duringRotation.set(SettingKey.POLICY, "guarded"))
                 .hasMessageStartingWith("forged-entry");
 
+        // Without the old token, only this agent and the connected host b remain members.
         Membership renewing = startAgent(NEW_TOKEN);
-        updateNetworkView(renewing, Set.of("b"), Set.of());
+        updateNetworkView(renewing, /* connected= */ Set.of("b"), /* routers= */ Set.of());
         assertThat(renewing.renewIfTokenRetired()).isTrue();
 
-        // Host c was off, and comes back with the old list.
+        // Host c was off, and comes back with the forged list. Only its own entry is taken from that list.
         Membership afterRotation = startAgent(NEW_TOKEN);
         afterRotation.merge("c", forged, bothTokenIds);
         assertThat(afterRotation.list().entries())
@@ -140,13 +156,13 @@ class MembershipTest {
 
     @Test
     void doesNotAnnounceFirstMergeAfterRestart() {
-        startAgent(OLD_TOKEN).merge("b", MemberList.EMPTY.join("b", detailsOfHost(2)), Set.of());
+        startAgent(OLD_TOKEN).merge("b", MemberList.EMPTY.join("b", detailsOfHost(2)), NO_TOKEN_IDS);
         Membership membership = startAgent(OLD_TOKEN);
         List<Boolean> announced = new ArrayList<>();
         membership.onChange(change -> announced.add(change.shouldAnnounce()));
 
-        membership.merge("b", membership.list().join("c", detailsOfHost(3)), Set.of());
-        membership.merge("b", membership.list().join("d", detailsOfHost(4)), Set.of());
+        membership.merge("b", membership.list().join("c", detailsOfHost(3)), NO_TOKEN_IDS);
+        membership.merge("b", membership.list().join("d", detailsOfHost(4)), NO_TOKEN_IDS);
         assertThat(announced).containsExactly(false, true);
     }
 }

@@ -44,7 +44,8 @@ class PeerAddressesTest {
 
     @Test
     void connectsToDiscoveredHostWithoutCountingIt() {
-        PeerAddresses addresses = peerAddresses(ips("10.0.0.2"), ips("10.0.0.2", "10.0.0.1", "10.0.0.4"));
+        PeerAddresses addresses = peerAddresses(
+                /* memberAddresses= */ ips("10.0.0.2"), /* swarmNodes= */ ips("10.0.0.2", "10.0.0.1", "10.0.0.4"));
         assertThat(addresses.clusterSize()).isEqualTo(2);
         assertThat(addresses.discoveredAddresses()).containsExactly(endpoint("10.0.0.4"));
         assertThat(addresses.allAddresses()).containsExactlyInAnyOrder(endpoint("10.0.0.2"), endpoint("10.0.0.4"));
@@ -52,14 +53,15 @@ class PeerAddressesTest {
 
     @Test
     void countsMemberOnceAndConnectsToAllItsRoutableAddresses() {
-        PeerAddresses addresses = peerAddresses(ips("10.0.0.2", "fd00::2", "fe80::2"), ips("10.0.0.9"));
+        PeerAddresses addresses = peerAddresses(
+                /* memberAddresses= */ ips("10.0.0.2", "fd00::2", "fe80::2"), /* swarmNodes= */ ips("10.0.0.9"));
         assertThat(addresses.clusterSize()).isEqualTo(2);
         assertThat(addresses.memberAddresses()).containsExactlyInAnyOrder(endpoint("10.0.0.2"), endpoint("fd00::2"));
     }
 
     @Test
     void countsOnlyItselfWithoutOtherMembers() {
-        PeerAddresses addresses = peerAddresses(List.of(), ips("10.0.0.2"));
+        PeerAddresses addresses = peerAddresses(/* memberAddresses= */ List.of(), /* swarmNodes= */ ips("10.0.0.2"));
         assertThat(addresses.clusterSize()).isOne();
         assertThat(addresses.memberAddresses()).isEmpty();
         assertThat(addresses.allAddresses()).containsExactly(endpoint("10.0.0.2"));

@@ -84,6 +84,7 @@ class PeerCodecTest {
 
     @Test
     void sanitizesAndTruncatesStrings() throws Exception {
+        // The text has a newline, two terminal escapes and a right-to-left override.
         String text = "a\n\u001b[2Jb\u009bc\u202ed" + "x".repeat(5_000);
         assertThat(PeerCodec.decodeReply(PeerCodec.encode(new PeerReply.Refused(text, text)))
                         .describeFailure())
@@ -181,6 +182,7 @@ class PeerCodecTest {
                 }
             }
         }
+        // Each message goes to both decoders, so this requires more than half of all attempts to be refused.
         assertThat(refusals).isGreaterThan(iterations);
     }
 

@@ -33,6 +33,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.Supplier;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -81,9 +82,9 @@ class PeerMessengerTest {
                         Optional.of(SwarmState.NO_LEADER),
                         /* stateMillis= */ 5,
                         "node-" + name,
-                        "",
-                        "",
-                        Optional.empty(),
+                        /* nodeAddress= */ "",
+                        /* clusterId= */ "",
+                        /* leaderId= */ Optional.empty(),
                         StateVersion.INITIAL,
                         /* lastLogIndex= */ 0),
                 AgentReport.Containers.EMPTY,
@@ -92,7 +93,7 @@ class PeerMessengerTest {
     }
 
     /** A host that runs no VRRP instances. */
-    private record FakeHost(int port) implements PeerMessenger.LocalMember {
+    private record FakeHost(int port) implements LocalMember {
         @Override
         public Member.Details applyMemberList(MemberList list) {
             return new Member.Details(List.of(LOOPBACK.getHostAddress()), port, List.of(), 100, false);
@@ -150,6 +151,7 @@ class PeerMessengerTest {
         agent(name).apply(name, config, List.of(), Set.of());
     }
 
+    /** Waits until these agents have reported to the messenger, are connected, and are counted as members. */
     private static void awaitReportsFrom(PeerMessenger messenger, String... names) {
         await().atMost(TIMEOUT)
                 .untilAsserted(() -> assertThat(messenger.hosts().all().stream()
@@ -157,8 +159,8 @@ class PeerMessengerTest {
                         .containsExactly(names));
         // A report can arrive on an incoming connection before the outgoing connection is established.
         await().atMost(TIMEOUT)
-                .until(() -> messenger.status().connected() >= names.length
-                        && messenger.status().configured() > names.length);
+                .until(() -> messenger.status().configured() > names.length
+                        && messenger.status().connected() >= names.length);
     }
 
     @Test
@@ -170,6 +172,7 @@ class PeerMessengerTest {
             assertThat(messenger.clusterSize()).isEqualTo(3);
             assertThat(NAMES.stream().filter(messenger.hosts()::isMember)).hasSize(3);
             assertThat(messenger.hosts().isMember("stranger")).isFalse();
+            // All three agents share the loopback address, so it may resolve to any of them.
             assertThat(NAMES)
                     .contains(messenger
                             .hosts()
@@ -177,16 +180,27 @@ class PeerMessengerTest {
                             .orElseThrow());
             assertThat(messenger.hosts().agentAt(MANAGER)).isEmpty();
         }
-        assertThat(agent("b").hosts().all().getFirst().report()).isEqualTo(report("a"));
-        long first = agent("b").hosts().all().getFirst().reportedAt().nanos();
-        await().atMost(TIMEOUT)
-                .until(() -> agent("b").hosts().all().getFirst().reportedAt().nanos() - first > 0);
+    }
+
+    @Test
+    void deliversReportsRepeatedly() {
+        awaitReportsFrom(agent("b"), "a", "c");
+        Supplier<KnownPeers.Peer> aAsSeenByB = () -> agent("b").hosts().all().getFirst();
+
+        assertThat(aAsSeenByB.get().report()).isEqualTo(report("a"));
+        long firstNanos = aAsSeenByB.get().reportedAt().nanos();
+        await("a newer report")
+                .atMost(TIMEOUT)
+                .until(() -> aAsSeenByB.get().reportedAt().nanos() - firstNanos > 0);
     }
 
     @Test
     void recordsCleanShutdownUntilNextReport() {
         awaitReportsFrom(agent("a"), "b", "c");
+        // "b" announces its shutdown only over its own outgoing connections.
+        awaitReportsFrom(agent("b"), "a", "c");
         assertThat(agentsThatShutDown()).isEmpty();
+
         agent("b").close();
         await().atMost(TIMEOUT).until(() -> agentsThatShutDown().equals(List.of("b")));
         startAgent("b");
@@ -222,6 +236,7 @@ class PeerMessengerTest {
     @Test
     void appliesChangedAndRemovedSecretsOnReload() {
         awaitReportsFrom(agent("a"), "b", "c");
+        // With a different secret, "c" is refused but remains a member.
         applySecrets("c", OTHER_SECRET);
         await().atMost(TIMEOUT)
                 .until(() -> agent("a").status().refused().get(PeerRefusal.WRONG_TOKEN.label()) > 0
@@ -229,11 +244,13 @@ class PeerMessengerTest {
         assertThat(agent("a").status().toString()).doesNotContain("secret that", "another secret,");
         assertThat(agent("a").clusterSize()).isEqualTo(3);
 
+        // Once all agents accept both secrets, "c" connects again.
         applySecrets("c", OTHER_SECRET, SECRET);
         applySecrets("a", SECRET, OTHER_SECRET);
         applySecrets("b", SECRET, OTHER_SECRET);
         await().atMost(TIMEOUT).until(() -> agent("a").status().connected() == 2);
 
+        // Without a secret, "c" closes its channel.
         applySecrets("c");
         await().atMost(TIMEOUT).until(() -> agent("a").status().connected() == 1);
         assertThat(agent("c").status()).isEqualTo(PeersStatus.OFF);

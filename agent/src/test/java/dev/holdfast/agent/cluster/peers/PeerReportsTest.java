@@ -13,12 +13,13 @@ class PeerReportsTest {
     @Test
     void evictsUnexpectedAgentsWhenFull() {
         PeerReports reports = new PeerReports();
-        for (int i = 0; i < 300; i++) {
-            reports.recordReport(AgentReportFactory.withoutSwarm("liar" + i, false));
+        for (int i = 0; i < 2 * PeerReports.MAX_AGENTS; i++) {
+            reports.recordReport(AgentReportFactory.withoutSwarm("invented" + i, /* master= */ false));
         }
-        assertThat(reports.snapshot()).hasSize(256);
+        assertThat(reports.snapshot()).hasSize(PeerReports.MAX_AGENTS);
+
         reports.evictUnexpectedIfFull(Set.of("b"));
-        reports.recordReport(AgentReportFactory.withoutSwarm("b", false));
+        reports.recordReport(AgentReportFactory.withoutSwarm("b", /* master= */ false));
         assertThat(reports.snapshot()).extracting(KnownPeers.Peer::name).containsExactly("b");
     }
 }

@@ -99,6 +99,7 @@ class EventPublisherTest {
             assertThat(reader.readLine()).isEqualTo("INSTANCE \"VI_1\" BACKUP 1");
             publisher.writeTo(Optional.of(other));
             publisher.publish(new NotifyEvent("VI_1", State.MASTER, 2));
+            // The old FIFO was closed without receiving the second event.
             assertThat(reader.readLine()).isNull();
         }
         try (BufferedReader reader = Files.newBufferedReader(await().until(() -> other, Files::exists))) {

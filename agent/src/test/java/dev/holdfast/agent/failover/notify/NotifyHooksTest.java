@@ -28,6 +28,9 @@ import org.junit.jupiter.params.provider.EnumSource;
 /**
  * Tests the order, limits and safety checks of notify hooks. The hooks are real shell scripts that append to a
  * log file, and closing the notifier waits for them to finish.
+ *
+ * <p>A hook for one state gets no extra arguments. A generic hook runs for every state, and gets {@code INSTANCE
+ * name state priority}. Several tests use the priority to number their events.
  */
 class NotifyHooksTest {
     private static final Duration TIMEOUT = Duration.ofSeconds(20);
@@ -41,7 +44,7 @@ class NotifyHooksTest {
     @BeforeEach
     void start() {
         log = folder.resolve("log");
-        notifier = new NotifyHooks(20, () -> false);
+        notifier = new NotifyHooks(/* capacity= */ 20, /* mayForce= */ () -> false);
     }
 
     @AfterEach
@@ -65,7 +68,14 @@ class NotifyHooksTest {
         notifier.replaceHooks(Map.of(
                 "VI_1",
                 new NotifyConfig(
-                        others, others, others, others, others, TIMEOUT, false, List.of(loggingHook("rival")))));
+                        others,
+                        others,
+                        others,
+                        others,
+                        others,
+                        TIMEOUT,
+                        /* priorityChanges= */ false,
+                        /* rivalGone= */ List.of(loggingHook("rival")))));
         notifier.onRivalGone(new NotifyEvent("VI_1", State.MASTER, 100));
         notifier.close(TIMEOUT);
         assertThat(readOrEmpty(log).lines()).containsExactly("rival: ");
@@ -112,12 +122,18 @@ class NotifyHooksTest {
         Path directory = folder.resolve("notify.d");
         NotifyEvent event = new NotifyEvent("VI_1", State.MASTER, 1);
         notifier.replaceHooks(Map.of("VI_1", forEveryState(ConfigFixtures.hook(directory.toString()))));
+
+        // The directory is missing, so the hook itself fails.
         notifier.onTransition(event);
         await().until(() -> notifier.totals().failing().size() == 1);
+
+        // The directory exists now, and its program's failure replaces the first one.
         Path broken = Files.createSymbolicLink(Files.createDirectory(directory).resolve("10-a"), Path.of("/bin/false"));
         notifier.onTransition(event);
         await().until(() -> notifier.totals().failing().toString().contains("10-a"));
         assertThat(notifier.totals().failing()).hasSize(1);
+
+        // Removing the program clears its failure.
         Files.delete(broken);
         notifier.onTransition(event);
         notifier.close(TIMEOUT);
@@ -127,6 +143,7 @@ class NotifyHooksTest {
     @Test
     void doesNotRunOtherUsersProgramFromStickyDirectoryAsRoot() throws Exception {
         assumeTrue("root".equals(System.getProperty("user.name")), "the permission check applies only to root");
+        // As in /tmp, any user can create files here. The program belongs to the user "nobody".
         Path sticky = Files.setAttribute(Files.createDirectory(folder.resolve("tmp")), "unix:mode", 01777);
         Path planted = Files.writeString(sticky.resolve("hook"), "#!/bin/sh\necho ran >" + log + "\n");
         Files.setAttribute(planted, "unix:mode", 0755);
@@ -143,6 +160,7 @@ class NotifyHooksTest {
     @Test
     void runsProgramsOfHookDirectoryInNameOrder() throws Exception {
         Path directory = Files.createDirectory(folder.resolve("notify.d"));
+        // Only the first three may run. The others are hidden, backups, or not executable.
         for (String name :
                 List.of("20-b.sh", "10-a", "30-c", ".hidden", "40-d~", "50-e.bak", "60-f.dpkg-old", "data")) {
             Path program =
@@ -245,7 +263,8 @@ class NotifyHooksTest {
 
     @Test
     void killsOldestHookWhenQueueIsFull() throws Exception {
-        notifier = new NotifyHooks(2, () -> false);
+        notifier = new NotifyHooks(/* capacity= */ 2, /* mayForce= */ () -> false);
+        // $1 is the log, and $5 is the event's priority.
         Hook logPriorityAndHang = ConfigFixtures.hook(shellCommand("echo $5 >>$1; sleep 600", log.toString()));
         notifier.replaceHooks(Map.of("VI_1", config(List.of(logPriorityAndHang), List.of(), List.of(), Duration.ZERO)));
         for (int priority = 1; priority <= 4; priority++) {

@@ -1,5 +1,7 @@
 package dev.holdfast.agent.failover.track;
 
+import static dev.holdfast.agent.failover.track.TrackerFixtures.faultFrom;
+import static dev.holdfast.agent.failover.track.TrackerFixtures.priority;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -47,6 +49,10 @@ class CheckProbeTest {
     private static final Duration LONG_TIMEOUT = Duration.ofSeconds(20);
     private static final Duration SHORT_TIMEOUT = Duration.ofMillis(300);
 
+    // Special body lengths for HttpExchange.sendResponseHeaders.
+    private static final int NO_BODY = -1;
+    private static final int CHUNKED_BODY = 0;
+
     private final Map<String, EffectivePriority> priorities = new ConcurrentHashMap<>();
     private final Trackers trackers = TrackerFixtures.trackersPublishingTo(priorities);
 
@@ -57,6 +63,7 @@ class CheckProbeTest {
 
     @ParameterizedTest
     @CsvSource({
+        // response status, lowest accepted, highest accepted, expected state
         "200, 200, 399, UP",
         "204, 200, 399, UP",
         "301, 200, 399, UP",
@@ -70,13 +77,17 @@ class CheckProbeTest {
         HttpServer server = HttpServer.create(loopback(), 0);
         server.createContext("/healthz", exchange -> {
             exchange.getResponseHeaders().add("Location", "/elsewhere");
-            exchange.sendResponseHeaders(status, -1);
+            exchange.sendResponseHeaders(status, NO_BODY);
             exchange.close();
         });
         server.start();
         try {
             track(
-                    http("http://127.0.0.1:" + server.getAddress().getPort() + "/healthz", lowest, highest, true),
+                    http(
+                            "http://127.0.0.1:" + server.getAddress().getPort() + "/healthz",
+                            lowest,
+                            highest,
+                            /* verify= */ true),
                     LONG_TIMEOUT);
             awaitState(expected);
             assertThat(detail()).startsWith("status " + status);
@@ -92,11 +103,11 @@ class CheckProbeTest {
         track(http("http://localhost:" + port + "/"), LONG_TIMEOUT);
         awaitState(RiseFall.State.UP);
         server.stop(0);
-        await().until(() -> new EffectivePriority(100, List.of("check service")).equals(priorities.get("VI_1")));
+        await().until(() -> faultFrom("check service").equals(priorities.get("VI_1")));
         assertThat(detail()).isEqualToIgnoringCase("connection refused");
         HttpServer restarted = startHealthyServer(port);
         try {
-            await().until(() -> new EffectivePriority(100, List.of()).equals(priorities.get("VI_1")));
+            await().until(() -> priority(100).equals(priorities.get("VI_1")));
         } finally {
             restarted.stop(0);
         }
@@ -104,6 +115,8 @@ class CheckProbeTest {
 
     @ParameterizedTest
     @CsvSource({
+        // Columns: header flags in hex, number of answer records, expected state, expected detail.
+        // 818x is a response with error code x, 8380 is a truncated response, and 0100 is a query.
         "8180, 1, UP, pi.hole resolves",
         "8380, 0, UP, pi.hole resolves",
         "8180, 0, DOWN, pi.hole has no address",
@@ -171,7 +184,7 @@ class CheckProbeTest {
     void percentEncodesNonAsciiPaths() throws IOException {
         HttpServer server = HttpServer.create(loopback(), 0);
         server.createContext("/", exchange -> {
-            exchange.sendResponseHeaders(exchange.getRequestURI().getRawPath().equals("/%C3%A4") ? 200 : 400, -1);
+            exchange.sendResponseHeaders(exchange.getRequestURI().getRawPath().equals("/%C3%A4") ? 200 : 400, NO_BODY);
             exchange.close();
         });
         server.start();
@@ -187,7 +200,7 @@ class CheckProbeTest {
     void failsOnEndlessResponseBody() throws IOException {
         HttpServer server = HttpServer.create(loopback(), 0);
         server.createContext("/", exchange -> {
-            exchange.sendResponseHeaders(200, 0);
+            exchange.sendResponseHeaders(200, CHUNKED_BODY);
             try (OutputStream body = exchange.getResponseBody()) {
                 byte[] chunk = new byte[64 * 1024];
                 while (true) {
@@ -211,7 +224,7 @@ class CheckProbeTest {
         HttpsServer server = HttpsServer.create(loopback(), 0);
         server.setHttpsConfigurator(new HttpsConfigurator(selfSigned(folder)));
         server.createContext("/", exchange -> {
-            exchange.sendResponseHeaders(200, -1);
+            exchange.sendResponseHeaders(200, NO_BODY);
             exchange.close();
         });
         server.start();
@@ -229,6 +242,7 @@ class CheckProbeTest {
 
     @Test
     void trustsAuthorityFromHostBundle(@TempDir Path folder) throws Exception {
+        // Without a bundle, the JDK's authorities are trusted. Borrow one of them as the bundle's only entry.
         X509Certificate authority = trusted(List.of())[0];
         Path bundle = Files.writeString(
                 folder.resolve("ca.crt"),

@@ -1,6 +1,7 @@
 package dev.holdfast.agent.failover.track;
 
 import static dev.holdfast.agent.Fixtures.readOrEmpty;
+import static dev.holdfast.agent.failover.track.TrackerFixtures.priority;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -41,6 +42,7 @@ class FileTrackerTest {
 
     @ParameterizedTest
     @CsvSource({
+        // Columns: file content, weight, reverse, expected priority, expected fault.
         "20, 1, false, 120, false",
         "-20, 1, false, 80, false",
         "10, 2, false, 120, false",
@@ -48,13 +50,16 @@ class FileTrackerTest {
         "10, 2, true, 80, false",
         "0, 1, false, 100, false",
         "'  7 seven', 1, false, 107, false",
+        // The priority is clamped to 1..254.
         "253, 1, false, 254, false",
         "9999999999999999999999, 1, false, 254, false",
         "-253, 1, false, 1, false",
+        // A product of -254 or less is a fault.
         "-254, 1, false, 100, true",
         "1, -254, false, 100, true",
         "1, 254, true, 100, true",
         "-99999999999, 1, false, 100, true",
+        // With weight 0, every value except 0 is a fault. Reverse inverts that.
         "0, 0, false, 100, false",
         "1, 0, false, 100, true",
         "-1, 0, false, 100, true",
@@ -64,7 +69,7 @@ class FileTrackerTest {
     void addsValueTimesWeightToPriority(String text, int weight, boolean reverse, int priority, boolean fault)
             throws IOException {
         Path file = Files.writeString(folder.resolve("number"), text);
-        track(config(file, Optional.empty(), false), weight, reverse);
+        track(config(file, Optional.empty(), /* overwrite= */ false), weight, reverse);
         await().until(() -> status().state() == RiseFall.State.UP);
         awaitPriority(new EffectivePriority(priority, fault ? List.of("file f") : List.of()));
     }
@@ -74,7 +79,8 @@ class FileTrackerTest {
     void keepsValueAndReportsReasonWhenFileIsUnreadable(Path target, String reason) throws IOException {
         Path file = Files.writeString(folder.resolve("number"), "5");
         trackWithWeightOne(file);
-        awaitPriority(new EffectivePriority(105, List.of()));
+        awaitPriority(priority(105));
+        // Replace the file with a link to the target. A link to "number" points to itself.
         Files.move(Files.createSymbolicLink(folder.resolve("new"), target), file, StandardCopyOption.ATOMIC_MOVE);
         await().until(() -> detail().contains(reason));
         assertThat(status().value()).isEqualTo(5);
@@ -91,13 +97,13 @@ class FileTrackerTest {
         assertThat(detail()).isEqualTo("no such file, value 0");
         Files.createDirectory(file.getParent());
         Files.writeString(file, "5\n");
-        awaitPriority(new EffectivePriority(105, List.of()));
+        awaitPriority(priority(105));
         Files.move(Files.writeString(folder.resolve("new"), "-5\n"), file, StandardCopyOption.ATOMIC_MOVE);
-        awaitPriority(new EffectivePriority(95, List.of()));
+        awaitPriority(priority(95));
         assertThat(status())
                 .isEqualTo(new TrackerStatus("f", TrackerKind.FILE, RiseFall.State.UP, -5, Optional.of("value -5")));
         Files.delete(file);
-        awaitPriority(new EffectivePriority(100, List.of()));
+        awaitPriority(priority(100));
     }
 
     @ParameterizedTest
@@ -105,52 +111,73 @@ class FileTrackerTest {
     void keepsValueWhenContentIsNotNumeric(String text) throws IOException {
         Path file = Files.writeString(folder.resolve("number"), "5");
         trackWithWeightOne(file);
-        awaitPriority(new EffectivePriority(105, List.of()));
+        awaitPriority(priority(105));
         Files.writeString(file, text);
-        await().during(Duration.ofMillis(200))
-                .until(() -> new EffectivePriority(105, List.of()).equals(priorities.get("VI_1")));
+        await().during(Duration.ofMillis(200)).until(() -> priority(105).equals(priorities.get("VI_1")));
     }
 
+    /** Opening the FIFO would block the tracker forever, so it would never notice the deletion. */
     @Test
     void doesNotBlockOnFifo() throws Exception {
         Path fifo = folder.resolve("fifo");
         assertThat(new ProcessBuilder("mkfifo", fifo.toString()).start().waitFor())
                 .isZero();
-        track(config(fifo, Optional.of(7), true), 1, false);
+        track(
+                config(fifo, /* initValue= */ Optional.of(7), /* overwrite= */ true),
+                /* weight= */ 1,
+                /* reverse= */ false);
         Files.delete(fifo);
         await().until(() -> status().state() == RiseFall.State.UP);
     }
 
     @ParameterizedTest
-    @CsvSource({", false, 7", ", true, 7", "3, false, 3", "3, true, 7"})
+    @CsvSource(textBlock = """
+            # existing content (blank: no file), overwrite, expected content
+             , false, 7
+             , true,  7
+            3, false, 3
+            3, true,  7
+            """)
     void writesInitialValueOnlyIfMissingOrOverwriteIsSet(String existingContent, boolean overwrite, int expected)
             throws IOException {
         Path file = folder.resolve("number");
         if (existingContent != null) {
             Files.writeString(file, existingContent);
         }
-        track(config(file, Optional.of(7), overwrite), 1, false);
-        awaitPriority(new EffectivePriority(100 + expected, List.of()));
+        track(config(file, /* initValue= */ Optional.of(7), overwrite), /* weight= */ 1, /* reverse= */ false);
+        awaitPriority(priority(100 + expected));
         assertThat(readOrEmpty(file).strip()).isEqualTo(Integer.toString(expected));
     }
 
     @Test
     void keepsValueAndFileAcrossReload() throws IOException {
         Path file = folder.resolve("number");
-        track(config(file, Optional.of(7), true), 1, false);
-        awaitPriority(new EffectivePriority(107, List.of()));
+        track(
+                config(file, /* initValue= */ Optional.of(7), /* overwrite= */ true),
+                /* weight= */ 1,
+                /* reverse= */ false);
+        awaitPriority(priority(107));
         Files.writeString(file, "8");
-        awaitPriority(new EffectivePriority(108, List.of()));
+        awaitPriority(priority(108));
         priorities.clear();
-        FileConfig slower = new FileConfig("f", file, Duration.ofMillis(30), Optional.of(7), true, 1, false);
-        track(slower, 2, false);
-        assertThat(priorities).containsEntry("VI_1", new EffectivePriority(116, List.of()));
+        // A changed interval replaces the tracker. The new tracker must not write the initial value again.
+        FileConfig slower = new FileConfig(
+                "f",
+                file,
+                Duration.ofMillis(30),
+                /* initValue= */ Optional.of(7),
+                /* overwrite= */ true,
+                /* weight= */ 1,
+                /* reverse= */ false);
+        track(slower, /* weight= */ 2, /* reverse= */ false);
+        assertThat(priorities).containsEntry("VI_1", priority(100 + 2 * 8));
         Files.writeString(file, "9");
-        awaitPriority(new EffectivePriority(118, List.of()));
+        awaitPriority(priority(100 + 2 * 9));
     }
 
     private static FileConfig config(Path file, Optional<Integer> initValue, boolean overwrite) {
-        return new FileConfig("f", file, Duration.ofMillis(10), initValue, overwrite, 1, false);
+        return new FileConfig(
+                "f", file, Duration.ofMillis(10), initValue, overwrite, /* weight= */ 1, /* reverse= */ false);
     }
 
     private void trackWithWeightOne(Path file) {

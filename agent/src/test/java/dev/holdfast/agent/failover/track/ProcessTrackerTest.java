@@ -1,5 +1,6 @@
 package dev.holdfast.agent.failover.track;
 
+import static dev.holdfast.agent.failover.track.TrackerFixtures.faultFrom;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -58,7 +59,7 @@ class ProcessTrackerTest {
         awaitState(RiseFall.State.UP);
         assertThat(detail()).isEqualTo("1 running");
         process.destroyForcibly();
-        await().until(() -> new EffectivePriority(100, List.of("process p")).equals(priorities.get("VI_1")));
+        await().until(() -> faultFrom("process p").equals(priorities.get("VI_1")));
         assertThat(detail()).isEqualTo("0 running, wanted: 1 or more");
         startProcess("600");
         awaitState(RiseFall.State.UP);
@@ -78,6 +79,7 @@ class ProcessTrackerTest {
 
     @ParameterizedTest
     @CsvSource({
+        // minimum count, maximum count (blank: none), running processes, expected state
         "1, , 1, UP",
         "2, , 1, DOWN",
         "2, , 2, UP",
@@ -91,21 +93,24 @@ class ProcessTrackerTest {
         for (int i = 0; i < running; i++) {
             startProcess("600");
         }
-        track(config(List.of(name), false, ParamMatch.ANY, quorum, Optional.ofNullable(max)));
+        track(config(List.of(name), /* fullCommand= */ false, ParamMatch.ANY, quorum, Optional.ofNullable(max)));
         awaitState(expected);
         assertThat(detail()).startsWith(running + " running");
     }
 
     @ParameterizedTest
     @CsvSource({
+        // Columns: mode, configured arguments, expected state. The real arguments are "600 600".
         "ANY, 600, UP",
         "ANY, 1, UP",
         "EXACT, 600 600, UP",
         "EXACT, 600, DOWN",
         "EXACT, '', DOWN",
+        // The real arguments must start with the configured ones.
         "PARTIAL, 600, UP",
         "PARTIAL, 60, DOWN",
         "PARTIAL, 600 600 600, DOWN",
+        // Like PARTIAL, but the last configured argument may be abbreviated.
         "INITIAL, 60, UP",
         "INITIAL, 600 6, UP",
         "INITIAL, 60 600, DOWN"
@@ -116,7 +121,7 @@ class ProcessTrackerTest {
         if (!params.isEmpty()) {
             words.addAll(List.of(params.split(" ")));
         }
-        track(config(words, false, match, 1, Optional.empty()));
+        track(config(words, /* fullCommand= */ false, match, /* quorum= */ 1, Optional.empty()));
         awaitState(expected);
     }
 
@@ -133,7 +138,13 @@ class ProcessTrackerTest {
     void toleratesRestartWithinTerminateDelay() throws Exception {
         Process process = startProcess("600");
         Duration terminateDelay = Duration.ofSeconds(20);
-        track(config(List.of(name), false, ParamMatch.ANY, 1, Optional.empty(), terminateDelay));
+        track(config(
+                List.of(name),
+                /* fullCommand= */ false,
+                ParamMatch.ANY,
+                /* quorum= */ 1,
+                Optional.empty(),
+                terminateDelay));
         awaitState(RiseFall.State.UP);
         process.destroyForcibly().waitFor();
         await().until(() -> detail().startsWith("0 running"));

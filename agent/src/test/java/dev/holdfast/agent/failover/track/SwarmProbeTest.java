@@ -34,6 +34,9 @@ import org.junit.jupiter.params.provider.CsvSource;
 /**
  * Tests how snapshots of the Swarm translate into this host's health, and so into the priority of its VRRP
  * instance.
+ *
+ * <p>"Others can serve" means that another agent sees a Swarm leader or can heal the Swarm. {@code UNKNOWN} means
+ * that a check yields no result, so the tracker keeps its state.
  */
 @Timeout(60)
 class SwarmProbeTest {
@@ -121,6 +124,7 @@ class SwarmProbeTest {
 
     @ParameterizedTest
     @CsvSource({
+        // node state, availability, expected health
         "READY,        ACTIVE, HEALTHY",
         "READY,        PAUSE,  HEALTHY",
         "READY,        DRAIN,  UNHEALTHY",
@@ -130,12 +134,14 @@ class SwarmProbeTest {
     })
     void evaluatesNodeStateAndAvailability(NodeState state, Availability availability, Health expected) {
         SwarmSnapshot snapshot = snapshot(SwarmState.HAS_LEADER, localFollower(state, availability), REMOTE_LEADER);
-        assertThat(healthOf(SwarmProbe.checkHealth(pollOfSwarmMember(snapshot, false), SwarmTracking.ON)))
+        assertThat(healthOf(SwarmProbe.checkHealth(
+                        pollOfSwarmMember(snapshot, /* othersCanServe= */ false), SwarmTracking.ON)))
                 .isEqualTo(expected);
     }
 
     @ParameterizedTest
     @CsvSource({
+        // Swarm state, connection fault, expected health
         "DOCKER_DOWN, NOT_RUNNING,       UNHEALTHY",
         "DOCKER_DOWN, NO_ANSWER,         UNHEALTHY",
         "DOCKER_DOWN, PERMISSION_DENIED, UNKNOWN",
@@ -152,12 +158,19 @@ class SwarmProbeTest {
     void evaluatesSwarmState(SwarmState state, @Nullable ConnectionFault fault, Health expected) {
         // The snapshot lists no nodes, so HAS_LEADER means that this node was removed from the Swarm.
         SwarmSnapshot snapshot = snapshot(state, Optional.ofNullable(fault));
-        assertThat(healthOf(SwarmProbe.checkHealth(pollOfSwarmMember(snapshot, false), SwarmTracking.ON)))
+        assertThat(healthOf(SwarmProbe.checkHealth(
+                        pollOfSwarmMember(snapshot, /* othersCanServe= */ false), SwarmTracking.ON)))
                 .isEqualTo(expected);
     }
 
     @ParameterizedTest
-    @CsvSource({"10.0.0.21, true, UNHEALTHY", "10.0.0.21, false, UNKNOWN", "10.0.0.1, true, UNKNOWN"})
+    @CsvSource(textBlock = """
+            # The host joined the Swarm as 10.0.0.1.
+            # current address, others can serve, expected health
+            10.0.0.21, true,  UNHEALTHY
+            10.0.0.21, false, UNKNOWN
+            10.0.0.1,  true,  UNKNOWN
+            """)
     void failsAfterAddressChangeOnlyIfOthersCanServe(String address, boolean othersCanServe, Health expected) {
         InetAddress currentAddress = InetAddress.ofLiteral(address);
         LocalAddresses host = new LocalAddresses() {
@@ -191,7 +204,7 @@ class SwarmProbeTest {
         assertThat(SwarmProbe.checkOverduePoll(newHost, SwarmTracking.AUTO)).isEmpty();
         assertThat(SwarmProbe.checkHealth(newHostNextToSwarm, SwarmTracking.AUTO)
                         .map(ProbeResult::value))
-                .contains(SwarmProbe.IN_DOUBT);
+                .contains(SwarmProbe.MUST_NOT_PREEMPT);
         assertThat(healthOf(SwarmProbe.checkHealth(formerMember, SwarmTracking.AUTO)))
                 .isEqualTo(Health.UNHEALTHY);
         assertThat(healthOf(SwarmProbe.checkHealth(newHost, SwarmTracking.ON))).isEqualTo(Health.UNHEALTHY);
@@ -199,8 +212,8 @@ class SwarmProbeTest {
 
     /** A host with one VRRP instance of priority 100 that tracks the Swarm. */
     private static final class TrackingHost implements AutoCloseable {
-        private volatile boolean isInDoubt;
-        private final LatestSwarmSnapshot polls = new LatestSwarmSnapshot(() -> false, () -> isInDoubt);
+        private volatile boolean shouldNotPreempt;
+        private final LatestSwarmSnapshot polls = new LatestSwarmSnapshot(() -> false, () -> shouldNotPreempt);
         private final Trackers trackers = new Trackers((_, _) -> {}, polls, (_, _, _, _) -> {});
 
         TrackingHost(SwarmTracking tracking) {
@@ -246,8 +259,11 @@ class SwarmProbeTest {
     void doesNotPreemptAfterHealUntilRejoined() {
         try (TrackingHost host = new TrackingHost(SwarmTracking.ON)) {
             host.publishUntil(priority(100), SwarmState.NO_LEADER);
-            host.isInDoubt = true;
-            host.publishUntil(new EffectivePriority(100, List.of(), true), SwarmState.NO_LEADER);
+            // The MASTER has healed the Swarm without this host.
+            host.shouldNotPreempt = true;
+            EffectivePriority withoutPreemption = new EffectivePriority(100, List.of(), /* inDoubt= */ true);
+            host.publishUntil(withoutPreemption, SwarmState.NO_LEADER);
+            // This host has rejoined.
             host.publishUntil(priority(100), SwarmState.WORKER);
         }
     }

@@ -49,4 +49,14 @@ final class TrackerFixtures {
         InstanceConfig instance = new InstanceConfig(spec("VI_1", ROUTER_ID, BASE_PRIORITY), track, NotifyConfig.EMPTY);
         return ConfigFixtures.vrrp(List.of(instance), List.of(tracker));
     }
+
+    /** Returns the effective priority of an instance that has no fault. */
+    static EffectivePriority priority(int priority) {
+        return new EffectivePriority(priority, List.of());
+    }
+
+    /** Returns the effective priority of an instance that the named tracker keeps in FAULT. */
+    static EffectivePriority faultFrom(String tracker) {
+        return new EffectivePriority(BASE_PRIORITY, List.of(tracker));
+    }
 }

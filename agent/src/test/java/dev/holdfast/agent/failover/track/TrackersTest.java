@@ -5,6 +5,8 @@ import static dev.holdfast.agent.Fixtures.readOrEmpty;
 import static dev.holdfast.agent.Fixtures.script;
 import static dev.holdfast.agent.Fixtures.shellCommand;
 import static dev.holdfast.agent.Fixtures.spec;
+import static dev.holdfast.agent.failover.track.TrackerFixtures.faultFrom;
+import static dev.holdfast.agent.failover.track.TrackerFixtures.priority;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
@@ -37,6 +39,9 @@ import org.junit.jupiter.params.provider.CsvSource;
 /**
  * Tests script and interface trackers, and their effect on instance "VI_1" with base priority 100. The scripts
  * really run; many succeed only while a marker file exists.
+ *
+ * <p>A tracker made by {@code script(...)} runs every 20 ms, is killed after 300 ms, and changes state after a
+ * single result.
  */
 class TrackersTest {
     @TempDir
@@ -57,32 +62,33 @@ class TrackersTest {
         trackers.apply(config(fileCheck("apiserver", healthyMarker), unweighted("apiserver")));
         awaitState("apiserver", RiseFall.State.UP);
         Files.delete(healthyMarker);
-        awaitPriority(new EffectivePriority(100, List.of("script apiserver")));
+        awaitPriority(faultFrom("script apiserver"));
         Files.createFile(healthyMarker);
-        awaitPriority(new EffectivePriority(100, List.of()));
+        awaitPriority(priority(100));
     }
 
     /** The NUL character makes the probe throw. That must not kill the tracker's thread and leave a stale result. */
     @Test
     void faultsWhenProbeThrows() {
         trackers.apply(config(script("s", "/bin/true", "/\0"), unweighted("s")));
-        awaitPriority(new EffectivePriority(100, List.of("script s")));
+        awaitPriority(faultFrom("script s"));
     }
 
     @Test
     void lowersPriorityByWeightWhileScriptFails() throws Exception {
         Path healthyMarker = folder.resolve("healthy");
         trackers.apply(config(fileCheck("s", healthyMarker), weighted("s", -30)));
-        awaitPriority(new EffectivePriority(70, List.of()));
+        awaitPriority(priority(70));
         Files.createFile(healthyMarker);
-        awaitPriority(new EffectivePriority(100, List.of()));
+        awaitPriority(priority(100));
     }
 
     @Test
     void doesNotPreemptBeforeFirstResult() {
         ScriptConfig endless = endlessScript("endless").build();
         trackers.apply(config(endless, unweighted("endless")));
-        awaitPriority(new EffectivePriority(100, List.of(), true));
+        EffectivePriority withoutPreemption = new EffectivePriority(100, List.of(), /* inDoubt= */ true);
+        awaitPriority(withoutPreemption);
         assertThat(statuses("VI_1"))
                 .containsExactly(
                         new TrackerStatus("endless", TrackerKind.SCRIPT, RiseFall.State.UNKNOWN, 0, Optional.empty()));
@@ -94,9 +100,9 @@ class TrackersTest {
                 List.of(new InstanceConfig(
                         spec("VI_1", 51, 100), ConfigFixtures.track(List.of(), List.of()), NotifyConfig.EMPTY)),
                 List.of()));
-        awaitPriority(new EffectivePriority(100, List.of()));
+        awaitPriority(priority(100));
         trackers.apply(config(script("slow", "/bin/sleep", "600"), unweighted("slow")));
-        assertThat(priorities).containsEntry("VI_1", new EffectivePriority(100, List.of()));
+        assertThat(priorities).containsEntry("VI_1", priority(100));
     }
 
     @Test
@@ -104,8 +110,9 @@ class TrackersTest {
         Path starts = folder.resolve("starts");
         trackers.apply(
                 config(script("hung", "/bin/sh", "-c", "echo $$ >>" + starts + "; sleep 600"), unweighted("hung")));
-        awaitPriority(new EffectivePriority(100, List.of("script hung")));
+        awaitPriority(faultFrom("script hung"));
         assertThat(firstTrackerDetail("VI_1")).isEqualTo("killed after 300 ms");
+        // Each run logs its process id. Once the third run has begun, the first two must be gone.
         await().until(() -> readOrEmpty(starts).lines().count() >= 3);
         List<String> pids = readOrEmpty(starts).lines().toList();
         pids.subList(0, 2).forEach(pid -> assertThat(Path.of("/proc", pid)).doesNotExist());
@@ -123,7 +130,7 @@ class TrackersTest {
         trackers.apply(config(counting, unweighted("s")));
         awaitState("s", RiseFall.State.UP);
         Files.delete(healthyMarker);
-        awaitPriority(new EffectivePriority(100, List.of("script s")));
+        awaitPriority(faultFrom("script s"));
         assertThat(readOrEmpty(runs).lines().filter("down"::equals).count()).isGreaterThanOrEqualTo(4);
     }
 
@@ -157,7 +164,7 @@ class TrackersTest {
         trackers.apply(config(script("s", program.toString()), unweighted("s")));
         awaitState("s", RiseFall.State.UP);
         Files.setPosixFilePermissions(program, PosixFilePermissions.fromString("rwxrwxrwx"));
-        awaitPriority(new EffectivePriority(100, List.of("script s")));
+        awaitPriority(faultFrom("script s"));
         assertThat(firstTrackerDetail("VI_1")).contains("any user can change " + program);
     }
 
@@ -173,15 +180,15 @@ class TrackersTest {
                 ConfigFixtures.track(List.of(), List.of(unweighted("eth1"))),
                 NotifyConfig.EMPTY);
         trackers.apply(ConfigFixtures.vrrp(List.of(missing, present), List.of()));
-        awaitPriority(new EffectivePriority(100, List.of("interface nowhere0")));
+        awaitPriority(faultFrom("interface nowhere0"));
         await().until(() -> trackers.effectsOn("VI_2").getFirst().tracker().state() == RiseFall.State.UP);
-        await().until(() -> new EffectivePriority(100, List.of()).equals(priorities.get("VI_2")));
+        await().until(() -> priority(100).equals(priorities.get("VI_2")));
 
         trackers.linkChanged("eth1", LinkState.NO_CARRIER);
-        await().until(() -> new EffectivePriority(100, List.of("interface eth1")).equals(priorities.get("VI_2")));
+        await().until(() -> faultFrom("interface eth1").equals(priorities.get("VI_2")));
         assertThat(firstTrackerDetail("VI_2")).isEqualTo("no carrier");
         trackers.linkChanged("nowhere0", LinkState.UP);
-        awaitPriority(new EffectivePriority(100, List.of()));
+        awaitPriority(priority(100));
     }
 
     @Test
@@ -191,9 +198,9 @@ class TrackersTest {
                 .interval(Duration.ofHours(1))
                 .build();
         trackers.apply(config(once, weighted("s", -10)));
-        awaitPriority(new EffectivePriority(90, List.of()));
+        awaitPriority(priority(90));
         trackers.apply(config(once, weighted("s", -20)));
-        assertThat(priorities).containsEntry("VI_1", new EffectivePriority(80, List.of()));
+        assertThat(priorities).containsEntry("VI_1", priority(80));
         assertThat(readOrEmpty(starts)).isEqualTo("run\n");
     }
 
@@ -214,7 +221,7 @@ class TrackersTest {
                 .initialState(ScriptConfig.Init.DOWN)
                 .build();
         trackers.apply(config(succeeding, unweighted("s")));
-        awaitPriority(new EffectivePriority(100, List.of()));
+        awaitPriority(priority(100));
         assertThat(readOrEmpty(runs).lines().count()).isGreaterThanOrEqualTo(3);
     }
 
@@ -228,7 +235,8 @@ class TrackersTest {
                         "-c",
                         "sleep 600 & echo $! >>" + pids + "; echo $$ >>" + pids + "; kill -STOP $! $$"),
                 unweighted("stopped")));
-        awaitPriority(new EffectivePriority(100, List.of("script stopped")));
+        awaitPriority(faultFrom("script stopped"));
+        // Each run logs two process ids. Once the third run has begun, the first two runs must have been killed.
         await().until(() -> readOrEmpty(pids).lines().count() >= 6);
         readOrEmpty(pids).lines().limit(4).forEach(pid -> await().until(() -> !Files.exists(Path.of("/proc", pid))));
     }
@@ -237,13 +245,13 @@ class TrackersTest {
     void carriesStateOverToChangedScript() throws Exception {
         Path healthyMarker = folder.resolve("healthy");
         trackers.apply(config(fileCheck("s", healthyMarker), weighted("s", -30)));
-        awaitPriority(new EffectivePriority(70, List.of()));
+        awaitPriority(priority(70));
         priorities.clear();
         ScriptConfig endless = endlessScript("s").build();
         trackers.apply(config(endless, weighted("s", -30)));
-        assertThat(trackers.effectivePriority("VI_1", 100)).isEqualTo(new EffectivePriority(70, List.of()));
+        assertThat(trackers.effectivePriority("VI_1", 100)).isEqualTo(priority(70));
         // The unchanged priority is published again, because the reload may have recreated the instance.
-        assertThat(priorities).containsEntry("VI_1", new EffectivePriority(70, List.of()));
+        assertThat(priorities).containsEntry("VI_1", priority(70));
     }
 
     @Test
@@ -284,11 +292,15 @@ class TrackersTest {
         return trackers.effectsOn(instance).stream().map(TrackerEffect::tracker).toList();
     }
 
+    /**
+     * Unlike hooks, check scripts are screened for this command when the configuration is loaded, not when they
+     * run.
+     */
     @Test
     void runsCheckScriptThatMentionsForceNewCluster() {
         String check = "exit 1; docker swarm init --force-new-cluster";
         trackers.apply(config(script("s", "/bin/sh", "-c", check), unweighted("s")));
-        awaitPriority(new EffectivePriority(100, List.of("script s")));
+        awaitPriority(faultFrom("script s"));
         assertThat(firstTrackerDetail("VI_1")).isEqualTo("exit status 1");
     }
 

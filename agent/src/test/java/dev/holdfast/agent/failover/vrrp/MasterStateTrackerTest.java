@@ -26,7 +26,11 @@ class MasterStateTrackerTest {
         enter("eth0", VrrpState.MASTER);
         enter("eth1", VrrpState.MASTER);
         enter("eth0", VrrpState.FAULT);
+        assertThat(notifications).as("eth1 is still MASTER").containsExactly("not MASTER", "MASTER");
+
         enter("eth1", VrrpState.BACKUP);
+        assertThat(notifications).containsExactly("not MASTER", "MASTER", "not MASTER");
+
         enter("eth0", VrrpState.BACKUP);
         enter("eth0", VrrpState.MASTER);
         enter("eth0", VrrpState.INIT);

@@ -1,0 +1,34 @@
+package dev.holdfast.agent.cluster.peers;
+
+import dev.holdfast.config.loader.SharedSettings;
+import dev.holdfast.config.report.ConfigException;
+import dev.holdfast.swarm.core.peer.Member;
+import dev.holdfast.swarm.core.peer.MemberList;
+import java.net.InetAddress;
+import java.net.URI;
+import java.util.Optional;
+import java.util.Set;
+
+/**
+ * This host as a member of the cluster: the access that {@link PeerMessenger} needs to the VRRP engine and the
+ * configuration. Implementations must be thread-safe.
+ */
+public interface LocalMember {
+    /** Applies the member list to the VRRP instances, and returns this host's up-to-date entry. */
+    Member.Details applyMemberList(MemberList list);
+
+    /** Called when another agent reports a change in its containers, its routers or its probes. */
+    default void onPeerAddressReportChanged() {}
+
+    /** Returns the addresses of the current MASTERs of the instances in which this host is BACKUP. */
+    Set<InetAddress> masters();
+
+    /** Returns the latest senders of adverts that were signed with the cluster's token. */
+    Set<InetAddress> signers();
+
+    /** Returns the alert URL to use if the cluster has none yet. */
+    Optional<URI> initialAlertUrl();
+
+    /** Returns the part of the configuration that a joining host copies. */
+    SharedSettings sharedSettings() throws ConfigException;
+}
