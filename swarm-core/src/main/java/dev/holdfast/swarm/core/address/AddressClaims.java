@@ -66,9 +66,13 @@ final class AddressClaims {
     private static final Duration MAX_UPDATE_DURATION = Duration.ofMinutes(15);
 
     private final World world;
+    /** The reports of the other reachable agents, by name. */
     private final Map<String, AddressReport> peers;
+    /** The local containers with the label; the last known ones while Docker does not respond. */
     private final List<Claimant> containers;
+
     private final boolean dockerResponds;
+    /** The ids of the tasks that are about to stop, according to the leader's task list or a peer's warning. */
     private final Set<String> stoppingTasks = new HashSet<>();
 
     AddressClaims(World world, Map<String, AddressReport> peers) {
@@ -92,17 +96,21 @@ final class AddressClaims {
      */
     private static boolean isRestarting(World world) {
         Timestamp eventStreamEnd = world.queryResults().lastEvents().get(Query.EventType.DAEMON);
-        return eventStreamEnd != null
-                && !eventStreamEnd.isWithin(RESPONSE_TIMEOUT, world.now())
-                && world.queryResults()
-                        .get(new Query.ListClaimants())
-                        .filter(lastResult -> lastResult.requestedAt().isBefore(eventStreamEnd))
-                        .isPresent();
+        if (eventStreamEnd == null) {
+            return false;
+        }
+        boolean noResponseSince = world.queryResults()
+                .get(new Query.ListClaimants())
+                .filter(lastResult -> lastResult.requestedAt().isBefore(eventStreamEnd))
+                .isPresent();
+        return noResponseSince && eventStreamEnd.hasReachedAge(RESPONSE_TIMEOUT, world.now());
     }
 
     /** Returns the queries that keep the claims current, and the messages that warn peers of stopping tasks. */
     static List<PollRequest> pollRequests(World world) {
-        if (world.addressTracking().routers().stream().allMatch(router -> router.kind() == Kind.CONFIGURED)) {
+        boolean nothingClaimable =
+                world.addressTracking().routers().stream().allMatch(router -> router.kind() == Kind.CONFIGURED);
+        if (nothingClaimable) {
             return List.of(new PollRequest(new Query.ListClaimants(), IDLE_POLL_INTERVAL));
         }
         List<PollRequest> requests = new ArrayList<>();
@@ -230,24 +238,19 @@ final class AddressClaims {
     /**
      * Chooses the service that owns the router's address. In order of preference, the owner is the service that
      * another host already serves as MASTER, the previous owner, or the service with the oldest container.
+     *
+     * @return the owner's name, with the time at which it last had a container; empty if there is no owner
      */
     Optional<Timed<String>> chooseOwner(Router router, Optional<Timed<String>> previousOwner) {
         if (router.kind() == Kind.CONFIGURED) {
             return Optional.empty();
         }
-        List<Claim> claims = new ArrayList<>(localClaims(router, previousOwner));
-        for (AddressReport peer : peers.values()) {
-            boolean peerIsMaster =
-                    peer.roleFor(router.address()) == ElectionRole.HOLDER && router.role() != ElectionRole.HOLDER;
-            for (Claim claim : peer.claims()) {
-                if (claim.address().equals(router.address())) {
-                    if (claim.owns() && peerIsMaster) {
-                        return Optional.of(Timed.at(world.now(), claim.competitorKey()));
-                    }
-                    claims.add(claim);
-                }
-            }
+        Optional<Claim> servedByPeer = findClaimServedByPeer(router);
+        if (servedByPeer.isPresent()) {
+            return Optional.of(Timed.at(world.now(), servedByPeer.get().competitorKey()));
         }
+        List<Claim> claims = new ArrayList<>(localClaims(router, previousOwner));
+        peers.values().forEach(peer -> claims.addAll(claimsOf(peer, router)));
         if (previousOwner.isPresent()) {
             Timed<String> owner = previousOwner.get();
             if (claims.stream().anyMatch(claim -> claim.competitorKey().equals(owner.value()))) {
@@ -260,5 +263,23 @@ final class AddressClaims {
         return claims.stream()
                 .min(Comparator.comparingLong(Claim::created).thenComparing(Claim::competitorKey))
                 .map(claim -> Timed.at(world.now(), claim.competitorKey()));
+    }
+
+    /** Returns the owner's claim on the peer that holds the address, unless this host holds the address too. */
+    private Optional<Claim> findClaimServedByPeer(Router router) {
+        if (router.role() == ElectionRole.HOLDER) {
+            return Optional.empty();
+        }
+        return peers.values().stream()
+                .filter(peer -> peer.roleFor(router.address()) == ElectionRole.HOLDER)
+                .flatMap(peer -> claimsOf(peer, router).stream())
+                .filter(Claim::owns)
+                .findFirst();
+    }
+
+    private static List<Claim> claimsOf(AddressReport peer, Router router) {
+        return peer.claims().stream()
+                .filter(claim -> claim.address().equals(router.address()))
+                .toList();
     }
 }

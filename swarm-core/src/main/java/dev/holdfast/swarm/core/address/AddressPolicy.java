@@ -30,12 +30,24 @@ import java.util.TreeMap;
 import java.util.stream.Collectors;
 
 /**
- * Rates how well this host can serve each virtual address, so that VRRP moves an address to a host where clients
- * get an answer. The rating depends on the containers that claim the address ({@link AddressClaims}), on the overlay
+ * Rates how well this host can serve each virtual address, so that VRRP moves an address to a host where clients get
+ * an answer. The rating depends on the containers that claim the address ({@link AddressClaims}), on the overlay
  * networks, and on the published ports ({@link PortRanking}).
  *
- * <p>The reconciler evaluates the policy in every round. The policy changes nothing in Docker, so it also works
- * on workers and without a quorum.
+ * <p>The reconciler evaluates the policy in every round. The policy changes nothing in Docker, so it also works on
+ * workers and without a quorum.
+ *
+ * <p>The three criteria apply in that order, and the first that finds a fault sets the rating:
+ *
+ * <ul>
+ *   <li>{@code FIT}: the host takes part in the VRRP election as usual.
+ *   <li>{@code UNPROVEN}: its ports have not been confirmed yet, so it does not preempt the MASTER.
+ *   <li>{@code OUTDONE}: it gets the lowest priority, and holds the address only as a last resort.
+ *   <li>{@code UNFIT}: it must not hold the address.
+ * </ul>
+ *
+ * <p>A {@code CONFIGURED} address comes from the configuration file, a {@code SERVICE} address exists only for
+ * containers to claim, and a {@code SHARED} address is both.
  */
 public final class AddressPolicy {
     /**
@@ -154,6 +166,7 @@ public final class AddressPolicy {
         boolean fitnessChanged = verdict.fitness() != previousRating.fitness();
         boolean handedOverRecently = previousRating.lastHandOver().isPresent()
                 && previousRating.lastHandOver().get().isWithin(HAND_OVER_INTERVAL, now);
+        // The agent starts a hand-over whenever lastHandOver changes.
         boolean handsOver =
                 verdict.handOver() && router.role() == ElectionRole.HOLDER && (fitnessChanged || !handedOverRecently);
         return new Assessment(
@@ -179,13 +192,15 @@ public final class AddressPolicy {
         }
         // A SHARED address is also configured, so it must keep a MASTER even if no container runs.
         if (router.kind() != Kind.SHARED) {
-            // Request a hand-over, because VRRP can find a successor even if no peer report arrives.
-            Verdict lastResort = new Verdict(Fitness.OUTDONE, describe(state), previousRating.fitness() == Fitness.FIT);
+            // Missing reports do not prove that no successor exists. So the host offers the address once, when
+            // it stops being fit, and leaves it to VRRP to find one.
+            boolean wasFit = previousRating.fitness() == Fitness.FIT;
+            Verdict lastResort = new Verdict(Fitness.OUTDONE, describe(state), /* handOver= */ wasFit);
             if (state == State.DOWN) {
                 if (awaitsReplacement(router, owner)) {
                     return Optional.of(lastResort);
                 }
-                return Optional.of(new Verdict(Fitness.UNFIT, describe(state), false));
+                return Optional.of(new Verdict(Fitness.UNFIT, describe(state), /* handOver= */ false));
             }
             if (peers.isEmpty()) {
                 return Optional.of(lastResort);
@@ -195,8 +210,10 @@ public final class AddressPolicy {
                 .anyMatch(peer -> peer.claimStateFor(router.address()).isBetterThan(state)
                         && peer.roleFor(router.address()).isCandidate()
                         && !ports.hasBetterPortsThan(peer, router, claimedPorts));
-        if (betterElsewhere && world.result(new Query.ListClaimants()).isPresent()) {
-            return Optional.of(new Verdict(Fitness.OUTDONE, describe(state), true));
+        // Right after the agent starts, the state is DOWN only because Docker has not been asked yet.
+        boolean containersQueried = world.result(new Query.ListClaimants()).isPresent();
+        if (betterElsewhere && containersQueried) {
+            return Optional.of(new Verdict(Fitness.OUTDONE, describe(state), /* handOver= */ true));
         }
         return Optional.empty();
     }
@@ -204,6 +221,8 @@ public final class AddressPolicy {
     /**
      * Lowers the rating of a node that a forced new cluster has cut off from the overlay networks. A proxy on such a
      * node still accepts connections, but cannot reach the restarted services.
+     * The rating drops only once the healer (the host that forced) could take the address, with ports that are no
+     * worse.
      */
     private Optional<Verdict> rateByOverlay(Router router) {
         List<Integer> clusterPorts = ports.clusterPorts().orElse(List.of());
@@ -212,9 +231,11 @@ public final class AddressPolicy {
                 .filter(_ -> router.kind() == Kind.CONFIGURED && !clusterPorts.isEmpty())
                 .filter(healer -> healer.roleFor(router.address()) != ElectionRole.OUT
                         && !ports.hasBetterPortsThan(healer, router, clusterPorts))
-                .map(_ -> new Verdict(Fitness.OUTDONE, "a heal has cut it off from the overlay networks", true));
+                .map(_ -> new Verdict(
+                        Fitness.OUTDONE, "a heal has cut it off from the overlay networks", /* handOver= */ true));
     }
 
+    /** Returns whether this MASTER has just lost its container, and no other host could take the address. */
     private boolean awaitsReplacement(Router router, Optional<Timed<String>> owner) {
         return router.role() == ElectionRole.HOLDER
                 && owner.isPresent()
@@ -242,8 +263,8 @@ public final class AddressPolicy {
             return new Verdict(Fitness.OUTDONE, "the other hosts get no answer at " + portList, stillWorse);
         }
         if (portStatus.proven() || router.kind() == Kind.SERVICE) {
-            return new Verdict(Fitness.FIT, "it can serve", false);
+            return new Verdict(Fitness.FIT, "it can serve", /* handOver= */ false);
         }
-        return new Verdict(Fitness.UNPROVEN, "its ports have not answered yet", false);
+        return new Verdict(Fitness.UNPROVEN, "its ports have not answered yet", /* handOver= */ false);
     }
 }

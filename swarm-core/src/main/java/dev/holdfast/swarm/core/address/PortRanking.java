@@ -26,9 +26,14 @@ import java.util.TreeSet;
 import java.util.stream.Stream;
 
 /**
- * Compares this host with its peers by which published ports answer, for one round of {@link AddressPolicy}. Of
- * two hosts, the better host is the one that answers on the lowest port on which they differ. Each host is
- * probed by two peers, because a port with broken forwarding still answers connections from its own host.
+ * Compares this host with its peers by which published ports answer, for one round of {@link AddressPolicy}. Of two
+ * hosts, the better host is the one that answers on the lowest port on which they differ. Each host is probed by two
+ * peers, because a port with broken forwarding still answers connections from its own host.
+ *
+ * <p>Each round finds this host {@code BEHIND} a peer, {@code LEVEL} with all peers, or {@code UNKNOWN} for lack of
+ * probe results. The {@link PortStatus} carries that comparison to the next round. Only after the comparison has been
+ * stable for its delay does it change the two values that the rating depends on: {@code missingPorts}, and {@code
+ * proven}, which means that the host has been without missing ports at least once.
  */
 final class PortRanking {
     private static final int PROBERS_PER_HOST = 2;
@@ -54,8 +59,11 @@ final class PortRanking {
 
     private final World world;
     private final Map<String, AddressReport> peers;
+    /** The results of this host's probes of its peers. */
     private final List<PortProbeResult> localResults;
+    /** The local results plus those that the peers report, which include their probes of this host. */
     private final List<PortProbeResult> allResults;
+
     private final Optional<List<Integer>> clusterPorts;
 
     PortRanking(World world, Map<String, AddressReport> peers) {
@@ -102,6 +110,7 @@ final class PortRanking {
         AddressTracking addressState = world.addressTracking();
         return new Query.ProbePublishedPorts(peers.entrySet().stream()
                 .filter(peer -> !peer.getValue().routers().isEmpty())
+                // The peers are sorted by name. This stable sort moves those before this host to the end.
                 .sorted(Comparator.comparing(peer -> peer.getKey().compareTo(addressState.agentName()) < 0))
                 .limit(PROBERS_PER_HOST)
                 .flatMap(peer ->
@@ -134,7 +143,7 @@ final class PortRanking {
     }
 
     static PortStatus initialState(Timestamp now) {
-        return new PortStatus(PortComparison.UNKNOWN, now, false, List.of());
+        return new PortStatus(PortComparison.UNKNOWN, now, /* proven= */ false, /* missingPorts= */ List.of());
     }
 
     /**
@@ -167,6 +176,7 @@ final class PortRanking {
                         || state.isBetterThan(peer.claimStateFor(router.address()));
             }
         }
+        // Without peers or without a Swarm, no probe result will ever arrive, so there is no point in waiting.
         boolean neverInSwarm = world.docker().lastPoll().isPresent()
                 && !world.persistentState().everInSwarm();
         boolean nothingToCompare = world.peers().channelDisabled() || (ports.isEmpty() && neverInSwarm);
@@ -186,10 +196,12 @@ final class PortRanking {
         Timestamp since = latest == previous.comparison() ? previous.since() : now;
         Duration delay = switch (latest) {
             case BEHIND -> FALL_DELAY;
+            // There is no delay after a start, or if waiting would leave the address with a worse MASTER.
             case LEVEL -> previous.proven() && !betterThanMaster ? RISE_DELAY : Duration.ZERO;
             case UNKNOWN -> PROBE_RESULT_TIMEOUT;
         };
-        if (since.isWithin(delay, now)) {
+        boolean stable = since.hasReachedAge(delay, now);
+        if (!stable) {
             return new PortStatus(latest, since, previous.proven(), previous.missingPorts());
         }
         return new PortStatus(latest, since, previous.proven() || missingPorts.isEmpty(), missingPorts);

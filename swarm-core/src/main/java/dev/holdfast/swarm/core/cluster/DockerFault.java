@@ -9,7 +9,9 @@ import java.util.stream.Stream;
  * message. Healing uses the fault to choose a repair or to advise the operator.
  */
 public enum DockerFault {
+    /** The node's TLS certificate has expired. */
     CERTIFICATE_EXPIRED("not valid after"),
+    /** The node's TLS certificate is not valid yet, so the host's clock is behind. */
     CLOCK_WRONG("not valid before"),
     /**
      * The Raft files are corrupt or older than the leader expects, or Docker has panicked in etcd's {@code wal}

@@ -122,6 +122,7 @@ public record Placements(List<Node> nodes, List<Service> services) {
         return eligible;
     }
 
+    /** Describes the constraint or CPU architecture that rules the node out, whatever else runs there. */
     private static Optional<String> findMismatch(Service service, Node node) {
         for (String constraint : service.constraints()) {
             if (!isSatisfied(constraint, node)) {
@@ -138,6 +139,7 @@ public record Placements(List<Node> nodes, List<Service> services) {
         return Optional.empty();
     }
 
+    /** Describes the resource or host-mode port that the node's current tasks leave unavailable. */
     private Optional<String> findShortage(Service service, Node node) {
         // The list has one element for each task that runs on the node.
         List<Service> tasks = services.stream()

@@ -1,17 +1,18 @@
 package dev.holdfast.swarm.core.cluster;
 
 import dev.holdfast.swarm.core.cluster.DockerReplies.SwarmInfo;
+import dev.holdfast.swarm.core.reason.LabelledEnum;
 import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
 
 /**
- * Derives this node's {@link SwarmState} from Docker's responses to {@code GET /info} and {@code GET /nodes}.
- * Because {@link SwarmState#NO_LEADER} can lead to a forced new cluster, only Docker's explicit error yields
- * that state; timeouts and unknown errors never do.
+ * Derives this node's {@link SwarmState} from Docker's responses to {@code GET /info} and {@code GET /nodes}. Because
+ * {@link SwarmState#NO_LEADER} can lead to a forced new cluster, only Docker's explicit error yields that state;
+ * timeouts and unknown errors never do.
  *
- * <p>The matched messages come from moby's {@code daemon/cluster/errors.go} and from swarmkit. They are the same
- * from Docker 1.13 to 28.
+ * <p>The matched messages come from moby's {@code daemon/cluster/errors.go} and from swarmkit. They are the same from
+ * Docker 1.13 to 28.
  */
 public final class SwarmClassifier {
 
@@ -22,11 +23,34 @@ public final class SwarmClassifier {
     private static final String PREPARING = "manager is being prepared";
     private static final String ENCRYPTED = "swarm is encrypted";
 
+    /** The values of {@code LocalNodeState} in {@code GET /info}. */
+    private enum LocalNodeState implements LabelledEnum {
+        INACTIVE,
+        PENDING,
+        ACTIVE,
+        ERROR,
+        LOCKED,
+        UNKNOWN;
+
+        static LocalNodeState parse(String text) {
+            return switch (text.toLowerCase(Locale.ROOT)) {
+                case "inactive", "" -> INACTIVE;
+                case "pending" -> PENDING;
+                case "active" -> ACTIVE;
+                case "error" -> ERROR;
+                case "locked" -> LOCKED;
+                default -> UNKNOWN;
+            };
+        }
+    }
+
     private final SwarmInfo info;
+    private final LocalNodeState reportedState;
     private final long observedNanos;
 
     private SwarmClassifier(SwarmInfo info, long observedNanos) {
         this.info = info;
+        this.reportedState = LocalNodeState.parse(info.localNodeState());
         this.observedNanos = observedNanos;
     }
 
@@ -48,35 +72,36 @@ public final class SwarmClassifier {
     }
 
     private SwarmSnapshot classifyNode(ApiReply<List<SwarmNode>> nodes) {
-        String state = isErrorStateStale() ? "active" : info.localNodeState().toLowerCase(Locale.ROOT);
+        LocalNodeState state = isErrorStateStale() ? LocalNodeState.ACTIVE : reportedState;
         return switch (state) {
-            case "inactive", "" -> snapshotWithError(SwarmState.INACTIVE, "the engine is in no swarm");
-            case "locked" -> snapshotWithError(SwarmState.LOCKED, "the swarm is locked; it needs its unlock key");
-            case "active", "pending", "error" -> classifyMember(state, nodes);
-            default -> snapshotWithError(SwarmState.ELECTING, "unknown node state '" + info.localNodeState() + "'");
+            case INACTIVE -> snapshotWithError(SwarmState.INACTIVE, "the engine is in no swarm");
+            case LOCKED -> snapshotWithError(SwarmState.LOCKED, "the swarm is locked; it needs its unlock key");
+            case ACTIVE, PENDING, ERROR -> classifyMember(state, nodes);
+            case UNKNOWN ->
+                snapshotWithError(SwarmState.ELECTING, "unknown node state '" + info.localNodeState() + "'");
         };
     }
 
-    private SwarmSnapshot classifyMember(String state, ApiReply<List<SwarmNode>> nodes) {
-        if (info.nodeId().isEmpty() && !state.equals("pending")) {
-            return snapshotWithError(SwarmState.BROKEN, "the engine says '" + state + "' but has no node id");
+    private SwarmSnapshot classifyMember(LocalNodeState state, ApiReply<List<SwarmNode>> nodes) {
+        if (info.nodeId().isEmpty() && state != LocalNodeState.PENDING) {
+            return snapshotWithError(SwarmState.BROKEN, "the engine says '" + state.label() + "' but has no node id");
         }
         if (info.controlAvailable()) {
             return classifyManager(state, nodes);
         }
         return switch (state) {
-            case "active" -> snapshotWithError(SwarmState.WORKER, "a worker, or a manager that left raft");
-            case "pending" -> snapshotWithError(SwarmState.STARTING, "the node is joining");
+            case ACTIVE -> snapshotWithError(SwarmState.WORKER, "a worker, or a manager that left raft");
+            case PENDING -> snapshotWithError(SwarmState.STARTING, "the node is joining");
             default -> snapshotWithError(SwarmState.BROKEN, "the node reports an error");
         };
     }
 
-    private SwarmSnapshot classifyManager(String state, ApiReply<List<SwarmNode>> nodes) {
+    private SwarmSnapshot classifyManager(LocalNodeState state, ApiReply<List<SwarmNode>> nodes) {
         return switch (nodes) {
             case ApiReply.Ok<List<SwarmNode>>(List<SwarmNode> listed) -> snapshotWithLeader(listed);
             // A node whose Raft failed to start also reports "no leader", but a force would not repair it.
             case ApiReply.Refused<List<SwarmNode>>(int _, String message)
-            when state.equals("error") ->
+            when state == LocalNodeState.ERROR ->
                 snapshot(SwarmState.BROKEN, "the node reports an error: " + info.error() + "; " + message);
             case ApiReply.Refused<List<SwarmNode>>(int status, String message) ->
                 snapshot(classifyError(status, message), message);
@@ -148,15 +173,15 @@ public final class SwarmClassifier {
     }
 
     private SwarmSnapshot.LocalState localState() {
-        return switch (info.localNodeState().toLowerCase(Locale.ROOT)) {
-            case "pending" -> SwarmSnapshot.LocalState.PENDING;
-            case "error" -> SwarmSnapshot.LocalState.ERROR;
+        return switch (reportedState) {
+            case PENDING -> SwarmSnapshot.LocalState.PENDING;
+            case ERROR -> SwarmSnapshot.LocalState.ERROR;
             default -> SwarmSnapshot.LocalState.OTHER;
         };
     }
 
     private Optional<DockerFault> findFault(String message) {
-        boolean nodeLost = info.nodeId().isEmpty() && info.localNodeState().equalsIgnoreCase("active");
+        boolean nodeLost = info.nodeId().isEmpty() && reportedState == LocalNodeState.ACTIVE;
         return DockerFault.fromMessage(message)
                 .or(() -> nodeLost ? Optional.of(DockerFault.NODE_LOST) : Optional.empty());
     }
@@ -183,7 +208,7 @@ public final class SwarmClassifier {
     private boolean isErrorStateStale() {
         boolean onlyControlPlaneCallFailed =
                 info.controlAvailable() && info.error().startsWith("rpc error");
-        return info.localNodeState().equalsIgnoreCase("error")
+        return reportedState == LocalNodeState.ERROR
                 && !info.nodeId().isEmpty()
                 && (info.error().isEmpty() || onlyControlPlaneCallFailed);
     }

@@ -77,7 +77,12 @@ public record SwarmService(
 
         /** Returns a template with these constraints and Docker's defaults otherwise. */
         public static Template of(List<String> constraints) {
-            return new Template(constraints, List.of(), Placements.Resources.ZERO, false, false);
+            return new Template(
+                    constraints,
+                    List.of(),
+                    Placements.Resources.ZERO,
+                    /* onePerNode= */ false,
+                    /* sharedData= */ false);
         }
     }
 
@@ -156,6 +161,15 @@ public record SwarmService(
         Map<String, String> kept = new HashMap<>(labels);
         kept.keySet().retainAll(Set.of(PIN_LABEL, ABANDON_LABEL, DATA_LABEL, ESSENTIAL_LABEL));
         return new SwarmService(
-                id, name, replicas, kept, List.of(), 0, updating, hasLocalData, oneShot || finished, template);
+                id,
+                name,
+                replicas,
+                kept,
+                /* ports= */ List.of(),
+                /* version= */ 0,
+                updating,
+                hasLocalData,
+                oneShot || finished,
+                template);
     }
 }

@@ -48,6 +48,9 @@ public final class AgentReportFactory {
                 .filter(_ -> fresh.isPresent())
                 .map(poll -> poll.receivedAt().since(poll.unchangedSince()).toMillis())
                 .orElse(0L);
+        // Peers need the log index only to choose the manager that heals, so it is 0 in any other state.
+        long lastLogIndex =
+                world.docker().is(SwarmState.NO_LEADER) ? LocalFacts.of(world).lastIndex() : 0;
         return new AgentReport.SwarmStatus(
                 fresh.map(SwarmSnapshot::state),
                 stateMillis,
@@ -56,11 +59,12 @@ public final class AgentReportFactory {
                 world.clusterId(),
                 fresh.flatMap(SwarmSnapshot::leader).map(Manager::id),
                 world.stateVersion(),
-                world.docker().is(SwarmState.NO_LEADER) ? LocalFacts.of(world).lastIndex() : 0);
+                lastLogIndex);
     }
 
     private static AgentReport.Containers containers(World world) {
         Optional<List<TaskContainer>> containers = world.successfulResult(new Query.ListTaskContainers());
+        // With a leader, Swarm's task list shows what runs where. Only nodes that see none report their services.
         boolean listsServices = freshSnapshot(world)
                 .filter(snapshot -> snapshot.state() != SwarmState.HAS_LEADER)
                 .isPresent();

@@ -37,7 +37,7 @@ import java.util.stream.Stream;
  * executor's <em>final check</em>: after the action has been journaled and announced to the other agents, and
  * right before it is executed.
  *
- * @param checks the checks to apply; only tests use a subset
+ * @param checks the checks to apply; an action runs only after {@link #ALL} of them
  * @param ruleEvaluator obtains a rule's proposal; tests replace it to disable a rule or a condition
  */
 public record Gate(List<Check> checks, BiFunction<Rule, World, Plan> ruleEvaluator) {
@@ -90,32 +90,40 @@ public record Gate(List<Check> checks, BiFunction<Rule, World, Plan> ruleEvaluat
      * only requires that services are first pinned to the nodes with their data, returns the action that pins them.
      */
     public Plan admit(Plan.Act proposal, Rule rule, World world) {
-        boolean byOperator = proposal.reason() == Reason.ORDERED;
         Plan admitted = proposal;
         for (Check check : checks) {
-            Optional<Plan> objection = switch (check) {
-                case GRACE -> checkGracePeriod(proposal, rule, world);
-                case SWITCH -> checkEnabled(proposal, world.config().heal());
-                case LIMIT ->
-                    byOperator ? Optional.empty() : world.history().checkRateLimit(proposal.operation(), world.now());
-                case JOURNAL -> checkJournal(world);
-                case FRESH -> checkFreshness(proposal, rule, world);
-                case QUORUM -> checkQuorum(proposal, world);
-                case DATA -> DataSafety.checkAction(proposal, world);
-                case TURN -> byOperator ? Optional.empty() : checkTurn(proposal, world);
-                case OBSERVE -> byOperator ? Optional.empty() : checkPolicy(proposal, world);
-                case CONSENT -> checkConsent(proposal, rule, world);
-            };
+            Optional<Plan> objection = findObjection(check, proposal, rule, world);
             if (objection.isEmpty()) {
                 continue;
             }
-            if (!(objection.get() instanceof Plan.Act pin)) {
+            if (objection.get() instanceof Plan.Act pin) {
+                // The remaining checks still apply to the proposal, so nothing is pinned for an action that is blocked.
+                admitted = world.history()
+                        .checkRateLimit(pin.operation(), world.now())
+                        .orElse(pin);
+            } else {
                 return objection.get();
             }
-            admitted =
-                    world.history().checkRateLimit(pin.operation(), world.now()).orElse(pin);
         }
         return admitted;
+    }
+
+    /** Applies one check. Like each {@code check} method, returns the plan to follow instead, or empty on a pass. */
+    private static Optional<Plan> findObjection(Check check, Plan.Act proposal, Rule rule, World world) {
+        boolean byOperator = proposal.reason() == Reason.ORDERED;
+        return switch (check) {
+            case GRACE -> checkGracePeriod(proposal, rule, world);
+            case SWITCH -> checkEnabled(proposal, world.config().heal());
+            case LIMIT ->
+                byOperator ? Optional.empty() : world.history().checkRateLimit(proposal.operation(), world.now());
+            case JOURNAL -> checkJournal(world);
+            case FRESH -> checkFreshness(proposal, rule, world);
+            case QUORUM -> checkQuorum(proposal, world);
+            case DATA -> DataSafety.checkAction(proposal, world);
+            case TURN -> byOperator ? Optional.empty() : checkTurn(proposal, world);
+            case OBSERVE -> byOperator ? Optional.empty() : checkPolicy(proposal, world);
+            case CONSENT -> checkConsent(proposal, rule, world);
+        };
     }
 
     /** Returns the queries that the rule and the checks need in order to decide on the proposal. */
@@ -125,11 +133,12 @@ public record Gate(List<Check> checks, BiFunction<Rule, World, Plan> ruleEvaluat
         Plan.Act original =
                 proposal.action() == Action.PIN && rule.decide(world) instanceof Plan.Act act ? act : proposal;
         requests.addAll(DataSafety.pollRequests(original, world));
-        if (isAnnounced(proposal, world) && proposal.action().scope() == Action.Scope.CLUSTER) {
+        if (isFinalCheck(proposal, world) && proposal.action().scope() == Action.Scope.CLUSTER) {
             contenders(KnownPeers.PRESENCE_TIMEOUT, world)
                     .forEach(peer ->
                             requests.add(new PollRequest(new Query.GetPeerReport(peer.agent()), FINAL_CHECK_MAX_AGE)));
         }
+        // Asking for consent has side effects, such as a drain, so it waits until the action is otherwise ready.
         rule.consentQuery(proposal, world)
                 .filter(_ -> world.docker().isFresh(world.now())
                         && BEFORE_CONSENT.admit(proposal, rule, world).equals(proposal))
@@ -144,7 +153,7 @@ public record Gate(List<Check> checks, BiFunction<Rule, World, Plan> ruleEvaluat
     public static List<Query<?>> staleQueries(Plan.Act proposal, Rule rule, World world) {
         List<Query<?>> stale = new ArrayList<>();
         for (PollRequest request : pollRequests(proposal, rule, world)) {
-            Duration maxAge = isAnnounced(proposal, world)
+            Duration maxAge = isFinalCheck(proposal, world)
                     ? FINAL_CHECK_MAX_AGE
                     : request.interval().plus(SwarmSnapshot.MAX_AGE);
             Optional<? extends Timed<?>> result = world.queryResults().get(request.query());
@@ -162,7 +171,8 @@ public record Gate(List<Check> checks, BiFunction<Rule, World, Plan> ruleEvaluat
      * so the policy applies to it as it does to forcing a new cluster.
      */
     private static boolean isObserveOnly(Plan.Act proposal, World world) {
-        return isObserveOnly(proposal.reason() == Reason.OVERLAY_SPLIT ? Action.FORCE : proposal.action(), world);
+        boolean restartsAfterOtherHostsHeal = proposal.reason() == Reason.OVERLAY_SPLIT;
+        return isObserveOnly(restartsAfterOtherHostsHeal ? Action.FORCE : proposal.action(), world);
     }
 
     /** Returns whether the policy lets the agent only report the action, not execute it. */
@@ -176,7 +186,7 @@ public record Gate(List<Check> checks, BiFunction<Rule, World, Plan> ruleEvaluat
     }
 
     /** Returns whether the proposal is already journaled as running, which means that this is the final check. */
-    private static boolean isAnnounced(Plan.Act proposal, World world) {
+    private static boolean isFinalCheck(Plan.Act proposal, World world) {
         return world.history()
                 .running()
                 .filter(entry -> entry.act().isSameDecision(proposal))
@@ -224,23 +234,28 @@ public record Gate(List<Check> checks, BiFunction<Rule, World, Plan> ruleEvaluat
     }
 
     private static Optional<Plan> checkQuorum(Plan.Act proposal, World world) {
-        List<Action.Risk> risks = proposal.action().risks();
-        List<Manager> managers = world.managers();
-        if (!world.hasLeader()) {
-            // Forcing and leaving are meant for a node without a leader, and their rules check the quorum themselves.
-            boolean mayVote =
-                    world.docker().is(SwarmState.ELECTING) || world.docker().is(SwarmState.NO_LEADER);
-            boolean unsafe = risks.contains(Action.Risk.CHANGES_MANAGERS)
-                    || (mayVote && proposal.action() == Action.RESTART_ENGINE);
-            if (unsafe) {
-                return Optional.of(new Plan.Refuse(Reason.NO_LEADER, proposal.explanation()));
-            }
-            return Optional.empty();
+        return world.hasLeader() ? checkRemainingVotes(proposal, world) : checkQuorumWithoutLeader(proposal, world);
+    }
+
+    /** Lets a force and a leave pass: they are meant for this situation, and their rules check the quorum. */
+    private static Optional<Plan> checkQuorumWithoutLeader(Plan.Act proposal, World world) {
+        boolean mayVote =
+                world.docker().is(SwarmState.ELECTING) || world.docker().is(SwarmState.NO_LEADER);
+        boolean disruptsElection = mayVote && proposal.action() == Action.RESTART_ENGINE;
+        if (disruptsElection || proposal.action().risks().contains(Action.Risk.CHANGES_MANAGERS)) {
+            return Optional.of(new Plan.Refuse(Reason.NO_LEADER, proposal.explanation()));
         }
+        return Optional.empty();
+    }
+
+    private static Optional<Plan> checkRemainingVotes(Plan.Act proposal, World world) {
+        List<Manager> managers = world.managers();
+        // A sole manager is exempt, because it could otherwise never restart, and it elects itself afterwards.
+        boolean withdrawsOwnVote = proposal.action().risks().contains(Action.Risk.COSTS_A_VOTE) && managers.size() > 1;
         Quorum remaining;
         if (proposal.action() == Action.DEMOTE) {
             remaining = Quorum.ofReachable(Manager.without(managers, proposal.subject()));
-        } else if (risks.contains(Action.Risk.COSTS_A_VOTE) && managers.size() > 1 && !discardsFork(proposal, world)) {
+        } else if (withdrawsOwnVote && !discardsFork(proposal, world)) {
             remaining = Quorum.of(managers, manager -> manager.isReachable() && keepsVoting(manager, proposal, world));
         } else {
             return Optional.empty();
@@ -266,7 +281,7 @@ public record Gate(List<Check> checks, BiFunction<Rule, World, Plan> ruleEvaluat
             return false;
         }
         Stream<AgentReport> reports = world.clusterReports(KnownPeers.PRESENCE_TIMEOUT).stream();
-        if (isAnnounced(proposal, world)) {
+        if (isFinalCheck(proposal, world)) {
             // The final check accepts only reports that were just fetched.
             reports = reports.flatMap(cached -> fetchedReport(cached, world).stream());
         }
@@ -308,9 +323,12 @@ public record Gate(List<Check> checks, BiFunction<Rule, World, Plan> ruleEvaluat
                         || world.nodeId().isEmpty());
     }
 
+    /**
+     * Waits for the result of the rule's consent query, if it has one. That result is the peer's objection, if any.
+     */
     private static Optional<Plan> checkConsent(Plan.Act proposal, Rule rule, World world) {
+        Optional<Plan> waitForReply = Optional.of(new Plan.Wait(Reason.STALE_EVIDENCE, "", world.now()));
         return rule.consentQuery(proposal, world)
-                .flatMap(query -> world.result(query)
-                        .orElseGet(() -> Optional.of(new Plan.Wait(Reason.STALE_EVIDENCE, "", world.now()))));
+                .flatMap(query -> world.result(query).orElse(waitForReply));
     }
 }

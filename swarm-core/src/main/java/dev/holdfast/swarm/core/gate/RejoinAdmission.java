@@ -48,21 +48,26 @@ public sealed interface RejoinAdmission {
         if (!Readmission.mayRejoin(world, nodeId)) {
             return new Refused(Reason.NOT_READMITTED, "that node has not dropped out");
         }
+        // Rejoining stops the node's tasks and changes its id. That must not separate a service from its data, or
+        // break a placement constraint.
         Optional<Plan> blocker = RemoveOldNodeRule.findLeaveBlocker(world, nodeId);
         if (blocker.isPresent()) {
             return refusalFor(blocker.get());
         }
+        // The former node still counts towards the quorum, so one more member could put the majority at risk.
         if (Readmission.mustDemoteFirst(world, nodeId)) {
             return refusalUntilDemoted(world, nodeId);
         }
-        return new Granted(
-                !Readmission.nodeStatus(world, nodeId).demoted(),
-                world.managers().stream()
-                        .filter(Manager::isReachable)
-                        .sorted(Comparator.comparing(manager -> !manager.leader()))
-                        .map(Manager::endpoint)
-                        .flatMap(Optional::stream)
-                        .toList());
+        boolean asManager = !Readmission.nodeStatus(world, nodeId).demoted();
+        return new Granted(asManager, reachableManagersLeaderFirst(world));
+    }
+
+    private static List<Endpoint> reachableManagersLeaderFirst(World world) {
+        return world.managers().stream()
+                .filter(Manager::isReachable)
+                .sorted(Comparator.comparing(Manager::leader).reversed())
+                .flatMap(manager -> manager.endpoint().stream())
+                .toList();
     }
 
     private static Refused refusalFor(Plan blocker) {
@@ -75,6 +80,7 @@ public sealed interface RejoinAdmission {
 
     /** The host should retry if its former node is being demoted; otherwise an operator must demote that node. */
     private static Refused refusalUntilDemoted(World world, String nodeId) {
+        // This rule demotes and removes the former nodes of rejoining hosts.
         Plan demotionPlan = Gate.ALL.decide(Rules.OLD_ENTRIES, world);
         boolean leavingRaft = Readmission.nodeStatus(world, nodeId).kind() == PeerReply.NodeStatus.Kind.LIMBO;
         if (leavingRaft || demotionPlan instanceof Plan.Act || demotionPlan instanceof Plan.Wait) {

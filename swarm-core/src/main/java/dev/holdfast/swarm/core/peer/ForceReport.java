@@ -8,8 +8,8 @@ import java.util.Optional;
  * The part of an {@link AgentReport} that describes past forces ({@code docker swarm init --force-new-cluster}).
  *
  * @param secondsSinceForce the time since this agent's last force, if it has made one
- * @param superseded present if a force on another host has superseded this manager's Raft state, until that is
- *     resolved
+ * @param superseded present if a force on another host has replaced this manager's Raft state, until an operator
+ *     has redeployed or dismissed the changes that were lost
  */
 public record ForceReport(Optional<Integer> secondsSinceForce, Optional<Superseded> superseded) {
     public static final ForceReport EMPTY = new ForceReport(Optional.empty(), Optional.empty());

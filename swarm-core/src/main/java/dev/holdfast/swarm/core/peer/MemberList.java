@@ -11,12 +11,16 @@ import java.util.function.Function;
 import java.util.stream.Stream;
 
 /**
- * The replicated state of a Holdfast cluster: its hosts, the addresses that containers may claim, and the
- * cluster-wide settings.
+ * The replicated state of a Holdfast cluster: its hosts, the addresses that containers may claim, and the cluster-wide
+ * settings.
  *
- * <p>The list is an immutable state-based CRDT. Every agent keeps a replica and {@linkplain #merge merges} the
- * other agents' replicas into it in any order, so any host can make a change even while others are down. The
- * constructor keeps the newest of duplicate entries.
+ * <p>The list is an immutable state-based CRDT. Every agent keeps a replica and {@linkplain #merge merges} the other
+ * agents' replicas into it in any order, so any host can make a change even while others are down. The constructor
+ * keeps the newest of duplicate entries.
+ *
+ * <p>Each entry has a <em>generation</em>, and the higher one wins a merge. Hosts and addresses are never deleted,
+ * because a stale replica would add them again. Instead, an odd generation means present, and an even generation marks
+ * a <em>tombstone</em>. Within a generation, the <em>revision</em> orders the changes to a host.
  *
  * @param entries the hosts, sorted by name, including tombstones of forgotten hosts
  * @param signing the stage of the rollout of signed adverts, which only advances
@@ -86,18 +90,20 @@ public record MemberList(
     }
 
     /**
-     * Returns a list with only the named members and without tombstones. Allowed addresses and settings are
-     * retained. The counters are reset, so that an entry with a saturated counter can be changed again.
+     * Rebuilds the list after a cluster token was retired, keeping the named members, the allowed addresses and the
+     * settings, but no tombstones. The counters restart, because a holder of the old token could have frozen an entry
+     * by setting its counter to the maximum.
      *
      * @param epochMillis the current time; a setting keeps its generation unless that lies in the future
      */
     public MemberList resetTo(Set<String> names, long epochMillis) {
         List<Member> keptMembers = members().stream()
                 .filter(member -> names.contains(member.name()))
-                .map(member -> new Member(member.name(), 1, 0, member.details(), member.maintenance()))
+                .map(member -> new Member(
+                        member.name(), /* generation= */ 1, /* revision= */ 0, member.details(), member.maintenance()))
                 .toList();
         List<AllowedAddress> keptAddresses = allowedAddresses().stream()
-                .map(entry -> new AllowedAddress(entry.address(), entry.routerId(), 1))
+                .map(entry -> new AllowedAddress(entry.address(), entry.routerId(), /* generation= */ 1))
                 .toList();
         List<ClusterSetting> keptSettings = settings.stream()
                 .map(setting -> resetIfInFuture(setting, epochMillis))
@@ -109,7 +115,7 @@ public record MemberList(
         if (setting.generation() <= epochMillis) {
             return setting;
         }
-        return new ClusterSetting(setting.key(), setting.value(), 1, setting.setBy());
+        return new ClusterSetting(setting.key(), setting.value(), /* generation= */ 1, setting.setBy());
     }
 
     /** Returns a copy with the named host's maintenance flag set or cleared. */
@@ -142,6 +148,7 @@ public record MemberList(
 
     /** Returns a copy in which the address is revoked. */
     public MemberList disallow(InetAddress address) {
+        // A tombstone's router id is never used, so any valid id will do.
         return allows(address) ? toggle(address, /* routerId= */ 1) : this;
     }
 
@@ -213,7 +220,7 @@ public record MemberList(
         long generation = entry(name)
                 .map(old -> increment(old.isMember() ? increment(old.generation()) : old.generation()))
                 .orElse(1L);
-        return with(new Member(name, generation, 0, details, false));
+        return with(new Member(name, generation, /* revision= */ 0, details, /* maintenance= */ false));
     }
 
     /** Returns a copy with the current details of a running agent. An unknown or forgotten host becomes a member. */
@@ -235,7 +242,8 @@ public record MemberList(
     public MemberList forget(String name) {
         return entry(name)
                 .filter(Member::isMember)
-                .map(old -> with(new Member(name, increment(old.generation()), 0, old.details(), false)))
+                .map(old -> with(new Member(
+                        name, increment(old.generation()), /* revision= */ 0, old.details(), /* maintenance= */ false)))
                 .orElse(this);
     }
 

@@ -9,8 +9,9 @@ import java.util.Optional;
 import java.util.Set;
 
 /**
- * The reply of another agent (the peer) to a {@link PeerRequest}. Besides the reply type that it documents,
- * every request can result in {@link Refused} or {@link NoAnswer}.
+ * The reply of another agent (the peer) to a {@link PeerRequest} from this agent (the caller). Each request has one
+ * reply type for success, and can also result in {@link Refused} or {@link NoAnswer}. The names of the records and
+ * their components are part of the wire format.
  */
 public sealed interface PeerReply {
 
@@ -28,52 +29,7 @@ public sealed interface PeerReply {
         };
     }
 
-    /** The peer's current report. */
-    record Report(AgentReport report) implements PeerReply {}
-
-    /** The peer's status, and the time on its clock. */
-    record Status(Document status, long epochSecond) implements PeerReply {}
-
-    /** The entries of the event log that the caller lacks. */
-    record Notes(Document events) implements PeerReply {}
-
-    /** A JSON document that may exceed the message size limit, and is therefore compressed on the wire. */
-    record Document(String json) {}
-
-    /** The peer's results for one round of {@code holdfast doctor}'s network test. */
-    record Probed(List<Packet> packets) implements PeerReply {
-
-        /**
-         * The result for one kind of test packet.
-         *
-         * @param arrived whether the caller's packet has reached the peer
-         * @param error the errno from sending the peer's own packet, or 0 on success
-         */
-        public record Packet(String id, boolean arrived, int error) {}
-    }
-
-    /** Whether the peer reached the manager. */
-    record Reached(boolean reachable) implements PeerReply {}
-
-    /** The status of the requested node according to the leader of the peer's Swarm. */
-    record Standing(String clusterId, NodeStatus status) implements PeerReply {}
-
-    /**
-     * Permission for the caller to rejoin the Swarm with its saved join token.
-     *
-     * @param asManager false if the caller's node was demoted during its absence
-     * @param managers the managers through which to join
-     * @param proof an HMAC that proves that a manager chose this role and that the saved token is still valid
-     */
-    record Admitted(boolean asManager, List<Endpoint> managers, String proof) implements PeerReply {
-
-        public Admitted {
-            managers = List.copyOf(managers);
-        }
-    }
-
-    /** The user-created objects in the peer's Swarm. */
-    record Inventory(String clusterId, SwarmInventory inventory) implements PeerReply {}
+    // General replies.
 
     /** The peer has accepted or carried out the request. */
     record Done(String detail) implements PeerReply {}
@@ -83,6 +39,20 @@ public sealed interface PeerReply {
 
     /** No valid reply arrived. The caller creates this value locally; it is never sent. */
     record NoAnswer(String detail) implements PeerReply {}
+
+    // Healing and rejoining the Swarm.
+
+    /** The state that agents exchange every second, on which healing decisions are based. */
+    record Report(AgentReport report) implements PeerReply {}
+
+    /** Whether the peer could connect to the Swarm manager that the caller asked it to probe. */
+    record Reached(boolean reachable) implements PeerReply {}
+
+    /**
+     * How the leader of the peer's Swarm lists a node. A manager that has lost its leader asks this about itself, to
+     * find out whether it must rejoin.
+     */
+    record Standing(String clusterId, NodeStatus status) implements PeerReply {}
 
     /**
      * A node's status in the leader's list, for an agent whose own Docker daemon cannot reach that leader.
@@ -106,7 +76,7 @@ public sealed interface PeerReply {
             REACHABLE,
             /** A Raft member that the leader does not reach. */
             UNREACHABLE,
-            /** A manager by role that is not a member of raft. */
+            /** Neither a full manager nor a real worker: a manager outside Raft, or one demoted only to rejoin. */
             LIMBO,
             /** A worker by role. */
             WORKER,
@@ -115,7 +85,32 @@ public sealed interface PeerReply {
         }
     }
 
-    /** The peer's member list, after it has merged the caller's. */
+    /**
+     * Permission for the caller to rejoin the Swarm with its saved join token.
+     *
+     * @param asManager false if the caller's node was demoted during its absence
+     * @param managers the managers through which to join
+     * @param proof an HMAC that proves that a manager chose this role and that the saved token is still valid
+     */
+    record Admitted(boolean asManager, List<Endpoint> managers, String proof) implements PeerReply {
+
+        public Admitted {
+            managers = List.copyOf(managers);
+        }
+    }
+
+    /** The user-created objects in the peer's Swarm. */
+    record Inventory(String clusterId, SwarmInventory inventory) implements PeerReply {}
+
+    // Membership in Holdfast's own cluster.
+
+    /**
+     * The peer's member list, after it has merged the caller's.
+     *
+     * @param tokenIds the ids of the cluster tokens (the shared secrets of the agents) that were valid while this list
+     *     was written. The receiver does not merge a list from a token that it has retired, since that token may have
+     *     leaked
+     */
     record Members(MemberList members, Set<String> tokenIds) implements PeerReply {}
 
     /**
@@ -129,6 +124,33 @@ public sealed interface PeerReply {
             lines = List.copyOf(lines);
             running = List.copyOf(running);
         }
+    }
+
+    // Information for operators.
+
+    /**
+     * The peer's output for {@code holdfast status}, which is for display only.
+     *
+     * @param epochSecond the peer's wall-clock time, in seconds since the Unix epoch
+     */
+    record Status(Document status, long epochSecond) implements PeerReply {}
+
+    /** The entries of the replicated event log ({@code holdfast history}) that the caller lacks. */
+    record Notes(Document events) implements PeerReply {}
+
+    /** A JSON document that may exceed the message size limit, and is therefore compressed on the wire. */
+    record Document(String json) {}
+
+    /** The peer's results for one round of {@code holdfast doctor}'s network test. */
+    record Probed(List<Packet> packets) implements PeerReply {
+
+        /**
+         * The result for one kind of test packet.
+         *
+         * @param arrived whether the caller's packet has reached the peer
+         * @param error the errno from sending the peer's own packet, or 0 on success
+         */
+        public record Packet(String id, boolean arrived, int error) {}
     }
 
     /**
@@ -148,10 +170,15 @@ public sealed interface PeerReply {
             implements PeerReply {
         /** The predicted decision. The labels match the plans in {@code holdfast heal status}. */
         public enum Verdict implements LabelledEnum {
+            /** The peer would force a new cluster. */
             FORCE,
+            /** A force would be safe, but the peer's policy is {@code observe}, so it would only report that. */
             WOULD_FORCE,
+            /** The peer would refuse to force, because that would be unsafe or impossible. */
             REFUSE,
+            /** The peer would see no need to force, or would not be responsible. */
             NOTHING_TO_DO,
+            /** The peer was still waiting at the end of its simulation, or gave no forecast. */
             UNKNOWN
         }
     }

@@ -6,8 +6,10 @@ import java.util.Optional;
 import java.util.Set;
 
 /**
- * A request that one agent (the caller) sends to another (the peer) over the authenticated peer channel. Unless
- * a request documents another {@link PeerReply}, success is acknowledged with {@link PeerReply.Done}.
+ * A request that one agent (the caller) sends to another (the peer) over the authenticated peer channel. Unless a
+ * request documents another {@link PeerReply}, success is acknowledged with {@link PeerReply.Done}.
+ *
+ * <p>The names of the records and their components are part of the wire format.
  */
 public sealed interface PeerRequest {
 
@@ -47,7 +49,10 @@ public sealed interface PeerRequest {
      */
     record Reach(Endpoint manager) implements PeerRequest {}
 
-    /** Requests a node's status in the leader's node list. The reply is {@link PeerReply.Standing}. */
+    /**
+     * Asks how the Swarm's leader lists a node, so that a manager that has lost its leader can tell whether it must
+     * rejoin. The reply is {@link PeerReply.Standing}.
+     */
     record Standing(String nodeId) implements PeerRequest {}
 
     /**
@@ -76,7 +81,10 @@ public sealed interface PeerRequest {
      */
     record Drain() implements PeerRequest {}
 
-    /** Warns that the leader has decided to stop these tasks on the peer's host. */
+    /**
+     * Warns that the leader is about to stop these tasks on the peer's host, so that the peer can hand over their
+     * virtual addresses first.
+     */
     record TasksEnd(List<String> tasks) implements PeerRequest {}
 
     /** Exchanges entries of the replicated event log. The reply is {@link PeerReply.Notes}. */
@@ -85,7 +93,9 @@ public sealed interface PeerRequest {
     /**
      * Exchanges member lists. The reply is {@link PeerReply.Members}.
      *
-     * @param tokenIds the ids of the cluster tokens whose holders could have written to the list
+     * @param tokenIds the ids of the cluster tokens (the shared secrets of the agents) that were valid while this list
+     *     was written. The receiver does not merge a list from a token that it has retired, since that token may have
+     *     leaked
      */
     record Members(MemberList members, Set<String> tokenIds) implements PeerRequest {}
 

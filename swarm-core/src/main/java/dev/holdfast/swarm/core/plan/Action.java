@@ -9,12 +9,20 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * The kinds of change that Holdfast makes to Docker and the kernel, each with the scope, rate limit and risks
- * that the gate enforces for it. A {@link Operation} is an action with its arguments.
+ * The kinds of change that Holdfast makes to Docker and the kernel, each with the scope, rate limit and risks that the
+ * gate enforces for it. An {@link Operation} is an action with its arguments.
  *
- * <p>The comments on the constants also appear in the user reference. There, a "force" is
- * {@code docker swarm init --force-new-cluster}, and a "pin" is a placement constraint that keeps a service on
- * the node with its data.
+ * <p>The comments on the constants also appear in the user reference. There, a "force" is {@code docker swarm init
+ * --force-new-cluster}, and a "pin" is a placement constraint that keeps a service on the node with its data.
+ *
+ * <p>Most actions are steps of one of two procedures:
+ *
+ * <ul>
+ *   <li>A heal forces a new cluster. That breaks the overlay networks, so the agent then drains nodes, restarts
+ *       Docker, reactivates the nodes, and restores the containers and services that these steps disturbed.
+ *   <li>A rejoin brings back a manager that has dropped out. Its host leaves the Swarm, joins as a new node, and
+ *       restores its labels and network attachments. The old node is demoted and removed.
+ * </ul>
  */
 public enum Action implements LabelledEnum {
     /** Makes this node the only manager, after the quorum is lost. */
@@ -117,8 +125,10 @@ public enum Action implements LabelledEnum {
      * @param backoff the delay after a failure, which doubles with each consecutive failure
      */
     public record Limit(int perHour, Duration backoff) {
+        private static final Duration DEFAULT_BACKOFF = Duration.ofSeconds(30);
+
         static Limit perHour(int times) {
-            return new Limit(times, Duration.ofSeconds(30));
+            return new Limit(times, DEFAULT_BACKOFF);
         }
     }
 
@@ -135,8 +145,8 @@ public enum Action implements LabelledEnum {
     @SuppressWarnings("ImmutableEnumChecker")
     private final List<Risk> risks;
 
-    Action(Class<? extends Operation> callType, Scope scope, Limit limit, Step step, Risk... risks) {
-        this.operationType = callType;
+    Action(Class<? extends Operation> operationType, Scope scope, Limit limit, Step step, Risk... risks) {
+        this.operationType = operationType;
         this.scope = scope;
         this.limit = limit;
         this.step = step;

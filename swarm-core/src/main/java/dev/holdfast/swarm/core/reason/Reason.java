@@ -15,6 +15,7 @@ import dev.holdfast.swarm.core.config.HealMode;
 public enum Reason implements LabelledEnum {
 
     // Reasons of the gate, which apply to the proposals of all rules.
+    /** The rule's grace period has not elapsed, so the fault may still be transient. */
     GRACE("it may still end by itself"),
     INTERNAL_ERROR("this is a bug in Holdfast; please report it"),
     LIMIT_REACHED("this was done too often within an hour; check this host"),
@@ -27,8 +28,10 @@ public enum Reason implements LabelledEnum {
     /** {@code swarm.enabled = false}. */
     DISABLED("switched off"),
     NOT_MASTER("only the MASTER does this"),
+    /** The first poll of Docker has not completed. */
     FIRST_LOOK("the engine has not answered yet"),
     HAS_LEADER("the swarm has a leader"),
+    /** The leader has been missing for less than {@code swarm.heal.hold}. */
     HOLD("no leader, but not yet for long enough"),
     BOOT_GRACE("no leader since the engine or the host started; the other managers may still come"),
     RETURN_GRACE("another manager has come back; if it has a leader, this node rejoins by itself"),
@@ -71,6 +74,7 @@ public enum Reason implements LabelledEnum {
     DISK_FULL("Docker's disk is full; until there is room, this host can't heal the swarm"),
     LIVE_RESTORE(
             "Docker has live-restore switched on; it could not start its node again after a force, a restart or a leave"),
+    /** A query result that the decision needs is missing or outdated. */
     STALE_EVIDENCE("the data is too old"),
     AUTOLOCK("the swarm is autolocked; a force would fail and take the node out"),
     PEER_CHANNEL_MISSING("there is no channel between the agents"),
@@ -119,6 +123,7 @@ public enum Reason implements LabelledEnum {
 
     // Rejoining: why a manager rejoins, waits, or needs no repair.
 
+    /** The rule finds nothing to repair. */
     AS_IT_SHOULD_BE("as it should be"),
     NEVER_A_MANAGER("this node was no manager"),
     ON_PURPOSE("somebody demoted this node or took it out of the swarm on purpose"),
@@ -131,11 +136,14 @@ public enum Reason implements LabelledEnum {
     /** The node's Raft instance does not start. */
     ERROR("the node reports an error, and the leader does not reach it"),
     STALE_FORK("the cluster was forced elsewhere, and this copy of it is the older one"),
+    /** Both halves of a split cluster have forced. This half rejoins the other if no object would be lost. */
     SECOND_FORK("two hosts have healed in turn, and this copy yields to the other one if they do not differ"),
     REJOINING("the node leaves the swarm in order to join it again"),
     CHANGE_UNDER_WAY("another change is under way"),
     STABILISING("the last change must have been in effect for half a minute"),
+    /** A host gets a new node id when it rejoins, and its former node stays in {@code docker node ls}. */
     OLD_ENTRY("a node that rejoined left an old entry behind"),
+    /** Leaving this half of a split cluster would lose services, secrets or other objects. */
     LABELS_WOULD_BE_LOST("the old entry of a node stays, because it has labels that the new one lacks"),
     /** The node got a certificate, but did not complete the join. */
     NEVER_CAME("a node started to join but never finished"),
@@ -149,6 +157,7 @@ public enum Reason implements LabelledEnum {
     FORK_IS_A_QUORUM("this fork has several managers that agree on a leader; swarm.heal.rejoin = force discards it"),
     WOULD_BE_LOST(
             "this fork holds what the other swarm lacks or has in another form; swarm.heal.rejoin = force discards it"),
+    /** The objects in the two halves of a split cluster could not be compared. */
     INVENTORY_UNKNOWN("it is not known what would be lost"),
     OLD_TASK_RUNS("this node has left, and joins only after its old tasks have ended"),
     NOT_READMITTED("the other agent does not admit this node"),
@@ -166,6 +175,7 @@ public enum Reason implements LabelledEnum {
 
     // Data safety. A pin is a placement constraint that keeps a service on the node with its data.
 
+    /** Services need a pin. Adding it is a service update, so it replaces the spec that a rollback restores. */
     KEEP_WITH_DATA("Swarm could start these services without their data; a pin costs their docker service rollback"),
     OLD_TASKS_RUN("old tasks may still write on that node, and new ones would share their volumes"),
     OLD_TASKS_ENDED("the old tasks of that node have ended, so it may take new ones"),

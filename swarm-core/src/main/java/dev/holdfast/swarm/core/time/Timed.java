@@ -18,6 +18,6 @@ public record Timed<T>(T value, Timestamp requestedAt, Timestamp receivedAt, Tim
 
     /** Returns whether the value had been unchanged for at least the given duration when it last arrived. */
     public boolean wasUnchangedFor(Duration duration) {
-        return !unchangedSince.isWithin(duration, receivedAt);
+        return unchangedSince.hasReachedAge(duration, receivedAt);
     }
 }

@@ -29,9 +29,19 @@ public record Timestamp(long nanos, Instant wall) implements Comparable<Timestam
         return compareTo(other) < 0;
     }
 
-    /** Returns whether this timestamp is less than {@code duration} before {@code now}. */
-    public boolean isWithin(Duration duration, Timestamp now) {
-        return now.nanos - nanos < duration.toNanos();
+    /**
+     * Returns whether this timestamp is still younger than {@code maxAge} at the time {@code now}, that is, whether
+     * {@code now - this < maxAge}. Call it on the earlier time, as in {@code reportedAt.isWithin(TIMEOUT, now)}.
+     *
+     * <p>The test is not symmetric: it is also true for a timestamp that lies far after {@code now}.
+     */
+    public boolean isWithin(Duration maxAge, Timestamp now) {
+        return now.nanos - nanos < maxAge.toNanos();
+    }
+
+    /** Returns whether {@code now - this >= age}, which is the opposite of {@link #isWithin}. */
+    public boolean hasReachedAge(Duration age, Timestamp now) {
+        return !isWithin(age, now);
     }
 
     /** Like {@link #isWithin}, but checks both clocks, because the monotonic clock stops during a suspend. */
@@ -49,6 +59,7 @@ public record Timestamp(long nanos, Instant wall) implements Comparable<Timestam
 
     @Override
     public int compareTo(Timestamp other) {
+        // Unlike the values themselves, their difference stays correct when the clock overflows.
         return Long.signum(nanos - other.nanos);
     }
 }

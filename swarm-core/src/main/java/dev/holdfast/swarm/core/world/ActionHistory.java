@@ -12,9 +12,11 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * The operations that this agent has started, including those of its earlier runs: the in-memory form of the
- * journal. The gate uses it to enforce rate limits, and multi-step procedures such as a rejoin use it to find
- * their next step.
+ * The operations that this agent has started, including those of its earlier runs: the in-memory form of the journal.
+ * The gate uses it to enforce rate limits, and multi-step procedures such as a rejoin use it to find their next step.
+ *
+ * <p>Operations run one at a time. Each is recorded as {@code RUNNING} before it starts, and again under the same id
+ * when it ends. Its result can be corrected later by recording it once more.
  *
  * @param entries the operations, oldest first
  */
@@ -79,6 +81,14 @@ public record ActionHistory(List<Entry> entries) {
                     .map(entry -> entry.id() == latest.id() ? latest : entry)
                     .toList());
         }
+        return appendAndPrune(latest);
+    }
+
+    /**
+     * Appends the entry and prunes the earlier entries of the same action: its own earlier version, attempts that were
+     * never executed, and old attempts beyond {@link #RETAINED_PER_ACTION}.
+     */
+    private ActionHistory appendAndPrune(Entry latest) {
         List<Entry> kept = new ArrayList<>(List.of(latest));
         int sameActionCount = 0;
         for (Entry entry : entries.reversed()) {
@@ -86,8 +96,8 @@ public record ActionHistory(List<Entry> entries) {
                 kept.add(entry);
             } else if (entry.id() != latest.id() && entry.wasExecuted()) {
                 sameActionCount++;
-                if (sameActionCount < RETAINED_PER_ACTION
-                        || entry.endedAt().isWithin(RATE_LIMIT_WINDOW, latest.endedAt())) {
+                boolean countsForRateLimit = entry.endedAt().isWithin(RATE_LIMIT_WINDOW, latest.endedAt());
+                if (sameActionCount < RETAINED_PER_ACTION || countsForRateLimit) {
                     kept.add(entry);
                 }
             }
@@ -118,7 +128,8 @@ public record ActionHistory(List<Entry> entries) {
     }
 
     /**
-     * Returns the {@linkplain RaftState epoch} that the latest force started if it ran on the given node, otherwise 0.
+     * Returns the epoch (the count of forces in the history of the Raft state) that the latest force started, or the
+     * initial epoch 0 unless that force ran under the given node id.
      */
     long forcedEpoch(String nodeId) {
         return lastForce()
@@ -172,7 +183,7 @@ public record ActionHistory(List<Entry> entries) {
         }
         Entry last = attempts.getFirst();
         Duration backoff = backoffAfter(attempts, operation.action());
-        if (!last.endedAt().isWithin(backoff, now)) {
+        if (last.endedAt().hasReachedAge(backoff, now)) {
             return Optional.empty();
         }
         String detail = operation.action().label() + ": " + last.message();
@@ -188,6 +199,7 @@ public record ActionHistory(List<Entry> entries) {
                 .count();
         return switch (attempts.getFirst().result()) {
             case FAILURE -> min(MAX_BACKOFF, base.multipliedBy(1L << Math.min(consecutiveFailures - 1, MAX_DOUBLINGS)));
+            // A procedure that is already under way may retry sooner, so that it is not left half done.
             case CANCELLED ->
                 action.step() == Action.Step.BEGINS ? BACKOFF_AFTER_CANCEL : min(BACKOFF_AFTER_CANCEL, base);
             case RUNNING, SUCCESS, UNKNOWN -> Duration.ZERO;

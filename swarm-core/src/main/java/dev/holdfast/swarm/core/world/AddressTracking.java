@@ -13,7 +13,7 @@ import java.util.Optional;
  * {@code AddressPolicy} derives each value from the previous one in every reconciliation round. The agent turns
  * it into VRRP priorities, so that an address moves to a host where its service works.
  *
- * @param agentName this agent's name
+ * @param agentName this agent's name; blank until the agent has registered its routers
  * @param routers this host's VRRP routers
  * @param containers the local containers that claim an address, as Docker last listed them
  * @param expectedPorts the published ports that should accept connections on every node, if known
@@ -62,13 +62,15 @@ public record AddressTracking(
      *
      * @param comparison the result of the latest comparison
      * @param since since when that result has been the same
-     * @param proven whether the result has been {@code LEVEL} at any time since the router started or left FAULT
+     * @param proven whether this host has had a stable result other than {@code BEHIND} since its router joined the
+     *     election
      * @param missingPorts the ports that count as failed on this host
      */
     public record PortStatus(PortComparison comparison, Timestamp since, boolean proven, List<Integer> missingPorts) {}
 
     /** The result of comparing this host's reachable ports with those of the other hosts. */
     public enum PortComparison {
+        /** The ports are not known, or have not all been probed. */
         UNKNOWN,
         /** A port is reachable on another host, but not on this one. */
         BEHIND,
@@ -81,6 +83,7 @@ public record AddressTracking(
             case Observation.RoutersChanged changed ->
                 new AddressTracking(
                         changed.agentName(), changed.routers(), containers, expectedPorts, assessments, report);
+            // The assessment does not overwrite the name and the routers, which only the VRRP side sets.
             case Observation.AddressesAssessed(AddressTracking next) ->
                 new AddressTracking(
                         agentName, routers, next.containers, next.expectedPorts, next.assessments, next.report);

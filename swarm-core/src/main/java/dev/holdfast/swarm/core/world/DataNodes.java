@@ -14,12 +14,15 @@ import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
 
 /**
- * The nodes that hold local data (volumes or bind mounts) of one service, inferred from where its tasks have
- * run. Holdfast uses them to keep the service with its data, and to warn when Swarm has moved it away. Nodes are
- * identified by {@linkplain TaskMap.Node#host host name}, which survives a rejoin.
+ * The nodes that hold local data (volumes or bind mounts) of one service, inferred from where its tasks have run.
+ * Holdfast uses them to keep the service with its data, and to warn when Swarm has moved it away. Nodes are identified
+ * by {@linkplain TaskMap.Node#host host name}, which survives a rejoin.
  *
- * @param current the hosts where the tasks last ran, sorted. The newest task may be elsewhere, with an empty
- *     volume
+ * <p>For example, a database runs on host A: {@code current=[A]}. A fails, and Swarm restarts the database on B with
+ * an empty volume: {@code current=[B], former=[A]}. If Holdfast then pins it to A with a placement constraint, the
+ * result is {@code current=[A], former=[B], returned=true}.
+ *
+ * @param current the hosts where the tasks last ran, sorted. The newest task may be elsewhere, with an empty volume
  * @param former the hosts where the service ran before it was moved, earliest first
  * @param returned whether the latest move brought the service back to the earliest of these hosts
  */
@@ -51,12 +54,14 @@ public record DataNodes(List<String> current, List<String> former, boolean retur
         boolean movedToOtherHost = !current.containsAll(hosts);
         if (movedToOtherHost) {
             boolean onOriginalHost = !former.isEmpty() && hosts.contains(former.getFirst());
+            // After a return, the former host is the temporary one, so moving there again is not a return.
             hasReturned = !returned && onOriginalHost;
-            // If an isolated manager forced a new cluster, its state lacks the tasks that the majority started.
-            boolean supersededByForce = tasks.stream().noneMatch(task -> current.contains(hostOf.apply(task.nodeId())));
+            // Swarm normally keeps the ended tasks of the previous hosts. If they have vanished, an isolated manager
+            // has forced a new cluster from older state, which is what moved the service.
+            boolean rolledBackByForce = tasks.stream().noneMatch(task -> current.contains(hostOf.apply(task.nodeId())));
             // An operator who moves the service back has chosen which data to keep. If a heal moved it back, the
             // operator must still be told about the data that was written elsewhere.
-            boolean movedBackByOperator = onOriginalHost && !spec.isPinned() && !supersededByForce;
+            boolean movedBackByOperator = onOriginalHost && !spec.isPinned() && !rolledBackByForce;
             if (movedBackByOperator) {
                 formerHosts.clear();
             } else {
@@ -81,12 +86,14 @@ public record DataNodes(List<String> current, List<String> former, boolean retur
                 hosts.add(host);
             }
         }
+        // If the tasks do not account for every replica, the remaining data is still where it was last seen.
         if (hosts.isEmpty() || latestTasks.size() < spec.replicas()) {
             hosts.addAll(current);
         }
         return hosts;
     }
 
+    /** Returns, for each replica (a "slot" in Swarm), the running task or else the task that ran last. */
     private List<SwarmTask> latestTaskPerSlot(SwarmService spec, List<SwarmTask> tasks, UnaryOperator<String> hostOf) {
         Comparator<SwarmTask> byRecency =
                 Comparator.comparing(SwarmTask::isRunning).thenComparing(SwarmTask::timestamp);
@@ -101,6 +108,10 @@ public record DataNodes(List<String> current, List<String> former, boolean retur
                 .toList();
     }
 
+    /**
+     * Returns whether the task may have written data. A task that perhaps never started counts only on a known data
+     * host, or if no host is known, so that a failed start elsewhere is not mistaken for a move.
+     */
     private boolean hasRun(SwarmTask task, String host) {
         boolean plausibleHost = current.isEmpty() || current.contains(host);
         return STARTED_STATES.contains(task.state())

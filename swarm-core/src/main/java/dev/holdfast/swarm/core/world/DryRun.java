@@ -16,9 +16,12 @@ import java.util.Set;
 import java.util.stream.Collectors;
 
 /**
- * Simulates how the {@link World} would evolve after a hypothetical loss of hosts and of the quorum, for
- * {@code holdfast whatif}. It replaces the sensors: queries that the loss affects get simulated results, and all
- * others keep their real results.
+ * Simulates how the {@link World} would evolve after a hypothetical loss of hosts and of the quorum, for {@code
+ * holdfast whatif}. It replaces the sensors: queries that the loss affects get simulated results, and all others keep
+ * their real results.
+ *
+ * <p>The caller alternates between {@link #advanceTo}, evaluating the real rules on {@link #world}, and {@link
+ * #simulateQuery} for the queries that the rules request. Each step returns a new instance.
  *
  * @param realWorld the actual world, before the loss
  * @param loss the hosts and witnesses that are assumed to be lost
@@ -26,6 +29,7 @@ import java.util.stream.Collectors;
  */
 public record DryRun(World realWorld, HypotheticalLoss loss, World world) {
     static DryRun begin(World real, HypotheticalLoss loss) {
+        // The forecast is about automatic healing, so it ignores a running "holdfast heal now".
         return new DryRun(real, loss, real.update(new Observation.OperatorRequested(OperatorRequest.IDLE)))
                 .advanceTo(real.now());
     }
@@ -63,7 +67,8 @@ public record DryRun(World realWorld, HypotheticalLoss loss, World world) {
             case Query.ProbeWitness witness -> realWorld.result(witness).map(this::predictWitness);
             case Query.InspectDaemon _ -> Optional.of(new ApiReply.NotSent<>());
             case Query.FindUnreachableRouters _ ->
-                Optional.of(new OneWayPartition.UnreachableRouters(List.of(), List.of()));
+                Optional.of(new OneWayPartition.UnreachableRouters(
+                        /* advertising= */ List.of(), /* remembered= */ List.of()));
             case Query.FindReachableNodes _ ->
                 realWorld.docker().snapshotWithLeader().map(this::reachableNodes);
             default -> realWorld.result(query);
@@ -75,7 +80,9 @@ public record DryRun(World realWorld, HypotheticalLoss loss, World world) {
                 .anyMatch(manager ->
                         manager.hasEndpoint(endpoint) && manager.isReachable() && staysReachable(manager.id()));
         return new ProbeHistory.ProbeResult(
-                reachable ? ProbeOutcome.ANSWERS : ProbeOutcome.SILENT, List.of(), Optional.empty());
+                reachable ? ProbeOutcome.ANSWERS : ProbeOutcome.SILENT,
+                /* reachedBy= */ List.of(),
+                /* detour= */ Optional.empty());
     }
 
     private Set<String> reachableNodes(SwarmSnapshot snapshot) {

@@ -22,6 +22,7 @@ import java.util.stream.Stream;
  * from before that poll.
  */
 final class ForeignForceDetector {
+    /** A force that is dated further in the future is ignored, because it would hide all later forces. */
     private static final Duration MAX_CLOCK_SKEW = Duration.ofHours(1);
 
     /** How long after the agent's own force a change of the managers is attributed to that force. */
@@ -60,9 +61,12 @@ final class ForeignForceDetector {
                 .flatMap(manager -> snapshot.node(manager.id()).stream())
                 .toList();
         boolean firstPollWithLeader = poll.unchangedSince().equals(poll.receivedAt());
-        // A node that is ready may just have been demoted and promoted again.
+        // A force leaves the other nodes with the manager role but outside Raft. A node that was demoted and promoted
+        // again briefly looks the same, but that node is ready and the leader was there throughout.
         boolean removedWithoutDemotion = otherNodes.stream()
                 .anyMatch(node -> node.isManagerByRole() && (firstPollWithLeader || !node.isReady()));
+        // A script may force and then demote or remove the other nodes, all between two polls. The only trace is that
+        // the leader is back although none of those nodes is.
         boolean removedWithoutLeader =
                 wasLongWithoutLeader(world) && otherNodes.stream().noneMatch(SwarmNode::isReady);
         return removedWithoutDemotion || removedWithoutLeader;
@@ -71,10 +75,11 @@ final class ForeignForceDetector {
     /** Ignores short periods without a leader, such as the election after a leader is demoted. */
     private static boolean wasLongWithoutLeader(World world) {
         LeaderWait leaderWait = world.transientState().leaderWait();
-        return leaderWait.leaderLost() && !leaderWait.since().isWithin(LeaderWait.MAX_DETECTION_SKEW, world.now());
+        return leaderWait.leaderLost() && leaderWait.since().hasReachedAge(LeaderWait.MAX_DETECTION_SKEW, world.now());
     }
 
     private static boolean mayBeOwnForce(World world) {
+        // The epoch counts forces. The journal has the new epoch at once, the Raft state only after a poll.
         boolean ownForceNotYetObserved = world.history().forcedEpoch(world.nodeId())
                 > world.stateVersion().epoch();
         return ownForceNotYetObserved

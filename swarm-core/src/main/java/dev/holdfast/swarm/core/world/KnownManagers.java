@@ -30,12 +30,18 @@ public record KnownManagers(String nodeId, Optional<ClusterFacts> cluster, List<
         if (snapshot.state() != SwarmState.HAS_LEADER || snapshot.managers().isEmpty()) {
             return this;
         }
+        boolean keepKnownSettings =
+                snapshot.cluster().isEmpty() && snapshot.nodeId().equals(nodeId);
         return new KnownManagers(
                 snapshot.nodeId(),
-                snapshot.cluster().isEmpty() && snapshot.nodeId().equals(nodeId) ? cluster : snapshot.cluster(),
+                keepKnownSettings ? cluster : snapshot.cluster(),
                 snapshot.managers().stream()
                         .map(manager -> new Manager(
-                                manager.id(), manager.hostname(), manager.endpoint(), Optional.empty(), false))
+                                manager.id(),
+                                manager.hostname(),
+                                manager.endpoint(),
+                                /* reachability= */ Optional.empty(),
+                                /* leader= */ false))
                         .sorted(Comparator.comparing(Manager::id))
                         .toList());
     }

@@ -71,18 +71,23 @@ public record KnownPeers(
         }
 
         public Peer withReport(AgentReport latest, Timestamp now) {
-            Optional<Timestamp> downSince = Optional.empty();
-            if (latest.isIn(SwarmState.DOCKER_DOWN)) {
-                Duration downtime =
-                        Duration.ofMillis(Math.clamp(latest.swarm().stateMillis(), 0, DOCKER_RESTART_TIME.toMillis()));
-                downSince = Optional.of(Timestamp.earlier(dockerDownSince.orElse(now), now.minus(downtime)));
-            } else if (latest.swarm().state().isEmpty()) {
-                // With docker.socket, every poll of a stopped daemon hangs, and the reports in between have no state.
-                downSince = dockerDownSince;
-            }
             // A report that was in transit when the peer announced its shutdown does not mean that the peer is back.
-            return new Peer(
-                    latest, now, shutDownAt.filter(at -> at.isWithin(MAX_TRANSIT_TIME, now)), handedOverAt, downSince);
+            Optional<Timestamp> stillShutDownAt = shutDownAt.filter(at -> at.isWithin(MAX_TRANSIT_TIME, now));
+            return new Peer(latest, now, stillShutDownAt, handedOverAt, findDockerOutageStart(latest, now));
+        }
+
+        private Optional<Timestamp> findDockerOutageStart(AgentReport latest, Timestamp now) {
+            if (latest.swarm().state().isEmpty()) {
+                // With socket activation, each poll of a stopped daemon hangs until it times out. Meanwhile the
+                // peer reports no state, which must not end the outage.
+                return dockerDownSince;
+            }
+            if (!latest.isIn(SwarmState.DOCKER_DOWN)) {
+                return Optional.empty();
+            }
+            Duration reportedDowntime =
+                    Duration.ofMillis(Math.clamp(latest.swarm().stateMillis(), 0, DOCKER_RESTART_TIME.toMillis()));
+            return Optional.of(Timestamp.earlier(dockerDownSince.orElse(now), now.minus(reportedDowntime)));
         }
 
         public Peer withShutdown(Timestamp now) {
@@ -103,10 +108,10 @@ public record KnownPeers(
          * @param leaderLostAt when the Swarm lost its leader
          */
         public Optional<String> describePlannedOutage(Timestamp leaderLostAt, Timestamp now) {
-            if (shutDownAt.isPresent() && shutDownAt.get().isWithin(MAX_SHUTDOWN_TIME, leaderLostAt)) {
+            if (explainsLeaderLoss(shutDownAt, leaderLostAt)) {
                 return Optional.of("was shut down");
             }
-            if (handedOverAt.isPresent() && handedOverAt.get().isWithin(MAX_SHUTDOWN_TIME, leaderLostAt)) {
+            if (explainsLeaderLoss(handedOverAt, leaderLostAt)) {
                 return Optional.of("has handed its address over");
             }
             boolean restartsDocker =
@@ -115,6 +120,11 @@ public record KnownPeers(
                 return Optional.of("restarts its engine; the agent waits at most three minutes for that");
             }
             return Optional.empty();
+        }
+
+        /** Returns whether the event came after the loss of the leader, or shortly enough before to have caused it. */
+        private static boolean explainsLeaderLoss(Optional<Timestamp> event, Timestamp leaderLostAt) {
+            return event.isPresent() && event.get().isWithin(MAX_SHUTDOWN_TIME, leaderLostAt);
         }
     }
 

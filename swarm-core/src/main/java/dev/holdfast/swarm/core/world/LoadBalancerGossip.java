@@ -16,13 +16,15 @@ import java.util.Set;
 /**
  * Tracks which of this node's overlay load balancers are no longer known to the other nodes.
  *
- * <p>Docker announces a load balancer over gossip only when it creates the load balancer, and
- * {@code docker swarm init --force-new-cluster} (a "force") restarts gossip under a new node name. Tasks on
- * other nodes then cannot reply to the load balancer, so connections through it hang. Only a restart of Docker
- * recreates the ingress load balancer (moby 20.10 to 29.7, {@code addDriverInfoToCluster}).
+ * <p>Docker announces a load balancer over gossip only when it creates the load balancer, and {@code docker swarm init
+ * --force-new-cluster} (a "force") restarts gossip under a new node name. Tasks on other nodes then cannot reply to
+ * the load balancer, so connections through it hang. Only a restart of Docker recreates the ingress load balancer
+ * (moby 20.10 to 29.7, {@code addDriverInfoToCluster}).
  *
- * @param gossipNames by endpoint id, this node's gossip name at the time when the load balancer was first
- *     observed
+ * <p>A load balancer becomes stale when the gossip name differs from the one recorded for it, or when it predates this
+ * agent's own force. It stays stale until Docker recreates it under a new endpoint id.
+ *
+ * @param gossipNames by endpoint id, this node's gossip name at the time when the load balancer was first observed
  * @param staleEndpointIds the endpoint ids of the load balancers that were announced before gossip restarted
  */
 public record LoadBalancerGossip(Map<String, String> gossipNames, Set<String> staleEndpointIds) {
@@ -83,7 +85,8 @@ public record LoadBalancerGossip(Map<String, String> gossipNames, Set<String> st
         if (clockWasSetBack || dockerRestarted || !balancer.created().isBefore(forcedAt)) {
             return false;
         }
-        // Being the leader does not prove that the force took effect: the node may have won an ordinary election.
+        // The force must really have taken effect. Being the only manager proves that, even if the call failed.
+        // Otherwise the call's result decides, but only if there is no recorded gossip name to compare.
         boolean notTrackedByName = !gossipNames.containsKey(balancer.endpointId());
         return world.docker().isSoleManager() || (force.get().result() == Result.SUCCESS && notTrackedByName);
     }

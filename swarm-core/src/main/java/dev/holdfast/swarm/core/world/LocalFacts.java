@@ -23,8 +23,13 @@ public record LocalFacts(
         boolean keyEncrypted,
         Optional<AddressChange> addressChange,
         List<ProbeHistory.Route> detours) {
-    private static final LocalFacts UNKNOWN =
-            new LocalFacts(Duration.ZERO, 0, Long.MAX_VALUE, false, Optional.empty(), List.of());
+    private static final LocalFacts UNKNOWN = new LocalFacts(
+            /* uptime= */ Duration.ZERO,
+            /* lastIndex= */ 0,
+            /* freeBytes= */ Long.MAX_VALUE,
+            /* keyEncrypted= */ false,
+            /* addressChange= */ Optional.empty(),
+            /* detours= */ List.of());
 
     /** A change of this host's address. The Swarm still uses the old address. */
     public record AddressChange(InetAddress oldAddress, InetAddress newAddress, String interfaceName) {

@@ -20,21 +20,31 @@ import java.util.Optional;
 import java.util.stream.Stream;
 
 /**
- * Tracks the managers that this node's quorum has lost, in order to detect that one of them forced a new
- * cluster.
+ * Tracks the managers that this node's quorum has lost, in order to detect that one of them forced a new cluster.
  *
- * <p>A lost manager may still be running behind a network partition, and may run
- * {@code docker swarm init --force-new-cluster} (a "force"). When it reconnects, Docker silently evicts the
- * other managers from Raft and replaces their state with its own. Their state is then <em>superseded</em>: all
- * changes that they made in the meantime are dropped. This record is part of the {@link PersistentState}.
+ * <p>A lost manager may still be running behind a network partition, and may run {@code docker swarm init
+ * --force-new-cluster} (a "force"). When it reconnects, Docker silently evicts the other managers from Raft and
+ * replaces their state with its own. Their state is then <em>superseded</em>: all changes that they made in the
+ * meantime are dropped. This record is part of the {@link PersistentState}.
+ *
+ * <p>The record goes through these steps:
+ *
+ * <ol>
+ *   <li>The leader lists a manager as unreachable, which adds it to {@code lost}. From then on, {@link
+ *       #droppedChangesQuery} archives changes to the Swarm, and {@code hadLeaderUntil} advances.
+ *   <li>Usually the manager just returns, and leaves {@code lost} after {@link #RETURN_GRACE}.
+ *   <li>If it has forced, its agent reports that, or this node is {@code evicted}. Once this node has a leader again,
+ *       {@code lost} is cleared and {@code superseded} holds a notice for the operator.
+ *   <li>The query fills the notice with the dropped changes. The notice ends when the operator has redeployed or
+ *       dismissed them.
+ * </ol>
  *
  * @param clusterId the cluster that the managers belong to
  * @param lost the managers that are currently lost, in the order in which they were lost
  * @param hadLeaderUntil an upper estimate of how long this quorum kept its leader after the loss
  * @param evicted whether this node turned into a worker right after it had a leader
  * @param forceNoticedAt when the latest force was detected; identifies the set of changes that this force dropped
- * @param superseded the force that superseded this node's state, until all dropped changes are redeployed or
- *     dismissed
+ * @param superseded the force that superseded this node's state, until all dropped changes are redeployed or dismissed
  */
 public record LostManagers(
         String clusterId,
@@ -44,11 +54,14 @@ public record LostManagers(
         Optional<Instant> forceNoticedAt,
         Optional<Superseded> superseded) {
     static final LostManagers INITIAL =
-            new LostManagers("", List.of(), Instant.EPOCH, false, Optional.empty(), Optional.empty());
+            new LostManagers("", List.of(), Instant.EPOCH, /* evicted= */ false, Optional.empty(), Optional.empty());
 
     /** How long a manager must be healthy again to count as returned. By then its agent has reported any force. */
     private static final Duration RETURN_GRACE = Duration.ofSeconds(30);
-    /** Shorter than the wait before a force, so that a quorum that failed soon after the loss counts as dead. */
+    /**
+     * The least time by which {@code hadLeaderUntil} is set ahead. It is shorter than the wait before a force, so that
+     * a quorum that failed soon after the loss is not taken to have been alive at the force.
+     */
     private static final Duration MIN_LEADER_ESTIMATE_STEP = Duration.ofSeconds(20);
     /** In measurements, the last manager was evicted 27 s after the forced manager reconnected. */
     private static final Duration EVICTION_WINDOW = Duration.ofSeconds(45);
@@ -67,6 +80,8 @@ public record LostManagers(
     public record LostManager(String id, String host, Instant since, long epoch) {}
 
     private record DetectedForce(LostManager manager, Instant at) {}
+
+    private record ReportedForce(AgentReport report, long secondsAgo) {}
 
     /** Requests the query that archives spec changes and finds the dropped ones, if this cluster needs it. */
     public List<PollRequest> pollRequests(World world) {
@@ -119,7 +134,7 @@ public record LostManagers(
             return this;
         }
         if (wasJustEvicted(snapshot, world)) {
-            return new LostManagers(clusterId, lost, hadLeaderUntil, true, forceNoticedAt, superseded);
+            return new LostManagers(clusterId, lost, hadLeaderUntil, /* evicted= */ true, forceNoticedAt, superseded);
         }
         if (snapshot.state() == SwarmState.HAS_LEADER && snapshot.cluster().isPresent()) {
             return updateWithLeader(snapshot.cluster().get().id(), snapshot, world);
@@ -144,11 +159,11 @@ public record LostManagers(
     }
 
     private LostManagers withDroppedChanges(Superseded previous, List<DroppedChange> dropped) {
-        // The notice ends when nothing is missing any more. However, if the force superseded a working quorum and no
-        // dropped change was ever found, the notice stays until an operator dismisses it.
-        boolean resolved = dropped.isEmpty()
-                && (!previous.quorumHadLeader() || !previous.dropped().isEmpty());
-        if (resolved) {
+        // A working quorum may have made changes that the archive missed. So if no dropped change was ever found,
+        // the notice stays until an operator dismisses it.
+        boolean needsDismissal =
+                previous.quorumHadLeader() && previous.dropped().isEmpty();
+        if (dropped.isEmpty() && !needsDismissal) {
             return withSuperseded(Optional.empty());
         }
         return withSuperseded(Optional.of(
@@ -169,8 +184,10 @@ public record LostManagers(
             }
         }
         List<LostManager> stillLost = findLostManagers(snapshot, world);
+        // Once a lost manager is back, the current leader may stem from its force, and proves nothing about the old
+        // quorum.
         Instant leaderUntil = returned.isEmpty() ? estimateLeaderUntil(stillLost, now) : hadLeaderUntil;
-        return new LostManagers(cluster, stillLost, leaderUntil, false, forceNoticedAt, superseded);
+        return new LostManagers(cluster, stillLost, leaderUntil, /* evicted= */ false, forceNoticedAt, superseded);
     }
 
     private LostManagers supersededBy(DetectedForce force, String cluster, Instant now) {
@@ -178,7 +195,8 @@ public record LostManagers(
                 || force.at().isBefore(hadLeaderUntil)
                 || (superseded.isPresent() && superseded.get().quorumHadLeader());
         Superseded notice = new Superseded(force.manager().host(), quorumWasAlive, Optional.empty(), List.of());
-        return new LostManagers(cluster, List.of(), hadLeaderUntil, false, Optional.of(now), Optional.of(notice));
+        return new LostManagers(
+                cluster, List.of(), hadLeaderUntil, /* evicted= */ false, Optional.of(now), Optional.of(notice));
     }
 
     private List<LostManager> findLostManagers(SwarmSnapshot snapshot, World world) {
@@ -199,9 +217,13 @@ public record LostManagers(
         return List.copyOf(result);
     }
 
-    /** Advances the estimate in growing steps, because every change of this record causes a disk write. */
+    /**
+     * Returns the next {@code hadLeaderUntil}. Storing the time of every poll would cause a disk write each time. So
+     * the value is set ahead like a lease, and renewed only when it expires or the lost managers change.
+     */
     private Instant estimateLeaderUntil(List<LostManager> stillLost, Instant now) {
-        if (stillLost.isEmpty() || (stillLost.equals(lost) && now.isBefore(hadLeaderUntil))) {
+        boolean estimateHolds = stillLost.equals(lost) && now.isBefore(hadLeaderUntil);
+        if (stillLost.isEmpty() || estimateHolds) {
             return hadLeaderUntil;
         }
         Duration tenthOfOutage =
@@ -230,38 +252,45 @@ public record LostManagers(
      */
     private static Optional<DetectedForce> findReportedForce(
             List<LostManager> returned, SwarmSnapshot snapshot, World world) {
-        AgentReport lastForcer = null;
-        long secondsAgo = timeSinceOwnForce(world).map(Duration::toSeconds).orElse(Long.MAX_VALUE);
-        for (AgentReport report : world.clusterReports(KnownPeers.PRESENCE_TIMEOUT)) {
-            Optional<Integer> reportedSeconds = report.healing().forces().secondsSinceForce();
-            if (reportedSeconds.isPresent() && reportedSeconds.get() < secondsAgo) {
-                lastForcer = report;
-                secondsAgo = reportedSeconds.get();
-            }
-        }
+        Optional<ReportedForce> latest = findLatestPeerForce(world);
         // This node has the forced state only if it follows the same leader as the manager that forced.
-        if (lastForcer == null || !hasSameLeader(lastForcer, snapshot)) {
+        if (latest.isEmpty() || !hasSameLeader(latest.get().report(), snapshot)) {
             return Optional.empty();
         }
-        for (LostManager manager : returned) {
-            if (manager.id().equals(lastForcer.nodeId())) {
-                Instant at = world.now().wall().minusSeconds(secondsAgo);
-                boolean forcedWhileLost =
-                        at.isAfter(manager.since()) || lastForcer.stateVersion().epoch() > manager.epoch();
-                return forcedWhileLost ? Optional.of(new DetectedForce(manager, at)) : Optional.empty();
-            }
+        AgentReport forcer = latest.get().report();
+        Instant forcedAt = world.now().wall().minusSeconds(latest.get().secondsAgo());
+        return returned.stream()
+                .filter(manager -> manager.id().equals(forcer.nodeId()))
+                .findFirst()
+                .filter(manager -> forcedAt.isAfter(manager.since())
+                        || forcer.stateVersion().epoch() > manager.epoch())
+                .map(manager -> new DetectedForce(manager, forcedAt));
+    }
+
+    /** Returns the latest force that a peer reports, unless this node has forced since. */
+    private static Optional<ReportedForce> findLatestPeerForce(World world) {
+        Optional<Duration> ownForceAge = timeSinceOwnForce(world);
+        List<ReportedForce> forces = new ArrayList<>();
+        for (AgentReport report : world.clusterReports(KnownPeers.PRESENCE_TIMEOUT)) {
+            Optional<Integer> secondsAgo = report.healing().forces().secondsSinceForce();
+            secondsAgo.ifPresent(seconds -> forces.add(new ReportedForce(report, seconds)));
         }
-        return Optional.empty();
+        return forces.stream()
+                .min(Comparator.comparingLong(ReportedForce::secondsAgo))
+                .filter(force -> ownForceAge.isEmpty()
+                        || force.secondsAgo() < ownForceAge.get().toSeconds());
     }
 
     /**
      * Detects a force without a peer's report: this node was evicted from Raft, and now a lost manager is the leader
-     * or the epoch has increased.
+     * or the epoch has increased. Of several lost managers, the leader is assumed to have forced.
      */
     private Optional<DetectedForce> inferForce(SwarmSnapshot snapshot, World world) {
+        if (!evicted) {
+            return Optional.empty();
+        }
         return lost.stream()
-                .filter(manager ->
-                        evicted && (isLeader(manager.id(), snapshot) || highestEpoch(world) > manager.epoch()))
+                .filter(manager -> isLeader(manager.id(), snapshot) || highestEpoch(world) > manager.epoch())
                 .max(Comparator.comparing(manager -> isLeader(manager.id(), snapshot)))
                 .map(manager -> new DetectedForce(manager, manager.since()));
     }

@@ -46,6 +46,7 @@ public record NodeRoles(OwnNode ownNode, Map<String, ListedRole> byNodeId) {
             return new NodeRoles(
                     ownNode.update(snapshot, world.stateVersion().epoch()), Collections.unmodifiableMap(next));
         }
+        // Docker reports an evicted manager as a worker too, so only the leader's list can confirm a demotion.
         boolean demoted = snapshot.state() == SwarmState.WORKER && confirmsOwnDemotion(completed);
         return demoted ? new NodeRoles(ownNode.asWorker(), byNodeId) : this;
     }
@@ -65,7 +66,8 @@ public record NodeRoles(OwnNode ownNode, Map<String, ListedRole> byNodeId) {
             return ListedRole.MANAGER;
         }
         ListedRole previous = byNodeId.get(node.id());
-        // Another agent or an operator may have carried out the demotion that the host was waiting for.
+        // A host that asks to rejoin may need its old node demoted first. If that happens while the host is asking,
+        // it is part of the rejoin, even if another agent or an operator did it.
         boolean demotedOnRequest = previous == ListedRole.MANAGER
                 && Readmission.requestingNodeIds(world).contains(node.id());
         boolean rejoining = previous == ListedRole.REJOINING || demotedOnRequest || wasDemotedForRejoin(node, world);

@@ -36,9 +36,12 @@ public record NodeTimers(Map<String, NodeTimer> nodes, Timestamp membersSince, T
 
     private NodeTimers withPoll(Observation.QueryCompleted<DockerState.PollResult> poll) {
         Timestamp now = poll.receivedAt();
-        Map<String, NodeTimer> known = polledAt.isWithin(SwarmSnapshot.MAX_AGE, poll.requestedAt()) ? nodes : Map.of();
+        // During a long pause between polls, a node may have failed and recovered unnoticed.
+        boolean pollingPaused = polledAt.hasReachedAge(SwarmSnapshot.MAX_AGE, poll.requestedAt());
+        Map<String, NodeTimer> known = pollingPaused ? Map.of() : nodes;
         Map<String, NodeTimer> next = new HashMap<>();
         boolean sameMembers = true;
+        // Without a leader the node list is empty, which drops all timers.
         for (SwarmNode node : poll.value().snapshot().nodes()) {
             NodeTimer previous = known.get(node.id());
             boolean sameHealth = previous != null && previous.healthy() == node.isHealthy();
@@ -66,10 +69,10 @@ public record NodeTimers(Map<String, NodeTimer> nodes, Timestamp membersSince, T
     }
 
     public boolean wasHealthyFor(SwarmNode node, Duration duration) {
-        return node.isHealthy() && !healthSince(node).isWithin(duration, polledAt);
+        return node.isHealthy() && healthSince(node).hasReachedAge(duration, polledAt);
     }
 
     public boolean wasUnhealthyFor(SwarmNode node, Duration duration) {
-        return !node.isHealthy() && !healthSince(node).isWithin(duration, polledAt);
+        return !node.isHealthy() && healthSince(node).hasReachedAge(duration, polledAt);
     }
 }

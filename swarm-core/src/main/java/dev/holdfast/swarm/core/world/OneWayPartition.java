@@ -33,10 +33,11 @@ public record OneWayPartition(List<InetAddress> routers, long epochMinute) {
     /** Returns the routers recorded before the agent restarted, until they expire or this run finds its own. */
     public List<InetAddress> routersFromEarlierRun(World world) {
         Timestamp started = world.transientState().startedAt();
-        boolean stillValid = started.isWithin(RETENTION, world.now())
-                && toEpochMinute(world.now()) - epochMinute <= RETENTION.toMinutes()
-                && !world.transientState().probeHistory().foundUnreachableRouter();
-        return stillValid ? routers : List.of();
+        // The monotonic clock limits the retention too, in case the wall clock was set back.
+        boolean expired = started.hasReachedAge(RETENTION, world.now())
+                || toEpochMinute(world.now()) - epochMinute > RETENTION.toMinutes();
+        boolean recordedByThisRun = world.transientState().probeHistory().foundUnreachableRouter();
+        return expired || recordedByThisRun ? List.of() : routers;
     }
 
     OneWayPartition update(Observation observation, World world) {

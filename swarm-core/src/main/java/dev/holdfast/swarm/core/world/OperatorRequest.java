@@ -3,7 +3,12 @@ package dev.holdfast.swarm.core.world;
 import dev.holdfast.swarm.core.plan.Result;
 import dev.holdfast.swarm.core.reason.Reason;
 
-/** The phase of an operator's {@code holdfast heal now}, which asks this host to force a new Swarm cluster. */
+/**
+ * The phase of an operator's {@code holdfast heal now}, which asks this host to force a new Swarm cluster.
+ *
+ * <p>The command advances from {@code IDLE} over {@code GATHER_EVIDENCE} to {@code HEAL}. A reload of the
+ * configuration cancels it in any phase.
+ */
 public enum OperatorRequest {
     /** No such command is running. */
     IDLE,
@@ -14,13 +19,20 @@ public enum OperatorRequest {
 
     OperatorRequest update(Observation observation) {
         return switch (observation) {
-            // A request that a reload has cancelled while it gathered evidence must not proceed to HEAL.
-            case Observation.OperatorRequested(OperatorRequest next) ->
-                next == HEAL && this != GATHER_EVIDENCE ? this : next;
+            case Observation.OperatorRequested(OperatorRequest next) -> canAdvanceTo(next) ? next : this;
             case Observation.ConfigReloaded _ -> IDLE;
             case Observation.ActionRecorded(ActionHistory.Entry entry)
-            when this == HEAL && entry.result() != Result.RUNNING && entry.act().reason() == Reason.ORDERED -> IDLE;
+            when this == HEAL && endsRequestedAttempt(entry) -> IDLE;
             default -> this;
         };
+    }
+
+    /** If a reload has reset the phase while the command gathered evidence, the command must not go on to heal. */
+    private boolean canAdvanceTo(OperatorRequest next) {
+        return next != HEAL || this == GATHER_EVIDENCE;
+    }
+
+    private static boolean endsRequestedAttempt(ActionHistory.Entry entry) {
+        return entry.result() != Result.RUNNING && entry.act().reason() == Reason.ORDERED;
     }
 }

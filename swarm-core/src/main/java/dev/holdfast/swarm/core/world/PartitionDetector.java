@@ -27,6 +27,14 @@ import java.util.stream.Collectors;
  * and then each side of the partition has a leader. So a manager that has lost both the witnesses and another manager
  * must not trust its own leader. That other manager is called a <em>rival</em>.
  *
+ * <ol>
+ *   <li>Normally only the witnesses are probed, at a slow rate.
+ *   <li>When none responds, {@code witnessDeadline} is set, and the other managers are probed too.
+ *   <li>After the deadline, each unreachable manager becomes a rival.
+ *   <li>A rival is dropped when it follows this node's leader again or is no longer a manager. It is also dropped if
+ *       it stays unreachable after a witness is back, because it is then presumed powered off.
+ * </ol>
+ *
  * @param clusterId the cluster in which this node is a manager, if any
  * @param provenWitnesses the configured witnesses, once one of them has responded. Witnesses that never respond allow
  *     no force
@@ -89,7 +97,10 @@ public record PartitionDetector(
         Duration interval = idle ? IDLE_PROBE_INTERVAL : ALERT_PROBE_INTERVAL;
         List<PollRequest> requests = new ArrayList<>();
         witnessQueries(world).forEach(witness -> requests.add(new PollRequest(witness, interval)));
-        for (Endpoint manager : idle ? List.<Endpoint>of() : otherManagers(world)) {
+        if (idle) {
+            return List.copyOf(requests);
+        }
+        for (Endpoint manager : otherManagers(world)) {
             if (witnessDeadline.isPresent() || rivals.containsKey(manager)) {
                 requests.add(new PollRequest(new Query.ProbeManagerDirectly(manager), interval));
             }
@@ -101,29 +112,35 @@ public record PartitionDetector(
         if (observation instanceof Observation.QueryCompleted<?> completed) {
             Query<?> query = completed.query();
             if (query instanceof Query.PollDocker) {
-                if (world.docker().is(SwarmState.WORKER)) {
-                    return INITIAL;
-                }
-                return world.docker()
-                        .snapshotWithLeader()
-                        .map(this::retainCurrentManagers)
-                        .orElse(this);
+                return withPoll(world.docker());
             }
             boolean isProbe = query instanceof Query.ProbeWitness || query instanceof Query.ProbeManagerDirectly;
             if (isProbe && clusterId.isPresent() && isActive(world)) {
                 return evaluateProbes(world);
             }
         }
-        boolean keepDeadline = witnessDeadline.isEmpty() || isActive(world);
-        return keepDeadline ? this : new PartitionDetector(clusterId, provenWitnesses, rivals, Optional.empty());
+        // After a change of the policy no more probes run, so nothing else would clear the deadline.
+        boolean deadlineObsolete = witnessDeadline.isPresent() && !isActive(world);
+        return deadlineObsolete ? withoutWitnessDeadline() : this;
+    }
+
+    private PartitionDetector withPoll(DockerState docker) {
+        if (docker.is(SwarmState.WORKER)) {
+            return INITIAL;
+        }
+        return docker.snapshotWithLeader().map(this::retainCurrentManagers).orElse(this);
+    }
+
+    private PartitionDetector withoutWitnessDeadline() {
+        return new PartitionDetector(clusterId, provenWitnesses, rivals, Optional.empty());
     }
 
     /** Drops rivals that are no longer managers: an operator has resolved the conflict by a force or a demotion. */
     private PartitionDetector retainCurrentManagers(SwarmSnapshot snapshot) {
-        if (snapshot.cluster().isPresent()
-                && !snapshot.cluster().map(ClusterFacts::id).equals(clusterId)) {
-            return new PartitionDetector(
-                    snapshot.cluster().map(ClusterFacts::id), List.of(), Map.of(), Optional.empty());
+        Optional<String> currentClusterId = snapshot.cluster().map(ClusterFacts::id);
+        boolean joinedOtherCluster = currentClusterId.isPresent() && !currentClusterId.equals(clusterId);
+        if (joinedOtherCluster) {
+            return new PartitionDetector(currentClusterId, List.of(), Map.of(), Optional.empty());
         }
         Map<Endpoint, Timestamp> next = new HashMap<>(rivals);
         next.keySet().removeIf(rival -> snapshot.managers().stream().noneMatch(manager -> manager.hasEndpoint(rival)));
@@ -151,7 +168,7 @@ public record PartitionDetector(
         }
         if (rivals.isEmpty() && !provenWitnesses.equals(configured)) {
             // These witnesses have never responded, so their failure is no sign of a partition.
-            return new PartitionDetector(clusterId, provenWitnesses, rivals, Optional.empty());
+            return withoutWitnessDeadline();
         }
         Timestamp deadline = witnessDeadline.orElse(world.now().plus(WITNESS_TIMEOUT));
         return new PartitionDetector(clusterId, provenWitnesses, findRivals(deadline, world), Optional.of(deadline));
@@ -169,6 +186,7 @@ public record PartitionDetector(
             if (reachable && followsOwnLeader(world, manager)) {
                 next.remove(manager);
             } else if (rivals.containsKey(manager) || (witnessesLost && unreachable)) {
+                // While this host is cut off, a rival's silence proves nothing, so its timeout keeps moving ahead.
                 next.merge(manager, world.now().plus(RIVAL_TIMEOUT), Timestamp::later);
             }
         }
@@ -197,6 +215,10 @@ public record PartitionDetector(
         return world.config().heal().mode() == HealMode.GUARDED || !rivals.isEmpty();
     }
 
+    /**
+     * Returns the witness probes. While there is a rival, newly configured witnesses are left out: such a witness may
+     * be on this side of the partition, and its response would suggest that the partition has ended.
+     */
     private List<Query.ProbeWitness> witnessQueries(World world) {
         return world.config().heal().effectiveWitnesses().stream()
                 .filter(witness -> rivals.isEmpty() || provenWitnesses.contains(witness.toString()))

@@ -39,7 +39,7 @@ public record PersistentState(
         PartitionDetector.Saved partition) {
 
     public static final PersistentState INITIAL = new PersistentState(
-            false,
+            /* everInSwarm= */ false,
             "/var/lib/docker",
             KnownManagers.INITIAL,
             RaftState.INITIAL,
@@ -59,8 +59,10 @@ public record PersistentState(
         }
         boolean isPoll = completed.query() instanceof Query.PollDocker;
         SwarmSnapshot snapshot = poll.get().value().snapshot();
+        // A locked node is in a Swarm, although Docker reports no id for it.
+        boolean inSwarm = !snapshot.nodeId().isEmpty() || snapshot.state() == SwarmState.LOCKED;
         PersistentState next = new PersistentState(
-                everInSwarm || !snapshot.nodeId().isEmpty() || snapshot.state() == SwarmState.LOCKED,
+                everInSwarm || inSwarm,
                 poll.get().value().dataFolder().orElse(dataFolder),
                 isPoll ? knownManagers.update(snapshot) : knownManagers,
                 raftState.update(completed, poll.get(), world),

@@ -16,15 +16,19 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * The results of probing the other managers since the leader was lost. The conditions for forcing a new cluster
- * use it to distinguish managers that are really down from managers that are flapping or hidden by the network.
+ * The results of probing the other managers since the leader was lost. The conditions for forcing a new cluster use it
+ * to distinguish managers that are really down from managers that are flapping or hidden by the network.
  *
  * <p>A <em>detour</em> is a route to a manager that does not use the Swarm's network interface.
+ * While the Swarm has a leader, probes only record which detours work. Once the leader is lost or its loss is
+ * suspected, each probe updates the manager's history. That history is discarded when the leader is back or the
+ * probing stops.
  *
  * @param managers the history of each manager that is being probed
  * @param provenDetours the detours that worked while the Swarm had a leader
  * @param oneWayPartitionAt when a {@link OneWayPartition} was last detected
- * @param foundUnreachableRouter whether this run of the agent detected that partition, rather than loading it from disk
+ * @param foundUnreachableRouter whether this run of the agent detected that partition, rather than loading it from
+ *     disk
  */
 public record ProbeHistory(
         Map<Endpoint, ManagerHistory> managers,
@@ -70,7 +74,7 @@ public record ProbeHistory(
             Optional<Timestamp> returnedAt,
             Optional<Timestamp> hiddenAt,
             Optional<String> reachedBy) {
-        private static final ManagerHistory NEVER = new ManagerHistory(
+        private static final ManagerHistory NEVER_PROBED = new ManagerHistory(
                 Optional.empty(),
                 Optional.empty(),
                 Optional.empty(),
@@ -83,25 +87,35 @@ public record ProbeHistory(
         }
 
         private ManagerHistory update(ProbeResult probe, boolean overUnprovenDetour, Timestamp at) {
-            Optional<Timestamp> now = Optional.of(at);
             if (probe.isReachable()) {
-                boolean endsOutage =
-                        unreachableSince.isPresent() && !unreachableSince.get().isWithin(MIN_OUTAGE, at);
-                boolean reachedDirectly = probe.direct() == ProbeOutcome.ANSWERS;
-                return new ManagerHistory(
-                        now,
-                        now,
-                        /* unreachableSince= */ Optional.empty(),
-                        endsOutage ? now : returnedAt,
-                        /* hiddenAt= */ Optional.empty(),
-                        reachedDirectly
-                                ? Optional.empty()
-                                : Optional.of(probe.reachedBy().getFirst()));
+                return withSuccess(probe, at);
             }
+            boolean seemsHidden = overUnprovenDetour || probe.direct() == ProbeOutcome.HIDDEN;
+            return withFailure(seemsHidden, at);
+        }
+
+        private ManagerHistory withSuccess(ProbeResult probe, Timestamp at) {
+            Optional<Timestamp> now = Optional.of(at);
+            boolean endsOutage =
+                    unreachableSince.isPresent() && unreachableSince.get().hasReachedAge(MIN_OUTAGE, at);
+            boolean reachedDirectly = probe.direct() == ProbeOutcome.ANSWERS;
+            Optional<String> peer = reachedDirectly
+                    ? Optional.empty()
+                    : Optional.of(probe.reachedBy().getFirst());
+            return new ManagerHistory(
+                    /* probedAt= */ now,
+                    /* reachedAt= */ now,
+                    /* unreachableSince= */ Optional.empty(),
+                    endsOutage ? now : returnedAt,
+                    /* hiddenAt= */ Optional.empty(),
+                    /* reachedBy= */ peer);
+        }
+
+        private ManagerHistory withFailure(boolean seemsHidden, Timestamp at) {
+            Optional<Timestamp> now = Optional.of(at);
             // During a long gap between probes, such as a suspend of this host, the manager may have been up.
             boolean noGap = probedAt.isPresent() && probedAt.get().isFresh(SwarmSnapshot.MAX_AGE, at);
             boolean outageContinues = noGap && unreachableSince.isPresent();
-            boolean seemsHidden = overUnprovenDetour || probe.direct() == ProbeOutcome.HIDDEN;
             return new ManagerHistory(
                     now,
                     reachedAt,
@@ -114,12 +128,7 @@ public record ProbeHistory(
 
     ProbeHistory update(Observation observation, World world) {
         if (observation instanceof Observation.RoundCompleted round && !managers.isEmpty()) {
-            Map<Endpoint, ManagerHistory> next = new HashMap<>(managers);
-            next.keySet()
-                    .removeIf(manager -> SuspectedQuorumLoss.hasUndoubtedLeader(world)
-                            || !round.activeQueries().contains(new Query.ProbeManager(manager).key()));
-            return new ProbeHistory(
-                    Collections.unmodifiableMap(next), provenDetours, oneWayPartitionAt, foundUnreachableRouter);
+            return retainProbedManagers(round.activeQueries(), world);
         }
         if (observation instanceof Observation.QueryCompleted<?> completed) {
             if (completed.query() instanceof Query.ProbeManager(Endpoint manager)
@@ -150,7 +159,21 @@ public record ProbeHistory(
         // Only the Swarm's interface is known to work. A failed probe over an untested bridge or VPN proves nothing.
         boolean overUnprovenDetour = detour.isPresent() && !provenDetours.contains(detour.get());
         Map<Endpoint, ManagerHistory> next = new HashMap<>(managers);
-        next.put(manager, managers.getOrDefault(manager, ManagerHistory.NEVER).update(probe, overUnprovenDetour, at));
+        next.put(
+                manager,
+                managers.getOrDefault(manager, ManagerHistory.NEVER_PROBED).update(probe, overUnprovenDetour, at));
+        return withManagers(next);
+    }
+
+    private ProbeHistory retainProbedManagers(Set<Query.Key> activeQueries, World world) {
+        boolean leaderIsBack = SuspectedQuorumLoss.hasUndoubtedLeader(world);
+        Map<Endpoint, ManagerHistory> next = new HashMap<>(managers);
+        next.keySet()
+                .removeIf(manager -> leaderIsBack || !activeQueries.contains(new Query.ProbeManager(manager).key()));
+        return withManagers(next);
+    }
+
+    private ProbeHistory withManagers(Map<Endpoint, ManagerHistory> next) {
         return new ProbeHistory(
                 Collections.unmodifiableMap(next), provenDetours, oneWayPartitionAt, foundUnreachableRouter);
     }

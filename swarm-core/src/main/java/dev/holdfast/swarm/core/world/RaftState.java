@@ -6,6 +6,7 @@ import dev.holdfast.swarm.core.cluster.SwarmNode;
 import dev.holdfast.swarm.core.cluster.SwarmSnapshot;
 import dev.holdfast.swarm.core.peer.StateVersion;
 import dev.holdfast.swarm.core.time.Timed;
+import dev.holdfast.swarm.core.time.Timestamp;
 import java.time.Duration;
 import java.util.Optional;
 
@@ -28,8 +29,8 @@ public record RaftState(String nodeId, String clusterId, StateVersion version, l
     static final RaftState INITIAL = new RaftState("", "", StateVersion.INITIAL, 0);
 
     /**
-     * The state is forgotten only after this time outside a Swarm, because a stopping daemon briefly reports that
-     * too.
+     * How long Docker must report "not in a Swarm" before the state is forgotten. A stopping daemon briefly reports
+     * the same.
      */
     private static final Duration INACTIVE_DEBOUNCE = Duration.ofMinutes(1);
 
@@ -43,7 +44,8 @@ public record RaftState(String nodeId, String clusterId, StateVersion version, l
     public long countMissingEntries(long lastIndex) {
         // The log index is preferred, because the version's index advances only when a node changes.
         long missing = (lastLogIndex > 0 ? lastLogIndex : version.index()) - lastIndex;
-        return lastIndex > 0 && missing > MAX_ENTRIES_IN_FLIGHT ? missing : 0;
+        boolean logReadable = lastIndex > 0;
+        return logReadable && missing > MAX_ENTRIES_IN_FLIGHT ? missing : 0;
     }
 
     RaftState update(Observation.QueryCompleted<?> completed, Timed<DockerState.PollResult> poll, World world) {
@@ -53,13 +55,13 @@ public record RaftState(String nodeId, String clusterId, StateVersion version, l
         }
         return switch (snapshot.state()) {
             // Docker deletes the Raft data of a node that becomes a worker.
-            case WORKER -> new RaftState(snapshot.nodeId(), clusterId, StateVersion.INITIAL, 0);
+            case WORKER -> withoutData(snapshot.nodeId(), clusterId);
             case INACTIVE -> poll.wasUnchangedFor(INACTIVE_DEBOUNCE) ? INITIAL : this;
             case HAS_LEADER -> updateWithLeader(poll, world);
             default -> {
                 boolean sameNode =
                         snapshot.nodeId().isEmpty() || snapshot.nodeId().equals(nodeId);
-                yield sameNode ? this : new RaftState(snapshot.nodeId(), "", StateVersion.INITIAL, 0);
+                yield sameNode ? this : withoutData(snapshot.nodeId(), /* clusterId= */ "");
             }
         };
     }
@@ -69,29 +71,38 @@ public record RaftState(String nodeId, String clusterId, StateVersion version, l
         String cluster = snapshot.cluster().map(ClusterFacts::id).orElse(clusterId);
         boolean sameIdentity = snapshot.nodeId().equals(nodeId) && (clusterId.isEmpty() || cluster.equals(clusterId));
         RaftState previous = sameIdentity ? this : INITIAL;
-        // The index on disk is trusted only if it was read between two polls that both showed a leader.
-        long indexOnDisk = world.queryResults()
-                .get(new Query.GetLocalFacts())
-                .filter(facts -> !facts.requestedAt().isBefore(poll.unchangedSince()))
-                .map(facts -> facts.value().lastIndex())
-                .orElse(0L);
+        Optional<Long> indexOnDisk = findIndexOnDisk(poll, world);
         long epoch = Math.max(
                 previous.version.epoch(),
                 snapshot.selfIsLeader() ? ownEpoch(poll, world) : epochOfLeader(poll, cluster, world.peers()));
+        // A force may continue from older state, so the index of the previous epoch does not carry over.
         long index = epoch > previous.version.epoch() ? 0 : previous.version.index();
-        if (indexOnDisk > 0 && world.docker().isSoleManager()) {
-            // A sole manager may have been restored from a backup. Managers that join it get the true, lower index.
-            index = Math.min(index, indexOnDisk);
+        if (indexOnDisk.isPresent() && world.docker().isSoleManager()) {
+            // If a sole manager was restored from a backup, the remembered index is too high. Managers that join
+            // later would get the true index, and their state would wrongly seem older than this one.
+            index = Math.min(index, indexOnDisk.get());
         }
         return new RaftState(
                 snapshot.nodeId(),
                 cluster,
                 new StateVersion(epoch, Math.max(index, snapshot.raftIndex())),
-                indexOnDisk > 0 ? indexOnDisk : previous.lastLogIndex);
+                indexOnDisk.orElse(previous.lastLogIndex));
+    }
+
+    /** Returns the last index of the Raft log, if it was read between two polls that both showed a leader. */
+    private static Optional<Long> findIndexOnDisk(Timed<DockerState.PollResult> poll, World world) {
+        Timestamp hasLeaderSince = poll.unchangedSince();
+        return world.queryResults()
+                .get(new Query.GetLocalFacts())
+                .filter(facts -> !facts.requestedAt().isBefore(hasLeaderSince))
+                .map(facts -> facts.value().lastIndex())
+                .filter(index -> index > 0);
     }
 
     /** Returns the epoch that a force on this node has started, whether an operator or the agent ran it. */
     private long ownEpoch(Timed<DockerState.PollResult> poll, World world) {
+        // An operator's force counts only if the agent might have forced too. Otherwise a force on an isolated
+        // manager would make its outdated state outrank the real Swarm.
         if (ForeignForceDetector.detectsForce(poll, world)
                 && ForeignForceDetector.wasJustified(poll.value().snapshot(), world)) {
             return Math.min(version.epoch() + 1, StateVersion.MAX_EPOCH);
@@ -110,6 +121,7 @@ public record RaftState(String nodeId, String clusterId, StateVersion version, l
         if (leader.isEmpty() || !isRaftMember) {
             return 0;
         }
+        // A report from after the poll might include a later force, whose state this node has not received.
         return peers.findByManager(leader.get())
                 .filter(peer -> !poll.requestedAt().isBefore(peer.reportedAt()))
                 .map(KnownPeers.Peer::report)
@@ -119,5 +131,9 @@ public record RaftState(String nodeId, String clusterId, StateVersion version, l
                 .map(report -> report.stateVersion().epoch())
                 .filter(epoch -> epoch <= StateVersion.MAX_EPOCH)
                 .orElse(0L);
+    }
+
+    private static RaftState withoutData(String nodeId, String clusterId) {
+        return new RaftState(nodeId, clusterId, StateVersion.INITIAL, /* lastLogIndex= */ 0);
     }
 }

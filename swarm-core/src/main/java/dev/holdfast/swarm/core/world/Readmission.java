@@ -53,24 +53,30 @@ public final class Readmission {
         NodeRoles roles = world.persistentState().nodeRoles();
         Optional<SwarmNode> node = world.node(nodeId);
         if (node.isEmpty()) {
-            return new NodeStatus(NodeStatus.Kind.ABSENT, roles.byNodeId().get(nodeId) == NodeRoles.ListedRole.WORKER);
+            boolean demoted = roles.byNodeId().get(nodeId) == NodeRoles.ListedRole.WORKER;
+            return new NodeStatus(NodeStatus.Kind.ABSENT, demoted);
         }
         if (roles.roleOf(node.get(), world) == NodeRoles.ListedRole.WORKER) {
-            return new NodeStatus(NodeStatus.Kind.WORKER, true);
+            return new NodeStatus(NodeStatus.Kind.WORKER, /* demoted= */ true);
         }
         if (node.get().membership() != SwarmNode.Membership.MANAGER) {
-            return new NodeStatus(NodeStatus.Kind.LIMBO, false);
+            // The node has the manager role but is not in Raft, or was demoted only for its rejoin.
+            return new NodeStatus(NodeStatus.Kind.LIMBO, /* demoted= */ false);
         }
-        return new NodeStatus(node.get().isHealthy() ? NodeStatus.Kind.REACHABLE : NodeStatus.Kind.UNREACHABLE, false);
+        return new NodeStatus(
+                node.get().isHealthy() ? NodeStatus.Kind.REACHABLE : NodeStatus.Kind.UNREACHABLE, /* demoted= */ false);
     }
 
     /**
      * Returns whether the host's former node must leave Raft before the host joins again. The Swarm must keep its
      * quorum even if the new manager fails right after joining.
+     *
+     * <p>For example, with two of three managers reachable, a join makes four members. If the new one fails, two votes
+     * are no majority. Demoting the former node first keeps the group at three.
      */
     public static boolean mustDemoteFirst(World world, String nodeId) {
-        return !nodeStatus(world, nodeId).demoted()
-                && world.node(nodeId).flatMap(SwarmNode::manager).isPresent()
-                && !Quorum.ofReachable(world.managers()).withExtraMember(false).hasMajority();
+        boolean stillInRaft = world.node(nodeId).flatMap(SwarmNode::manager).isPresent();
+        Quorum ifNewManagerFails = Quorum.ofReachable(world.managers()).withExtraMember(/* voting= */ false);
+        return !nodeStatus(world, nodeId).demoted() && stillInRaft && !ifNewManagerFails.hasMajority();
     }
 }

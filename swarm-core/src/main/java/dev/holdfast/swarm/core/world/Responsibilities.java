@@ -45,17 +45,20 @@ public record Responsibilities(Optional<Timestamp> masterSince, List<Timed<Obser
 
     /** Returns the requests with {@code latest} replacing the same agent's earlier request of that type. */
     private List<Timed<Observation.PeerRequested>> requestsWith(Observation.PeerRequested latest, Timestamp now) {
-        Timestamp since = peerRequests.stream()
+        Timestamp firstRequestedAt = peerRequests.stream()
                 .filter(earlier -> earlier.value().equals(latest))
                 .map(Timed::unchangedSince)
                 .findFirst()
                 .orElse(now);
-        Stream<Timed<Observation.PeerRequested>> others = peerRequests.stream()
-                .filter(earlier -> !earlier.value().agent().equals(latest.agent())
-                        || earlier.value().request().getClass()
-                                != latest.request().getClass());
-        return Stream.concat(others, Stream.of(new Timed<>(latest, now, now, since)))
+        Stream<Timed<Observation.PeerRequested>> others =
+                peerRequests.stream().filter(earlier -> !hasSameSenderAndType(earlier.value(), latest));
+        return Stream.concat(others, Stream.of(new Timed<>(latest, now, now, firstRequestedAt)))
                 .limit(MAX_REQUESTS)
                 .toList();
+    }
+
+    private static boolean hasSameSenderAndType(Observation.PeerRequested first, Observation.PeerRequested second) {
+        return first.agent().equals(second.agent())
+                && first.request().getClass() == second.request().getClass();
     }
 }

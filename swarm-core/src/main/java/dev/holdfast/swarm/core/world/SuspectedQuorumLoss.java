@@ -28,6 +28,7 @@ public record SuspectedQuorumLoss(List<Manager> unreachableManagers, Timestamp s
     /** If Docker still has a leader after this time, only the agents are down and the managers are fine. */
     private static final Duration SUSPICION_TIMEOUT = Duration.ofMinutes(1);
 
+    /** Returns the suspicion if this node is a manager, and the managers that remain have just lost their majority. */
     public static Optional<SuspectedQuorumLoss> detect(World world) {
         if (world.peers().all().stream().noneMatch(peer -> hasJustStoppedReporting(peer, world.now()))) {
             return Optional.empty();
@@ -36,27 +37,30 @@ public record SuspectedQuorumLoss(List<Manager> unreachableManagers, Timestamp s
         List<Timestamp> lastReportTimes = new ArrayList<>();
         for (Manager manager : Manager.without(world.managers(), world.nodeId())) {
             Optional<KnownPeers.Peer> agent = world.peers().findByManager(manager);
-            boolean unreachable = agent.map(
-                            peer -> !peer.reportedAt().isWithin(KnownPeers.PRESENCE_TIMEOUT, world.now()))
-                    .orElse(!manager.isReachable());
+            boolean unreachable =
+                    agent.map(peer -> isReportOverdue(peer, world.now())).orElse(!manager.isReachable());
             if (unreachable) {
                 missing.add(manager);
                 agent.filter(peer -> hasJustStoppedReporting(peer, world.now()))
                         .ifPresent(peer -> lastReportTimes.add(peer.reportedAt()));
             }
         }
-        boolean quorumLost = !lastReportTimes.isEmpty()
-                && world.ownManager().isPresent()
-                && !Quorum.of(world.managers(), manager -> !missing.contains(manager))
-                        .hasMajority();
-        return quorumLost
-                ? Optional.of(new SuspectedQuorumLoss(missing, Collections.max(lastReportTimes)))
-                : Optional.empty();
+        boolean isManager = world.ownManager().isPresent();
+        Quorum remaining = Quorum.of(world.managers(), manager -> !missing.contains(manager));
+        if (lastReportTimes.isEmpty() || !isManager || remaining.hasMajority()) {
+            return Optional.empty();
+        }
+        return Optional.of(new SuspectedQuorumLoss(missing, Collections.max(lastReportTimes)));
     }
 
+    private static boolean isReportOverdue(KnownPeers.Peer peer, Timestamp now) {
+        return peer.reportedAt().hasReachedAge(KnownPeers.PRESENCE_TIMEOUT, now);
+    }
+
+    /** Ignores an announced shutdown, because a manager can keep running without its agent. */
     private static boolean hasJustStoppedReporting(KnownPeers.Peer peer, Timestamp now) {
         return peer.shutDownAt().isEmpty()
-                && !peer.reportedAt().isWithin(KnownPeers.PRESENCE_TIMEOUT, now)
+                && isReportOverdue(peer, now)
                 && peer.reportedAt().isWithin(SUSPICION_TIMEOUT, now);
     }
 

@@ -28,15 +28,18 @@ import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
 /**
- * Records which services ran on which nodes when the Swarm last had a leader. Docker lists no tasks without a
- * leader, but that is when the agent must know which services are down and where their data is. Part of the
- * {@link PersistentState}.
+ * Records which services ran on which nodes when the Swarm last had a leader. Docker lists no tasks without a leader,
+ * but that is when the agent must know which services are down and where their data is. Part of the {@link
+ * PersistentState}.
+ *
+ * <p>While there is a leader, {@link #update} rebuilds the map in three steps, each based on the one before: the
+ * nodes, the services on those nodes, and the nodes that hold their data. Without a leader the map is frozen.
  *
  * @param nodeId this node's id at that time; if the id has changed since, only the data nodes are still valid
  * @param nodes the nodes by id
  * @param services the services that should have tasks, sorted by name
- * @param dataNodes the nodes with local data, by service name rather than id, because volumes survive
- *     {@code docker stack rm}
+ * @param dataNodes the nodes with local data, by service name rather than id, because volumes survive {@code docker
+ *     stack rm}
  */
 public record TaskMap(
         String nodeId, Map<String, Node> nodes, List<Service> services, Map<String, DataNodes> dataNodes) {
@@ -88,6 +91,7 @@ public record TaskMap(
             if (!host.equalsIgnoreCase(other.host) || address.equals(other.address)) {
                 return false;
             }
+            // If one entry appeared later, it may be a rejoin, so the old entry gets time to be listed as down.
             Instant bothListedAt = Collections.max(List.of(firstListedAt, other.firstListedAt));
             boolean listedTogether = firstListedAt.equals(other.firstListedAt);
             Instant checkTime = listedTogether ? bothListedAt : bothListedAt.plus(STALE_READY_TIME);
@@ -166,13 +170,15 @@ public record TaskMap(
         if (snapshot == null || snapshot.nodes().isEmpty() || workload == null) {
             return this;
         }
-        TaskMap next = new TaskMap(
-                snapshot.nodeId(), buildNodes(snapshot.nodes(), world.now().wall()), services, dataNodes);
-        if (isPoll && next.equals(this)) {
+        Map<String, Node> newNodes = buildNodes(snapshot.nodes(), world.now().wall());
+        TaskMap withNewNodes = new TaskMap(snapshot.nodeId(), newNodes, services, dataNodes);
+        // A poll only brings news about nodes. If there is none, the costly steps below are skipped.
+        if (isPoll && withNewNodes.equals(this)) {
             return this;
         }
-        List<Service> activeServices = next.buildServices(workload, snapshot, world);
-        next = new TaskMap(next.nodeId, next.nodes, activeServices, buildDataNodes(workload, activeServices, next));
+        List<Service> newServices = withNewNodes.buildServices(workload, snapshot, world);
+        Map<String, DataNodes> newDataNodes = buildDataNodes(workload, newServices, withNewNodes);
+        TaskMap next = new TaskMap(snapshot.nodeId(), newNodes, newServices, newDataNodes);
         return next.equals(this) ? this : next;
     }
 
@@ -227,10 +233,7 @@ public record TaskMap(
             SwarmService spec = service.spec();
             Service previous = previousById.get(spec.id());
             Set<String> running = Set.copyOf(service.nodeIds());
-            DataLocation reported = running.stream()
-                    .map(node -> reports.getOrDefault(node, Map.of()).get(spec.id()))
-                    .filter(Objects::nonNull)
-                    .max(Comparator.naturalOrder())
+            DataLocation reported = findDataLocation(spec.id(), running, reports)
                     .orElse(previous == null ? DataLocation.NONE : previous.dataLocation());
             boolean mayStartHere =
                     eligible.getOrDefault(spec.id(), nodes.keySet()).contains(nodeId)
@@ -238,6 +241,8 @@ public record TaskMap(
             if (running.isEmpty()
                     && previous != null
                     && hasJustLostNode(previous, world.now().wall())) {
+                // If the quorum is lost before Swarm reschedules the service, the service must still count as one
+                // that a heal would bring back.
                 running = previous.runningOn();
             }
             result.add(new Service(
@@ -250,10 +255,22 @@ public record TaskMap(
         return List.copyOf(result);
     }
 
+    /** Returns the most restrictive data location that any of the given nodes reports for the service. */
+    private static Optional<DataLocation> findDataLocation(
+            String serviceId, Set<String> nodeIds, Map<String, Map<String, DataLocation>> reports) {
+        return nodeIds.stream()
+                .map(node -> reports.getOrDefault(node, Map.of()).get(serviceId))
+                .filter(Objects::nonNull)
+                .max(Comparator.naturalOrder());
+    }
+
     /**
      * Returns whether the service's data is tied to a host. Hosts may mount different file systems at the same path,
-     * so data counts as shared only if it is shared where the service runs, and also on this host if the service
-     * could start here.
+     * so data counts as shared only if it is shared where the service runs, and also on this host if the service could
+     * start here.
+     *
+     * @param spec the service, whose data flags tell how its mounts look on this host
+     * @param reported how the mounts look on the hosts that run the service
      */
     private static boolean hasLocalData(SwarmService spec, DataLocation reported, boolean mayStartHere) {
         return switch (reported) {
@@ -324,7 +341,8 @@ public record TaskMap(
         Map<String, DataNodes> result = new TreeMap<>();
         for (SwarmService spec : workload.services()) {
             DataNodes previous = Objects.requireNonNullElse(removed.remove(spec.name()), DataNodes.EMPTY);
-            if (hasLocalDataById.getOrDefault(spec.id(), spec.localData()) && spec.replicas() >= 0) {
+            boolean replicated = spec.replicas() >= 0;
+            if (replicated && hasLocalDataById.getOrDefault(spec.id(), spec.localData())) {
                 result.put(
                         spec.name(),
                         previous.withRenamedHosts(newHostNames).update(spec, tasksOf.apply(spec), next::hostOf));

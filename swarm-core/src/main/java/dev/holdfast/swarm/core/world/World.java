@@ -77,7 +77,8 @@ public record World(
                 docker.update(observation),
                 persistentState,
                 transientState);
-        // The derived state is updated second, because it reads the components that were updated above.
+        // The derived state is updated second. Each of its parts sees the new values of the components above, but the
+        // old values of all derived state, so the order among those parts does not matter.
         return new World(
                 time,
                 next.config,
@@ -107,8 +108,7 @@ public record World(
 
     /** Returns whether every requested query has a result, however old. */
     public boolean hasResults(List<PollRequest> requests) {
-        return requests.isEmpty()
-                || requests.stream().allMatch(request -> result(request.query()).isPresent());
+        return requests.stream().allMatch(request -> result(request.query()).isPresent());
     }
 
     public boolean hasLeader() {

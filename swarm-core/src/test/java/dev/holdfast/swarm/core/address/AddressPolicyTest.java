@@ -52,14 +52,39 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /**
- * Tests how hosts rate their {@link Fitness} to hold a virtual address: {@code FIT}, {@code OUTDONE} if another
- * host would serve the address better, or {@code UNFIT} if no local container serves it.
+ * Tests how hosts rate their {@link Fitness} to hold a virtual address: {@code FIT}, {@code OUTDONE} if another host
+ * would serve the address better, or {@code UNFIT} if no local container serves it.
  *
- * <p>The fixture has the manager {@code a} and the workers {@code b} and {@code c}, which exchange reports and
- * probe each other's ports every second. Initially, {@code a} holds the address, and a global service answers on
- * ports 80 and 443 of every host.
+ * <p>The fixture has the manager {@code a} and the workers {@code b} and {@code c}, which exchange reports and probe
+ * each other's ports every second. Initially, {@code a} holds the address, and a global service answers on ports 80
+ * and 443 of every host.
+ *
+ * <p>The address starts as {@code CONFIGURED}, which containers cannot claim. A {@code SERVICE} address exists only
+ * for containers, and a {@code SHARED} address is both. No VRRP runs: the address moves only if a test moves it.
+ * Findings are the warnings that a host shows to operators.
  */
 class AddressPolicyTest {
+    /** The time until a closed port lowers the rating: it is probed, reported, and debounced for 1.5 s. */
+    private static final int DOWNGRADE_SECONDS = 4;
+
+    /** The time until a closed port causes a finding: it is probed, reported, and tolerated for 9 s. */
+    private static final int WARNING_SECONDS = 12;
+
+    /** How long the ports must answer again before the rating recovers. */
+    private static final int RECOVERY_SECONDS = 30;
+
+    /** How long an address stays reserved for a service that has no container. */
+    private static final int OWNER_GRACE_SECONDS = 30;
+
+    /** How long the holder keeps an address after the last container has gone. */
+    private static final int REPLACEMENT_SECONDS = 5;
+
+    /** Enough rounds for a change to reach all hosts. */
+    private static final int PROPAGATION_SECONDS = 3;
+
+    /** Longer than all delays, so that a rating is final. */
+    private static final int STEADY_STATE_SECONDS = 60;
+
     private static final String VIP = "10.0.0.70";
     private static final Set<Integer> ALL_PORTS = Set.of(80, 443);
     private static final Set<Integer> NO_PORTS = Set.of();
@@ -119,6 +144,10 @@ class AddressPolicyTest {
             builder.stub(new Query.ListClaimants(), new ApiReply.Ok<>(List.of(containers)));
         }
 
+        void removeContainers() {
+            setContainers();
+        }
+
         AddressTracking.Assessment assessment() {
             return builder.world().addressTracking().assessments().get(VIP);
         }
@@ -161,7 +190,9 @@ class AddressPolicyTest {
                 .ports(ports)
                 .constraints(constraints.toArray(String[]::new))
                 .build();
-        a.builder.stub(new Query.ListServices(), new ApiReply.Ok<>(new Workload(List.of(web), List.of(tasks), true)));
+        a.builder.stub(
+                new Query.ListServices(),
+                new ApiReply.Ok<>(new Workload(List.of(web), List.of(tasks), /* includesEndedTasks= */ true)));
     }
 
     private static Claimant standaloneContainer(String name) {
@@ -173,7 +204,7 @@ class AddressPolicyTest {
     }
 
     private static Claimant.Binding binding(String address, int port) {
-        return new Claimant.Binding(InetAddress.ofLiteral(address), port, true);
+        return new Claimant.Binding(InetAddress.ofLiteral(address), port, /* tcp= */ true);
     }
 
     private static Claimant container(
@@ -226,9 +257,11 @@ class AddressPolicyTest {
         Set<Integer> only80 = Set.of(80);
         Set<Integer> only443 = Set.of(443);
         return Stream.of(
+                // Open ports on a, b and c, and the fitness of each.
                 Arguments.of(NO_PORTS, ALL_PORTS, ALL_PORTS, List.of(OUTDONE, FIT, FIT)),
                 Arguments.of(only80, only80, ALL_PORTS, List.of(OUTDONE, OUTDONE, FIT)),
                 Arguments.of(ALL_PORTS, NO_PORTS, ALL_PORTS, List.of(FIT, OUTDONE, FIT)),
+                // A failure on all hosts gives no reason to move the address.
                 Arguments.of(NO_PORTS, NO_PORTS, NO_PORTS, List.of(FIT, FIT, FIT)),
                 Arguments.of(only80, only80, only80, List.of(FIT, FIT, FIT)),
                 // The lowest port on which the hosts differ decides.
@@ -244,10 +277,10 @@ class AddressPolicyTest {
         a.openPorts = atA;
         b.openPorts = atB;
         c.openPorts = atC;
-        assertThat(runSeconds(2)).containsExactly(FIT, FIT, FIT);
-        assertThat(runSeconds(2)).isEqualTo(expected);
+        assertThat(runSeconds(DOWNGRADE_SECONDS / 2)).as("still debouncing").containsExactly(FIT, FIT, FIT);
+        assertThat(runSeconds(DOWNGRADE_SECONDS / 2)).isEqualTo(expected);
         assertThat(a.findings()).isEmpty();
-        assertThat(runSeconds(8)).isEqualTo(expected);
+        assertThat(runSeconds(WARNING_SECONDS - DOWNGRADE_SECONDS)).isEqualTo(expected);
         assertThat(a.findings().contains(FindingCode.PORTS_SILENT)).isEqualTo(expected.getFirst() == OUTDONE);
     }
 
@@ -256,12 +289,13 @@ class AddressPolicyTest {
         constraints = List.of("node.labels.edge==true");
         deployWeb(SwarmService.GLOBAL, /* ingress= */ false, Map.of());
         a.openPorts = NO_PORTS;
-        assertThat(runSeconds(12)).containsExactly(OUTDONE, FIT, FIT);
+        assertThat(runSeconds(WARNING_SECONDS)).containsExactly(OUTDONE, FIT, FIT);
         assertThat(a.findings()).isEmpty();
     }
 
     @ParameterizedTest
     @CsvSource({
+        // replicas, ingress, essential, fitness of a host whose ports are closed
         "2, true, true, OUTDONE",
         SwarmService.GLOBAL + ", false, true, OUTDONE",
         "2, false, true, FIT",
@@ -272,13 +306,15 @@ class AddressPolicyTest {
             int replicas, boolean ingress, String essential, Fitness expected) {
         deployWeb(replicas, ingress, Map.of("holdfast.essential", essential));
         a.openPorts = NO_PORTS;
-        assertThat(runSeconds(15)).startsWith(expected);
+        assertThat(runSeconds(WARNING_SECONDS + PROPAGATION_SECONDS)).startsWith(expected);
     }
 
     @Test
     void downgradesWorkerCutOffFromOverlayOnceForcedManagerServes() {
         moveAddressTo(b);
         a.openPorts = NO_PORTS;
+        // Host a forces a new cluster, which leaves b alone in its gossip cluster. While a's ports are closed, b
+        // stays fit.
         a.builder.recordAction(ForceFixtures.forceOnHost1(Set.of(), List.of()), Result.SUCCESS);
         b.builder.withDocker(new SnapshotBuilder(SwarmState.WORKER)
                 .nodeId("m2")
@@ -288,9 +324,11 @@ class AddressPolicyTest {
         b.builder.stub(new Query.ListGossipPeers(), new ApiReply.Ok<>(Set.of("10.0.0.2")));
         assertThat(runSeconds(10)).containsExactly(OUTDONE, FIT, FIT);
 
+        // Once a serves, b is downgraded.
         a.openPorts = ALL_PORTS;
-        assertThat(runSeconds(3)).endsWith(OUTDONE, FIT);
+        assertThat(runSeconds(PROPAGATION_SECONDS)).endsWith(OUTDONE, FIT);
 
+        // Host b recovers when its gossip includes a again.
         b.builder.stub(new Query.ListGossipPeers(), new ApiReply.Ok<>(Set.of("10.0.0.1", "10.0.0.2")));
         assertThat(runSeconds(2)).endsWith(FIT, FIT);
     }
@@ -298,7 +336,7 @@ class AddressPolicyTest {
     @Test
     void ignoresFailedProbesOfSinglePeer() {
         b.probesFail = true;
-        assertThat(runSeconds(30)).containsExactly(FIT, FIT, FIT);
+        assertThat(runSeconds(STEADY_STATE_SECONDS)).containsExactly(FIT, FIT, FIT);
     }
 
     @Test
@@ -306,14 +344,14 @@ class AddressPolicyTest {
         a.openPorts = NO_PORTS;
         b.role = ElectionRole.OUT;
         c.role = ElectionRole.LAST_RESORT;
-        assertThat(runSeconds(30)).startsWith(FIT);
+        assertThat(runSeconds(STEADY_STATE_SECONDS)).startsWith(FIT);
     }
 
     @Test
     void handsOverOnPortFailureEvenWithoutQuorum() {
         a.builder.withDocker(SwarmState.NO_LEADER);
         a.openPorts = NO_PORTS;
-        assertThat(runSeconds(4)).startsWith(OUTDONE);
+        assertThat(runSeconds(DOWNGRADE_SECONDS)).startsWith(OUTDONE);
         assertThat(a.assessment().lastHandOver()).isPresent();
     }
 
@@ -322,21 +360,22 @@ class AddressPolicyTest {
         moveAddressTo(b);
         for (int i = 0; i < 3; i++) {
             a.openPorts = NO_PORTS;
-            runSeconds(12);
+            runSeconds(WARNING_SECONDS);
             a.openPorts = ALL_PORTS;
-            assertThat(runSeconds(25)).startsWith(OUTDONE);
+            assertThat(runSeconds(RECOVERY_SECONDS - 5)).startsWith(OUTDONE);
         }
-        assertThat(runSeconds(8)).startsWith(FIT);
+        // The task now stays up for the remaining 5 s.
+        assertThat(runSeconds(5 + PROPAGATION_SECONDS)).startsWith(FIT);
     }
 
     @Test
     void skipsRecoveryDelayIfMasterDoesNotAnswer() {
         moveAddressTo(b);
         a.openPorts = NO_PORTS;
-        runSeconds(12);
+        runSeconds(WARNING_SECONDS);
         a.openPorts = ALL_PORTS;
         b.openPorts = NO_PORTS;
-        assertThat(runSeconds(3)).startsWith(FIT);
+        assertThat(runSeconds(PROPAGATION_SECONDS)).startsWith(FIT);
     }
 
     @Test
@@ -344,7 +383,7 @@ class AddressPolicyTest {
         c.openPorts = NO_PORTS;
         runSeconds(2);
         c.builder.restartAgent();
-        for (int i = 0; i < 60; i++) {
+        for (int i = 0; i < STEADY_STATE_SECONDS; i++) {
             assertThat(runSeconds(1).getLast()).isNotIn(FIT, UNFIT);
         }
         c.openPorts = ALL_PORTS;
@@ -353,6 +392,7 @@ class AddressPolicyTest {
 
     @ParameterizedTest
     @CsvSource({
+        // kind of address, container on a, fitness of a
         "SERVICE, READY, FIT",
         "SERVICE, DOWN, UNFIT",
         "SERVICE, STARTING, OUTDONE",
@@ -372,8 +412,8 @@ class AddressPolicyTest {
     @CsvSource({"SERVICE, UNFIT", "SHARED, FIT"})
     void keepsOnlyConfiguredAddressWhenNoContainerRuns(Kind addressKind, Fitness expected) {
         claimAddressOnAllHosts(addressKind);
-        nodes.forEach(Node::setContainers);
-        assertThat(runSeconds(3)).containsOnly(expected);
+        nodes.forEach(Node::removeContainers);
+        assertThat(runSeconds(PROPAGATION_SECONDS)).containsOnly(expected);
         assertThat(b.findings()).containsExactly(FindingCode.ADDRESS_NOT_SERVED);
     }
 
@@ -382,13 +422,14 @@ class AddressPolicyTest {
         claimAddressOnAllHosts(Kind.SERVICE);
         a.openPorts = NO_PORTS;
         b.builder.stub(new Query.ListClaimants(), new ApiReply.Failed<>(ConnectionFault.NOT_RUNNING, ""));
-        assertThat(runSeconds(12)).containsExactly(OUTDONE, OUTDONE, FIT);
+        assertThat(runSeconds(WARNING_SECONDS)).containsExactly(OUTDONE, OUTDONE, FIT);
         assertThat(a.assessment().lastHandOver()).isPresent();
     }
 
     @Test
     void handsOverWhenRequestBlocksDuringDockerRestart() {
         claimAddressOnAllHosts(Kind.SERVICE);
+        // Docker's event stream ends after the last poll, and no response follows within the timeout of 1.5 s.
         a.builder.advanceClock(Duration.ofMillis(1));
         a.builder
                 .apply(new Observation.DockerEvent(
@@ -420,14 +461,15 @@ class AddressPolicyTest {
     @Test
     void givesAddressToSecondServiceOnlyAfterFirstIsGone() {
         claimAddressOnAllHosts(Kind.SERVICE);
+        // Host c forgets the owner and has the oldest container, but must still accept the owner that a serves.
         c.builder.restartAgent();
         c.setContainers(olderContainer("other", "c", VIP, /* labelFromImage= */ false));
-        assertThat(runSeconds(60)).containsExactly(FIT, FIT, UNFIT);
+        assertThat(runSeconds(STEADY_STATE_SECONDS)).containsExactly(FIT, FIT, UNFIT);
         assertThat(a.findings()).containsExactly(FindingCode.ADDRESS_CLAIMED_TWICE);
-        a.setContainers();
-        b.setContainers();
-        assertThat(runSeconds(20)).containsExactly(UNFIT, UNFIT, UNFIT);
-        assertThat(runSeconds(15)).containsExactly(UNFIT, UNFIT, FIT);
+        a.removeContainers();
+        b.removeContainers();
+        assertThat(runSeconds(OWNER_GRACE_SECONDS - 10)).containsExactly(UNFIT, UNFIT, UNFIT);
+        assertThat(runSeconds(15)).as("after the grace period").containsExactly(UNFIT, UNFIT, FIT);
     }
 
     @Test
@@ -435,11 +477,12 @@ class AddressPolicyTest {
         kind = Kind.SERVICE;
         a.setContainers(standaloneContainer("pihole1"));
         b.setContainers(standaloneContainer("pihole2"));
-        assertThat(runSeconds(3)).containsExactly(FIT, FIT, UNFIT);
+        assertThat(runSeconds(PROPAGATION_SECONDS)).containsExactly(FIT, FIT, UNFIT);
     }
 
     @ParameterizedTest
     @CsvSource({
+        // label (on the service, or on its containers), value, ingress, finding
         "holdfast.address, 10.0.0.70, false, ADDRESS_LABEL_MISPLACED",
         "container:holdfast.address, 10.0.0.70, true, ADDRESS_HIDES_CLIENT",
         "container:holdfast.address, 10.0.0.1, false, ADDRESS_NOT_ALLOWED",
@@ -449,14 +492,14 @@ class AddressPolicyTest {
             String key, String value, boolean ingress, FindingCode expected) {
         claimAddressOnAllHosts(Kind.SERVICE);
         deployWeb(1, ingress, Map.of(key, value));
-        assertThat(runSeconds(15)).containsExactly(FIT, FIT, FIT);
+        assertThat(runSeconds(WARNING_SECONDS + PROPAGATION_SECONDS)).containsExactly(FIT, FIT, FIT);
         assertThat(a.findings()).containsExactly(expected);
     }
 
     @Test
     void ignoresClaimOnAddressThatIsNotAllowed() {
         b.setContainers(webContainer("b", State.READY));
-        assertThat(runSeconds(15)).containsExactly(FIT, FIT, FIT);
+        assertThat(runSeconds(WARNING_SECONDS + PROPAGATION_SECONDS)).containsExactly(FIT, FIT, FIT);
         assertThat(b.findings()).containsExactly(FindingCode.ADDRESS_NOT_ALLOWED);
     }
 
@@ -482,9 +525,9 @@ class AddressPolicyTest {
         a.setContainers(webContainer("a", atA));
         a.openPorts = portOpenAtA ? Set.of(80) : NO_PORTS;
         b.setContainers(webContainer("b", atB));
-        c.setContainers();
-        assertThat(runSeconds(4)).startsWith(expectedA, expectedB);
-        assertThat(runSeconds(60)).startsWith(expectedA, expectedB);
+        c.removeContainers();
+        assertThat(runSeconds(DOWNGRADE_SECONDS)).startsWith(expectedA, expectedB);
+        assertThat(runSeconds(STEADY_STATE_SECONDS)).startsWith(expectedA, expectedB);
     }
 
     @Test
@@ -504,23 +547,27 @@ class AddressPolicyTest {
     @Test
     void keepsAddressBrieflyWhileLastContainerIsReplaced() {
         claimAddressOnAllHosts(Kind.SERVICE);
-        nodes.forEach(Node::setContainers);
+        nodes.forEach(Node::removeContainers);
         b.role = ElectionRole.OUT;
         c.role = ElectionRole.OUT;
-        assertThat(runSeconds(4)).containsExactly(OUTDONE, UNFIT, UNFIT);
-        assertThat(runSeconds(4)).containsExactly(UNFIT, UNFIT, UNFIT);
+        assertThat(runSeconds(REPLACEMENT_SECONDS - 1)).containsExactly(OUTDONE, UNFIT, UNFIT);
+        assertThat(runSeconds(1 + PROPAGATION_SECONDS)).containsExactly(UNFIT, UNFIT, UNFIT);
     }
 
     static Stream<Arguments> portBindings() {
         String hostAddress = "10.0.0.61";
         return Stream.of(
+                // No port is reachable at the virtual address.
                 Arguments.of(List.of(binding(hostAddress, 80)), UNFIT),
                 Arguments.of(List.of(binding("127.0.0.1", 80)), UNFIT),
                 Arguments.of(List.of(binding("::", 80)), UNFIT),
                 Arguments.of(List.of(), UNFIT),
+                // Port 80 is reachable, but the main port (the lowest that is not on loopback) is not.
                 Arguments.of(List.of(binding(hostAddress, 53), binding("0.0.0.0", 80)), OUTDONE),
+                // An explicit binding to the virtual address always suffices.
                 Arguments.of(List.of(binding(VIP, 80)), FIT),
                 Arguments.of(List.of(binding(hostAddress, 22), binding(VIP, 80)), FIT),
+                // The main port is on the wildcard address.
                 Arguments.of(List.of(binding("127.0.0.1", 22), binding("0.0.0.0", 80)), FIT),
                 Arguments.of(List.of(binding("0.0.0.0", 80), binding(hostAddress, 9100)), FIT));
     }

@@ -9,6 +9,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.holdfast.swarm.core.WorldBuilder;
 import dev.holdfast.swarm.core.cluster.ApiReply;
+import dev.holdfast.swarm.core.cluster.SwarmSnapshot;
 import dev.holdfast.swarm.core.cluster.SwarmState;
 import dev.holdfast.swarm.core.cluster.Workload;
 import dev.holdfast.swarm.core.config.HealConfig.RejoinMode;
@@ -37,10 +38,29 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /**
- * Tests each check of the {@link Gate}. Every case starts on manager m1 of a healthy Swarm with three managers,
- * and sets up a situation in which exactly one check blocks the proposed action.
+ * Tests each check of the {@link Gate}. Every case starts on manager m1 of a healthy Swarm with three managers, and
+ * sets up a situation in which exactly one check blocks the proposed action.
+ *
+ * <p>Host N has the node id mN and the agent aN. {@code runSeconds} lets time pass with regular polls of Docker, and
+ * {@code advanceClock} without them. Recording an action as {@code RUNNING} starts the <em>final check</em>, the
+ * stricter pass through the gate right before execution.
  */
 class GateTest {
+
+    /** The window of the rate limit, in which {@link #REMOVE} may run three times. */
+    private static final int RATE_LIMIT_SECONDS = 3600;
+
+    /** The delay after the first failure of {@link #REMOVE}. */
+    private static final int FAILURE_BACKOFF_SECONDS = 30;
+
+    /** The delay after a cancelled attempt. */
+    private static final int CANCEL_BACKOFF_SECONDS = 10;
+
+    /** An agent counts as absent after this time without a report. */
+    private static final int PEER_TIMEOUT_SECONDS = 5;
+
+    /** How long a cluster-wide action stays announced to the other agents after it has ended. */
+    private static final int SETTLE_SECONDS = 30;
 
     private static final Plan.Act RESTART = propose(new Operation.RestartDocker(Set.of(), List.of()));
     private static final Plan.Act DEMOTE = propose(new Operation.Demote("m3"));
@@ -80,6 +100,7 @@ class GateTest {
         }
     }
 
+    /** Wraps the operation in a proposal, whose reason appears as {@code overlay-split} if it is only reported. */
     private static Plan.Act propose(Operation operation) {
         return new Plan.Act(operation, Reason.OVERLAY_SPLIT, "");
     }
@@ -87,7 +108,9 @@ class GateTest {
     private static WorldBuilder healthy() {
         return new WorldBuilder()
                 .withLeader(leader(1), manager(2), manager(3))
-                .stub(new Query.ListServices(), new ApiReply.Ok<>(new Workload(List.of(), List.of(), true)))
+                .stub(
+                        new Query.ListServices(),
+                        new ApiReply.Ok<>(new Workload(List.of(), List.of(), /* includesEndedTasks= */ true)))
                 .receiveReports(report(2, SwarmState.HAS_LEADER))
                 .receiveReports(report(3, SwarmState.HAS_LEADER))
                 .runSeconds(1);
@@ -128,7 +151,7 @@ class GateTest {
                                 .recordAction(REMOVE, Result.UNKNOWN)
                                 .recordAction(REMOVE, Result.FAILURE)
                                 .restartAgent()
-                                .runSeconds(3500)),
+                                .runSeconds(RATE_LIMIT_SECONDS - 100)),
                 new Row(
                         "doubles the backoff after the second failure",
                         Check.LIMIT,
@@ -136,14 +159,14 @@ class GateTest {
                         "wait backoff",
                         builder -> builder.recordAction(REMOVE, Result.FAILURE)
                                 .recordAction(REMOVE, Result.FAILURE)
-                                .runSeconds(59)),
+                                .runSeconds(2 * FAILURE_BACKOFF_SECONDS - 1)),
                 new Row(
                         "backs off after a cancellation",
                         Check.LIMIT,
                         REMOVE,
                         "wait backoff",
                         builder ->
-                                builder.recordAction(REMOVE, Result.CANCELLED).runSeconds(9)),
+                                builder.recordAction(REMOVE, Result.CANCELLED).runSeconds(CANCEL_BACKOFF_SECONDS - 1)),
                 new Row(
                         "refuses when the journal is not writable",
                         Check.JOURNAL,
@@ -160,7 +183,7 @@ class GateTest {
                         Check.FRESH,
                         REMOVE,
                         "wait stale-evidence",
-                        builder -> builder.advanceClock(Duration.ofSeconds(30))),
+                        builder -> builder.advanceClock(SwarmSnapshot.MAX_AGE.multipliedBy(2))),
                 new Row(
                         "waits for a poll newer than the last action",
                         Check.FRESH,
@@ -172,8 +195,10 @@ class GateTest {
                         Check.FRESH,
                         REMOVE,
                         "wait stale-evidence",
-                        builder -> builder.recordAction(REMOVE, Result.RUNNING).advanceClock(Duration.ofSeconds(7))),
+                        builder -> builder.recordAction(REMOVE, Result.RUNNING)
+                                .advanceClock(Gate.FINAL_CHECK_MAX_AGE.plusSeconds(1))),
                 new Row("waits after a suspend", Check.FRESH, REMOVE, "wait stale-evidence", builder -> {
+                    // During a suspend, only the wall clock advances.
                     Timestamp now = builder.world().now();
                     return builder.apply(new Observation.Tick(
                             new Timestamp(now.nanos(), now.wall().plusSeconds(60)),
@@ -206,7 +231,7 @@ class GateTest {
                         Check.QUORUM,
                         RESTART,
                         "refuse would-lose-quorum",
-                        builder -> builder.stopReports("a3").runSeconds(6)),
+                        builder -> builder.stopReports("a3").runSeconds(PEER_TIMEOUT_SECONDS + 1)),
                 new Row(
                         "refuses a restart when a peer misses the final check",
                         Check.QUORUM,
@@ -292,19 +317,28 @@ class GateTest {
         assertThat(Gate.ALL.decide(new FixedRule(propose(new Operation.Remove("m8"))), builder.world()))
                 .isInstanceOf(Plan.Act.class);
         assertThat(Gate.ALL.decide(
-                        new FixedRule(REMOVE), builder.runSeconds(3600).world()))
+                        new FixedRule(REMOVE),
+                        builder.runSeconds(RATE_LIMIT_SECONDS).world()))
                 .isEqualTo(REMOVE);
     }
 
     @Test
-    void announcesActionFromJournalingUntilClusterHasSettled() {
+    void announcesActionForAsLongAsItRuns() {
         assertThat(announcedAction(
-                        healthy().recordAction(RESTART, Result.RUNNING).runSeconds(90)))
+                        healthy().recordAction(RESTART, Result.RUNNING).runSeconds(3 * SETTLE_SECONDS)))
                 .contains(Action.RESTART_ENGINE);
+    }
+
+    @Test
+    void doesNotAnnounceCancelledAction() {
         assertThat(announcedAction(healthy().recordAction(RESTART, Result.CANCELLED)))
                 .isEmpty();
+    }
+
+    @Test
+    void announcesInterruptedActionUntilClusterHasSettled() {
         WorldBuilder crashed = healthy().recordAction(RESTART, Result.UNKNOWN).restartAgent();
-        assertThat(announcedAction(crashed.runSeconds(29))).contains(Action.RESTART_ENGINE);
+        assertThat(announcedAction(crashed.runSeconds(SETTLE_SECONDS - 1))).contains(Action.RESTART_ENGINE);
         assertThat(announcedAction(crashed.runSeconds(1))).isEmpty();
     }
 

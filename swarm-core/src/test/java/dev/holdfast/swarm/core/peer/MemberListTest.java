@@ -14,6 +14,12 @@ class MemberListTest {
     private static final MemberList TWO_HOSTS =
             MemberList.EMPTY.join("a", HOST_A).join("b", HOST_B);
 
+    /** A virtual address that an operator allows containers to claim. */
+    private static final InetAddress ADDRESS = InetAddress.ofLiteral("10.0.0.53");
+
+    private static final MemberList ALLOWED = MemberList.EMPTY.allow(ADDRESS, /* routerId= */ 53);
+    private static final MemberList REVOKED = ALLOWED.disallow(ADDRESS);
+
     private static Member.Details details(String address, boolean signs) {
         return new Member.Details(List.of(address), /* port= */ 9652, List.of(), /* priority= */ 100, signs);
     }
@@ -23,18 +29,30 @@ class MemberListTest {
     }
 
     @Test
-    void keepsLatestChangeOfAllowedAddressWhenMerging() {
-        InetAddress address = InetAddress.ofLiteral("10.0.0.53");
-        MemberList allowed = MemberList.EMPTY.allow(address, 53);
-        MemberList removed = allowed.disallow(address);
+    void adoptsAllowedAddressFromOtherReplica() {
+        assertThat(MemberList.EMPTY.merge(ALLOWED).allows(ADDRESS)).isTrue();
+    }
 
-        assertThat(MemberList.EMPTY.merge(allowed).allows(address)).isTrue();
-        assertThat(allowed.merge(removed)).isEqualTo(removed.merge(allowed));
-        assertThat(removed.merge(allowed).allowedAddresses()).isEmpty();
-        assertThat(removed.allow(address, 7).merge(removed).merge(allowed).allowedAddresses())
-                .containsExactly(new AllowedAddress("10.0.0.53", 7, 3));
-        MemberList otherRouterId = MemberList.EMPTY.allow(address, 54);
-        assertThat(allowed.merge(otherRouterId)).isEqualTo(otherRouterId.merge(allowed));
+    @Test
+    void keepsAddressRevokedWhenMergingStaleReplica() {
+        assertThat(ALLOWED.merge(REVOKED)).isEqualTo(REVOKED.merge(ALLOWED));
+        assertThat(REVOKED.merge(ALLOWED).allowedAddresses()).isEmpty();
+    }
+
+    @Test
+    void keepsAddressThatWasAllowedAgainWhenMergingStaleReplicas() {
+        MemberList allowedAgain = REVOKED.allow(ADDRESS, /* routerId= */ 7);
+
+        // The generation counts the three changes: allowed, revoked, allowed.
+        assertThat(allowedAgain.merge(REVOKED).merge(ALLOWED).allowedAddresses())
+                .containsExactly(new AllowedAddress("10.0.0.53", /* routerId= */ 7, /* generation= */ 3));
+    }
+
+    @Test
+    void convergesWhenTwoHostsAllowAddressWithDifferentRouterIds() {
+        MemberList concurrent = MemberList.EMPTY.allow(ADDRESS, /* routerId= */ 54);
+
+        assertThat(ALLOWED.merge(concurrent)).isEqualTo(concurrent.merge(ALLOWED));
     }
 
     @Test

@@ -4,34 +4,25 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.holdfast.swarm.core.SnapshotBuilder;
 import dev.holdfast.swarm.core.WorldBuilder;
+import dev.holdfast.swarm.core.cluster.SwarmSnapshot;
 import dev.holdfast.swarm.core.cluster.SwarmState;
-import dev.holdfast.swarm.core.peer.AgentReport;
 import dev.holdfast.swarm.core.time.Timestamp;
+import java.net.InetAddress;
 import java.time.Duration;
-import java.time.Instant;
 import java.util.Optional;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** Tests how the {@link World} processes polls of Docker, out-of-order query results and the reports of peers. */
+/**
+ * Tests how the {@link World} processes polls of Docker, and query results that arrive out of order. The {@link
+ * WorldBuilder} has a fake clock; its {@code stub} and {@code withDocker} deliver a result at the current time.
+ */
 class WorldTest {
 
-    private static final Timestamp START = new Timestamp(0, Instant.EPOCH);
-    private static final Timestamp THREE_MINUTES_LATER = START.plus(Duration.ofMinutes(3));
-    private static final KnownPeers.Peer HEALTHY_PEER = KnownPeers.Peer.of(report(SwarmState.HAS_LEADER), START);
-    /** The report of an agent whose polls of Docker hang. */
-    private static final AgentReport STATELESS_REPORT = report(null);
-
-    private static AgentReport report(SwarmState state) {
-        return WorldBuilder.report(2, state);
-    }
-
-    /** Returns the peer's planned outage, assuming that the Swarm has just lost its leader. */
-    private static Optional<String> plannedOutage(KnownPeers.Peer peer, Timestamp now) {
-        return peer.describePlannedOutage(now, now);
-    }
+    /** After a longer gap between two polls, Docker's state may have changed unnoticed. */
+    private static final Duration MAX_POLL_GAP = SwarmSnapshot.MAX_AGE;
 
     private static DockerState.PollResult pollResult(SwarmState state, String nodeId, Optional<String> folder) {
         return new DockerState.PollResult(
@@ -39,7 +30,13 @@ class WorldTest {
     }
 
     @ParameterizedTest
-    @CsvSource({"DOCKER_DOWN, '', false", "INACTIVE, '', false", "WORKER, w1, true", "LOCKED, '', true"})
+    @CsvSource(delimiter = '|', textBlock = """
+        # state before restart | node id | was in a Swarm
+        DOCKER_DOWN            | ''      | false
+        INACTIVE               | ''      | false
+        WORKER                 | w1      | true
+        LOCKED                 | ''      | true
+        """)
     void remembersSwarmMembershipAndDataFolderAcrossRestart(SwarmState state, String nodeId, boolean wasInSwarm) {
         PersistentState persisted = new WorldBuilder()
                 .stub(new Query.PollDocker(), pollResult(state, nodeId, Optional.of("/data/docker")))
@@ -51,81 +48,64 @@ class WorldTest {
         assertThat(persisted.dataFolder()).isEqualTo("/data/docker");
     }
 
-    @ParameterizedTest
-    @CsvSource({"NO_LEADER, 14, true", "NO_LEADER, 16, false", "DOCKER_DOWN, 28, true"})
-    void restartsStateTimerAfterLongGapUnlessDockerIsDown(SwarmState state, int gapSeconds, boolean unchanged) {
+    @Test
+    void keepsStateTimerAcrossShortGap() {
+        assertThat(countsAsUnchanged(SwarmState.NO_LEADER, MAX_POLL_GAP.minusSeconds(1)))
+                .isTrue();
+    }
+
+    @Test
+    void restartsStateTimerAfterLongGap() {
+        assertThat(countsAsUnchanged(SwarmState.NO_LEADER, MAX_POLL_GAP.plusSeconds(1)))
+                .isFalse();
+    }
+
+    @Test
+    void keepsStateTimerAcrossLongGapWhileDockerIsDown() {
+        // Polls of a hanging daemon are far apart only because each one has to time out.
+        assertThat(countsAsUnchanged(SwarmState.DOCKER_DOWN, MAX_POLL_GAP.multipliedBy(2)))
+                .isTrue();
+    }
+
+    /** Polls the same state twice, and returns whether that state is taken to have held throughout the gap. */
+    private static boolean countsAsUnchanged(SwarmState state, Duration gap) {
         World world = new WorldBuilder()
                 .withDocker(state)
-                .advanceClock(Duration.ofSeconds(gapSeconds))
+                .advanceClock(gap)
                 .withDocker(state)
                 .world();
-        assertThat(world.docker().lastPoll().orElseThrow().wasUnchangedFor(Duration.ofSeconds(gapSeconds)))
-                .isEqualTo(unchanged);
+        return world.docker().lastPoll().orElseThrow().wasUnchangedFor(gap);
     }
 
     @Test
     void ignoresResultOfEarlierRequest() {
-        WorldBuilder builder = new WorldBuilder();
-        Timestamp now = builder.world().now();
-        builder.apply(new Observation.QueryCompleted<>(
-                new Query.ListLocalAddresses(), Set.of(), now.minus(Duration.ofSeconds(1)), now));
-        assertThat(builder.world().result(new Query.ListLocalAddresses()).orElseThrow())
-                .isNotEmpty();
-    }
+        var query = new Query.ListLocalAddresses();
+        Set<InetAddress> currentAddresses = Set.of(InetAddress.ofLiteral("10.0.0.1"));
+        WorldBuilder builder = new WorldBuilder().stub(query, currentAddresses);
 
-    @Test
-    void seesNoPlannedOutageInHealthyPeer() {
-        assertThat(plannedOutage(HEALTHY_PEER, START)).isEmpty();
-    }
+        deliverSlowResult(builder, query, Set.of());
 
-    @Test
-    void treatsShutdownAsPlannedDespiteReportInTransit() {
-        KnownPeers.Peer peer = HEALTHY_PEER
-                .withReport(STATELESS_REPORT, START)
-                .withShutdown(START)
-                .withReport(STATELESS_REPORT, START);
-        assertThat(plannedOutage(peer, START)).contains("was shut down");
-    }
-
-    @Test
-    void forgetsShutdownWhenPeerReportsAgainLater() {
-        KnownPeers.Peer peer =
-                HEALTHY_PEER.withShutdown(START).withReport(report(SwarmState.HAS_LEADER), THREE_MINUTES_LATER);
-        assertThat(plannedOutage(peer, THREE_MINUTES_LATER)).isEmpty();
-    }
-
-    @Test
-    void treatsHandOverAsPlannedUntilItExpiresOrIsUndone() {
-        KnownPeers.Peer peer = HEALTHY_PEER.withHandOver(START);
-        assertThat(plannedOutage(peer, START)).contains("has handed its address over");
-        assertThat(peer.describePlannedOutage(START.plus(Duration.ofMinutes(6)), START))
-                .isEmpty();
-        assertThat(plannedOutage(peer.withoutHandOver(), START)).isEmpty();
-    }
-
-    @Test
-    void treatsDockerOutageAsRestartForThreeMinutes() {
-        KnownPeers.Peer down = HEALTHY_PEER.withReport(report(SwarmState.DOCKER_DOWN), START);
-        KnownPeers.Peer hanging = down.withReport(STATELESS_REPORT, START);
-        KnownPeers.Peer restarted = down.withReport(report(SwarmState.NO_LEADER), START);
-        KnownPeers.Peer stillDown = down.withReport(report(SwarmState.DOCKER_DOWN), THREE_MINUTES_LATER);
-
-        assertThat(plannedOutage(down, START).orElseThrow()).startsWith("restarts its engine");
-        assertThat(plannedOutage(hanging, START).orElseThrow()).startsWith("restarts its engine");
-        assertThat(plannedOutage(restarted, START)).isEmpty();
-        assertThat(plannedOutage(stillDown, THREE_MINUTES_LATER)).isEmpty();
+        assertThat(builder.world().result(query)).contains(currentAddresses);
     }
 
     @ParameterizedTest
-    @CsvSource({"HAS_LEADER, NO_LEADER", "NO_LEADER, HAS_LEADER"})
+    @CsvSource(delimiter = '|', textBlock = """
+        # fast poll | slow poll
+        HAS_LEADER  | NO_LEADER
+        NO_LEADER   | HAS_LEADER
+        """)
     void prefersPollWithLeaderWhenPollsOverlap(SwarmState fastPoll, SwarmState slowPoll) {
         WorldBuilder builder = new WorldBuilder().withDocker(fastPoll);
-        Timestamp now = builder.world().now();
-        builder.apply(new Observation.QueryCompleted<>(
-                new Query.PollDocker(),
-                pollResult(slowPoll, "m1", Optional.empty()),
-                now.minus(Duration.ofSeconds(1)),
-                now));
+
+        deliverSlowResult(builder, new Query.PollDocker(), pollResult(slowPoll, "m1", Optional.empty()));
+        // Any sign of a leader must prevent forcing a new cluster, even if it comes from the older request.
         assertThat(builder.world().docker().state()).contains(SwarmState.HAS_LEADER);
+    }
+
+    /** Delivers the result of a request that was sent a second ago, and that a later request has overtaken. */
+    private static <T> void deliverSlowResult(WorldBuilder builder, Query<T> query, T result) {
+        Timestamp now = builder.world().now();
+        Timestamp requestedAt = now.minus(Duration.ofSeconds(1));
+        builder.apply(new Observation.QueryCompleted<>(query, result, requestedAt, now));
     }
 }
