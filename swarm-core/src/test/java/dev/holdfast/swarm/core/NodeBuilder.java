@@ -75,7 +75,7 @@ public final class NodeBuilder {
         return new NodeBuilder(number).state(NodeState.DOWN).build();
     }
 
-    /** Makes the node a manager and a Raft member. */
+    /** Makes the node a manager and a Raft member, with the id, host name and address set so far. */
     public NodeBuilder inRaft(Reachability reachability, boolean isLeader) {
         Endpoint endpoint = new Endpoint(address, Endpoint.SWARM_PORT);
         return role(NodeRole.MANAGER)
@@ -122,6 +122,7 @@ public final class NodeBuilder {
         return this;
     }
 
+    /** Sets the Raft index of the node's last change. */
     public NodeBuilder version(long version) {
         this.version = version;
         return this;

@@ -11,6 +11,7 @@ import dev.holdfast.swarm.core.cluster.SwarmState;
 import dev.holdfast.swarm.core.config.HealConfig;
 import dev.holdfast.swarm.core.config.HealMode;
 import dev.holdfast.swarm.core.config.SwarmConfig;
+import dev.holdfast.swarm.core.config.Witness;
 import dev.holdfast.swarm.core.gate.Gate;
 import dev.holdfast.swarm.core.gate.Round;
 import dev.holdfast.swarm.core.peer.AddressReport;
@@ -51,16 +52,28 @@ import java.util.stream.Stream;
  * clock. A test stubs query results and reports of other agents, lets time pass, and inspects the plans of the
  * real rules. No action is executed.
  *
+ * <p>Unlike in an ordinary builder, each call is an event that the agent observes at once and may remember. Two
+ * calls of {@link #withLeader} are two successive polls of Docker, so their order matters.
+ *
  * <p>Host number N has the node id mN, the host name hostN, the address 10.0.0.N and the agent name aN. The
- * agent under test runs on host 1.
+ * agent under test runs on host 1. Initially it is not the VRRP MASTER, knows no other agent, and has not polled
+ * the Swarm's state. Its storage works, and it has no task containers.
  */
 public final class WorldBuilder {
 
-    public static final ClusterFacts CLUSTER = new ClusterFacts("cluster", false, 4789, Optional.of("ca"), 0);
+    public static final ClusterFacts CLUSTER = new ClusterFacts(
+            "cluster",
+            /* autolock= */ false,
+            /* dataPathPort= */ 4789,
+            /* trustRoot= */ Optional.of("ca"),
+            /* forceRotate= */ 0);
 
     private final Map<Query<?>, Object> stubs = new HashMap<>();
+    /** The reports that are delivered again whenever the clock advances, by agent name. */
     private final Map<String, AgentReport> activeReports = new TreeMap<>();
+    /** Every agent that has ever reported, including those that have stopped, by name. */
     private final Map<String, KnownPeers.Peer> hosts = new TreeMap<>();
+
     private final List<Function<Query<?>, Object>> sensors = new ArrayList<>();
     private World world;
     private long lastEntryId;
@@ -76,7 +89,8 @@ public final class WorldBuilder {
                 start,
                 new SwarmConfig(true, SwarmConfig.DEFAULT_DOCKER_HOST, Optional.empty(), heal, Set.of()),
                 PersistentState.INITIAL);
-        stub(new Query.InspectDaemon(), new ApiReply.Ok<>(new DaemonInfo(Optional.of("first"), Optional.empty())));
+        DaemonInfo daemon = new DaemonInfo(/* runId= */ Optional.of("first"), /* startError= */ Optional.empty());
+        stub(new Query.InspectDaemon(), new ApiReply.Ok<>(daemon));
         stub(new Query.CheckStorage(), StorageStatus.HEALTHY);
         stub(new Query.ListLocalAddresses(), Set.of(InetAddress.ofLiteral("10.0.0.1")));
         stub(new Query.ListTaskContainers(), new ApiReply.Ok<>(List.of()));
@@ -114,14 +128,14 @@ public final class WorldBuilder {
                         "10.0.0." + n,
                         CLUSTER.id(),
                         state == SwarmState.HAS_LEADER ? Optional.of("m1") : Optional.empty(),
-                        new StateVersion(0, 10),
+                        new StateVersion(/* epoch= */ 0, /* index= */ 10),
                         /* lastLogIndex= */ 0),
                 AgentReport.Containers.EMPTY,
                 new AgentReport.Healing(
                         /* observeOnly= */ false,
                         Optional.ofNullable(intent),
-                        Optional.empty(),
-                        Optional.empty(),
+                        /* blocker= */ Optional.empty(),
+                        /* foreignForce= */ Optional.empty(),
                         ForceReport.EMPTY),
                 AddressReport.EMPTY);
     }
@@ -141,7 +155,9 @@ public final class WorldBuilder {
     }
 
     public WorldBuilder withDocker(SwarmSnapshot snapshot) {
-        return stub(new Query.PollDocker(), new DockerState.PollResult(snapshot, Optional.empty(), false));
+        return stub(
+                new Query.PollDocker(),
+                new DockerState.PollResult(snapshot, /* dataFolder= */ Optional.empty(), /* liveRestore= */ false));
     }
 
     /** Delivers a query result now, and again whenever the query is polled. */
@@ -202,8 +218,12 @@ public final class WorldBuilder {
             return apply(new Observation.Tick(now, KnownPeers.DISABLED));
         }
         int agentCount = hosts.size() + 1;
-        KnownPeers peers =
-                new KnownPeers(false, agentCount, List.copyOf(hosts.values()), Set.copyOf(hosts.keySet()), Map.of());
+        KnownPeers peers = new KnownPeers(
+                /* channelDisabled= */ false,
+                agentCount,
+                List.copyOf(hosts.values()),
+                Set.copyOf(hosts.keySet()),
+                /* byAddress= */ Map.of());
         return apply(new Observation.Tick(now, peers));
     }
 
@@ -238,6 +258,7 @@ public final class WorldBuilder {
         }
     }
 
+    /** Delivers the stub's result, or else the first sensor's. Without either, the query stays unanswered. */
     @SuppressWarnings("unchecked")
     private <T> void answer(Query<T> query) {
         Stream.concat(Stream.ofNullable(stubs.get(query)), sensors.stream().map(sensor -> sensor.apply(query)))
@@ -254,18 +275,27 @@ public final class WorldBuilder {
 
     /** Reloads the configuration with this {@code swarm.heal.rejoin}. */
     public WorldBuilder withRejoinMode(HealConfig.RejoinMode mode) {
+        return reloadHealConfig(world.config().heal().witnesses(), mode);
+    }
+
+    /** Reloads the configuration with these {@code swarm.heal.witnesses}. */
+    public WorldBuilder withWitnesses(List<Witness> witnesses) {
+        return reloadHealConfig(witnesses, world.config().heal().rejoin());
+    }
+
+    private WorldBuilder reloadHealConfig(List<Witness> witnesses, HealConfig.RejoinMode rejoinMode) {
         SwarmConfig swarm = world.config();
         HealConfig heal = swarm.heal();
         HealConfig changed = new HealConfig(
                 heal.mode(),
                 heal.hold(),
-                heal.witnesses(),
+                witnesses,
                 heal.backoffMin(),
                 heal.backoffMax(),
                 heal.bootGrace(),
                 heal.patience(),
                 heal.restartCommand(),
-                mode);
+                rejoinMode);
         return apply(new Observation.ConfigReloaded(
                 new SwarmConfig(true, swarm.dockerHost(), swarm.advertiseAddress(), changed, swarm.vips())));
     }

@@ -10,7 +10,7 @@ import dev.holdfast.swarm.core.plan.Action;
 import dev.holdfast.swarm.core.plan.Plan;
 import dev.holdfast.swarm.core.plan.Result;
 import dev.holdfast.swarm.core.reason.Reason;
-import dev.holdfast.swarm.core.rules.RejoinGossipRule;
+import dev.holdfast.swarm.core.rules.DrainRequests;
 import dev.holdfast.swarm.core.rules.Rules;
 import dev.holdfast.swarm.core.services.Recovery;
 import dev.holdfast.swarm.core.time.Timestamp;
@@ -251,7 +251,7 @@ public final class Reconciler {
 
             case PeerRequest.Drain _ -> {
                 submit(new Observation.PeerRequested(requester, request));
-                yield RejoinGossipRule.replyToDrainRequest(requester, world());
+                yield DrainRequests.reply(requester, world());
             }
             case PeerRequest.Dismiss _ -> droppedChanges.dismiss(requester);
 

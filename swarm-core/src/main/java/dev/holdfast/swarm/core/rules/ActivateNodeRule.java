@@ -27,8 +27,9 @@ import java.util.Set;
 import java.util.stream.Collectors;
 
 /**
- * Makes a node that Holdfast drained during a {@link Recovery} active again, once the node is ready and its old
- * tasks have ended.
+ * Makes a node active again that Holdfast drained during the {@link Recovery} from
+ * {@code docker swarm init --force-new-cluster}. Once the node is ready, the rule waits for two things, each
+ * with a timeout: a planned restart of Docker on the node, and the end of the node's old tasks.
  *
  * <p>A host that was only cut off from the network still runs its old tasks. A new task would share their
  * volumes, and their shutdown would remove the new task's overlay network. Every manager applies this rule,
@@ -50,37 +51,48 @@ final class ActivateNodeRule implements Rule {
     @Override
     public Plan decide(World world) {
         Workload workload = world.workload().orElse(null);
-        Plan waiting = Plan.nothingToDo();
         if (workload == null) {
-            return waiting;
+            return Plan.nothingToDo();
         }
+        Plan planWithoutAction = Plan.nothingToDo();
         List<Plan.Act> actions = new ArrayList<>();
         for (SwarmNode node : readyDrainedNodes(world)) {
-            Optional<Timestamp> drainedAt = findOwnDrainTime(node.id(), world);
-            Timestamp readySince = world.transientState().nodeTimers().healthSince(node);
-            Timestamp since = Timestamp.later(readySince, drainedAt.orElse(readySince));
-            Timestamp tasksDeadline = since.plus(oldTasksTimeout(node, workload, world));
-            if (!node.id().equals(world.nodeId())) {
-                // A newly started agent has not yet received the task list from the node's own agent.
-                tasksDeadline = Timestamp.later(
-                        tasksDeadline, world.transientState().startedAt().plus(SwarmSnapshot.MAX_AGE));
+            Optional<Plan> wait = findReasonToWait(node, workload, world);
+            if (wait.isPresent()) {
+                planWithoutAction = wait.get();
+                continue;
             }
-            if (awaitsRestart(node, world) && since.isWithin(MAX_WAIT_FOR_RESTART, world.now())) {
-                waiting = new Plan.Wait(Reason.RECOVERING, node.name(), since.plus(MAX_WAIT_FOR_RESTART));
-            } else if (world.now().isBefore(tasksDeadline)) {
-                waiting = new Plan.Wait(Reason.OLD_TASKS_RUN, node.name(), tasksDeadline);
+            Plan.Act activate = new Plan.Act(new Operation.Activate(node.id()), Reason.OLD_TASKS_ENDED, node.name());
+            // This host's own drains come first, because they have no grace period.
+            if (findOwnDrainTime(node.id(), world).isPresent()) {
+                actions.addFirst(activate);
             } else {
-                Plan.Act activate =
-                        new Plan.Act(new Operation.Activate(node.id()), Reason.OLD_TASKS_ENDED, node.name());
-                // This host's own drains come first, because they have no grace period.
-                if (drainedAt.isPresent()) {
-                    actions.addFirst(activate);
-                } else {
-                    actions.addLast(activate);
-                }
+                actions.addLast(activate);
             }
         }
-        return actions.isEmpty() ? waiting : Rule.firstWithinLimit(actions, world);
+        return actions.isEmpty() ? planWithoutAction : Rule.firstWithinLimit(actions, world);
+    }
+
+    private static Optional<Plan> findReasonToWait(SwarmNode node, Workload workload, World world) {
+        Timestamp readySince = world.transientState().nodeTimers().healthSince(node);
+        Timestamp drainedAt = findOwnDrainTime(node.id(), world).orElse(readySince);
+        Timestamp waitingSince = Timestamp.later(readySince, drainedAt);
+
+        Timestamp restartDeadline = waitingSince.plus(MAX_WAIT_FOR_RESTART);
+        if (awaitsRestart(node, world) && world.now().isBefore(restartDeadline)) {
+            return Optional.of(new Plan.Wait(Reason.RECOVERING, node.name(), restartDeadline));
+        }
+
+        Timestamp tasksDeadline = waitingSince.plus(oldTasksTimeout(node, workload, world));
+        if (!node.id().equals(world.nodeId())) {
+            // A newly started agent has not yet received the task list from the node's own agent.
+            Timestamp reportsDueAt = world.transientState().startedAt().plus(SwarmSnapshot.MAX_AGE);
+            tasksDeadline = Timestamp.later(tasksDeadline, reportsDueAt);
+        }
+        if (world.now().isBefore(tasksDeadline)) {
+            return Optional.of(new Plan.Wait(Reason.OLD_TASKS_RUN, node.name(), tasksDeadline));
+        }
+        return Optional.empty();
     }
 
     private static List<SwarmNode> readyDrainedNodes(World world) {
@@ -97,6 +109,7 @@ final class ActivateNodeRule implements Rule {
                     && entry.operation().equals(new Operation.Activate(nodeId))
                     && !polledAt.isBefore(entry.endedAt());
             if (activatedBeforePoll) {
+                // This host ended its drain, yet a later poll shows a drain. That one must be another host's.
                 return Optional.empty();
             }
             if (entry.wasExecuted()
@@ -108,40 +121,51 @@ final class ActivateNodeRule implements Rule {
         return Optional.empty();
     }
 
+    /** Returns whether the node was drained for a restart of Docker that has not happened yet. */
     private static boolean awaitsRestart(SwarmNode node, World world) {
         if (!node.id().equals(world.nodeId())) {
-            return RejoinGossipRule.awaitsRestart(node, world);
+            return DrainRequests.awaitsRestart(node, world);
         }
         return Recovery.of(world)
                 .filter(recovery -> recovery.phase() != Recovery.Phase.ACTIVATE)
                 .isPresent();
     }
 
-    /** Returns how long to wait at most for the tasks that still run on a drained node, or zero if none runs. */
-    static Duration oldTasksTimeout(SwarmNode node, Workload workload, World world) {
-        Set<String> runningServices = workload.tasks().stream()
-                .filter(task -> task.nodeId().equals(node.id())
-                        && (task.state() == TaskState.RUNNING || task.state() == TaskState.STARTING))
+    /** Returns whether tasks still run on a drained node, or its agent has yet to report whether they do. */
+    static boolean mayRunOldTasks(SwarmNode node, Workload workload, World world) {
+        // An agent lists its tasks only after it has noticed that its old leader is gone.
+        boolean taskListPending = reportsFrom(node, world).stream()
+                .anyMatch(
+                        report -> report.containers().runningServices().isEmpty() && followsOtherLeader(report, world));
+        return taskListPending || !findRunningServices(node, workload, world).isEmpty();
+    }
+
+    private static Set<String> findRunningServices(SwarmNode node, Workload workload, World world) {
+        Set<String> serviceIds = workload.tasks().stream()
+                .filter(task -> task.nodeId().equals(node.id()))
+                .filter(task -> task.state() == TaskState.RUNNING || task.state() == TaskState.STARTING)
                 .map(SwarmTask::serviceId)
                 .collect(Collectors.toCollection(HashSet::new));
         // The leader does not know the tasks that a leader on the other side of a partition started on the node. Only
         // the node's agent reports those.
-        boolean taskListPending = false;
-        for (AgentReport report : world.peerReports(KnownPeers.PRESENCE_TIMEOUT)) {
-            if (!report.nodeId().equals(node.id())) {
-                continue;
-            }
-            Optional<Set<String>> reportedServices = report.containers().runningServices();
-            if (reportedServices.isPresent()) {
-                runningServices.addAll(reportedServices.get());
-            } else if (followsOtherLeader(report, world)) {
-                // The agent lists its tasks only after it has noticed that its old leader is gone.
-                taskListPending = true;
-            }
+        for (AgentReport report : reportsFrom(node, world)) {
+            report.containers().runningServices().ifPresent(serviceIds::addAll);
         }
-        if (runningServices.isEmpty() && !taskListPending) {
+        return serviceIds;
+    }
+
+    private static List<AgentReport> reportsFrom(SwarmNode node, World world) {
+        return world.peerReports(KnownPeers.PRESENCE_TIMEOUT).stream()
+                .filter(report -> report.nodeId().equals(node.id()))
+                .toList();
+    }
+
+    /** Returns how long to wait at most for the old tasks of a drained node. */
+    private static Duration oldTasksTimeout(SwarmNode node, Workload workload, World world) {
+        if (!mayRunOldTasks(node, workload, world)) {
             return Duration.ZERO;
         }
+        Set<String> runningServices = findRunningServices(node, workload, world);
         if (node.id().equals(world.nodeId())) {
             // For this node, the local containers are more current than the leader's task list.
             world.successfulResult(new Query.ListTaskContainers())

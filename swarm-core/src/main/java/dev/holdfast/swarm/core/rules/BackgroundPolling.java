@@ -46,7 +46,8 @@ public final class BackgroundPolling {
         List<PollRequest> requests = new ArrayList<>();
         requests.add(new PollRequest(new Query.PollDocker(), swarmStateInterval(world)));
         requests.add(new PollRequest(new Query.CheckStorage(), canWrite ? SLOW_INTERVAL : NORMAL_INTERVAL));
-        if (!world.nodeId().isEmpty()) {
+        boolean inSwarm = !world.nodeId().isEmpty();
+        if (inSwarm) {
             requests.add(new PollRequest(new Query.ListTaskContainers(), containersInterval(world)));
         }
         if (world.hasLeader()) {
@@ -55,9 +56,9 @@ public final class BackgroundPolling {
         }
         if (world.hasLeader() || (canWrite && isCertainlyNotManager(world))) {
             // A manager saves the join tokens for a later rejoin, and any other node deletes them.
-            Query<Boolean> tokensSynced = new Query.SyncJoinTokens(world.hasLeader());
-            requests.add(new PollRequest(
-                    tokensSynced, world.result(tokensSynced).orElse(false) ? IDLE_INTERVAL : NORMAL_INTERVAL));
+            Query<Boolean> syncTokens = new Query.SyncJoinTokens(world.hasLeader());
+            boolean tokensSynced = world.result(syncTokens).orElse(false);
+            requests.add(new PollRequest(syncTokens, tokensSynced ? IDLE_INTERVAL : NORMAL_INTERVAL));
         }
         requests.addAll(ServiceCheckSchedule.pollRequests(world));
         requests.addAll(ForceEvidence.backgroundPollRequests(world));
@@ -87,6 +88,7 @@ public final class BackgroundPolling {
         return world.successfulResult(new Query.ListTaskContainers()).isPresent() ? IDLE_INTERVAL : NORMAL_INTERVAL;
     }
 
+    /** Returns whether a node or a service has changed recently, after which Swarm may reschedule tasks. */
     private static boolean mayMoveTasks(World world) {
         return Stream.of(Query.EventType.NODE, Query.EventType.SERVICE)
                 .map(world.queryResults().lastEvents()::get)
@@ -103,6 +105,7 @@ public final class BackgroundPolling {
             return URGENT_INTERVAL;
         }
         return switch (state.get()) {
+            // The VRRP MASTER is the host that heals the Swarm, so it needs the freshest data.
             case NO_LEADER -> world.responsibilities().isMaster() ? URGENT_INTERVAL : FAST_INTERVAL;
             case ELECTING, STARTING -> FAST_INTERVAL;
             default -> hasRecentTrouble(world) ? FAST_INTERVAL : NORMAL_INTERVAL;
@@ -122,9 +125,8 @@ public final class BackgroundPolling {
     }
 
     private static boolean isInTrouble(KnownPeers.Peer host, Timestamp now) {
-        return !host.reportedAt().isWithin(KnownPeers.PRESENCE_TIMEOUT, now)
-                || host.report().runsWithoutLeader()
-                || isRecent(host.dockerDownSince(), now);
+        boolean stoppedReporting = !host.reportedAt().isWithin(KnownPeers.PRESENCE_TIMEOUT, now);
+        return stoppedReporting || host.report().runsWithoutLeader() || isRecent(host.dockerDownSince(), now);
     }
 
     private static boolean isRecent(Optional<Timestamp> event, Timestamp now) {

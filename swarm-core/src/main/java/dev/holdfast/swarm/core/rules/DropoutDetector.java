@@ -20,17 +20,19 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * Determines for {@link RejoinRule} whether this manager has dropped out of its Swarm and must leave and join again.
- * The local Docker daemon cannot know that, so the detector asks the agents that have a leader how their leader
- * lists this node.
+ * Determines for {@link RejoinRule} whether this manager has dropped out of its Swarm and must leave and join
+ * again. The local Docker daemon cannot know that, so the detector asks the agents that have a leader how their
+ * leader lists this node.
  *
- * <p>A demoted node stays a worker, because a role changes only on purpose. A node that is no longer listed was
- * removed on purpose too, unless there was a force ({@code docker swarm init --force-new-cluster}) since: the
- * forced Raft state may never have contained the node.
- *
- * <p>Each force increments the cluster's <em>epoch</em>. A <em>fork</em> is a Raft state that lives on beside
- * the forced one, with a lower epoch. A fork with several managers is a working quorum and is kept. Two
- * independent forces produce two forks with the same epoch, of which one rejoins the other.
+ * <p>A <em>force</em> is {@code docker swarm init --force-new-cluster}, and each force increments the cluster's
+ * <em>epoch</em>. A <em>fork</em> is a Raft state that lives on beside the forced one. There are two cases:
+ * <ol>
+ * <li>The local manager no longer runs, and Docker reports a worker or a broken node. The node rejoins, unless
+ * it was demoted or removed on purpose ({@link #interpretStatus}).
+ * <li>The local manager runs, but another agent has a different leader. The node rejoins if its Raft state is
+ * the older fork, if it loses the tie between two forks, or if its address has changed
+ * ({@link #compareRaftStates}).
+ * </ol>
  *
  * @param snapshot the latest state of the local Docker daemon
  * @param ownNode this node as a leader last listed it
@@ -52,6 +54,7 @@ record DropoutDetector(
 
     /** The node has dropped out, according to the named agent. */
     record MustRejoin(Reason cause, String agent) implements Verdict {
+        /** Returns whether the node has a Raft state that is older than the other one, or that has lost the tie. */
         boolean isFork() {
             return cause == Reason.STALE_FORK || cause == Reason.SECOND_FORK;
         }
@@ -88,6 +91,7 @@ record DropoutDetector(
                 && report.swarm().leaderId().filter(docker::wasLastLeader).isPresent();
     }
 
+    /** Returns the query that asks the peer how its leader lists this node. */
     Query.AskPeer nodeStatusQuery(AgentReport peer) {
         return new Query.AskPeer(peer.agent(), new PeerRequest.Standing(ownNode.id()));
     }
@@ -96,8 +100,9 @@ record DropoutDetector(
         if (agentsToAsk.isEmpty() && world.hasLeader()) {
             return new Stay(Plan.nothingToDo());
         }
-        if (agentsToAsk.stream()
-                .anyMatch(peer -> world.result(nodeStatusQuery(peer)).isEmpty())) {
+        boolean repliesPending = agentsToAsk.stream()
+                .anyMatch(peer -> world.result(nodeStatusQuery(peer)).isEmpty());
+        if (repliesPending) {
             return new Stay(new Plan.Wait(Reason.STALE_EVIDENCE, "", world.now()));
         }
         // An agent whose leader lists this node as a regular member overrides all other agents.
@@ -151,8 +156,10 @@ record DropoutDetector(
         return Optional.empty();
     }
 
+    /** Explains why a node stays although its manager no longer runs: no agent with a leader has replied. */
     private Verdict verdictWithoutReply() {
         if (snapshot.state() == SwarmState.BROKEN && snapshot.nodeId().isEmpty()) {
+            // Docker has even lost its node id.
             return refuse(Reason.ZOMBIE, snapshot.detail());
         }
         if (!ownNode.manager()) {
@@ -162,14 +169,18 @@ record DropoutDetector(
         return refuse(hasPeerChannel ? Reason.NO_SURVIVOR : Reason.PEER_CHANNEL_MISSING, snapshot.detail());
     }
 
+    /** Decides for a node whose manager no longer runs, by how the peer's leader lists the node. */
     private Verdict interpretStatus(AgentReport peer, NodeStatus status) {
         boolean broken = snapshot.state() == SwarmState.BROKEN;
         return switch (status.kind()) {
             case REACHABLE -> nothingToDo(Reason.LEADER_REACHES_IT, describeSource(peer));
+            // A role changes only on purpose, so a demoted node stays a worker.
             case WORKER -> nothingToDo(Reason.ON_PURPOSE, describeSource(peer));
             // The node has the manager role, but is no longer a Raft member.
             case LIMBO -> new MustRejoin(broken ? Reason.ERROR : Reason.LIMBO, peer.agent());
             case ABSENT -> {
+                // A force may have continued from a Raft state that never contained this node. Without a force, only a
+                // deliberate removal explains the absence.
                 boolean forcedSince = peer.stateVersion().epoch() > ownNode.epoch();
                 if (forcedSince && !status.demoted()) {
                     yield new MustRejoin(Reason.EVICTED, peer.agent());
@@ -177,7 +188,7 @@ record DropoutDetector(
                 yield nothingToDo(Reason.ON_PURPOSE, "no longer listed, " + describeSource(peer));
             }
             case UNREACHABLE -> {
-                // A broken node cannot start Raft again. Any other node may be about to.
+                // A broken node cannot start Raft again. Any other node may be about to do so.
                 if (broken) {
                     yield new MustRejoin(Reason.ERROR, peer.agent());
                 }
@@ -186,6 +197,7 @@ record DropoutDetector(
         };
     }
 
+    /** Decides for a running manager, by comparing its epoch with the peer's. */
     private Verdict compareRaftStates(AgentReport peer, NodeStatus status) {
         if (status.kind() == NodeStatus.Kind.REACHABLE) {
             return new Stay(Plan.nothingToDo());
@@ -193,14 +205,7 @@ record DropoutDetector(
         long ownEpoch = world.stateVersion().epoch();
         long peerEpoch = peer.stateVersion().epoch();
         if (peerEpoch > ownEpoch) {
-            // Unreachable managers count too: they may return soon.
-            boolean isWorkingQuorum = world.hasLeader() && snapshot.managers().size() > 1;
-            if (isWorkingQuorum && world.config().heal().rejoin() != HealConfig.RejoinMode.FORCE) {
-                return refuse(
-                        Reason.FORK_IS_A_QUORUM,
-                        snapshot.managers().size() + " managers; a newer copy is there, " + describeSource(peer));
-            }
-            return new MustRejoin(Reason.STALE_FORK, peer.agent());
+            return verdictForOlderFork(peer);
         }
         if (!world.hasLeader()) {
             // With equal epochs there was no force, so the leader has every change that this node has.
@@ -213,10 +218,23 @@ record DropoutDetector(
         if (peerEpoch < ownEpoch) {
             return nothingToDo(Reason.AS_IT_SHOULD_BE, peer.agent() + " has an older copy");
         }
+        // Both sides have a leader and the same epoch. Unless that epoch is 0, two hosts have forced independently.
         if (ownEpoch > 0 && losesTieBreak(peer, status)) {
             return new MustRejoin(Reason.SECOND_FORK, peer.agent());
         }
         return refuse(Reason.FORKS_OF_EQUAL_AGE, "the other one is that of " + peer.agent());
+    }
+
+    /** Gives up an older fork. A working quorum of several managers is given up only with {@code rejoin = force}. */
+    private Verdict verdictForOlderFork(AgentReport peer) {
+        // Unreachable managers count too: they may return soon.
+        int managers = snapshot.managers().size();
+        boolean isWorkingQuorum = world.hasLeader() && managers > 1;
+        if (isWorkingQuorum && world.config().heal().rejoin() != HealConfig.RejoinMode.FORCE) {
+            return refuse(
+                    Reason.FORK_IS_A_QUORUM, managers + " managers; a newer copy is there, " + describeSource(peer));
+        }
+        return new MustRejoin(Reason.STALE_FORK, peer.agent());
     }
 
     /**
@@ -228,10 +246,9 @@ record DropoutDetector(
         // state by itself.
         boolean removedByOtherForce = status.kind() == NodeStatus.Kind.LIMBO
                 || (status.kind() == NodeStatus.Kind.ABSENT && !status.demoted());
-        return world.docker().isSoleManager()
-                && removedByOtherForce
-                && (leaderReports.hasSeveralManagers(other)
-                        || other.swarm().leaderId().orElse("").compareTo(snapshot.nodeId()) < 0);
+        boolean otherHasSmallerId = other.swarm().leaderId().orElse("").compareTo(snapshot.nodeId()) < 0;
+        boolean otherWins = leaderReports.hasSeveralManagers(other) || otherHasSmallerId;
+        return world.docker().isSoleManager() && removedByOtherForce && otherWins;
     }
 
     private Verdict notReady() {

@@ -14,8 +14,11 @@ import java.util.List;
 
 /**
  * Heals a lost quorum with {@code docker swarm init --force-new-cluster}, which makes this node the only
- * manager. If another host should heal instead (see {@link HealerSelection}), the rule sends that host a request. An
- * operator's {@code holdfast heal now} is never delegated.
+ * manager.
+ *
+ * <p>Normally the VRRP MASTER heals. It sends a request to another host, the <em>delegate</em>, if that host has
+ * a newer Raft state, or as a <em>substitute</em> if the MASTER cannot heal at all (see
+ * {@link HealerSelection}). An operator's {@code holdfast heal now} is never delegated.
  *
  * @param conditions the preconditions of the command; {@link ForceConditions#ALL} except in tests
  */

@@ -26,12 +26,17 @@ import java.util.Set;
 
 /**
  * Pins services to the hosts that have their data. A pin is a temporary placement constraint; without it, Swarm
- * would restart a stopped task on any node, with an empty volume. {@link UnpinRule} removes the pins.
+ * would restart a stopped task on any node, with an empty volume. {@link UnpinRule} removes the pins. An
+ * operator can <em>release</em> a pin earlier, by removing its constraint.
  *
- * <p>Normally the pins are added automatically before an action that stops tasks. This rule covers the two other
- * cases. A force ({@code docker swarm init --force-new-cluster}) gets its pins afterwards, because services
- * cannot be updated without a leader. And a node that is about to leave and rejoin needs another manager to pin
- * its services.
+ * <p>Normally the pins are added automatically before an action that stops tasks. That is impossible for a force
+ * ({@code docker swarm init --force-new-cluster}), because services cannot be updated without a leader, so a
+ * force only records its <em>planned</em> pins in the journal. This rule adds, in order of priority:
+ * <ol>
+ * <li>right after a force, the planned pins to this host;
+ * <li>once the services are listed, all other pins that the force requires;
+ * <li>the pins for another node that is about to leave and rejoin, and cannot update services itself.
+ * </ol>
  */
 final class PinRule implements Rule {
 
@@ -60,7 +65,7 @@ final class PinRule implements Rule {
         if (workload == null) {
             return Plan.nothingToDo();
         }
-        return findUnsettledForce(world)
+        return findForceNeedingPins(world)
                 .flatMap(force -> DataSafety.planPins(findRemainingPins(force, workload, world)))
                 .or(() -> planPinsForLeavingNode(world))
                 .orElseGet(Plan::nothingToDo);
@@ -79,17 +84,17 @@ final class PinRule implements Rule {
             return List.of();
         }
         boolean urgent = world.successfulResult(new Query.ListServices()).isEmpty()
-                && findUnsettledForce(world)
+                && findForceNeedingPins(world)
                         .filter(force -> force.endedAt().isWithin(RESCHEDULE_WINDOW, world.now()))
                         .isPresent();
         return List.of(new PollRequest(new Query.ListServices(), urgent ? RETRY_INTERVAL : POLL_INTERVAL));
     }
 
     /**
-     * Returns this host's last force if this node is still the only manager, or if the force is recent and has not
-     * failed.
+     * Returns this host's last force if it may still require pins: this node is still the only manager, or the force
+     * is recent and has not failed.
      */
-    private static Optional<ActionHistory.Entry> findUnsettledForce(World world) {
+    private static Optional<ActionHistory.Entry> findForceNeedingPins(World world) {
         return world.history()
                 .lastExecuted(Action.FORCE)
                 .filter(force -> world.docker().isSoleManager()
@@ -102,13 +107,14 @@ final class PinRule implements Rule {
      * seconds, so these pins come from the force's journal entry, without waiting for the list of services.
      */
     private static List<Operation.ServicePin> findUrgentPins(World world) {
-        ActionHistory.Entry force = findUnsettledForce(world).orElse(null);
+        ActionHistory.Entry force = findForceNeedingPins(world).orElse(null);
         if (force == null || !(force.operation() instanceof Operation.Force operation)) {
             return List.of();
         }
         boolean alreadyPinned =
                 world.history().after(force).lastExecuted(Action.PIN).isPresent();
-        if (alreadyPinned || !force.endedAt().isWithin(RESCHEDULE_WINDOW, world.now())) {
+        boolean forceIsRecent = force.endedAt().isWithin(RESCHEDULE_WINDOW, world.now());
+        if (alreadyPinned || !forceIsRecent) {
             return List.of();
         }
         String host = world.node(world.nodeId()).map(SwarmNode::hostname).orElse("");
@@ -119,6 +125,7 @@ final class PinRule implements Rule {
     private static Map<String, Operation.ServicePin> findOutstandingPins(ActionHistory.Entry force, World world) {
         ActionHistory sinceForce = world.history().after(force);
         Map<String, Operation.ServicePin> outstanding = new HashMap<>();
+        // After an unpin, the services have already run with their data again, and the plan is obsolete.
         if (sinceForce.lastExecuted(Action.UNPIN).isEmpty() && force.operation() instanceof Operation.Force operation) {
             operation.pins().forEach(pin -> outstanding.put(pin.serviceId(), pin));
         }
@@ -140,17 +147,18 @@ final class PinRule implements Rule {
         Map<String, TaskMap.Service> services = new HashMap<>();
         taskMap.services().forEach(service -> services.put(service.spec().id(), service));
         List<Operation.ServicePin> pins = new ArrayList<>();
-        for (Operation.ServicePin pin : DataSafety.pinsForForce(world)) {
-            TaskMap.Service service = Objects.requireNonNull(services.get(pin.serviceId()));
-            Operation.ServicePin planned = outstanding.get(pin.serviceId());
+        for (Operation.ServicePin current : DataSafety.pinsForForce(world)) {
+            TaskMap.Service service = Objects.requireNonNull(services.get(current.serviceId()));
+            Operation.ServicePin planned = outstanding.get(current.serviceId());
             boolean mayBeRescheduled =
                     !taskMap.isRunning(service) && !service.spec().isPinReleased();
             if (planned != null) {
-                boolean moveBack = !planned.equals(pin) && shouldMoveBack(service, planned, force, workload, world);
-                pins.add(moveBack ? planned : pin);
-            } else if (mayBeRescheduled && (pinnedByThisHost.contains(pin.serviceId()) || forceIsRecent)) {
+                // The two pins differ if the service has started on another host than the force planned for.
+                boolean moveBack = !planned.equals(current) && shouldMoveBack(service, planned, force, workload, world);
+                pins.add(moveBack ? planned : current);
+            } else if (mayBeRescheduled && (pinnedByThisHost.contains(current.serviceId()) || forceIsRecent)) {
                 // A deploy or a rollback has removed the pin, or the agent did not know the service when it forced.
-                pins.add(pin);
+                pins.add(current);
             }
         }
         return pins;
@@ -168,7 +176,8 @@ final class PinRule implements Rule {
         TaskMap taskMap = world.persistentState().taskMap();
         boolean allowedToMove = service.spec().isDataAbandonedOn(planned.host())
                 || service.spec().isPinReleased();
-        if (allowedToMove || !force.endedAt().isWithin(MOVE_BACK_WINDOW, world.now())) {
+        boolean tooLate = !force.endedAt().isWithin(MOVE_BACK_WINDOW, world.now());
+        if (allowedToMove || tooLate) {
             return false;
         }
         boolean fitsPlannedHost = taskMap.nodes().keySet().stream()

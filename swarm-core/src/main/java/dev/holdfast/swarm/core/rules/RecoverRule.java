@@ -18,9 +18,12 @@ import java.util.List;
 import java.util.Set;
 
 /**
- * Performs the first steps of the {@link Recovery} that follows {@code docker swarm init --force-new-cluster}:
- * drain the nodes, write a Raft snapshot and restart Docker. The later steps have their own rules
- * ({@link ActivateNodeRule}, {@link StartServiceRule}, {@link UnpinRule}), because other hosts need them too.
+ * Performs the first steps of the {@link Recovery} that follows {@code docker swarm init --force-new-cluster} (a
+ * force), which leaves the overlay networks broken: drain the nodes, write a Raft snapshot and restart Docker.
+ * After the restart, the rule drains other nodes that need a restart too ({@link DrainRequests}).
+ *
+ * <p>The later steps have their own rules ({@link ActivateNodeRule}, {@link StartServiceRule},
+ * {@link UnpinRule}), because other hosts need them too.
  */
 final class RecoverRule implements Rule {
     /**
@@ -38,9 +41,12 @@ final class RecoverRule implements Rule {
     }
 
     private static Plan planNextStep(Recovery recovery, World world) {
+        // The steps need a leader. The exception is a stuck daemon: the force has stopped its Swarm node without
+        // starting a new one, so it gets no leader until it restarts.
         if (!world.hasLeader() && !recovery.isStuck()) {
             return Plan.nothingToDo();
         }
+        // The phase depends on whether the daemon has already restarted, which this query reveals.
         if (world.successfulResult(new Query.InspectDaemon()).isEmpty()) {
             return new Plan.Wait(Reason.STALE_EVIDENCE, "", world.now());
         }
@@ -54,11 +60,12 @@ final class RecoverRule implements Rule {
                     // The recovery skips a needed restart only if something blocks it.
                     yield recovery.findRestartBlocker().orElseThrow();
                 }
-                yield RejoinGossipRule.planRequestedDrain(world);
+                yield DrainRequests.planDrain(world);
             }
         };
     }
 
+    /** Returns a drain that records the tasks it stops, so that their services can be started again afterwards. */
     static Plan planDrain(List<SwarmNode> nodes, Set<String> stoppedTaskIds, Reason reason) {
         return new Plan.Act(
                 new Operation.Drain(nodes.stream().map(SwarmNode::id).toList(), stoppedTaskIds),
@@ -67,9 +74,10 @@ final class RecoverRule implements Rule {
     }
 
     private static Plan planRestart(Recovery recovery, World world) {
-        Timestamp until = recovery.lastProgress().plus(TASK_STOP_TIMEOUT);
-        if (recovery.isDrained() && !world.containers().isEmpty() && world.now().isBefore(until)) {
-            return new Plan.Wait(Reason.OLD_TASKS_RUN, "", until);
+        Timestamp stopDeadline = recovery.lastProgress().plus(TASK_STOP_TIMEOUT);
+        boolean tasksAreStopping = recovery.isDrained() && !world.containers().isEmpty();
+        if (tasksAreStopping && world.now().isBefore(stopDeadline)) {
+            return new Plan.Wait(Reason.OLD_TASKS_RUN, "", stopDeadline);
         }
         return DaemonRestart.plan(world, Reason.RECOVERING);
     }
@@ -81,7 +89,7 @@ final class RecoverRule implements Rule {
             return List.of();
         }
         Duration interval = Recovery.isInProgress(world) ? FAST_POLL_INTERVAL : IDLE_POLL_INTERVAL;
-        List<PollRequest> requests = new ArrayList<>(RejoinGossipRule.healerPollRequests(world));
+        List<PollRequest> requests = new ArrayList<>(DrainRequests.pollRequests(world));
         requests.add(new PollRequest(new Query.PollDocker(), interval));
         requests.add(new PollRequest(new Query.InspectDaemon(), interval));
         if (recovery.phase() == Recovery.Phase.RESTART) {

@@ -22,9 +22,16 @@ import java.util.Optional;
 import java.util.stream.Stream;
 
 /**
- * The steps that follow when {@link RejoinRule} has made this node leave its Swarm: join again, copy the old node's
- * labels, reconnect standalone containers to their overlay networks, and record the end. The progress is derived
- * from the journal, so the procedure resumes after a crash of the agent.
+ * The steps that follow when {@link RejoinRule} has made this node leave its Swarm:
+ * <ol>
+ * <li>Join again, under a new node id. A join that hangs is aborted and retried.
+ * <li>Copy the old node's labels to the new node.
+ * <li>Reconnect the standalone containers to their overlay networks.
+ * <li>Record the end in the journal.
+ * </ol>
+ *
+ * <p>The progress is derived from the journal and from Docker's state, so the procedure resumes after a crash of
+ * the agent. An action that a crash has interrupted has the result {@link Result#UNKNOWN}.
  *
  * @param leaveEntry the journal entry of the leave
  * @param leave the leave operation, which carries the old node's identity and settings
@@ -34,8 +41,8 @@ record RejoinProcedure(World world, ActionHistory.Entry leaveEntry, Operation.Le
     /** Time for Docker to complete a leave or a join, which continues even after the API call has timed out. */
     private static final Duration DOCKER_TIMEOUT = Duration.ofMinutes(2);
     /**
-     * For this long the node joins only a Raft state that is at least as new as the one that it left for. The
-     * restriction expires, because that state may be gone or falsely reported.
+     * For this long the node joins only a Raft state that is at least as new as the newest one reported at the time
+     * of the leave. The restriction expires, because that state may be gone or falsely reported.
      */
     private static final Duration NEWEST_STATE_ONLY_PERIOD = Duration.ofMinutes(10);
     /** Attempts to copy the labels. With their backoff, the attempts outlast a leader election. */
@@ -61,14 +68,21 @@ record RejoinProcedure(World world, ActionHistory.Entry leaveEntry, Operation.Le
         }
         boolean surelyLeft = leaveEntry.result() == Result.SUCCESS
                 || steps.lastExecuted(Action.JOIN).isPresent();
-        if (snapshot.nodeId().equals(leave.formerNode().id()) || (state == SwarmState.BROKEN && !surelyLeft)) {
+        // A broken daemon may report no node id, so only the journal shows whether it has left.
+        boolean hasOldNodeId = snapshot.nodeId().equals(leave.formerNode().id());
+        if (hasOldNodeId || (state == SwarmState.BROKEN && !surelyLeft)) {
             return step(new Operation.EndRejoin(), "it never left");
         }
         if (surelyLeft && (state == SwarmState.BROKEN || state == SwarmState.STARTING)) {
-            // Docker keeps trying to join after the API call has returned, and then gives up permanently. The abort
-            // takes effect only after the grace period.
+            // Docker keeps trying to join after the API call has returned. If it gives up, it stays in this state
+            // until the join is aborted. The grace period of the abort leaves a slow join time to succeed.
             return step(new Operation.AbortJoin(), "the engine has not joined");
         }
+        return planStepAfterJoin(snapshot);
+    }
+
+    private Plan planStepAfterJoin(SwarmSnapshot snapshot) {
+        SwarmState state = snapshot.state();
         if (state == SwarmState.HAS_LEADER && !isLabelStepDone()) {
             return step(
                     new Operation.Label(snapshot.nodeId(), leave.formerNode().id()), "");
@@ -79,7 +93,8 @@ record RejoinProcedure(World world, ActionHistory.Entry leaveEntry, Operation.Le
                     new Operation.Attach(pending),
                     "docker network connect " + pending.network() + " " + pending.container());
         }
-        if (pending == null && !snapshot.nodeId().isEmpty()) {
+        boolean hasJoined = !snapshot.nodeId().isEmpty();
+        if (pending == null && hasJoined) {
             return step(new Operation.EndRejoin(), "it has joined again");
         }
         return new Plan.Wait(Reason.REJOINING, "until the engine has left or joined", world.now());
@@ -113,7 +128,8 @@ record RejoinProcedure(World world, ActionHistory.Entry leaveEntry, Operation.Le
     }
 
     private Plan planJoin() {
-        if (world.peers().memberCount() == 0) {
+        boolean hasPeerChannel = world.peers().memberCount() != 0;
+        if (!hasPeerChannel) {
             return new Plan.Refuse(
                     Reason.PEER_CHANNEL_MISSING, "this node has left its swarm and can't ask where to join");
         }
@@ -153,7 +169,8 @@ record RejoinProcedure(World world, ActionHistory.Entry leaveEntry, Operation.Le
         List<String> agents = new ArrayList<>();
         for (AgentReport report : leaders.reports()) {
             long epoch = report.stateVersion().epoch();
-            // An older state with a single manager is about to be discarded, and joining it would prevent that.
+            // An older Raft state qualifies only with several managers. A single manager with an older state is about
+            // to leave and rejoin itself, but would stay if this node joined and made it a quorum.
             boolean isFallback =
                     restrictionExpired && epoch >= leave.formerNode().epoch() && leaders.hasSeveralManagers(report);
             if (epoch >= leave.epoch() || isFallback) {
@@ -162,12 +179,20 @@ record RejoinProcedure(World world, ActionHistory.Entry leaveEntry, Operation.Le
         }
         if (restrictionExpired) {
             // Try the agents round-robin, so that one agent with wrong replies cannot keep this node out.
-            steps.lastExecuted(Action.JOIN)
-                    .flatMap(last -> ((Operation.Join) last.operation())
-                            .agents().stream().findFirst())
-                    .ifPresent(tried -> Collections.rotate(agents, -agents.indexOf(tried) - 1));
+            findLastTriedAgent().ifPresent(tried -> rotateToEnd(agents, tried));
         }
         return List.copyOf(agents);
+    }
+
+    private Optional<String> findLastTriedAgent() {
+        return steps.lastExecuted(Action.JOIN)
+                .map(entry -> (Operation.Join) entry.operation())
+                .flatMap(join -> join.agents().stream().findFirst());
+    }
+
+    /** Rotates the list so that the given agent, if present, comes last. */
+    private static void rotateToEnd(List<String> agents, String agent) {
+        Collections.rotate(agents, -(agents.indexOf(agent) + 1));
     }
 
     private static Plan step(Operation operation, String detail) {

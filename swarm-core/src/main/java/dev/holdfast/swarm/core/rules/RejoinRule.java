@@ -34,13 +34,20 @@ import java.util.Set;
 import java.util.stream.Stream;
 
 /**
- * Makes a manager that has dropped out of its Swarm leave and join again. {@link DropoutDetector} detects that case,
- * this rule decides on the leave, and {@link RejoinProcedure} performs the steps after it.
+ * Makes a manager that has dropped out of its Swarm leave and join again. {@code docker swarm leave} deletes the
+ * node's Raft state, so several checks come first:
+ * <ol>
+ * <li>{@link DropoutDetector} finds that the node has dropped out.
+ * <li>{@link #planLeave} verifies that the node could join again, and that no service, secret or other object is
+ * lost.
+ * <li>The {@link #gracePeriod} gives Docker time to recover by itself.
+ * <li>Another manager's agent agrees to readmit the node ({@link #consentQuery}).
+ * <li>The node leaves. From then on, this rule delegates to the {@link RejoinProcedure}.
+ * </ol>
  *
- * <p>{@code docker swarm leave} deletes the node's Raft state. Therefore a node leaves only after another
- * manager's agent has agreed to readmit it. A fork (a Raft state that lives on beside the result of
- * {@code --force-new-cluster} on another host) leaves only if the other state has all of its services, secrets
- * and other objects.
+ * <p>An <em>epoch</em> counts the runs of {@code --force-new-cluster}. A <em>fork</em> is a Raft state that
+ * lives on beside the result of that command on another host. It has a lower epoch ({@code STALE_FORK}), or the
+ * same epoch if both hosts ran the command ({@code SECOND_FORK}).
  */
 final class RejoinRule implements Rule {
     /** Default grace period. Returning managers were measured to need up to 57 s to rejoin by themselves. */
@@ -126,6 +133,7 @@ final class RejoinRule implements Rule {
         if (world.docker().lastPoll().orElseThrow().value().liveRestore()) {
             return new Plan.Refuse(Reason.LIVE_RESTORE, "");
         }
+        // Without the Swarm's CA certificate, the node could not verify that it joins the same Swarm again.
         if (ownNode.cluster().flatMap(ClusterFacts::trustRoot).isEmpty()) {
             return new Plan.Refuse(Reason.AUTHORITY_UNKNOWN, "");
         }
@@ -165,6 +173,7 @@ final class RejoinRule implements Rule {
             return Optional.of(new Plan.Refuse(
                     Reason.INVENTORY_UNKNOWN, "a copy has no leader, does not answer, or holds too much to compare"));
         }
+        // An older state only has to be contained in the newer one. Two states of the same epoch must not differ.
         boolean localIsOlder = dropout.cause() == Reason.STALE_FORK;
         List<SwarmInventory.Item> lost =
                 localIsOlder ? localObjects.missingFrom(remoteObjects) : localObjects.differencesTo(remoteObjects);
@@ -189,7 +198,8 @@ final class RejoinRule implements Rule {
         return switch (action.reason()) {
             case ADDRESS_CHANGED -> ADDRESS_GRACE;
             case LIMBO -> {
-                // A node that has asked for readmission has already waited, and its own request removed it from Raft.
+                // The node has the manager role, but is not a Raft member. A request for readmission can itself cause
+                // that, because the other agent may demote the node first. The node has then already waited.
                 boolean readmissionRequested =
                         consentQuery(action, world).flatMap(world::result).isPresent();
                 yield readmissionRequested ? Duration.ZERO : GRACE;
@@ -205,9 +215,12 @@ final class RejoinRule implements Rule {
         DockerState docker = world.docker();
         Timestamp leaderChangedAt =
                 world.hasLeader() ? docker.lastPoll().orElseThrow().unchangedSince() : docker.leaderSeenAt();
-        return GRACE.plus(Timestamp.later(proposedAt, leaderChangedAt).since(proposedAt));
+        // The gate measures the grace period from the first proposal.
+        Duration extension = Timestamp.later(proposedAt, leaderChangedAt).since(proposedAt);
+        return GRACE.plus(extension);
     }
 
+    /** Returns whether the node's Raft files are damaged or its certificate has expired. Waiting repairs neither. */
     private static boolean hasPermanentFault(World world) {
         return hasFault(world, DockerFault.COPY_DAMAGED) || hasFault(world, DockerFault.CERTIFICATE_EXPIRED);
     }
@@ -230,9 +243,9 @@ final class RejoinRule implements Rule {
     }
 
     /**
-     * Returns the managers of which one must be reachable before a host with a new address asks for readmission.
-     * Perhaps only the Swarm's VPN is down while the agents communicate over the LAN; then the node must not be
-     * demoted.
+     * Returns the managers of which one must be reachable before a host with a new address asks for readmission. If
+     * the Swarm runs over a VPN that is down, the host seems to have lost its address while the agents still
+     * communicate over the LAN. A request could then get the node demoted although it cannot join again.
      */
     private static List<Endpoint> managersToReachFirst(World world, OwnNode ownNode, List<AgentReport> leaders) {
         if (findNewAddress(world, ownNode).isEmpty()) {

@@ -27,11 +27,15 @@ import java.util.regex.Pattern;
 
 /**
  * Removes the old entry from {@code docker node ls} when a host leaves and joins again under a new node id.
- * Docker would keep the entry forever, and an old manager entry would still count towards the Raft quorum.
- *
- * <p>Before the join, the manager that is asked to readmit the host demotes the old entry if it endangers the
- * quorum. After the join, the VRRP MASTER demotes and removes an entry that is down while another entry with the
- * same host name and address is ready, because one address has only one Docker daemon.
+ * Docker would keep the entry forever, and an old manager entry would still count towards the Raft quorum. The
+ * rule handles three cases:
+ * <ol>
+ * <li>Before the join, the host asks a manager for readmission. That manager demotes the old entry if the quorum
+ * would not survive both the old entry and a failure of the new node.
+ * <li>After the join, the old entry is down while a <em>successor</em>, an entry with the same host name and
+ * address, is ready. The VRRP MASTER demotes the old entry, and then removes it.
+ * <li>A join that never completes leaves a blank entry, which the VRRP MASTER removes after a timeout.
+ * </ol>
  */
 public final class RemoveOldNodeRule implements Rule {
     /** How long a node's state must have been stable before the rule acts on it. */
@@ -50,6 +54,7 @@ public final class RemoveOldNodeRule implements Rule {
         return List.of(new PollRequest(new Query.ListServices(), SETTLE_TIME));
     }
 
+    /** Returns the first action within its rate limit, or else the first plan that explains a delay or a refusal. */
     @Override
     public Plan decide(World world) {
         SwarmSnapshot snapshot = world.docker().snapshotWithLeader().orElse(null);
@@ -57,10 +62,11 @@ public final class RemoveOldNodeRule implements Rule {
         if (snapshot == null || world.config().heal().rejoin() == HealConfig.RejoinMode.OFF) {
             return fallback;
         }
-        Set<String> leaving = Readmission.rejoiningNodeIds(world);
+        Set<String> requestingReadmission = Readmission.rejoiningNodeIds(world);
         for (SwarmNode node : snapshot.nodes()) {
-            Plan plan =
-                    leaving.contains(node.id()) ? planBeforeJoin(world, node) : planAfterJoin(world, snapshot, node);
+            Plan plan = requestingReadmission.contains(node.id())
+                    ? planBeforeJoin(world, node)
+                    : planAfterJoin(world, snapshot, node);
             if (plan instanceof Plan.Act act && !world.isRateLimited(act.operation())) {
                 return act;
             }
@@ -117,7 +123,7 @@ public final class RemoveOldNodeRule implements Rule {
             return Plan.nothingToDo();
         }
         if (isIncompleteJoin(node) && timers.wasUnhealthyFor(node, JOIN_TIMEOUT)) {
-            return new Plan.Act(new Operation.Remove(node.id()), Reason.NEVER_CAME, node.id());
+            return planRemovalOfIncompleteJoin(node);
         }
         SwarmNode successor = snapshot.nodes().stream()
                 .filter(other -> isSuccessorOf(other, node, timers))
@@ -130,7 +136,9 @@ public final class RemoveOldNodeRule implements Rule {
         return switch (node.membership()) {
             case MANAGER ->
                 waitForStableMembership(world).orElseGet(() -> planDemotion(world, node, Reason.OLD_ENTRY, detail));
+            // The node is demoted, but Docker has yet to take it out of Raft. Until then it cannot be removed.
             case LEAVING -> Plan.nothingToDo();
+            // The node is not a Raft member, whatever its role, so its removal does not affect the quorum.
             case WORKER, MANAGER_OUTSIDE -> planRemoval(node, successor, detail);
         };
     }
@@ -141,6 +149,10 @@ public final class RemoveOldNodeRule implements Rule {
                 && node.hostname().isEmpty()
                 && node.address().isEmpty()
                 && node.manager().isEmpty();
+    }
+
+    private static Plan planRemovalOfIncompleteJoin(SwarmNode node) {
+        return new Plan.Act(new Operation.Remove(node.id()), Reason.NEVER_CAME, node.id());
     }
 
     private static Plan planRemoval(SwarmNode node, SwarmNode successor, String detail) {
@@ -172,9 +184,9 @@ public final class RemoveOldNodeRule implements Rule {
 
     private static Plan planDemotion(World world, SwarmNode node, Reason reason, String detail) {
         // A node list that shows the leader or this node as unreachable is wrong, so never demote either.
-        if (node.manager().isEmpty()
-                || node.manager().get().leader()
-                || node.id().equals(world.nodeId())) {
+        boolean isRaftFollower =
+                node.manager().filter(manager -> !manager.leader()).isPresent();
+        if (!isRaftFollower || node.id().equals(world.nodeId())) {
             return new Plan.Refuse(Reason.WOULD_LOSE_QUORUM, detail);
         }
         return new Plan.Act(new Operation.Demote(node.id()), reason, detail);
@@ -185,10 +197,12 @@ public final class RemoveOldNodeRule implements Rule {
                 && !old.hostAddress().isEmpty()
                 && node.hostname().equals(old.hostname())
                 && node.hostAddress().equals(old.hostAddress());
-        return sameHost
-                && old.state() == NodeState.DOWN
-                && node.isReady()
-                && timers.wasHealthyFor(node, SETTLE_TIME)
-                && timers.healthSince(node).isWithin(MAX_OVERLAP, timers.healthSince(old));
+        boolean steadilyReady = node.isReady() && timers.wasHealthyFor(node, SETTLE_TIME);
+        // After a rejoin, both entries are ready only until the leader misses the old one's heartbeats. The overlap is
+        // negative if the old entry went down first.
+        Timestamp newUpSince = timers.healthSince(node);
+        Timestamp oldDownSince = timers.healthSince(old);
+        Duration overlap = oldDownSince.since(newUpSince);
+        return sameHost && old.state() == NodeState.DOWN && steadilyReady && overlap.compareTo(MAX_OVERLAP) < 0;
     }
 }

@@ -28,7 +28,9 @@ import java.util.Optional;
  * may take the port or the volume of the service that has replaced it.
  */
 final class RestoreContainersRule implements Rule {
-    /** How long after a restart a container's change of state is attributed to the restart. */
+    /**
+     * A container that starts or stops within this time after a restart is assumed to do so because of the restart.
+     */
     private static final Duration RESTORE_WINDOW = Duration.ofMinutes(3);
 
     private static final Duration POLL_INTERVAL = Duration.ofSeconds(3);
@@ -44,11 +46,12 @@ final class RestoreContainersRule implements Rule {
                 continue;
             }
             if (current.running()) {
+                // Stops come first, because the container may occupy a service's port or volume.
                 actions.addFirst(new Plan.Act(
                         new Operation.StopContainer(current.id()), Reason.CHANGED_BY_RESTART, current.name()));
             } else if (current.startedAt().equals(previous.startedAt()) && !Recovery.isInProgress(world)) {
-                // The container has not run since the restart. Starting it can block for 20 s, so the recovery of the
-                // node finishes first.
+                // An unchanged start time shows that the container has not run since the restart; otherwise it was
+                // stopped on purpose or has exited. A start can block for 20 s, so the node's recovery finishes first.
                 actions.addLast(new Plan.Act(
                         new Operation.StartContainer(current.id()), Reason.CHANGED_BY_RESTART, current.name()));
             }
@@ -69,8 +72,10 @@ final class RestoreContainersRule implements Rule {
         Map<String, StandaloneContainer> before = new HashMap<>();
         for (ActionHistory.Entry entry : world.history().entries()) {
             if (entry.operation() instanceof Operation.RestartDocker restart && mayHaveRestarted(entry, world)) {
+                // After several restarts, the state before the first one counts.
                 restart.containers().forEach(container -> before.putIfAbsent(container.id(), container));
             } else if (entry.result() == Result.SUCCESS && entry.act().reason() == Reason.CHANGED_BY_RESTART) {
+                // This rule has restored the container, whose id is the action's subject.
                 before.remove(entry.act().subject());
             }
         }
@@ -83,7 +88,8 @@ final class RestoreContainersRule implements Rule {
      */
     private static boolean mayHaveRestarted(ActionHistory.Entry restart, World world) {
         Optional<Timed<DockerState.PollResult>> poll = world.docker().lastPoll();
-        if (poll.isEmpty() || !restart.wasExecuted() || !restart.endedAt().isWithin(RESTORE_WINDOW, world.now())) {
+        boolean isRecent = restart.wasExecuted() && restart.endedAt().isWithin(RESTORE_WINDOW, world.now());
+        if (poll.isEmpty() || !isRecent) {
             return false;
         }
         boolean dockerStateChanged = restart.startedAt().isBefore(poll.get().unchangedSince());

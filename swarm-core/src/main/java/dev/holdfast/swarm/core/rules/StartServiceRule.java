@@ -43,6 +43,7 @@ final class StartServiceRule implements Rule {
             return Plan.nothingToDo();
         }
         if (Recovery.isInProgress(world)) {
+            // The recovery may still drain this node or restart Docker, which would stop the service again.
             return new Plan.Wait(Reason.STALE_EVIDENCE, "the heal has not ended", world.now());
         }
         var tasksOf = SwarmTask.byService(workload.tasks());
@@ -92,11 +93,11 @@ final class StartServiceRule implements Rule {
         if (attempts.isEmpty()) {
             return true;
         }
+        // An attempt with an unknown result was interrupted by a crash of the agent, and does not count.
         long completedAttempts = attempts.stream()
                 .filter(entry -> entry.result() != Result.UNKNOWN)
                 .count();
-        return completedAttempts < MAX_ATTEMPTS
-                && !service.updating()
-                && !attempts.getLast().endedAt().isWithin(RETRY_DELAY, world.now());
+        boolean justAttempted = attempts.getLast().endedAt().isWithin(RETRY_DELAY, world.now());
+        return completedAttempts < MAX_ATTEMPTS && !service.updating() && !justAttempted;
     }
 }

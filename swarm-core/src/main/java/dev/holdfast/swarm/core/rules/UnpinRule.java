@@ -40,21 +40,17 @@ final class UnpinRule implements Rule {
     /** Longer grace period for another host's pin, because only that host knows which actions are still pending. */
     private static final Duration FOREIGN_PIN_GRACE = Duration.ofMinutes(5);
 
+    // The reason of an action records whether this host or another one added the pins.
+    private static final Reason OWN_PINS = Reason.BACK_AT_HOME;
+    private static final Reason FOREIGN_PINS = Reason.PIN_LEFT_OVER;
+
     @Override
     public Plan decide(World world) {
         SwarmSnapshot snapshot = world.docker().snapshotWithLeader().orElse(null);
         if (snapshot == null || world.successfulResult(new Query.ListServices()).isEmpty()) {
             return Plan.nothingToDo();
         }
-        TaskMap taskMap = world.persistentState().taskMap();
-        List<Operation.ServicePin> removablePins = new ArrayList<>();
-        for (TaskMap.Service service : taskMap.services()) {
-            SwarmService spec = service.spec();
-            String host = spec.labels().get(SwarmService.PIN_LABEL);
-            if (host != null && isSettled(service, host, snapshot, world)) {
-                removablePins.add(new Operation.ServicePin(spec.id(), spec.name(), host));
-            }
-        }
+        List<Operation.ServicePin> removablePins = findRemovablePins(snapshot, world);
         if (removablePins.isEmpty() || Recovery.isInProgress(world) || mayRescheduleTasks(world)) {
             return Plan.nothingToDo();
         }
@@ -62,13 +58,24 @@ final class UnpinRule implements Rule {
         List<Operation.ServicePin> ownPins = removablePins.stream()
                 .filter(pin -> pinnedByThisHost.contains(pin.serviceId()))
                 .toList();
-        if (ownPins.isEmpty()) {
-            return new Plan.Act(
-                    new Operation.Unpin(removablePins),
-                    Reason.PIN_LEFT_OVER,
-                    Operation.ServicePin.describe(removablePins));
+        // Own and foreign pins have different grace periods, so one action never mixes them.
+        return ownPins.isEmpty() ? planUnpin(removablePins, FOREIGN_PINS) : planUnpin(ownPins, OWN_PINS);
+    }
+
+    private static Plan planUnpin(List<Operation.ServicePin> pins, Reason reason) {
+        return new Plan.Act(new Operation.Unpin(pins), reason, Operation.ServicePin.describe(pins));
+    }
+
+    private static List<Operation.ServicePin> findRemovablePins(SwarmSnapshot snapshot, World world) {
+        List<Operation.ServicePin> pins = new ArrayList<>();
+        for (TaskMap.Service service : world.persistentState().taskMap().services()) {
+            SwarmService spec = service.spec();
+            String pinnedHost = spec.labels().get(SwarmService.PIN_LABEL);
+            if (pinnedHost != null && isSettled(service, pinnedHost, snapshot, world)) {
+                pins.add(new Operation.ServicePin(spec.id(), spec.name(), pinnedHost));
+            }
         }
-        return new Plan.Act(new Operation.Unpin(ownPins), Reason.BACK_AT_HOME, Operation.ServicePin.describe(ownPins));
+        return pins;
     }
 
     /** Returns whether the service runs steadily where it belongs, on nodes that will stay in the Swarm. */
@@ -77,6 +84,7 @@ final class UnpinRule implements Rule {
         if (!taskMap.isRunning(service) || service.spec().updating()) {
             return false;
         }
+        // An operator releases a pin by removing its constraint. The service may then run anywhere.
         boolean correctlyPlaced = service.spec().isPinReleased()
                 || service.runningOn().stream()
                         .allMatch(nodeId -> taskMap.hostOf(nodeId).equals(pinnedHost));
@@ -93,17 +101,21 @@ final class UnpinRule implements Rule {
         if (!node.isManagerByRole() || reachableInRaft) {
             return true;
         }
-        // An unreachable manager may have to leave and rejoin. If that happens much later, it gets new pins.
+        // An unreachable manager may have to leave and rejoin, which stops its tasks, so its pins stay for a while. If
+        // it rejoins only after the timeout, its services are pinned again then.
         Timestamp lastChange = Timestamp.later(
                 world.transientState().nodeTimers().membershipSince(node),
                 world.transientState().stableSince().readyNodes().unchangedSince());
-        return !lastChange.isWithin(PENDING_ACTION_TIMEOUT, world.now());
+        boolean mayRejoinSoon = lastChange.isWithin(PENDING_ACTION_TIMEOUT, world.now());
+        return !mayRejoinSoon;
     }
 
     /** Returns whether a recent or pending action of this host may still cause Swarm to reschedule tasks. */
     private static boolean mayRescheduleTasks(World world) {
         boolean movePending = world.transientState().pendingActions().stream()
                 .anyMatch(pending -> DataSafety.movesTasks(pending.value().action()));
+        // A proposed action that moves tasks needs the pins. It may stay blocked forever, so it only extends the wait
+        // after the last executed action.
         Duration window = movePending ? PENDING_ACTION_TIMEOUT : SETTLE_TIME;
         return world.history().entries().stream()
                 .filter(entry -> entry.wasExecuted() && affectsPlacement(entry.action()))
@@ -121,7 +133,6 @@ final class UnpinRule implements Rule {
 
     @Override
     public Duration gracePeriod(Plan.Act action, World world) {
-        boolean isOwnPin = action.reason() == Reason.BACK_AT_HOME;
-        return isOwnPin ? OWN_PIN_GRACE : FOREIGN_PIN_GRACE;
+        return action.reason() == OWN_PINS ? OWN_PIN_GRACE : FOREIGN_PIN_GRACE;
     }
 }

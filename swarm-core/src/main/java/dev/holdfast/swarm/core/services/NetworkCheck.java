@@ -18,9 +18,10 @@ import java.util.Set;
 import java.util.stream.Collectors;
 
 /**
- * Checks the overlay networks for {@link ServiceHealth}: whether each node's gossip port (7946) is open, whether
- * this daemon gossips with all other nodes, and whether its load balancers still work. The checks use only data
- * from the Docker daemons, so an application container cannot influence them.
+ * Checks the overlay networks for {@link ServiceHealth}. Docker daemons share the state of these networks by
+ * gossip, on port 7946. The checks are whether each node's gossip port is open, whether this daemon gossips with
+ * all other nodes, and whether its load balancers still work. They use only data from the Docker daemons, so an
+ * application container cannot influence them.
  */
 public final class NetworkCheck {
 
@@ -68,17 +69,18 @@ public final class NetworkCheck {
         List<CheckResult> checks = new ArrayList<>();
         for (SwarmNode node : snapshot.nodes()) {
             boolean open = reachableNodeIds.contains(node.id());
-            if (node.isReady()
-                    && !node.id().equals(snapshot.nodeId())
-                    && !node.hostAddress().isEmpty()) {
+            boolean isOtherReadyNode = node.isReady() && !node.id().equals(snapshot.nodeId());
+            boolean hostListedAsDown = !node.isUnknown() && !readyAddresses.contains(node.hostAddress());
+            if (isOtherReadyNode && !node.hostAddress().isEmpty()) {
                 String state = open ? ": accepts connections" : ": does not answer; open port 7946, TCP and UDP";
                 checks.add(CheckResult.ofNode(
                         Kind.OVERLAY, node.id(), open, "overlay network of " + node.hostname() + state));
-            } else if (open && !node.isUnknown() && !readyAddresses.contains(node.hostAddress())) {
+            } else if (open && hostListedAsDown) {
+                // The daemon runs, but its heartbeats do not reach the leader.
                 String text = node.hostname()
                         + " is up, but the leader does not hear its engine; its old tasks may still get traffic."
                         + " If that lasts, run there: systemctl restart docker";
-                checks.add(CheckResult.ofNode(Kind.OVERLAY, node.id(), false, text));
+                checks.add(overlayFault(node.id(), text));
             }
         }
         return checks;
@@ -109,7 +111,7 @@ public final class NetworkCheck {
         String text = "since a force, connections through this node to tasks on other nodes hang ("
                 + LoadBalancer.describeNetworks(failing)
                 + "); a restart of Docker on this node ends that: systemctl restart docker";
-        return Optional.of(CheckResult.ofNode(Kind.OVERLAY, snapshot.nodeId(), false, text));
+        return Optional.of(overlayFault(snapshot.nodeId(), text));
     }
 
     /**
@@ -123,42 +125,58 @@ public final class NetworkCheck {
         if (overlay.lacksGossip()) {
             String text =
                     "this engine has no gossip, so it finds no name and no other node; systemctl restart docker on this node ends that";
-            return List.of(CheckResult.ofNode(Kind.OVERLAY, snapshot.nodeId(), false, text));
+            return List.of(overlayFault(snapshot.nodeId(), text));
         }
-        List<SwarmNode> unmatched = snapshot.nodes().stream()
+        if (overlay.peers().isEmpty()) {
+            // Docker lists no peers if the Swarm has no ingress network.
+            return List.of();
+        }
+        List<SwarmNode> absentFromGossip = snapshot.nodes().stream()
                 .filter(node -> node.isReady()
                         && !node.id().equals(snapshot.nodeId())
                         && !overlay.peers().contains(node.hostAddress()))
                 .toList();
-        // A worker may gossip from a different address than the leader lists. A manager has only one address.
-        Set<String> unknownPeers = new HashSet<>(overlay.peers());
-        unknownPeers.remove(snapshot.nodeAddress());
-        snapshot.nodes().forEach(node -> unknownPeers.remove(node.hostAddress()));
-        boolean explainedByOtherAddresses = unmatched.size() <= unknownPeers.size()
-                && unmatched.stream().allMatch(node -> node.manager().isEmpty());
-        if (overlay.peers().isEmpty() || explainedByOtherAddresses) {
+        // A worker may gossip from a different address than the leader lists, so each unknown peer may be one of the
+        // absent workers. A manager has only one address.
+        Set<String> unknownPeers = findUnknownPeers(snapshot, overlay);
+        boolean onlyWorkersAbsent =
+                absentFromGossip.stream().allMatch(node -> node.manager().isEmpty());
+        if (onlyWorkersAbsent && absentFromGossip.size() <= unknownPeers.size()) {
             return List.of();
         }
-        List<SwarmNode> missing = unmatched.stream()
+        // A restart does not help a node whose gossip port is blocked. The port check reports such a node.
+        List<SwarmNode> cutOff = absentFromGossip.stream()
                 .filter(node -> reachableNodeIds.contains(node.id()))
                 .toList();
-        if (missing.stream().anyMatch(node -> node.manager().isPresent())) {
+        if (cutOff.stream().anyMatch(node -> node.manager().isPresent())) {
             String text = "the overlay network is split: this node does not gossip with "
-                    + missing.stream().map(SwarmNode::hostname).sorted().collect(Collectors.joining(", "))
+                    + cutOff.stream().map(SwarmNode::hostname).sorted().collect(Collectors.joining(", "))
                     + "; a restart of Docker on one manager joins the parts: systemctl restart docker";
-            return List.of(CheckResult.ofNode(Kind.OVERLAY, snapshot.nodeId(), false, text));
+            return List.of(overlayFault(snapshot.nodeId(), text));
         }
         if (!unknownPeers.isEmpty()) {
             return List.of(CheckResult.notChecked(
                     Kind.OVERLAY, "which worker does not gossip with this node, because some use other addresses"));
         }
-        return missing.stream().map(NetworkCheck::isolatedWorker).toList();
+        return cutOff.stream().map(NetworkCheck::isolatedWorker).toList();
+    }
+
+    /** Returns the gossip peers whose addresses belong to no listed node. */
+    private static Set<String> findUnknownPeers(SwarmSnapshot snapshot, Overlay overlay) {
+        Set<String> addresses = new HashSet<>(overlay.peers());
+        addresses.remove(snapshot.nodeAddress());
+        snapshot.nodes().forEach(node -> addresses.remove(node.hostAddress()));
+        return addresses;
     }
 
     private static CheckResult isolatedWorker(SwarmNode node) {
         String text = "the worker " + node.hostname()
                 + " does not gossip with this node, so their tasks don't find each other;"
                 + " if that lasts two minutes, restart Docker on " + node.hostname();
-        return CheckResult.ofNode(Kind.OVERLAY, node.id(), false, text);
+        return overlayFault(node.id(), text);
+    }
+
+    private static CheckResult overlayFault(String nodeId, String text) {
+        return CheckResult.ofNode(Kind.OVERLAY, nodeId, false, text);
     }
 }

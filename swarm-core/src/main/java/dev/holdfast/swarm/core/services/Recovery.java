@@ -22,15 +22,17 @@ import java.util.Optional;
 import java.util.Set;
 
 /**
- * Tracks the cleanup after this agent has run {@code docker swarm init --force-new-cluster} (a force): drain
- * this node and the lost nodes, write a Raft snapshot, restart Docker, and activate this node again. The
- * {@link Phase} is derived from the journal and from Docker's state, so the sequence resumes after a crash of
- * the agent. The rules perform the steps.
+ * Tracks the cleanup after this agent has run {@code docker swarm init --force-new-cluster} (a force). The steps
+ * are the {@link Phase}s, and the rules perform them.
  *
- * <p>The restart is always needed. A forced daemon no longer announces its load balancers, sometimes loses its
- * overlay network, and would force again by itself if its manager failed. The drain makes the restart cheap: no
- * task starts only to be stopped again, and the restarted leader replaces the lost tasks at once instead of
- * waiting 30 s for their nodes.
+ * <p>A force always requires a restart of Docker. A forced daemon no longer announces its load balancers,
+ * sometimes loses its overlay network, and would force again by itself if its manager failed. If the restart is
+ * impossible, it is left to the operator, and only the lost nodes are drained.
+ *
+ * <p>The phase is not stored. It is derived from the journal and from Docker's state, so the sequence resumes
+ * after a crash of the agent. An action that a crash has interrupted has the result {@link Result#UNKNOWN}. A
+ * restart is recognized by the daemon's <em>run id</em>, which identifies one daemon process but is not always
+ * available.
  *
  * @param forceEntry the journal entry of the force
  * @param force the operation of that entry
@@ -50,13 +52,20 @@ public record Recovery(World world, ActionHistory.Entry forceEntry, Operation.Fo
     private static final Set<Action> STEP_ACTIONS =
             Set.of(Action.DRAIN, Action.SNAPSHOT, Action.RESTART_ENGINE, Action.ACTIVATE);
 
-    /** The next step of the recovery. */
+    /** The steps of a recovery, in their normal order. */
     public enum Phase {
+        /**
+         * Drain this node and the lost nodes. Then no task starts only to be stopped again by the restart, and the
+         * restarted leader replaces the lost tasks at once instead of waiting 30 s for their nodes.
+         */
         DRAIN,
+        /** Write a Raft snapshot, which saves an election after the restart. */
         SNAPSHOT,
+        /** Run the command that restarts Docker. */
         RESTART,
+        /** The restart command has run, but the new daemon has not been observed yet. */
         AWAIT_RESTART,
-        /** This node is still drained. Lost nodes do not count, because they may stay away for good. */
+        /** End the drain of this node. The recovery does not wait for the lost nodes, which may stay away for good. */
         ACTIVATE,
         DONE
     }
@@ -128,6 +137,7 @@ public record Recovery(World world, ActionHistory.Entry forceEntry, Operation.Fo
         return world.docker().snapshot().filter(SwarmSnapshot::isStuck).isPresent();
     }
 
+    /** Returns the step that is due now. */
     public Phase phase() {
         if (!nodesToDrain().isEmpty()) {
             return Phase.DRAIN;
@@ -153,16 +163,24 @@ public record Recovery(World world, ActionHistory.Entry forceEntry, Operation.Fo
     public List<SwarmNode> nodesToDrain() {
         return world.nodes().stream()
                 .filter(node -> node.isActive() && !node.isDrainedByHoldfast())
-                .filter(node -> isSelf(node) ? willRestart() && world.docker().isSoleManager() : isLost(node))
+                .filter(this::needsDrain)
                 .filter(node -> !wasDrained(node))
                 .sorted(Comparator.comparing(node -> !isSelf(node)))
                 .toList();
+    }
+
+    private boolean needsDrain(SwarmNode node) {
+        if (isSelf(node)) {
+            return willRestart() && world.docker().isSoleManager();
+        }
+        return isLost(node);
     }
 
     private boolean isSelf(SwarmNode node) {
         return node.id().equals(world.nodeId());
     }
 
+    /** Returns whether the node was unreachable at the force and has not returned, or went down soon afterwards. */
     private boolean isLost(SwarmNode node) {
         if (force.lostNodes().contains(node.id())) {
             return !node.isReady();
@@ -198,32 +216,34 @@ public record Recovery(World world, ActionHistory.Entry forceEntry, Operation.Fo
     }
 
     private boolean awaitsRestart() {
-        return force.daemonRunId().isPresent()
-                && !hasDaemonRestarted()
-                && steps.lastExecuted(Action.RESTART_ENGINE)
-                        .filter(restart -> restart.result() != Result.FAILURE
-                                && restart.endedAt().isWithin(DAEMON_STOP_TIMEOUT, world.now()))
-                        .isPresent();
+        boolean commandJustRan = steps.lastExecuted(Action.RESTART_ENGINE)
+                .filter(restart -> restart.result() != Result.FAILURE)
+                .filter(restart -> restart.endedAt().isWithin(DAEMON_STOP_TIMEOUT, world.now()))
+                .isPresent();
+        return commandJustRan && canDetectRestart() && !hasDaemonRestarted();
     }
 
     private boolean willRestart() {
         return needsRestart() && findRestartBlocker().isEmpty();
     }
 
-    /**
-     * Returns whether the daemon process that was forced still runs. If the daemon has no run id to compare, an
-     * interrupted restart counts as done.
-     */
+    /** Returns whether the daemon process that was forced still has to be restarted. */
     public boolean needsRestart() {
         return !hasDaemonRestarted()
-                && steps.executed(Action.RESTART_ENGINE).stream()
-                        .noneMatch(restart -> restart.result() == Result.SUCCESS
-                                || (restart.result() == Result.UNKNOWN
-                                        && force.daemonRunId().isEmpty()));
+                && steps.executed(Action.RESTART_ENGINE).stream().noneMatch(this::countsAsRestart);
+    }
+
+    /** An interrupted attempt that cannot be verified counts as a restart, so that Docker is not restarted twice. */
+    private boolean countsAsRestart(ActionHistory.Entry attempt) {
+        return attempt.result() == Result.SUCCESS || (attempt.result() == Result.UNKNOWN && !canDetectRestart());
+    }
+
+    private boolean canDetectRestart() {
+        return force.daemonRunId().isPresent();
     }
 
     private boolean hasDaemonRestarted() {
-        return force.daemonRunId().isPresent()
+        return canDetectRestart()
                 && world.successfulResult(new Query.InspectDaemon())
                         .filter(daemon -> !daemon.runId().equals(force.daemonRunId()))
                         .isPresent();

@@ -28,6 +28,10 @@ public final class ServiceCheckSchedule {
     private static final int BACKOFF_DIVISOR = 4;
 
     private static final Duration MAX_RECHECK_INTERVAL = Duration.ofMinutes(1);
+    /** Interval for this node's gossip port while it is open. */
+    private static final Duration GOSSIP_PORT_INTERVAL = Duration.ofSeconds(15);
+
+    /** Interval for a closed gossip port, and for a result that predates a change of the services. */
     private static final Duration FAST_INTERVAL = Duration.ofSeconds(5);
 
     /** Interval while all checks pass. A short partition can go unnoticed and still break DNS and overlay networks. */
@@ -43,10 +47,12 @@ public final class ServiceCheckSchedule {
         }
         List<PollRequest> requests = new ArrayList<>();
         boolean gossipPortOpen = world.result(new Query.CheckGossipPort()).orElse(false);
-        requests.add(new PollRequest(new Query.CheckGossipPort(), gossipPortOpen ? SETTLE_TIME : FAST_INTERVAL));
+        requests.add(
+                new PollRequest(new Query.CheckGossipPort(), gossipPortOpen ? GOSSIP_PORT_INTERVAL : FAST_INTERVAL));
         Duration nodesStableFor = world.now()
                 .since(world.transientState().stableSince().readyNodes().unchangedSince());
-        // The checks pause after a change of the nodes, which also discards their stale results.
+        // The checks pause after a change of the nodes. The result of a query that is no longer polled is discarded,
+        // so the pause also removes the results from before the change.
         if (snapshot != null && nodesStableFor.compareTo(SETTLE_TIME) >= 0) {
             Duration interval = hasFault(world, snapshot) ? recheckInterval(nodesStableFor) : IDLE_INTERVAL;
             QUERIES.forEach(
@@ -60,6 +66,7 @@ public final class ServiceCheckSchedule {
         return Duration.ofSeconds(Math.clamp(seconds, SETTLE_TIME.toSeconds(), MAX_RECHECK_INTERVAL.toSeconds()));
     }
 
+    /** Returns whether a check has failed or has no result. */
     private static boolean hasFault(World world, SwarmSnapshot snapshot) {
         return world.successfulResult(new Query.InspectOverlay()).isEmpty()
                 || !NetworkCheck.checkAll(world, snapshot).stream().allMatch(CheckResult::isOk)
@@ -75,7 +82,8 @@ public final class ServiceCheckSchedule {
                 .runningServices()
                 .unchangedSince()
                 .plus(SETTLE_TIME);
-        return !world.now().isBefore(settledAt) && hasNotRunSince(query, settledAt, world);
+        boolean hasSettled = !world.now().isBefore(settledAt);
+        return hasSettled && hasNotRunSince(query, settledAt, world);
     }
 
     private static boolean hasNotRunSince(Query<?> query, Timestamp time, World world) {

@@ -78,6 +78,10 @@ public record ServiceHealth(
         return Optional.of(new ServiceHealth(serviceCount, faults, notChecked, lastCheckTime(world)));
     }
 
+    /**
+     * Returns a fault if Docker has not listed the services for too long. A change of the nodes restarts the
+     * timeout.
+     */
     private static Optional<ServiceHealth> withoutServiceList(World world, SwarmSnapshot snapshot) {
         StableSince stableSince = world.transientState().stableSince();
         Timestamp lastListed = stableSince.replicaCounts().receivedAt();
@@ -116,6 +120,19 @@ public record ServiceHealth(
                 .map(node -> unreadyNodeResult(node, node.id().equals(snapshot.nodeId())))
                 .forEach(checks::add);
         checks.addAll(NetworkCheck.checkAll(world, snapshot));
+        checks.addAll(portResults(world, workload));
+        if (!workload.includesEndedTasks()) {
+            String skipped = "tasks that have ended or fail again and again, because the Swarm keeps too many."
+                    + " So a service that a force stops is not started again; lower --task-history-limit, and restart the agent";
+            checks.add(CheckResult.notChecked(Kind.TASKS, skipped));
+        }
+        checks.addAll(pausedContainerResults(world));
+        return checks;
+    }
+
+    /** Returns the results of the latest connection tests, and a note if some are still outstanding. */
+    private static List<CheckResult> portResults(World world, Workload workload) {
+        List<CheckResult> checks = new ArrayList<>();
         Set<String> activeServices = workload.services().stream()
                 .filter(SwarmService::wantsTasks)
                 .map(SwarmService::name)
@@ -131,14 +148,12 @@ public record ServiceHealth(
             String text = "not checked yet: ports and networks, since the last change";
             checks.add(new CheckResult(Kind.PORT, Optional.empty(), Optional.empty(), State.NOT_CHECKED, text));
         }
-        if (!workload.includesEndedTasks()) {
-            checks.add(
-                    CheckResult.notChecked(
-                            Kind.TASKS,
-                            "tasks that have ended or fail again and again, because the Swarm keeps too many."
-                                    + " So a service that a force stops is not started again; lower --task-history-limit, and restart the agent"));
-        }
-        // The kernel still accepts connections and answers pings for a paused container.
+        return checks;
+    }
+
+    /** Reports paused containers. They pass the other checks, because the kernel still accepts their connections. */
+    private static List<CheckResult> pausedContainerResults(World world) {
+        List<CheckResult> checks = new ArrayList<>();
         for (TaskContainer task : world.containers()) {
             if (task.paused()) {
                 String text = "a task of %s is paused; docker unpause %.12s resumes it"
@@ -159,6 +174,7 @@ public record ServiceHealth(
                     State.NOT_KNOWN_YET,
                     name + ", not known yet: the leader has not heard it");
         }
+        // This node is evidently not down, so its heartbeats must be getting lost.
         String text = isThisNode
                 ? "the leader does not hear " + name
                 : name + " is " + node.state().label();

@@ -12,6 +12,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.stream.Collectors;
@@ -21,12 +22,15 @@ import java.util.stream.Collectors;
  * stopped and that Swarm has not replaced. Swarm does not replace a task that exits with 0 under the restart
  * policy {@code on-failure}, or that has used up {@code max_attempts}. Only the agent's journal distinguishes
  * such a task from one that has finished its work.
+ *
+ * <p>A <em>slot</em> is one replica of a service: a task together with its predecessors and replacements.
  */
 public final class StoppedTasks {
 
-    /** How long after the start of an action the end of a task is attributed to that action. */
+    /** A task that ends within this time after the start of an action counts as stopped by that action. */
     public static final Duration STOP_WINDOW = Duration.ofMinutes(3);
 
+    /** Older journal entries are ignored. */
     private static final Duration RETENTION = Duration.ofDays(30);
 
     private StoppedTasks() {}
@@ -38,12 +42,7 @@ public final class StoppedTasks {
 
     /** Returns the tasks that were stopped and not replaced, each with the journal entry of the responsible action. */
     public static Map<SwarmTask, ActionHistory.Entry> findUnreplaced(World world, List<SwarmTask> tasks) {
-        Map<String, ActionHistory.Entry> entriesByTaskId = new HashMap<>();
-        for (ActionHistory.Entry entry : world.history().entries()) {
-            if (entry.wasExecuted() && entry.endedAt().isWithin(RETENTION, world.now())) {
-                entry.operation().tasks().forEach(id -> entriesByTaskId.put(id, entry));
-            }
-        }
+        Map<String, ActionHistory.Entry> entriesByTaskId = indexJournalByTaskId(world);
         if (entriesByTaskId.isEmpty()) {
             return Map.of();
         }
@@ -59,19 +58,35 @@ public final class StoppedTasks {
         for (SwarmTask task : affectedTasks) {
             List<SwarmTask> slot = slotOf.apply(task);
             if (hasEnded(task) && isLastInSlot(task, slot)) {
-                // A drain or a restart also ends the replacement of a stopped task, whose id is not in the journal.
-                boolean mayBeReplacement = task.hasLostContainer() || wasDrained(task);
-                List<SwarmTask> candidates = mayBeReplacement ? slot : List.of(task);
-                candidates.stream()
-                        .map(stopped -> entriesByTaskId.get(stopped.id()))
-                        .filter(Objects::nonNull)
-                        .max(Comparator.comparing(ActionHistory.Entry::startedAt))
-                        .filter(entry -> task.timestamp()
-                                .isBefore(entry.startedAt().wall().plus(STOP_WINDOW)))
-                        .ifPresent(entry -> unreplaced.put(task, entry));
+                findStoppingAction(task, slot, entriesByTaskId).ifPresent(entry -> unreplaced.put(task, entry));
             }
         }
         return Map.copyOf(unreplaced);
+    }
+
+    /** Maps each task id in the journal to the latest action that was going to stop the task. */
+    private static Map<String, ActionHistory.Entry> indexJournalByTaskId(World world) {
+        Map<String, ActionHistory.Entry> entriesByTaskId = new HashMap<>();
+        for (ActionHistory.Entry entry : world.history().entries()) {
+            if (entry.wasExecuted() && entry.endedAt().isWithin(RETENTION, world.now())) {
+                entry.operation().tasks().forEach(id -> entriesByTaskId.put(id, entry));
+            }
+        }
+        return entriesByTaskId;
+    }
+
+    private static Optional<ActionHistory.Entry> findStoppingAction(
+            SwarmTask task, List<SwarmTask> slot, Map<String, ActionHistory.Entry> entriesByTaskId) {
+        // If a force stops a task and Swarm replaces it, the following drain or restart ends the replacement too. The
+        // journal may name only the first task, so the whole slot is searched.
+        boolean mayBeReplacement = task.hasLostContainer() || wasDrained(task);
+        List<SwarmTask> candidates = mayBeReplacement ? slot : List.of(task);
+        return candidates.stream()
+                .map(candidate -> entriesByTaskId.get(candidate.id()))
+                .filter(Objects::nonNull)
+                .max(Comparator.comparing(ActionHistory.Entry::startedAt))
+                .filter(entry ->
+                        task.timestamp().isBefore(entry.startedAt().wall().plus(STOP_WINDOW)));
     }
 
     /**
@@ -80,12 +95,10 @@ public final class StoppedTasks {
      */
     public static boolean mayStart(SwarmService service, List<SwarmTask> serviceTasks, Set<SwarmTask> unreplaced) {
         var slotOf = SwarmTask.bySlot(serviceTasks);
-        return service.wantsTasks()
-                && !service.oneShot()
-                && serviceTasks.stream()
-                        .filter(task -> !unreplaced.contains(task))
-                        .noneMatch(
-                                task -> task.state() == TaskState.COMPLETE && isLastInSlot(task, slotOf.apply(task)));
+        boolean hasFinishedTask = serviceTasks.stream()
+                .filter(task -> !unreplaced.contains(task))
+                .anyMatch(task -> task.state() == TaskState.COMPLETE && isLastInSlot(task, slotOf.apply(task)));
+        return service.wantsTasks() && !service.oneShot() && !hasFinishedTask;
     }
 
     private static boolean hasEnded(SwarmTask task) {
@@ -101,6 +114,7 @@ public final class StoppedTasks {
         return task.state() == TaskState.SHUTDOWN && task.slot() > 0;
     }
 
+    /** Returns whether the slot has neither a newer task nor a task that Swarm wants to run. */
     private static boolean isLastInSlot(SwarmTask task, List<SwarmTask> slot) {
         return slot.stream()
                 .filter(other -> !isDelayed(other))

@@ -26,12 +26,18 @@ import java.util.stream.Collectors;
  * shortfall. Unlike the replica count of {@code docker service ls}, the check accepts completed and periodic
  * tasks, and detects crash loops.
  *
+ * <p>{@link #check} condenses a service's tasks into a {@link TaskSummary}, and derives one of three results:
+ * good, not known yet, or failed. A <em>slot</em> is one replica: a task together with its predecessors and
+ * replacements. A task is <em>scheduled</em> while Swarm wants it to run, whether or not it does.
+ *
  * @param unreadyNodes the nodes that are not ready, by id; the state of their tasks is stale
  * @param stoppedByHealing the tasks that Holdfast stopped and Swarm has not replaced; see {@link StoppedTasks}
  */
 public record TaskCheck(Map<String, SwarmNode> unreadyNodes, Set<SwarmTask> stoppedByHealing, Instant now) {
 
+    /** A scheduled task that does not run counts as starting for this long after its last change of state. */
     private static final Duration START_TIMEOUT = Duration.ofSeconds(30);
+    /** How long a failure counts as recent. */
     private static final Duration FAILURE_WINDOW = Duration.ofMinutes(1);
 
     /** This many recent failures in one slot mean that a service keeps failing. */
@@ -138,7 +144,7 @@ public record TaskCheck(Map<String, SwarmNode> unreadyNodes, Set<SwarmTask> stop
     private TaskSummary summarize(SwarmService service, List<SwarmTask> tasks) {
         var slotOf = SwarmTask.bySlot(tasks);
         boolean global = service.replicas() == SwarmService.GLOBAL;
-        boolean globalOrJob = service.replicas() < 0;
+        boolean globalOrJob = global || service.replicas() == SwarmService.JOB;
         long running = tasks.stream()
                 .filter(task -> task.isRunning() && !unreadyNodes.containsKey(task.nodeId()))
                 .count();
@@ -146,6 +152,7 @@ public record TaskCheck(Map<String, SwarmNode> unreadyNodes, Set<SwarmTask> stop
         long betweenRuns = tasks.stream()
                 .filter(task -> isBetweenRuns(task, slotOf.apply(task)))
                 .count();
+        // A job's replica count is a negative marker, so it has no desired tasks.
         long desired = global ? countDesiredGlobalTasks(tasks, scheduled) : Math.max(0, service.replicas());
 
         Collection<SwarmTask> newest = newestPerSlot(tasks);
@@ -155,6 +162,7 @@ public record TaskCheck(Map<String, SwarmNode> unreadyNodes, Set<SwarmTask> stop
         boolean unplaced = global && tasks.isEmpty();
         boolean portDead =
                 (done || unplaced) && service.wantsTasks() && !service.ports().isEmpty();
+        // Swarm schedules too few tasks, and a slot that once had a task has none scheduled now.
         boolean hasAbandonedSlot = service.replicas() > scheduled && newest.size() > scheduled;
         boolean givenUp = hasAbandonedSlot && !done && !service.updating();
         return new TaskSummary(running, desired, betweenRuns, failed, done, crashLooping, unplaced, portDead, givenUp);
@@ -205,14 +213,14 @@ public record TaskCheck(Map<String, SwarmNode> unreadyNodes, Set<SwarmTask> stop
     }
 
     private CheckResult failedResult(String name, TaskSummary summary, List<SwarmTask> tasks) {
-        String advice = "docker service update --force " + name + " does";
+        String restartCommand = "docker service update --force " + name;
         String text = summary.describe(name);
         if (tasks.stream().anyMatch(stoppedByHealing::contains)) {
-            text += " (healing stopped it, and Swarm does not restart it; " + advice + ")";
+            text += " (healing stopped it, and Swarm does not restart it; " + restartCommand + " does)";
         } else {
             text += describeLastError(tasks, summary).orElse("");
             if (summary.givenUp()) {
-                text += "; Swarm starts no new task, but " + advice;
+                text += "; Swarm starts no new task, but " + restartCommand + " does";
             }
         }
         return CheckResult.ofService(summary.portDead() ? Kind.PORT_WITHOUT_TASK : Kind.TASKS, name, false, text);
@@ -294,6 +302,9 @@ public record TaskCheck(Map<String, SwarmNode> unreadyNodes, Set<SwarmTask> stop
         return scheduled + abandoned;
     }
 
+    /**
+     * Returns whether the task waits out its restart delay after a successful predecessor, as in a periodic service.
+     */
     private boolean isBetweenRuns(SwarmTask next, List<SwarmTask> slot) {
         return next.state() == TaskState.WAITING
                 && slot.stream()
@@ -303,6 +314,7 @@ public record TaskCheck(Map<String, SwarmNode> unreadyNodes, Set<SwarmTask> stop
                         .isPresent();
     }
 
+    /** Returns the age of the task's error as a text to append. The text is empty for a fresh error. */
     private String describeAge(SwarmTask task) {
         Duration age = Duration.between(task.timestamp(), now);
         if (age.toMinutes() < 1) {

@@ -34,7 +34,6 @@ class ForceNewClusterRuleTest {
     }
 
     private static AgentReport leaderlessManager(int hostNumber, long lastLogIndex) {
-        AgentReport report = WorldBuilder.report(hostNumber, SwarmState.NO_LEADER);
-        return RuleFixtures.withSwarm(report, "lastLogIndex", lastLogIndex);
+        return new ManagerReportBuilder(hostNumber).lastLogIndex(lastLogIndex).build();
     }
 }

@@ -15,28 +15,34 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /**
- * Tests the two rules that repair the kernel's network state: {@link RemoveLinkRule} deletes VXLAN links that Docker
- * has leaked, and {@link ReconnectRule} resets stalled TCP connections to other managers. The agent runs on m1, one
- * of three managers.
+ * Tests the two rules that repair the kernel's network state: {@link RemoveLinkRule} deletes VXLAN links that
+ * Docker has leaked, and {@link ReconnectRule} resets stalled TCP connections to other managers. The agent runs
+ * on m1, one of three managers. It acts in the heal mode {@code GUARDED}, and only reports in {@code OBSERVE}.
  */
 class KernelRulesTest {
 
+    /** A link that has been down for this long counts as leaked. */
+    private static final int LEAKED_AFTER_SECONDS = 10;
+
+    private static final int REMOVAL_BACKOFF_SECONDS = 30;
     private static final Endpoint M2_ENDPOINT = new Endpoint("10.0.0.2", 2377);
 
     private final RecoveryFixture host = new RecoveryFixture();
 
-    @ParameterizedTest
+    @ParameterizedTest(name = "{0}")
     @CsvSource(textBlock = """
-            # link name, seconds until the link is recreated, heal mode, expected removal attempts
-            vx-001001-k3x9a, 100, GUARDED, 1
-            vx-001001-k3x9a,   8, GUARDED, 0
-            vx-001001-k3x9a, 100, OBSERVE, 0
-            vx-office,       100, GUARDED, 0
+            # case,                     link name,       seconds until it is recreated, heal mode, removal attempts
+            leaked link,                vx-001001-k3x9a, 100, GUARDED, 1
+            short-lived link,           vx-001001-k3x9a,   8, GUARDED, 0
+            observe mode,               vx-001001-k3x9a, 100, OBSERVE, 0
+            not a link of Docker,       vx-office,       100, GUARDED, 0
             """)
-    void removesOnlyDockerLinksThatStayDown(String name, int lifetime, HealMode mode, int attempts) {
+    void removesOnlyDockerLinksThatStayDown(
+            String description, String name, int lifetime, HealMode mode, int attempts) {
+        // The stubbed link never disappears, so the removal fails. The test ends just before the retry.
         host.actionResult = Result.FAILURE;
         host.builder.withHealMode(mode);
-        for (int second = 0; second < 39; second++) {
+        for (int second = 0; second < LEAKED_AFTER_SECONDS + REMOVAL_BACKOFF_SECONDS - 1; second++) {
             // A recreated link has a new interface index.
             int linkIndex = second / lifetime;
             host.builder
@@ -47,19 +53,19 @@ class KernelRulesTest {
         assertThat(host.count(Action.REMOVE_LINK)).isEqualTo(attempts);
     }
 
-    @ParameterizedTest
+    @ParameterizedTest(name = "{0}")
     @CsvSource(textBlock = """
-            # stalled, accepts new connections, heal mode, seconds to run, expected resets
-            true,  true,  GUARDED,    2,  1
-            false, true,  GUARDED,  100,  0
-            true,  false, GUARDED,  100,  0
-            true,  true,  OBSERVE,  100,  0
-            true,  true,  GUARDED,   60,  2
-            true,  true,  GUARDED, 3600, 20
-            true,  true,  GUARDED, 3610, 21
+            # case,                      stalled, accepts new connections, heal mode, seconds to run, resets
+            manager is back,             true,  true,  GUARDED,    2,  1
+            connection works,            false, true,  GUARDED,  100,  0
+            manager is still away,       true,  false, GUARDED,  100,  0
+            observe mode,                true,  true,  OBSERVE,  100,  0
+            one reset per 30 seconds,    true,  true,  GUARDED,   60,  2
+            at most 20 resets per hour,  true,  true,  GUARDED, 3600, 20
+            next hour allows more,       true,  true,  GUARDED, 3610, 21
             """)
     void resetsStalledConnectionToReachableManagerWithinRateLimit(
-            boolean stalled, boolean acceptsConnections, HealMode mode, int seconds, int resets) {
+            String description, boolean stalled, boolean acceptsConnections, HealMode mode, int seconds, int resets) {
         host.builder
                 .withHealMode(mode)
                 .withDocker(SwarmState.ELECTING)
@@ -68,6 +74,7 @@ class KernelRulesTest {
         assertThat(host.runSeconds(seconds).count(Action.RECONNECT)).isEqualTo(resets);
     }
 
+    /** Two managers without a leader would only start elections between themselves, which delays their return. */
     @ParameterizedTest
     @CsvSource(textBlock = """
             # state of m1, of m2, of m3, expected resets of the connection to m2

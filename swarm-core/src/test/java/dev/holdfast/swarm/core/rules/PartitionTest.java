@@ -16,12 +16,10 @@ import dev.holdfast.swarm.core.cluster.SwarmNode;
 import dev.holdfast.swarm.core.cluster.SwarmSnapshot;
 import dev.holdfast.swarm.core.cluster.SwarmState;
 import dev.holdfast.swarm.core.config.HealMode;
-import dev.holdfast.swarm.core.config.SwarmConfig;
 import dev.holdfast.swarm.core.config.Witness;
 import dev.holdfast.swarm.core.finding.Finding;
 import dev.holdfast.swarm.core.finding.FindingCode;
 import dev.holdfast.swarm.core.finding.PartitionFindings;
-import dev.holdfast.swarm.core.world.Observation;
 import dev.holdfast.swarm.core.world.PartitionDetector;
 import dev.holdfast.swarm.core.world.Query;
 import java.net.InetAddress;
@@ -34,14 +32,25 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /**
- * Tests how {@link PartitionDetector} detects a <em>rival</em>: an unreachable manager that may have forced a new
- * cluster on the other side of a network split. A manager forces only if it reaches all witnesses (outside hosts, by
- * default the gateway), so it becomes a rival when it disappears together with the witnesses.
+ * Tests how {@link PartitionDetector} detects a <em>rival</em>: an unreachable manager that may have forced a
+ * new cluster on the other side of a network split. A manager forces only if it reaches all witnesses (outside
+ * hosts, by default the gateway). If it disappears together with the witnesses, it may still reach them, and
+ * becomes a rival.
  *
  * <p>The agent under test runs on m1, which keeps its leader m3. Manager m2 is the potential rival. The fields
- * describe the network as m1 observes it.
+ * describe the network as m1 observes it; a change takes effect with the next {@link #runSeconds}.
  */
 class PartitionTest {
+    /** How long the witnesses must be unreachable before a lost manager becomes a rival. */
+    private static final int WITNESS_TIMEOUT_SECONDS = 8;
+    /** If a rival stays unreachable for this long after the witnesses are back, it is simply down. */
+    private static final int RIVAL_TIMEOUT_SECONDS = 30;
+    /** The same timeout for a rival whose host has responded. */
+    private static final int RESPONSIVE_RIVAL_TIMEOUT_SECONDS = 120;
+
+    private static final int ONE_MINUTE = 60;
+    private static final int TEN_MINUTES = 600;
+
     private static final Witness GATEWAY = new Witness.Gateway();
     private static final Witness SWITCH = new Witness.Host(InetAddress.ofLiteral("10.0.0.9"));
 
@@ -79,7 +88,7 @@ class PartitionTest {
                     .build();
         }
         return SnapshotBuilder.withLeader(manager(1), leader(3), worker(4), entryOfM2())
-                .cluster(RuleFixtures.with(WorldBuilder.CLUSTER, "id", clusterId))
+                .cluster(RuleFixtures.clusterWithId(clusterId))
                 .build();
     }
 
@@ -90,16 +99,15 @@ class PartitionTest {
         return m2FollowsLeader ? manager(2) : unreachable(2);
     }
 
-    /** Applies the current field values, lets the time pass, and returns whether m1 then has a rival. */
-    private boolean hasRivalAfter(int seconds) {
-        SwarmConfig old = builder.world().config();
-        builder.apply(new Observation.ConfigReloaded(
-                RuleFixtures.with(old, "heal", RuleFixtures.with(old.heal(), "witnesses", witnesses))
-                        .withMode(mode)));
-        builder.withDocker(snapshot());
+    /** Applies the current field values, and runs a reconciliation round after each second. */
+    private void runSeconds(int seconds) {
+        builder.withWitnesses(witnesses).withHealMode(mode).withDocker(snapshot());
         for (int i = 0; i < seconds; i++) {
             builder.advanceClock(Duration.ofSeconds(1)).runRound();
         }
+    }
+
+    private boolean hasRival() {
         return PartitionDetector.hasRival(builder.world());
     }
 
@@ -107,7 +115,9 @@ class PartitionTest {
     void warnsThatChangesMayBeDroppedWhileRivalExists() {
         splitNetwork();
         assertThat(PartitionFindings.of(builder.becomeMaster().world())).isEmpty();
-        assertThat(hasRivalAfter(400)).isTrue();
+        runSeconds(400);
+        assertThat(hasRival()).isTrue();
+
         assertThat(PartitionFindings.of(builder.world()))
                 .extracting(Finding::code)
                 .containsExactly(FindingCode.CHANGES_MAY_BE_DROPPED);
@@ -115,7 +125,9 @@ class PartitionTest {
 
     /** Runs the healthy cluster briefly, and then cuts m1 off from the gateway and from m2. */
     private void splitNetwork() {
-        assertThat(hasRivalAfter(2)).isFalse();
+        runSeconds(2);
+        assertThat(hasRival()).isFalse();
+
         reachableWitnesses.remove(GATEWAY);
         m2PortOpen = false;
         m2FollowsLeader = false;
@@ -124,44 +136,66 @@ class PartitionTest {
     @Test
     void treatsManagerLostWithWitnessAsRivalUntilItFollowsLeader() {
         splitNetwork();
-        assertThat(hasRivalAfter(8)).isFalse();
-        assertThat(hasRivalAfter(1)).isTrue();
+        runSeconds(WITNESS_TIMEOUT_SECONDS);
+        assertThat(hasRival()).isFalse();
+
+        runSeconds(1);
+        assertThat(hasRival()).isTrue();
+
         reachableWitnesses.add(GATEWAY);
         m2PortOpen = true;
-        assertThat(hasRivalAfter(600)).as("m2 may lead its own cluster").isTrue();
+        runSeconds(TEN_MINUTES);
+        assertThat(hasRival()).as("m2 may lead its own cluster").isTrue();
+
         m2FollowsLeader = true;
-        assertThat(hasRivalAfter(1)).isFalse();
+        runSeconds(1);
+        assertThat(hasRival()).isFalse();
     }
 
     @Test
     void dropsRivalThatStaysUnreachableAfterWitnessReturns() {
         splitNetwork();
-        assertThat(hasRivalAfter(600)).isTrue();
+        runSeconds(TEN_MINUTES);
+        assertThat(hasRival()).isTrue();
+
         reachableWitnesses.add(GATEWAY);
-        assertThat(hasRivalAfter(29)).isTrue();
-        assertThat(hasRivalAfter(1)).isFalse();
+        runSeconds(RIVAL_TIMEOUT_SECONDS - 1);
+        assertThat(hasRival()).isTrue();
+
+        runSeconds(1);
+        assertThat(hasRival()).isFalse();
     }
 
-    /** With 70 % loss each way, few connections succeed. */
+    /** On a link with heavy packet loss, the host of m2 responds now and then, but connections to its manager fail. */
     @Test
     void keepsRivalBehindLossyLink() {
         splitNetwork();
-        assertThat(hasRivalAfter(600)).isTrue();
+        runSeconds(TEN_MINUTES);
+        assertThat(hasRival()).isTrue();
+
         reachableWitnesses.add(GATEWAY);
         m2HostResponds = true;
-        assertThat(hasRivalAfter(600)).as("the host of m2 responds").isTrue();
+        runSeconds(TEN_MINUTES);
+        assertThat(hasRival()).as("the host of m2 responds").isTrue();
+
         m2HostResponds = false;
-        assertThat(hasRivalAfter(119)).isTrue();
-        assertThat(hasRivalAfter(1)).isFalse();
+        runSeconds(RESPONSIVE_RIVAL_TIMEOUT_SECONDS - 1);
+        assertThat(hasRival()).isTrue();
+
+        runSeconds(1);
+        assertThat(hasRival()).isFalse();
     }
 
     @Test
     void dropsRivalThatReturnsBeforeWitness() {
         splitNetwork();
-        assertThat(hasRivalAfter(60)).isTrue();
+        runSeconds(ONE_MINUTE);
+        assertThat(hasRival()).isTrue();
+
         m2PortOpen = true;
         m2FollowsLeader = true;
-        assertThat(hasRivalAfter(1)).isFalse();
+        runSeconds(1);
+        assertThat(hasRival()).isFalse();
     }
 
     @Test
@@ -169,43 +203,57 @@ class PartitionTest {
         splitNetwork();
         m2PortOpen = true;
         m2FollowsLeader = true;
-        assertThat(hasRivalAfter(600)).isFalse();
+        runSeconds(TEN_MINUTES);
+        assertThat(hasRival()).isFalse();
     }
 
     @Test
     void findsNoRivalWhileOneWitnessIsReachable() {
         witnesses = List.of(GATEWAY, SWITCH);
         splitNetwork();
-        assertThat(hasRivalAfter(600)).isFalse();
+        runSeconds(TEN_MINUTES);
+        assertThat(hasRival()).isFalse();
     }
 
     @Test
     void ignoresWitnessThatNeverResponded() {
         reachableWitnesses.clear();
         splitNetwork();
-        assertThat(hasRivalAfter(600)).isFalse();
+        runSeconds(TEN_MINUTES);
+        assertThat(hasRival()).isFalse();
     }
 
+    /** Only in the mode {@code GUARDED} do agents force by themselves. */
     @ParameterizedTest
     @EnumSource(names = "GUARDED", mode = EnumSource.Mode.EXCLUDE)
     void detectsRivalOnlyInGuardedModeButKeepsItInAnyMode(HealMode otherMode) {
         splitNetwork();
         mode = otherMode;
-        assertThat(hasRivalAfter(60)).isFalse();
+        runSeconds(ONE_MINUTE);
+        assertThat(hasRival()).isFalse();
+
         mode = HealMode.GUARDED;
-        assertThat(hasRivalAfter(60)).isTrue();
+        runSeconds(ONE_MINUTE);
+        assertThat(hasRival()).isTrue();
+
         mode = otherMode;
-        assertThat(hasRivalAfter(60)).isTrue();
+        runSeconds(ONE_MINUTE);
+        assertThat(hasRival()).isTrue();
     }
 
     @Test
     void ignoresWitnessAddedDuringSplit() {
         splitNetwork();
-        assertThat(hasRivalAfter(60)).isTrue();
+        runSeconds(ONE_MINUTE);
+        assertThat(hasRival()).isTrue();
+
         witnesses = List.of(GATEWAY, SWITCH);
-        assertThat(hasRivalAfter(600)).isTrue();
+        runSeconds(TEN_MINUTES);
+        assertThat(hasRival()).isTrue();
+
         reachableWitnesses.add(GATEWAY);
-        assertThat(hasRivalAfter(30)).isFalse();
+        runSeconds(RIVAL_TIMEOUT_SECONDS);
+        assertThat(hasRival()).isFalse();
     }
 
     /** Without the node's address, the probe cannot verify that the witness is on the Swarm's network. */
@@ -214,7 +262,8 @@ class PartitionTest {
         dockerRuns = false;
         splitNetwork();
         dockerRuns = true;
-        assertThat(hasRivalAfter(600)).isFalse();
+        runSeconds(TEN_MINUTES);
+        assertThat(hasRival()).isFalse();
     }
 
     @Test
@@ -222,32 +271,44 @@ class PartitionTest {
         splitNetwork();
         dockerRuns = false;
         builder.restartAgent();
-        assertThat(hasRivalAfter(1)).isTrue();
+        runSeconds(1);
+        assertThat(hasRival()).isTrue();
     }
 
     @Test
     void dropsRivalThatWasDemoted() {
         splitNetwork();
-        assertThat(hasRivalAfter(60)).isTrue();
+        runSeconds(ONE_MINUTE);
+        assertThat(hasRival()).isTrue();
+
         m2IsManager = false;
-        assertThat(hasRivalAfter(1)).isFalse();
+        runSeconds(1);
+        assertThat(hasRival()).isFalse();
     }
 
     @Test
     void dropsRivalWhenClusterIdChanges() {
         splitNetwork();
-        assertThat(hasRivalAfter(60)).isTrue();
+        runSeconds(ONE_MINUTE);
+        assertThat(hasRival()).isTrue();
+
         clusterId = "new";
-        assertThat(hasRivalAfter(1)).isFalse();
+        runSeconds(1);
+        assertThat(hasRival()).isFalse();
     }
 
     @Test
     void remembersWitnessAndRivalAcrossAgentRestart() {
         splitNetwork();
         builder.restartAgent();
-        assertThat(hasRivalAfter(9)).isTrue();
+        runSeconds(WITNESS_TIMEOUT_SECONDS + 1);
+        assertThat(hasRival()).isTrue();
+
         builder.restartAgent();
-        assertThat(hasRivalAfter(0)).isTrue();
-        assertThat(hasRivalAfter(600)).isTrue();
+        runSeconds(0);
+        assertThat(hasRival()).isTrue();
+
+        runSeconds(TEN_MINUTES);
+        assertThat(hasRival()).isTrue();
     }
 }

@@ -46,15 +46,22 @@ import java.util.Set;
 import java.util.stream.IntStream;
 
 /**
- * Test fixture for the rules that clean up after a force ({@code docker swarm init --force-new-cluster}). It fakes
- * the Docker daemon of m1, one of three managers, which runs the service "web" with an ingress port and the
- * standalone container "proxy". Tests change the fields to alter what Docker reports; {@link #runSeconds} executes the
- * actions that the real rules plan.
+ * Test fixture for the rules that clean up after a force ({@code docker swarm init --force-new-cluster}). It
+ * fakes the Docker daemon of m1, the leader of three managers, which runs task t1 of the service "web" (with an
+ * ingress port) and the standalone container "proxy". Host number N has the node id mN and the agent aN.
+ *
+ * <p>A typical test calls {@link #force()}, changes fields to alter what Docker reports, lets
+ * {@link #runSeconds} execute the actions that the real rules plan, and checks the {@link #actionLog}.
  *
  * <p>As in Docker, a force changes the daemon's name in the overlay network's gossip, and only a restart of the
  * daemon recreates its ingress load balancer.
  */
 final class RecoveryFixture {
+
+    /** Long enough for the first check of ports and networks, which waits until the nodes are stable. */
+    private static final int WARM_UP_SECONDS = 20;
+    /** A journal id that does not collide with the ids that the builder assigns. */
+    private static final long FORCE_ENTRY_ID = -1;
 
     private static final Duration TYPICAL_FORCE_DURATION = Duration.ofSeconds(9);
     private static final ForceRequest REQUEST =
@@ -75,13 +82,17 @@ final class RecoveryFixture {
     SwarmService web = webService().build();
 
     Set<String> gossipPeers = Set.of("10.0.0.1", "10.0.0.2", "10.0.0.3");
+    /** The ids of the other nodes whose gossip port accepts connections. */
     Set<String> reachableNodes = Set.of("m2", "m3");
-    String gossipName = "first";
-    Instant loadBalancerCreated = Instant.EPOCH;
+
+    private String gossipName = "first";
+    private Instant loadBalancerCreated = Instant.EPOCH;
     boolean gossipPortOpen = true;
     StandaloneContainer proxy = proxyContainer(true, Instant.EPOCH);
-    final List<SwarmNode> nodes = new ArrayList<>();
+    private final List<SwarmNode> nodes = new ArrayList<>();
+    /** The result that the journal records for each executed action. */
     Result actionResult = Result.SUCCESS;
+    /** Whether an action that does not fail changes the fake daemon. */
     boolean actionsTakeEffect = true;
 
     RecoveryFixture() {
@@ -114,21 +125,22 @@ final class RecoveryFixture {
 
             default -> null;
         });
-        withReachableManagers(3).runSeconds(20);
+        withReachableManagers(3).runSeconds(WARM_UP_SECONDS);
     }
 
     private Overlay overlay() {
-        LoadBalancer ingress = new LoadBalancer(
-                "ingress", "made " + loadBalancerCreated, loadBalancerCreated, Set.of(gossipName), Set.of("web"));
+        String endpointId = "made " + loadBalancerCreated;
+        LoadBalancer ingress =
+                new LoadBalancer("ingress", endpointId, loadBalancerCreated, Set.of(gossipName), Set.of("web"));
         return new Overlay(gossipPeers, Set.of(ingress));
     }
 
     static StandaloneContainer proxyContainer(boolean running, Instant startedAt) {
-        return new StandaloneContainer("c9", "proxy", running, true, startedAt);
+        return new StandaloneContainer("c9", "proxy", running, /* startsWithDaemon= */ true, startedAt);
     }
 
     static ServiceBuilder webService() {
-        return new ServiceBuilder("web").ports(List.of(new SwarmService.PublishedPort("tcp", 80, true)));
+        return new ServiceBuilder("web").ports(List.of(new SwarmService.PublishedPort("tcp", 80, /* ingress= */ true)));
     }
 
     static TaskBuilder webTask(String id) {
@@ -164,14 +176,22 @@ final class RecoveryFixture {
         Set<String> stoppedTasks = Set.of("t1");
         long epoch = 1;
         Optional<String> daemonRunId = Optional.of("first");
-        Operation.Force force =
-                new Operation.Force(REQUEST, "m1", epoch, daemonRunId, lostNodes, stoppedTasks, List.of(), false);
+        Operation.Force force = new Operation.Force(
+                REQUEST,
+                "m1",
+                epoch,
+                daemonRunId,
+                lostNodes,
+                stoppedTasks,
+                /* pins= */ List.of(),
+                /* hasUnnamedVolumes= */ false);
         Plan.Act act = new Plan.Act(force, Reason.QUORUM_LOST, "");
         ActionHistory.Entry entry =
-                ActionHistory.Entry.begin(-1, act, builder.world().now());
+                ActionHistory.Entry.begin(FORCE_ENTRY_ID, act, builder.world().now());
         builder.stopReports("a2").stopReports("a3").advanceClock(duration);
         builder.apply(new Observation.ActionRecorded(
                 entry.end(forceResult, "", builder.world().now())));
+        // The force restarts the gossip and stops the local task. The new leader has no heartbeats from m2 and m3.
         gossipName = "forced";
         tasks.set(0, webTask("t1").state(TaskState.PENDING).updatedAt(now()).build());
         return withReachableManagers(1).withNode(2, NodeState.UNKNOWN).withNode(3, NodeState.UNKNOWN);
@@ -225,6 +245,7 @@ final class RecoveryFixture {
                         .toList());
     }
 
+    /** Brings all managers back, moves the task of "web" to m2, and runs for two minutes. */
     RecoveryFixture moveTaskToReturnedManager() {
         tasks.set(0, webTask("t2").nodeId("m2").updatedAt(now()).build());
         return withReachableManagers(3).runSeconds(120);
@@ -271,6 +292,7 @@ final class RecoveryFixture {
         }
     }
 
+    /** Replaces the daemon process, which gets a new run id, gossip name and load balancer. */
     RecoveryFixture restartDaemon() {
         gossipName = "restarted";
         loadBalancerCreated = now();

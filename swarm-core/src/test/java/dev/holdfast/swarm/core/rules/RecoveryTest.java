@@ -3,6 +3,7 @@ package dev.holdfast.swarm.core.rules;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.holdfast.swarm.core.SnapshotBuilder;
+import dev.holdfast.swarm.core.TaskBuilder;
 import dev.holdfast.swarm.core.WorldBuilder;
 import dev.holdfast.swarm.core.cluster.ApiReply;
 import dev.holdfast.swarm.core.cluster.Availability;
@@ -10,7 +11,6 @@ import dev.holdfast.swarm.core.cluster.DaemonInfo;
 import dev.holdfast.swarm.core.cluster.DockerFault;
 import dev.holdfast.swarm.core.cluster.NodeState;
 import dev.holdfast.swarm.core.cluster.SwarmState;
-import dev.holdfast.swarm.core.cluster.TaskContainer;
 import dev.holdfast.swarm.core.cluster.TaskState;
 import dev.holdfast.swarm.core.finding.Finding;
 import dev.holdfast.swarm.core.finding.FindingCode;
@@ -34,19 +34,31 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /**
- * Tests the {@link Recovery} that follows a force ({@code docker swarm init --force-new-cluster}): drain the nodes,
- * write a Raft snapshot, restart Docker and activate the node again. In the {@link RecoveryFixture}, host 1 forces
- * after losing hosts 2 and 3, and executes at most one action per second.
+ * Tests the {@link Recovery} that follows a force ({@code docker swarm init --force-new-cluster}): drain the
+ * nodes, write a Raft snapshot, restart Docker ({@code restart-engine}) and activate the node again.
+ *
+ * <p>In the {@link RecoveryFixture}, host 1 runs the service "web" and the standalone container "proxy", and
+ * forces after losing hosts 2 and 3. It executes one step per second. Durations without a name are simply long
+ * enough for all due actions to run. The journal records {@link Result#UNKNOWN} if the agent crashes during an
+ * action.
  */
 class RecoveryTest {
     private static final String FULL_RECOVERY = "drain host1, host2, host3; snapshot; restart-engine; activate host1";
+    private static final int SECONDS_BEFORE_RESTART = 2;
+    private static final int FULL_RECOVERY_SECONDS = 4;
+
+    /** A recovery that makes no progress for this long no longer counts as running. */
+    private static final int STALL_TIMEOUT_SECONDS = 90;
+    /** How long a restart or an activation waits for the tasks of a drained node to end. */
+    private static final int TASK_TIMEOUT_SECONDS = 30;
 
     private final RecoveryFixture host = new RecoveryFixture();
 
     @ParameterizedTest
     @EnumSource(names = {"SUCCESS", "FAILURE", "UNKNOWN"})
     void recoversOnceWhateverTheResultOfTheForce(Result forceResult) {
-        assertThat(host.force(forceResult).runSeconds(4).actionLog()).isEqualTo(FULL_RECOVERY);
+        assertThat(host.force(forceResult).runSeconds(FULL_RECOVERY_SECONDS).actionLog())
+                .isEqualTo(FULL_RECOVERY);
         assertThat(host.runSeconds(400).actionLog()).isEqualTo(FULL_RECOVERY);
     }
 
@@ -61,42 +73,59 @@ class RecoveryTest {
 
     @Test
     void finishesInObserveMode() {
-        assertThat(host.force().switchToObserveMode().runSeconds(4).actionLog()).isEqualTo(FULL_RECOVERY);
+        assertThat(host.force()
+                        .switchToObserveMode()
+                        .runSeconds(FULL_RECOVERY_SECONDS)
+                        .actionLog())
+                .isEqualTo(FULL_RECOVERY);
     }
 
-    @ParameterizedTest
+    /** A step is repeated unless Docker's state shows that it took effect. A snapshot never shows there. */
+    @ParameterizedTest(name = "{0}, took effect: {2}")
     @CsvSource(textBlock = """
-        # steps before the crash, whether the interrupted action took effect, total number of actions
-        0, true,  4
-        0, false, 5
-        1, true,  5
-        1, false, 5
-        2, true,  4
-        2, false, 5
-        3, true,  4
-        3, false, 5
-        """)
-    void resumesAfterACrashInEachStep(int steps, boolean tookEffect, int expectedActions) {
-        host.force().runSeconds(steps);
-        host.actionResult = Result.UNKNOWN;
-        host.actionsTakeEffect = tookEffect;
-        host.runSeconds(1);
-        host.builder.restartAgent();
-        host.actionResult = Result.SUCCESS;
-        host.actionsTakeEffect = true;
-        assertThat(host.runSeconds(25).executed).hasSize(expectedActions);
+            # interrupted step, steps before it, it took effect, total number of actions
+            drain,    0, true,  4
+            drain,    0, false, 5
+            snapshot, 1, true,  5
+            snapshot, 1, false, 5
+            restart,  2, true,  4
+            restart,  2, false, 5
+            activate, 3, true,  4
+            activate, 3, false, 5
+            """)
+    void resumesAfterACrashInEachStep(String step, int stepsBefore, boolean tookEffect, int expectedActions) {
+        host.force().runSeconds(stepsBefore);
+
+        crashDuringNextStep(tookEffect);
+        host.runSeconds(25);
+
+        assertThat(host.executed).hasSize(expectedActions);
         assertThat(host.executed.stream().map(Plan.Act::action).distinct())
                 .containsExactly(Action.DRAIN, Action.SNAPSHOT, Action.RESTART_ENGINE, Action.ACTIVATE);
     }
 
+    private void crashDuringNextStep(boolean stepTakesEffect) {
+        host.actionResult = Result.UNKNOWN;
+        host.actionsTakeEffect = stepTakesEffect;
+        host.runSeconds(1);
+        host.builder.restartAgent();
+        host.actionResult = Result.SUCCESS;
+        host.actionsTakeEffect = true;
+    }
+
     @Test
     void keepsVipDuringOwnRestartUnlessDockerStaysDown() {
-        host.force().runSeconds(2);
+        host.force().runSeconds(SECONDS_BEFORE_RESTART);
+        // The restart command succeeds, but the daemon does not come back.
         host.actionsTakeEffect = false;
         host.runSeconds(1);
         host.builder.withDocker(SwarmState.DOCKER_DOWN);
-        assertThat(Recovery.shouldKeepVip(host.runSeconds(10).builder.world())).isTrue();
-        assertThat(Recovery.shouldKeepVip(host.runSeconds(90).builder.world())).isFalse();
+
+        host.runSeconds(10);
+        assertThat(Recovery.shouldKeepVip(host.builder.world())).isTrue();
+
+        host.runSeconds(STALL_TIMEOUT_SECONDS);
+        assertThat(Recovery.shouldKeepVip(host.builder.world())).isFalse();
     }
 
     @Test
@@ -133,7 +162,10 @@ class RecoveryTest {
                 .desired(TaskState.SHUTDOWN)
                 .updatedAt(host.now())
                 .build());
-        assertThat(host.withReturnedNode(2).runSeconds(20).actionLog()).isEqualTo(FULL_RECOVERY);
+        assertThat(host.withReturnedNode(2)
+                        .runSeconds(TASK_TIMEOUT_SECONDS - 10)
+                        .actionLog())
+                .isEqualTo(FULL_RECOVERY);
         host.tasks.removeLast();
         assertThat(host.runSeconds(1).actionLog()).isEqualTo(FULL_RECOVERY + "; activate host2");
     }
@@ -143,8 +175,8 @@ class RecoveryTest {
         host.force();
         host.builder.stub(
                 new Query.ListTaskContainers(),
-                new ApiReply.Ok<>(List.of(new TaskContainer("c1", "t1", "web", "web", "m1", false))));
-        assertThat(host.runSeconds(30).actionLog()).endsWith("snapshot");
+                new ApiReply.Ok<>(List.of(RuleFixtures.localContainer("web", /* paused= */ false))));
+        assertThat(host.runSeconds(TASK_TIMEOUT_SECONDS).actionLog()).endsWith("snapshot");
         assertThat(host.runSeconds(3).actionLog()).isEqualTo(FULL_RECOVERY);
     }
 
@@ -156,28 +188,34 @@ class RecoveryTest {
     @Test
     void neverRestartsADaemonThatWouldNotStartAgain() {
         host.force();
-        host.builder.stub(
-                new Query.InspectDaemon(),
-                new ApiReply.Ok<>(new DaemonInfo(Optional.of("first"), Optional.of("invalid"))));
+        DaemonInfo misconfigured =
+                new DaemonInfo(/* runId= */ Optional.of("first"), /* startError= */ Optional.of("invalid"));
+        host.builder.stub(new Query.InspectDaemon(), new ApiReply.Ok<>(misconfigured));
         assertThat(host.runSeconds(60).actionLog()).isEqualTo("drain host2, host3");
         assertThat(host.plan(Rules.RECOVER)).isEqualTo("refuse cannot-restart");
     }
 
     @Test
     void activatesTheNodeIfTheRestartKeepsFailing() {
-        host.force().runSeconds(2);
+        host.force().runSeconds(SECONDS_BEFORE_RESTART);
         host.actionResult = Result.FAILURE;
+        // With their backoff, the three allowed attempts run after 0, 2 and 6 seconds.
         assertThat(host.runSeconds(7).count(Action.RESTART_ENGINE)).isEqualTo(3);
         host.actionResult = Result.SUCCESS;
         assertThat(host.runSeconds(1).actionLog()).endsWith("activate host1");
         assertThat(host.plan(Rules.RECOVER)).isEqualTo("refuse cannot-restart");
     }
 
-    @ParameterizedTest
-    @CsvSource({"2, ''", "3, restart-engine"})
-    void restartsAfterManagersRejoinedOnlyIfQuorumSurvives(int managers, String expectedActions) {
-        assertThat(host.force().withReachableManagers(managers).runSeconds(60).actionLog())
-                .isEqualTo(expectedActions);
+    @Test
+    void doesNotRestartOneOfTwoManagersBecauseQuorumWouldBeLost() {
+        host.force().withReachableManagers(2).runSeconds(60);
+        assertThat(host.actionLog()).isEmpty();
+    }
+
+    @Test
+    void restartsWithoutDrainIfAllManagersHaveRejoined() {
+        host.force().withReachableManagers(3).runSeconds(60);
+        assertThat(host.actionLog()).isEqualTo("restart-engine");
     }
 
     @Test
@@ -189,30 +227,45 @@ class RecoveryTest {
         assertThat(host.runSeconds(60).actionLog()).isEqualTo("restart-engine");
     }
 
-    @ParameterizedTest
-    @CsvSource({"true, start-container proxy", "false, stop-container proxy"})
-    void restoresTheStateOfAStandaloneContainerOnce(boolean wasRunning, String expectedAction) {
-        host.proxy = RecoveryFixture.proxyContainer(wasRunning, Instant.EPOCH);
-        host.force().runSeconds(3);
-        host.proxy = RecoveryFixture.proxyContainer(!wasRunning, wasRunning ? Instant.EPOCH : host.now());
-        assertThat(host.runSeconds(60).actionLog()).containsOnlyOnce(expectedAction);
+    @Test
+    void startsContainerOnceThatTheRestartLeftStopped() {
+        host.proxy = RecoveryFixture.proxyContainer(/* running= */ true, /* startedAt= */ Instant.EPOCH);
+        host.force().runSeconds(SECONDS_BEFORE_RESTART + 1);
+
+        host.proxy = RecoveryFixture.proxyContainer(/* running= */ false, /* startedAt= */ Instant.EPOCH);
+
+        assertThat(host.runSeconds(60).actionLog()).containsOnlyOnce("start-container proxy");
+    }
+
+    @Test
+    void stopsContainerOnceThatTheRestartStarted() {
+        host.proxy = RecoveryFixture.proxyContainer(/* running= */ false, /* startedAt= */ Instant.EPOCH);
+        host.force().runSeconds(SECONDS_BEFORE_RESTART + 1);
+
+        host.proxy = RecoveryFixture.proxyContainer(/* running= */ true, /* startedAt= */ host.now());
+
+        assertThat(host.runSeconds(60).actionLog()).containsOnlyOnce("stop-container proxy");
     }
 
     @Test
     void leavesAContainerThatWasStoppedAfterTheRestart() {
         host.force().runSeconds(10);
-        host.proxy = RecoveryFixture.proxyContainer(false, host.now());
+        host.proxy = RecoveryFixture.proxyContainer(/* running= */ false, /* startedAt= */ host.now());
         assertThat(host.runSeconds(60).actionLog()).isEqualTo(FULL_RECOVERY);
     }
 
     @Test
-    void reportsARestartThatIsLeftToTheOperatorUntilItIsDone() {
+    void reportsNoPendingRestartAfterFullRecovery() {
         assertThat(findingCodes(host.force().runSeconds(120)))
                 .doesNotContain(FindingCode.RESTART_PENDING, FindingCode.REPAIR_REFUSED);
+    }
 
+    @Test
+    void reportsARestartThatIsLeftToTheOperatorUntilItIsDone() {
         RecoveryFixture withoutRestartCommand =
                 new RecoveryFixture(List.of()).force().runSeconds(70);
         assertThat(findingCodes(withoutRestartCommand)).contains(FindingCode.REPAIR_REFUSED);
+        // The warning must outlast both the return of the managers and the recovery itself.
         withoutRestartCommand.moveTaskToReturnedManager();
         withoutRestartCommand.builder.advanceClock(Duration.ofDays(3));
         assertThat(findingCodes(withoutRestartCommand.runSeconds(60))).contains(FindingCode.RESTART_PENDING);
@@ -226,51 +279,80 @@ class RecoveryTest {
                 .toList();
     }
 
-    @ParameterizedTest
-    @CsvSource({"10.0.0.2, true", "10.0.0.4, false"})
-    void drainsWorkerOnRequestOnlyIfItIsMissingFromGossip(String peer, boolean drains) {
-        host.force().withNode(4, NodeState.READY).runSeconds(60);
-        host.gossipPeers = Set.of("10.0.0.1", peer);
-        host.builder
-                .receiveReports(WorldBuilder.report(4, SwarmState.WORKER))
-                .apply(new Observation.PeerRequested("a4", new PeerRequest.Drain()));
-        PeerReply firstReply = RejoinGossipRule.replyToDrainRequest(
-                "a4", host.builder.runRound().world());
-        assertThat(firstReply).isInstanceOf(PeerReply.Refused.class);
+    @Test
+    void drainsWorkerOnRequestUntilItIsBackInGossip() {
+        recoverWithSurvivingWorker();
+        host.gossipPeers = Set.of("10.0.0.1", "10.0.0.2");
+
+        workerRequestsDrain();
+        assertThat(replyToWorker()).as("before the drain").isInstanceOf(PeerReply.Refused.class);
         host.runSeconds(10);
-        PeerReply laterReply = RejoinGossipRule.replyToDrainRequest("a4", host.builder.world());
-        assertThat(laterReply).isInstanceOf(drains ? PeerReply.Done.class : PeerReply.Refused.class);
+        assertThat(replyToWorker()).as("after the drain").isInstanceOf(PeerReply.Done.class);
         assertThat(host.runSeconds(30).actionLog()).doesNotContain("activate host4");
+
         host.gossipPeers = Set.of("10.0.0.1", "10.0.0.4");
-        assertThat(host.runSeconds(10).actionLog())
-                .isEqualTo(FULL_RECOVERY + (drains ? "; drain host4; activate host4" : ""));
+        assertThat(host.runSeconds(10).actionLog()).isEqualTo(FULL_RECOVERY + "; drain host4; activate host4");
     }
 
-    @ParameterizedTest
-    @CsvSource({"false, drain host4; start-service web; activate host4", "true, activate host1"})
-    void neverLeavesTheServiceOfARepairedWorkerStopped(boolean restartPolicyNone, String expectedActions) {
-        if (restartPolicyNone) {
-            host.web = RecoveryFixture.webService().withRestartPolicyNone().build();
-        }
-        host.force().withNode(4, NodeState.READY).runSeconds(60);
+    @Test
+    void refusesToDrainWorkerThatIsInGossip() {
+        recoverWithSurvivingWorker();
+        host.gossipPeers = Set.of("10.0.0.1", "10.0.0.4");
+
+        workerRequestsDrain();
+
+        assertThat(replyToWorker()).isInstanceOf(PeerReply.Refused.class);
+        host.runSeconds(10);
+        assertThat(replyToWorker()).isInstanceOf(PeerReply.Refused.class);
+        assertThat(host.runSeconds(40).actionLog()).isEqualTo(FULL_RECOVERY);
+    }
+
+    @Test
+    void startsServiceThatTheDrainOfAWorkerHasStopped() {
+        recoverWithSurvivingWorker();
+        host.tasks.set(0, taskOnWorker().build());
+        workerRequestsDrain();
+        host.runSeconds(1);
+
+        // The drain has used up the task's max_attempts, so Swarm does not replace the task.
         host.tasks.set(
                 0,
-                RecoveryFixture.webTask("t4").nodeId("m4").updatedAt(host.now()).build());
+                taskOnWorker()
+                        .desired(TaskState.SHUTDOWN)
+                        .state(TaskState.SHUTDOWN)
+                        .build());
+
+        assertThat(host.runSeconds(100).actionLog()).endsWith("drain host4; start-service web; activate host4");
+    }
+
+    @Test
+    void doesNotDrainWorkerWhoseServiceHasRestartPolicyNone() {
+        host.web = RecoveryFixture.webService().withRestartPolicyNone().build();
+        recoverWithSurvivingWorker();
+        host.tasks.set(0, taskOnWorker().build());
+
+        workerRequestsDrain();
+
+        assertThat(host.runSeconds(101).actionLog()).endsWith("activate host1");
+    }
+
+    /** Completes a recovery that host 4 (10.0.0.4) survives. By default that host is missing from the gossip. */
+    private void recoverWithSurvivingWorker() {
+        host.force().withNode(4, NodeState.READY).runSeconds(60);
+    }
+
+    /** Host 4 asks to be drained, so that it can restart Docker and rejoin the overlay networks' gossip. */
+    private void workerRequestsDrain() {
         host.builder
                 .receiveReports(WorldBuilder.report(4, SwarmState.WORKER))
                 .apply(new Observation.PeerRequested("a4", new PeerRequest.Drain()));
-        boolean workerDrained = host.runSeconds(1).count(Action.DRAIN) == 2;
-        if (workerDrained) {
-            // The drain has used up the task's max_attempts, so Swarm does not replace the task.
-            host.tasks.set(
-                    0,
-                    RecoveryFixture.webTask("t4")
-                            .nodeId("m4")
-                            .desired(TaskState.SHUTDOWN)
-                            .state(TaskState.SHUTDOWN)
-                            .updatedAt(host.now())
-                            .build());
-        }
-        assertThat(host.runSeconds(100).actionLog()).endsWith(expectedActions);
+    }
+
+    private PeerReply replyToWorker() {
+        return DrainRequests.reply("a4", host.builder.runRound().world());
+    }
+
+    private TaskBuilder taskOnWorker() {
+        return RecoveryFixture.webTask("t4").nodeId("m4").updatedAt(host.now());
     }
 }

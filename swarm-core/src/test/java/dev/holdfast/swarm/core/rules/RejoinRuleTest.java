@@ -17,7 +17,6 @@ import dev.holdfast.swarm.core.cluster.NodeSetup;
 import dev.holdfast.swarm.core.cluster.OwnNode;
 import dev.holdfast.swarm.core.cluster.SwarmInventory;
 import dev.holdfast.swarm.core.cluster.SwarmState;
-import dev.holdfast.swarm.core.cluster.TaskContainer;
 import dev.holdfast.swarm.core.config.HealConfig.RejoinMode;
 import dev.holdfast.swarm.core.config.HealMode;
 import dev.holdfast.swarm.core.finding.Findings;
@@ -30,6 +29,7 @@ import dev.holdfast.swarm.core.plan.Plan;
 import dev.holdfast.swarm.core.plan.Result;
 import dev.holdfast.swarm.core.reason.Reason;
 import dev.holdfast.swarm.core.world.ActionHistory;
+import dev.holdfast.swarm.core.world.DockerState;
 import dev.holdfast.swarm.core.world.Observation;
 import dev.holdfast.swarm.core.world.Query;
 import dev.holdfast.swarm.core.world.StorageStatus;
@@ -38,6 +38,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -45,14 +46,79 @@ import org.junit.jupiter.params.provider.EnumSource;
 
 /**
  * Tests when a manager that has dropped out of its Swarm leaves and joins again, and when it is left alone. The
- * agent under test runs on m1. Agent a2 has a leader and reports how that leader lists m1; {@code LIMBO} means a
- * manager by role that is not a Raft member.
+ * agent under test runs on m1, which gets the new node id m9 if it rejoins. Agent a2 runs on the leader m2, and
+ * reports how that leader lists m1; {@code LIMBO} means a manager by role that is not a Raft member. By default
+ * a2 agrees to readmit m1, and neither side has any services.
  *
- * <p>An epoch counts the runs of {@code docker swarm init --force-new-cluster}, and a fork is a Raft state that lives
- * on beside the forced one. Expected plans are written as kind, optional target and reason, for example
- * {@code wait grace}.
+ * <p>A force is {@code docker swarm init --force-new-cluster}, an epoch counts the forces, and a fork is a Raft
+ * state that lives on beside the forced one.
  */
 class RejoinRuleTest {
+    /** The plans that these tests expect, each with the labels of its kind, optional target and reason. */
+    enum Decision {
+        STAY_HEALTHY("nothing-to-do as-it-should-be"),
+        STAY_REACHED_BY_LEADER("nothing-to-do leader-reaches-it"),
+        STAY_WORKER("nothing-to-do never-a-manager"),
+        STAY_OUT_ON_PURPOSE("nothing-to-do on-purpose"),
+        STAY_DOCKER_NOT_READY("nothing-to-do engine-not-ready"),
+        WAIT_FOR_GRACE_PERIOD("wait grace"),
+        WAIT_FOR_BACKOFF("wait backoff"),
+        WAIT_FOR_DOCKER("wait rejoining"),
+        LEAVE_OUTSIDE_RAFT("leave limbo"),
+        LEAVE_EVICTED_BY_FORCE("leave evicted"),
+        LEAVE_BROKEN_NODE("leave error"),
+        LEAVE_OLDER_FORK("leave stale-fork"),
+        LEAVE_AFTER_LOST_TIE("leave second-fork"),
+        LEAVE_FOR_NEW_ADDRESS("leave address-changed"),
+        ONLY_REPORT_LEAVE("would-leave limbo"),
+        REFUSE_NO_PEER_CHANNEL("refuse peer-channel-missing"),
+        REFUSE_NO_AGENT_WITH_LEADER("refuse no-survivor"),
+        REFUSE_NO_NODE_ID_AND_NO_LEADER("refuse zombie"),
+        REFUSE_CLOCK_WRONG("refuse clock-wrong"),
+        REFUSE_EQUAL_EPOCHS("refuse forks-of-equal-age"),
+        REFUSE_FORK_HAS_QUORUM("refuse fork-is-a-quorum"),
+        REFUSE_OBJECTS_WOULD_BE_LOST("refuse would-be-lost"),
+        REFUSE_OBJECTS_UNKNOWN("refuse inventory-unknown"),
+        REFUSE_NOT_READMITTED("refuse not-readmitted"),
+        REFUSE_TOKEN_ROTATED("refuse join-token-rotated"),
+        REFUSE_REJOIN_OFF("refuse rejoin-off"),
+        REFUSE_OLD_TASK_RUNS("refuse old-task-runs"),
+        JOIN("join rejoining"),
+        ABORT_JOIN("abort-join rejoining"),
+        COPY_LABELS("label m9 rejoining"),
+        ATTACH_DELETED_CONTAINER("attach web gone rejoining"),
+        ATTACH_PROXY_CONTAINER("attach web proxy rejoining"),
+        END_REJOIN("end-rejoin rejoining");
+
+        private final String summary;
+
+        Decision(String summary) {
+            this.summary = summary;
+        }
+
+        static Decision of(Plan plan) {
+            String actual = RuleFixtures.summarize(plan);
+            return Stream.of(values())
+                    .filter(decision -> decision.summary.equals(actual))
+                    .findFirst()
+                    .orElseThrow(() -> new AssertionError("unexpected plan: " + actual));
+        }
+
+        boolean isLeave() {
+            return summary.startsWith("leave");
+        }
+    }
+
+    /** How long Docker gets to recover by itself before the node leaves. */
+    private static final int GRACE_SECONDS = 120;
+
+    private static final int WELL_PAST_GRACE = GRACE_SECONDS + 80;
+    /** How long Docker gets to complete a leave or a join. */
+    private static final int DOCKER_TIMEOUT_SECONDS = 120;
+
+    private static final int TEN_MINUTES = 600;
+    private static final int MAX_LEAVES_PER_HOUR = 3;
+
     private static final SwarmInventory NO_OBJECTS = new SwarmInventory(List.of());
     private static final SwarmInventory WEB_SERVICE =
             new SwarmInventory(List.of(new SwarmInventory.Item("service", "s1", "web", "")));
@@ -80,12 +146,14 @@ class RejoinRuleTest {
 
     /** Starts m1 as a healthy manager, and then puts it into the given state. With a leader, m1 leads its own fork. */
     private void givenNode(SwarmState state, Kind status, long ownEpoch, long peerEpoch) {
-        builder.receiveReports(RuleFixtures.reportWithLeader("a2", 2, "m2", ownEpoch))
+        builder.receiveReports(
+                        new ManagerReportBuilder(2).leader("m2").epoch(ownEpoch).build())
                 .withLeader(manager(1), leader(2))
                 .runSeconds(2);
         assertThat(builder.world().persistentState().nodeRoles().ownNode().epoch())
                 .isEqualTo(ownEpoch);
-        builder.receiveReports(RuleFixtures.reportWithLeader("a2", 2, "m2", peerEpoch));
+        builder.receiveReports(
+                new ManagerReportBuilder(2).leader("m2").epoch(peerEpoch).build());
         stubStatus("a2", status);
         if (state == SwarmState.HAS_LEADER) {
             builder.withLeader(leader(1));
@@ -115,63 +183,76 @@ class RejoinRuleTest {
         builder.withDocker(new SnapshotBuilder(state).build());
     }
 
-    private String planAfterSeconds(int seconds) {
-        return RuleFixtures.summarize(builder.runSeconds(seconds).plan(Rules.REJOIN));
+    /** Lets the time pass, and returns the rule's decision. */
+    private Decision decideAfterSeconds(int seconds) {
+        return Decision.of(builder.runSeconds(seconds).plan(Rules.REJOIN));
     }
 
-    /** Asserts the current plan, records its action with the given result, and returns the operation. */
-    private Operation execute(String expectedPlan, Result result) {
-        assertThat(planAfterSeconds(0)).isEqualTo(expectedPlan);
+    /** Asserts the current decision, records its action with the given result, and returns the operation. */
+    private Operation execute(Decision expected, Result result) {
+        assertThat(decideAfterSeconds(0)).isEqualTo(expected);
         Plan.Act act = (Plan.Act) builder.plan(Rules.REJOIN);
         builder.recordAction(act, result);
         return act.operation();
     }
 
+    private Operation.Join executeJoin(Result result) {
+        return (Operation.Join) execute(Decision.JOIN, result);
+    }
+
     private void leaveSwarm(Result result) {
         givenNode(SwarmState.WORKER, Kind.LIMBO, /* ownEpoch= */ 0, /* peerEpoch= */ 1);
-        builder.runSeconds(120);
-        execute("leave limbo", result);
+        builder.runSeconds(GRACE_SECONDS);
+        execute(Decision.LEAVE_OUTSIDE_RAFT, result);
         setDockerStateWithoutNodeId(SwarmState.INACTIVE);
     }
 
+    // Whether the node has dropped out.
+
     @ParameterizedTest
     @CsvSource(textBlock = """
-            # state of m1, status according to a2 (empty = no reply), epoch of m1, epoch of a2, plan
-            WORKER,      LIMBO,       0, 0, leave limbo
-            WORKER,      ABSENT,      0, 0, nothing-to-do on-purpose
-            WORKER,      ABSENT,      0, 1, leave evicted
-            WORKER,      WORKER,      0, 0, nothing-to-do never-a-manager
-            WORKER,      REACHABLE,   0, 0, nothing-to-do leader-reaches-it
-            WORKER,      UNREACHABLE, 0, 0, wait grace
-            WORKER,      ,            0, 0, refuse no-survivor
-            BROKEN,      UNREACHABLE, 0, 0, leave error
-            BROKEN,      LIMBO,       0, 0, leave error
-            BROKEN,      ABSENT,      0, 0, nothing-to-do on-purpose
-            BROKEN,      REACHABLE,   0, 0, nothing-to-do leader-reaches-it
-            BROKEN,      WORKER,      0, 0, nothing-to-do on-purpose
-            BROKEN,      ,            0, 0, refuse no-survivor
-            NO_LEADER,   ABSENT,      0, 0, nothing-to-do engine-not-ready
-            NO_LEADER,   LIMBO,       0, 0, nothing-to-do engine-not-ready
-            NO_LEADER,   UNREACHABLE, 0, 0, nothing-to-do engine-not-ready
-            NO_LEADER,   ,            0, 0, nothing-to-do engine-not-ready
-            NO_LEADER,   UNREACHABLE, 2, 1, nothing-to-do engine-not-ready
-            HAS_LEADER,  ,            0, 0, nothing-to-do as-it-should-be
-            HAS_LEADER,  UNREACHABLE, 0, 0, refuse forks-of-equal-age
-            HAS_LEADER,  UNREACHABLE, 0, 1, leave stale-fork
-            HAS_LEADER,  UNREACHABLE, 1, 0, nothing-to-do as-it-should-be
-            HAS_LEADER,  ABSENT,      1, 1, refuse forks-of-equal-age
-            HAS_LEADER,  REACHABLE,   0, 1, nothing-to-do as-it-should-be
-            INACTIVE,    ABSENT,      0, 0, nothing-to-do on-purpose
-            LOCKED,      ABSENT,      0, 0, nothing-to-do engine-not-ready
-            DOCKER_DOWN, ABSENT,      0, 0, nothing-to-do engine-not-ready
-            STARTING,    ABSENT,      0, 0, nothing-to-do engine-not-ready
+            # state of m1, status according to a2 (empty = no reply), epoch of m1, epoch of a2, decision
+            # Docker reports a manager that was evicted from Raft as a worker.
+            WORKER,      LIMBO,       0, 0, LEAVE_OUTSIDE_RAFT
+            WORKER,      ABSENT,      0, 0, STAY_OUT_ON_PURPOSE
+            WORKER,      ABSENT,      0, 1, LEAVE_EVICTED_BY_FORCE
+            WORKER,      WORKER,      0, 0, STAY_WORKER
+            WORKER,      REACHABLE,   0, 0, STAY_REACHED_BY_LEADER
+            WORKER,      UNREACHABLE, 0, 0, WAIT_FOR_GRACE_PERIOD
+            WORKER,      ,            0, 0, REFUSE_NO_AGENT_WITH_LEADER
+            # The local Raft does not start.
+            BROKEN,      UNREACHABLE, 0, 0, LEAVE_BROKEN_NODE
+            BROKEN,      LIMBO,       0, 0, LEAVE_BROKEN_NODE
+            BROKEN,      ABSENT,      0, 0, STAY_OUT_ON_PURPOSE
+            BROKEN,      REACHABLE,   0, 0, STAY_REACHED_BY_LEADER
+            BROKEN,      WORKER,      0, 0, STAY_OUT_ON_PURPOSE
+            BROKEN,      ,            0, 0, REFUSE_NO_AGENT_WITH_LEADER
+            # Without a newer epoch elsewhere, a running manager can find its leader again.
+            NO_LEADER,   ABSENT,      0, 0, STAY_DOCKER_NOT_READY
+            NO_LEADER,   LIMBO,       0, 0, STAY_DOCKER_NOT_READY
+            NO_LEADER,   UNREACHABLE, 0, 0, STAY_DOCKER_NOT_READY
+            NO_LEADER,   ,            0, 0, STAY_DOCKER_NOT_READY
+            NO_LEADER,   UNREACHABLE, 2, 1, STAY_DOCKER_NOT_READY
+            # Node m1 leads a Raft state of its own.
+            HAS_LEADER,  ,            0, 0, STAY_HEALTHY
+            HAS_LEADER,  UNREACHABLE, 0, 0, REFUSE_EQUAL_EPOCHS
+            HAS_LEADER,  UNREACHABLE, 0, 1, LEAVE_OLDER_FORK
+            HAS_LEADER,  UNREACHABLE, 1, 0, STAY_HEALTHY
+            HAS_LEADER,  ABSENT,      1, 1, REFUSE_EQUAL_EPOCHS
+            HAS_LEADER,  REACHABLE,   0, 1, STAY_HEALTHY
+            # The node was taken out by hand, or its state is unknown.
+            INACTIVE,    ABSENT,      0, 0, STAY_OUT_ON_PURPOSE
+            LOCKED,      ABSENT,      0, 0, STAY_DOCKER_NOT_READY
+            DOCKER_DOWN, ABSENT,      0, 0, STAY_DOCKER_NOT_READY
+            STARTING,    ABSENT,      0, 0, STAY_DOCKER_NOT_READY
             """)
     void leavesOnlyIfDroppedOutAndOnlyAfterGracePeriod(
-            SwarmState state, Kind status, long ownEpoch, long peerEpoch, String expectedPlan) {
+            SwarmState state, Kind status, long ownEpoch, long peerEpoch, Decision expected) {
         givenNode(state, status, ownEpoch, peerEpoch);
-        assertThat(planAfterSeconds(119)).isEqualTo(expectedPlan.startsWith("leave") ? "wait grace" : expectedPlan);
+        assertThat(decideAfterSeconds(GRACE_SECONDS - 1))
+                .isEqualTo(expected.isLeave() ? Decision.WAIT_FOR_GRACE_PERIOD : expected);
         assertThat(readmissionRequests).isEmpty();
-        assertThat(planAfterSeconds(1)).isEqualTo(expectedPlan);
+        assertThat(decideAfterSeconds(1)).isEqualTo(expected);
     }
 
     @ParameterizedTest
@@ -181,139 +262,163 @@ class RejoinRuleTest {
         builder.runSeconds(1).restartAgent().withDocker(state);
         for (Kind status : Kind.values()) {
             stubStatus("a2", status);
-            assertThat(planAfterSeconds(121)).doesNotStartWith("leave");
+            Plan plan = builder.runSeconds(GRACE_SECONDS + 1).plan(Rules.REJOIN);
+            assertThat(plan.kind()).isNotEqualTo("leave");
         }
     }
 
     @ParameterizedTest
-    @CsvSource({"WORKER, 1", "BROKEN, 1", "NO_LEADER, 0"})
+    @CsvSource(textBlock = """
+            # state of m1, epoch of a2
+            WORKER,    1
+            BROKEN,    1
+            NO_LEADER, 0
+            """)
     void staysOutAfterDemotionAndRemoval(SwarmState state, long peerEpoch) {
         givenNode(state, /* status= */ null, /* ownEpoch= */ 0, peerEpoch);
         stubReply("a2", new PeerReply.Standing("cluster", new NodeStatus(Kind.ABSENT, /* demoted= */ true)));
-        assertThat(planAfterSeconds(121)).startsWith("nothing-to-do");
+        assertThat(builder.runSeconds(GRACE_SECONDS + 1).plan(Rules.REJOIN)).isInstanceOf(Plan.Nothing.class);
     }
 
     @Test
-    void refusesWithoutPeerChannelOrOtherAgent() {
-        builder.withLeader(manager(1), leader(2)).withDocker(SwarmState.WORKER);
-        assertThat(planAfterSeconds(121)).isEqualTo("refuse peer-channel-missing");
+    void refusesWithoutPeerChannel() {
+        builder.withLeader(manager(1), leader(2));
+        builder.withDocker(SwarmState.WORKER);
+        assertThat(decideAfterSeconds(GRACE_SECONDS + 1)).isEqualTo(Decision.REFUSE_NO_PEER_CHANNEL);
+    }
+
+    @Test
+    void refusesIfNoOtherAgentReports() {
         givenNode(SwarmState.WORKER, Kind.LIMBO);
         builder.stopReports("a2");
-        assertThat(planAfterSeconds(121)).isEqualTo("refuse no-survivor");
+        assertThat(decideAfterSeconds(GRACE_SECONDS + 1)).isEqualTo(Decision.REFUSE_NO_AGENT_WITH_LEADER);
     }
 
     @ParameterizedTest
     @CsvSource(textBlock = """
-            # status according to a2 (empty = no reply), fault, seconds, plan
-            UNREACHABLE, ,                    120, leave error
-            LIMBO,       ,                    120, leave error
-            REACHABLE,   ,                    120, nothing-to-do leader-reaches-it
-            WORKER,      ,                    120, nothing-to-do on-purpose
-            ,            ,                    120, refuse zombie
-            UNREACHABLE, COPY_DAMAGED,         29, wait grace
-            UNREACHABLE, COPY_DAMAGED,         30, leave error
-            UNREACHABLE, CERTIFICATE_EXPIRED,  30, leave error
-            UNREACHABLE, CLOCK_WRONG,         120, refuse clock-wrong
+            # status according to a2 (empty = no reply), fault, seconds, decision
+            UNREACHABLE, ,                    120, LEAVE_BROKEN_NODE
+            LIMBO,       ,                    120, LEAVE_BROKEN_NODE
+            REACHABLE,   ,                    120, STAY_REACHED_BY_LEADER
+            WORKER,      ,                    120, STAY_OUT_ON_PURPOSE
+            ,            ,                    120, REFUSE_NO_NODE_ID_AND_NO_LEADER
+            # Damaged Raft files and expired certificates are permanent, so their grace period is only 30 s.
+            UNREACHABLE, COPY_DAMAGED,         29, WAIT_FOR_GRACE_PERIOD
+            UNREACHABLE, COPY_DAMAGED,         30, LEAVE_BROKEN_NODE
+            UNREACHABLE, CERTIFICATE_EXPIRED,  30, LEAVE_BROKEN_NODE
+            UNREACHABLE, CLOCK_WRONG,         120, REFUSE_CLOCK_WRONG
             """)
-    void decidesByFaultIfBrokenDockerHasNoNodeId(Kind status, DockerFault fault, int seconds, String expectedPlan) {
+    void decidesByFaultIfBrokenDockerHasNoNodeId(Kind status, DockerFault fault, int seconds, Decision expected) {
         givenNode(SwarmState.BROKEN, status);
         setDockerStateWithoutNodeId(SwarmState.BROKEN);
         builder.withDocker(
                 new SnapshotBuilder(SwarmState.BROKEN).dockerFault(fault).build());
-        assertThat(planAfterSeconds(seconds)).isEqualTo(expectedPlan);
+        assertThat(decideAfterSeconds(seconds)).isEqualTo(expected);
     }
 
+    /** An address change alone has a grace period of 300 s, because the old address may return. */
     @ParameterizedTest
     @CsvSource(textBlock = """
-            # state of m1, epoch of m1, epoch of a2, status according to a2, seconds, plan
-            NO_LEADER, 0, 0, UNREACHABLE, 299, wait grace
-            NO_LEADER, 0, 0, UNREACHABLE, 300, leave address-changed
-            NO_LEADER, 0, 0, LIMBO,       300, leave address-changed
-            NO_LEADER, 0, 0, REACHABLE,   300, nothing-to-do as-it-should-be
-            NO_LEADER, 0, 0, WORKER,      300, nothing-to-do engine-not-ready
-            NO_LEADER, 1, 0, UNREACHABLE, 300, nothing-to-do engine-not-ready
-            NO_LEADER, 0, 1, UNREACHABLE, 300, refuse inventory-unknown
-            BROKEN,    0, 0, UNREACHABLE, 120, leave error
+            # state of m1, epoch of m1, epoch of a2, status according to a2, seconds, decision
+            NO_LEADER, 0, 0, UNREACHABLE, 299, WAIT_FOR_GRACE_PERIOD
+            NO_LEADER, 0, 0, UNREACHABLE, 300, LEAVE_FOR_NEW_ADDRESS
+            NO_LEADER, 0, 0, LIMBO,       300, LEAVE_FOR_NEW_ADDRESS
+            NO_LEADER, 0, 0, REACHABLE,   300, STAY_HEALTHY
+            NO_LEADER, 0, 0, WORKER,      300, STAY_DOCKER_NOT_READY
+            NO_LEADER, 1, 0, UNREACHABLE, 300, STAY_DOCKER_NOT_READY
+            NO_LEADER, 0, 1, UNREACHABLE, 300, REFUSE_OBJECTS_UNKNOWN
+            BROKEN,    0, 0, UNREACHABLE, 120, LEAVE_BROKEN_NODE
             """)
     void rejoinsWithNewAddress(
-            SwarmState state, long ownEpoch, long peerEpoch, Kind status, int seconds, String expectedPlan) {
+            SwarmState state, long ownEpoch, long peerEpoch, Kind status, int seconds, Decision expected) {
         InetAddress newAddress = InetAddress.ofLiteral("10.0.0.98");
         givenNode(state, status, ownEpoch, peerEpoch);
         builder.stub(new Query.ListLocalAddresses(), Set.of(newAddress))
                 .stub(new Query.FindReplacementAddress("10.0.0.1"), Optional.of(newAddress));
-        assertThat(planAfterSeconds(seconds)).isEqualTo(expectedPlan);
-        if (expectedPlan.startsWith("leave")) {
+        assertThat(decideAfterSeconds(seconds)).isEqualTo(expected);
+        if (expected.isLeave()) {
             assertThat(readmissionRequests.getFirst().managersToProbe())
                     .containsExactly(new Endpoint("10.0.0.2", 2377));
-            execute(expectedPlan, Result.SUCCESS);
+            execute(expected, Result.SUCCESS);
             setDockerStateWithoutNodeId(SwarmState.INACTIVE);
-            assertThat(((Operation.Join) execute("join rejoining", Result.SUCCESS)).advertiseAddress())
-                    .isEqualTo(newAddress);
+            assertThat(executeJoin(Result.SUCCESS).advertiseAddress()).isEqualTo(newAddress);
         }
     }
 
+    // Forks.
+
     @ParameterizedTest
-    @CsvSource({
-        "HAS_LEADER, UNREACHABLE, would-be-lost",
-        "NO_LEADER, UNREACHABLE, inventory-unknown",
-        "ELECTING, ABSENT, inventory-unknown"
-    })
-    void keepsForkThatMayHoldUniqueObjectsUnlessRejoinModeIsForce(SwarmState state, Kind status, String reason) {
+    @CsvSource(textBlock = """
+            # state of m1 (which can list its objects only with a leader), status according to a2, decision
+            HAS_LEADER, UNREACHABLE, REFUSE_OBJECTS_WOULD_BE_LOST
+            NO_LEADER,  UNREACHABLE, REFUSE_OBJECTS_UNKNOWN
+            ELECTING,   ABSENT,      REFUSE_OBJECTS_UNKNOWN
+            """)
+    void keepsForkThatMayHoldUniqueObjectsUnlessRejoinModeIsForce(SwarmState state, Kind status, Decision expected) {
         givenNode(state, status, /* ownEpoch= */ 0, /* peerEpoch= */ 1);
         builder.stub(new Query.ListSwarmObjects(), new ApiReply.Ok<>(WEB_SERVICE));
-        assertThat(planAfterSeconds(120)).isEqualTo("refuse " + reason);
+        assertThat(decideAfterSeconds(GRACE_SECONDS)).isEqualTo(expected);
         builder.stub(new Query.ListSwarmObjects(), new ApiReply.Refused<>(503, ""));
-        assertThat(planAfterSeconds(120)).isEqualTo("refuse inventory-unknown");
+        assertThat(decideAfterSeconds(GRACE_SECONDS)).isEqualTo(Decision.REFUSE_OBJECTS_UNKNOWN);
         builder.withRejoinMode(RejoinMode.FORCE);
-        assertThat(planAfterSeconds(120)).isEqualTo("leave stale-fork");
+        assertThat(decideAfterSeconds(GRACE_SECONDS)).isEqualTo(Decision.LEAVE_OLDER_FORK);
     }
 
     @Test
     void restartsGracePeriodWhenForkLosesLeader() {
         givenNode(SwarmState.HAS_LEADER, Kind.LIMBO, /* ownEpoch= */ 0, /* peerEpoch= */ 1);
         builder.withRejoinMode(RejoinMode.FORCE);
-        builder.runSeconds(200).withDocker(SwarmState.ELECTING);
-        assertThat(planAfterSeconds(119)).isEqualTo("wait grace");
+        builder.runSeconds(WELL_PAST_GRACE).withDocker(SwarmState.ELECTING);
+        assertThat(decideAfterSeconds(GRACE_SECONDS - 1)).isEqualTo(Decision.WAIT_FOR_GRACE_PERIOD);
     }
 
     @ParameterizedTest
     @CsvSource(textBlock = """
             # epoch of both forks, leader of the other fork, it has several managers, status of m1 there, m1 leaves
+            # A single manager loses against a smaller node id, or against several managers.
             1, m0, false, LIMBO,       true
             1, m0, false, ABSENT,      true
             1, m2, true,  LIMBO,       true
             1, m2, false, LIMBO,       false
+            # There is no tie if the other Raft group still contains m1, or if nobody has forced.
             1, m0, true,  UNREACHABLE, false
             0, m0, true,  LIMBO,       false
             """)
     void breaksTieBetweenForksWithEqualEpoch(
             long epoch, String otherLeaderId, boolean otherHasSeveralManagers, Kind status, boolean leaves) {
         givenNode(SwarmState.HAS_LEADER, status, epoch, epoch);
-        builder.receiveReports(RuleFixtures.reportWithLeader("a2", 2, otherLeaderId, epoch));
+        builder.receiveReports(
+                new ManagerReportBuilder(2).leader(otherLeaderId).epoch(epoch).build());
         if (otherHasSeveralManagers) {
-            builder.receiveReports(RuleFixtures.reportWithLeader("a4", 4, otherLeaderId, epoch));
+            builder.receiveReports(new ManagerReportBuilder(4)
+                    .leader(otherLeaderId)
+                    .epoch(epoch)
+                    .build());
         }
-        assertThat(planAfterSeconds(120)).isEqualTo(leaves ? "leave second-fork" : "refuse forks-of-equal-age");
+        assertThat(decideAfterSeconds(GRACE_SECONDS))
+                .isEqualTo(leaves ? Decision.LEAVE_AFTER_LOST_TIE : Decision.REFUSE_EQUAL_EPOCHS);
 
         // A fork never leaves if it has objects of its own, or a second manager.
         builder.withRejoinMode(RejoinMode.FORCE);
         builder.stub(new Query.ListSwarmObjects(), new ApiReply.Ok<>(WEB_SERVICE));
-        assertThat(planAfterSeconds(120)).isEqualTo("refuse forks-of-equal-age");
+        assertThat(decideAfterSeconds(GRACE_SECONDS)).isEqualTo(Decision.REFUSE_EQUAL_EPOCHS);
         builder.stub(new Query.ListSwarmObjects(), new ApiReply.Ok<>(NO_OBJECTS))
                 .withLeader(leader(1), manager(3));
-        assertThat(planAfterSeconds(120)).isEqualTo("refuse forks-of-equal-age");
+        assertThat(decideAfterSeconds(GRACE_SECONDS)).isEqualTo(Decision.REFUSE_EQUAL_EPOCHS);
     }
 
     @Test
     void keepsForkWithSeveralManagersEvenIfTheyAreUnreachable() {
         givenNode(SwarmState.HAS_LEADER, Kind.LIMBO, /* ownEpoch= */ 0, /* peerEpoch= */ 9);
         builder.withLeader(leader(1), manager(3), manager(4));
-        assertThat(planAfterSeconds(200)).isEqualTo("refuse fork-is-a-quorum");
+        assertThat(decideAfterSeconds(WELL_PAST_GRACE)).isEqualTo(Decision.REFUSE_FORK_HAS_QUORUM);
         builder.withLeader(leader(1), unreachable(3), unreachable(4));
-        assertThat(planAfterSeconds(200)).isEqualTo("refuse fork-is-a-quorum");
+        assertThat(decideAfterSeconds(WELL_PAST_GRACE)).isEqualTo(Decision.REFUSE_FORK_HAS_QUORUM);
         builder.withLeader(leader(1));
-        assertThat(planAfterSeconds(119)).isEqualTo("wait grace");
+        assertThat(decideAfterSeconds(GRACE_SECONDS - 1)).isEqualTo(Decision.WAIT_FOR_GRACE_PERIOD);
     }
+
+    // Preconditions of the leave.
 
     @ParameterizedTest
     @EnumSource(
@@ -328,10 +433,21 @@ class RejoinRuleTest {
             })
     void doesNotRequestReadmissionIfLeaveIsBlocked(Reason reason) {
         givenNode(SwarmState.WORKER, Kind.LIMBO);
+        blockLeave(reason);
+
+        Plan plan = builder.runSeconds(WELL_PAST_GRACE).plan(Rules.REJOIN);
+
+        assertThat(plan).isInstanceOf(Plan.Refuse.class);
+        assertThat(plan.reason()).isEqualTo(reason);
+        assertThat(readmissionRequests).isEmpty();
+    }
+
+    /** Creates the condition that the reason names. */
+    private void blockLeave(Reason reason) {
         switch (reason) {
             case REJOIN_OFF -> builder.withRejoinMode(RejoinMode.OFF);
             case LIMIT_REACHED -> {
-                for (int i = 0; i < 3; i++) {
+                for (int i = 0; i < MAX_LEAVES_PER_HOUR; i++) {
                     builder.recordAction(
                             new Plan.Act(new Operation.Leave(OwnNode.INITIAL, NodeSetup.DEFAULTS, 0), Reason.LIMBO, ""),
                             Result.SUCCESS);
@@ -344,11 +460,13 @@ class RejoinRuleTest {
             case ADVERTISE_ADDRESS_UNKNOWN -> builder.stub(new Query.ListLocalAddresses(), Set.of());
             case LIVE_RESTORE -> {
                 var poll = builder.world().docker().lastPoll().orElseThrow().value();
-                builder.stub(new Query.PollDocker(), RuleFixtures.with(poll, "liveRestore", true));
+                builder.stub(
+                        new Query.PollDocker(),
+                        new DockerState.PollResult(poll.snapshot(), poll.dataFolder(), /* liveRestore= */ true));
             }
             case AUTHORITY_UNKNOWN -> {
                 builder.withLeader(manager(1), leader(2));
-                ClusterFacts withoutCa = RuleFixtures.with(WorldBuilder.CLUSTER, "trustRoot", Optional.empty());
+                ClusterFacts withoutCa = RuleFixtures.clusterWithoutCa();
                 builder.withDocker(SnapshotBuilder.withLeader(manager(1), leader(2))
                         .cluster(withoutCa)
                         .build());
@@ -357,15 +475,13 @@ class RejoinRuleTest {
             case CALL_FAILED -> builder.stub(new Query.GetNodeSetup(), new ApiReply.Refused<>(500, ""));
             default -> throw new IllegalArgumentException(reason.name());
         }
-        assertThat(planAfterSeconds(200)).isEqualTo("refuse " + reason.label());
-        assertThat(readmissionRequests).isEmpty();
     }
 
     @Test
     void doesNotRequestReadmissionInObserveMode() {
         givenNode(SwarmState.WORKER, Kind.LIMBO);
         builder.withHealMode(HealMode.OBSERVE);
-        assertThat(planAfterSeconds(200)).isEqualTo("would-leave limbo");
+        assertThat(decideAfterSeconds(WELL_PAST_GRACE)).isEqualTo(Decision.ONLY_REPORT_LEAVE);
         assertThat(readmissionRequests).isEmpty();
     }
 
@@ -373,18 +489,20 @@ class RejoinRuleTest {
     void waitsForReadmissionWithoutRepeatingGracePeriod() {
         givenNode(SwarmState.BROKEN, Kind.UNREACHABLE);
         readmissionRefusal = Optional.of(new Plan.Refuse(Reason.NOT_READMITTED, ""));
-        assertThat(planAfterSeconds(200)).isEqualTo("refuse not-readmitted");
+        assertThat(decideAfterSeconds(WELL_PAST_GRACE)).isEqualTo(Decision.REFUSE_NOT_READMITTED);
+
+        // Agent a2 has taken m1 out of Raft, and now agrees. That changes the reason for the leave.
         readmissionRefusal = Optional.empty();
         stubStatus("a2", Kind.LIMBO);
         builder.withDocker(SwarmState.WORKER);
-        assertThat(planAfterSeconds(1)).isEqualTo("leave limbo");
+        assertThat(decideAfterSeconds(1)).isEqualTo(Decision.LEAVE_OUTSIDE_RAFT);
     }
 
     @Test
     void reportsRotatedJoinTokenWithRepairCommands() {
         givenNode(SwarmState.BROKEN, Kind.UNREACHABLE);
         readmissionRefusal = Optional.of(new Plan.Refuse(Reason.JOIN_TOKEN_ROTATED, ""));
-        assertThat(planAfterSeconds(200)).isEqualTo("refuse join-token-rotated");
+        assertThat(decideAfterSeconds(WELL_PAST_GRACE)).isEqualTo(Decision.REFUSE_TOKEN_ROTATED);
         assertThat(Findings.of(builder.runRound(), "a1"))
                 .filteredOn(finding -> finding.text().contains("rotated"))
                 .singleElement()
@@ -395,93 +513,109 @@ class RejoinRuleTest {
     @Test
     void resetsGracePeriodIfNodeRejoinsByItself() {
         givenNode(SwarmState.WORKER, Kind.LIMBO);
-        builder.runSeconds(100).withLeader(manager(1), leader(2)).runSeconds(1).withDocker(SwarmState.WORKER);
-        assertThat(planAfterSeconds(100)).isEqualTo("wait grace");
+        builder.runSeconds(GRACE_SECONDS - 20);
+
+        // The node is a manager again for one second, and then drops out once more.
+        builder.withLeader(manager(1), leader(2)).runSeconds(1);
+        builder.withDocker(SwarmState.WORKER);
+
+        assertThat(decideAfterSeconds(GRACE_SECONDS - 20)).isEqualTo(Decision.WAIT_FOR_GRACE_PERIOD);
     }
 
     @Test
     void doesNotJoinAfterObserveModeCancelledLeave() {
         givenNode(SwarmState.WORKER, Kind.LIMBO);
-        builder.runSeconds(120).stub(new Query.GetPeerReport("a2"), Optional.empty());
-        execute("leave limbo", Result.RUNNING);
+        builder.runSeconds(GRACE_SECONDS).stub(new Query.GetPeerReport("a2"), Optional.empty());
+        execute(Decision.LEAVE_OUTSIDE_RAFT, Result.RUNNING);
         builder.withHealMode(HealMode.OBSERVE);
-        assertThat(planAfterSeconds(0)).isEqualTo("would-leave limbo");
+        assertThat(decideAfterSeconds(0)).isEqualTo(Decision.ONLY_REPORT_LEAVE);
+
+        // The leave is cancelled, so if the node is in no Swarm afterwards, an operator has taken it out.
         ActionHistory.Entry leave = builder.world().history().running().orElseThrow();
         builder.apply(new Observation.ActionRecorded(
                 leave.end(Result.CANCELLED, "", builder.world().now())));
         setDockerStateWithoutNodeId(SwarmState.INACTIVE);
-        assertThat(planAfterSeconds(20)).isEqualTo("nothing-to-do on-purpose");
+        assertThat(decideAfterSeconds(20)).isEqualTo(Decision.STAY_OUT_ON_PURPOSE);
     }
+
+    // The steps after the leave. An action has the result UNKNOWN if the agent crashed during it.
 
     @ParameterizedTest
     @EnumSource(names = {"SUCCESS", "FAILURE", "UNKNOWN"})
     void finishesInObserveModeDespiteCrashAfterEachStep(Result result) {
+        NodeAddresses addresses = new NodeAddresses(/* listen= */ "", /* advertise= */ "", /* dataPath= */ "10.9.0.1");
+        NetworkAttachment deletedContainer = new NetworkAttachment("gone", "web", /* aliases= */ List.of());
+        NetworkAttachment proxyContainer = new NetworkAttachment("proxy", "web", /* aliases= */ List.of("front"));
         builder.stub(
                 new Query.GetNodeSetup(),
-                new ApiReply.Ok<>(new NodeSetup(
-                        new NodeAddresses("", "", "10.9.0.1"),
-                        List.of(
-                                new NetworkAttachment("gone", "web", List.of()),
-                                new NetworkAttachment("proxy", "web", List.of("front"))))));
+                new ApiReply.Ok<>(new NodeSetup(addresses, List.of(deletedContainer, proxyContainer))));
         leaveSwarm(result);
         builder.withHealMode(HealMode.OBSERVE).restartAgent();
-        assertThat(((Operation.Join) execute("join rejoining", result))
-                        .addresses()
-                        .dataPath())
-                .isEqualTo("10.9.0.1");
+        assertThat(executeJoin(result).addresses().dataPath()).isEqualTo("10.9.0.1");
         setDockerState(SwarmState.ELECTING, "m9");
-        assertThat(planAfterSeconds(200)).isEqualTo("wait rejoining");
+        assertThat(decideAfterSeconds(WELL_PAST_GRACE)).isEqualTo(Decision.WAIT_FOR_DOCKER);
         setDockerState(SwarmState.HAS_LEADER, "m9");
         builder.restartAgent();
-        assertThat(execute("label m9 rejoining", Result.UNKNOWN)).isEqualTo(new Operation.Label("m9", "m1"));
+
+        // An interrupted copy of the labels is repeated.
+        assertThat(execute(Decision.COPY_LABELS, Result.UNKNOWN)).isEqualTo(new Operation.Label("m9", "m1"));
         builder.restartAgent();
-        execute("label m9 rejoining", Result.SUCCESS);
+        execute(Decision.COPY_LABELS, Result.SUCCESS);
         builder.restartAgent();
-        execute("attach web gone rejoining", Result.FAILURE);
+
+        // A failed attachment is not repeated.
+        execute(Decision.ATTACH_DELETED_CONTAINER, Result.FAILURE);
         builder.restartAgent();
-        execute("attach web proxy rejoining", Result.SUCCESS);
+        execute(Decision.ATTACH_PROXY_CONTAINER, Result.SUCCESS);
         builder.restartAgent();
-        execute("end-rejoin rejoining", Result.SUCCESS);
+        execute(Decision.END_REJOIN, Result.SUCCESS);
         builder.restartAgent();
+
+        // The procedure is over, so a later leave is an operator's.
         setDockerStateWithoutNodeId(SwarmState.INACTIVE);
-        assertThat(planAfterSeconds(200)).isEqualTo("nothing-to-do on-purpose");
+        assertThat(decideAfterSeconds(WELL_PAST_GRACE)).isEqualTo(Decision.STAY_OUT_ON_PURPOSE);
     }
 
     @Test
     void waitsForLeaderAndRetriesLabelsWithBackoff() {
         leaveSwarm(Result.SUCCESS);
         setDockerState(SwarmState.ELECTING, "m9");
-        assertThat(planAfterSeconds(119)).isEqualTo("wait grace");
+        assertThat(decideAfterSeconds(DOCKER_TIMEOUT_SECONDS - 1)).isEqualTo(Decision.WAIT_FOR_GRACE_PERIOD);
         setDockerState(SwarmState.HAS_LEADER, "m9");
-        execute("label m9 rejoining", Result.FAILURE);
-        for (int seconds : List.of(2, 4, 8, 16)) {
-            builder.runSeconds(seconds);
-            execute("label m9 rejoining", Result.FAILURE);
+        execute(Decision.COPY_LABELS, Result.FAILURE);
+        for (int backoffSeconds : List.of(2, 4, 8, 16)) {
+            builder.runSeconds(backoffSeconds);
+            execute(Decision.COPY_LABELS, Result.FAILURE);
         }
-        assertThat(planAfterSeconds(0)).isEqualTo("end-rejoin rejoining");
+        // The procedure gives up on the labels after five attempts.
+        assertThat(decideAfterSeconds(0)).isEqualTo(Decision.END_REJOIN);
     }
 
     @ParameterizedTest
-    @CsvSource({"WORKER, m1", "BROKEN, ''"})
+    @CsvSource(textBlock = """
+            # state and node id after the leave
+            WORKER, m1
+            BROKEN, ''
+            """)
     void endsProcedureIfInterruptedLeaveHadNoEffect(SwarmState state, String id) {
         leaveSwarm(Result.UNKNOWN);
         setDockerState(state, id);
-        assertThat(planAfterSeconds(120)).isEqualTo("end-rejoin rejoining");
+        assertThat(decideAfterSeconds(DOCKER_TIMEOUT_SECONDS)).isEqualTo(Decision.END_REJOIN);
     }
 
     @Test
     void abortsAndRetriesStuckJoin() {
         leaveSwarm(Result.SUCCESS);
-        execute("join rejoining", Result.FAILURE);
+        execute(Decision.JOIN, Result.FAILURE);
         setDockerStateWithoutNodeId(SwarmState.STARTING);
-        assertThat(planAfterSeconds(119)).isEqualTo("wait grace");
+        assertThat(decideAfterSeconds(DOCKER_TIMEOUT_SECONDS - 1)).isEqualTo(Decision.WAIT_FOR_GRACE_PERIOD);
         setDockerStateWithoutNodeId(SwarmState.BROKEN);
         builder.runSeconds(1);
-        execute("abort-join rejoining", Result.SUCCESS);
+        execute(Decision.ABORT_JOIN, Result.SUCCESS);
         setDockerStateWithoutNodeId(SwarmState.INACTIVE);
-        assertThat(planAfterSeconds(0)).isEqualTo("join rejoining");
+        assertThat(decideAfterSeconds(0)).isEqualTo(Decision.JOIN);
         builder.withRejoinMode(RejoinMode.OFF);
-        assertThat(planAfterSeconds(0)).isEqualTo("refuse rejoin-off");
+        assertThat(decideAfterSeconds(0)).isEqualTo(Decision.REFUSE_REJOIN_OFF);
     }
 
     @Test
@@ -489,16 +623,16 @@ class RejoinRuleTest {
         leaveSwarm(Result.SUCCESS);
         builder.stub(
                 new Query.ListTaskContainers(),
-                new ApiReply.Ok<>(List.of(new TaskContainer("c", "t", "s", "db", "m1", false))));
-        assertThat(planAfterSeconds(1)).isEqualTo("refuse old-task-runs");
+                new ApiReply.Ok<>(List.of(RuleFixtures.localContainer("db", /* paused= */ false))));
+        assertThat(decideAfterSeconds(1)).isEqualTo(Decision.REFUSE_OLD_TASK_RUNS);
     }
 
     @Test
     void doublesJoinBackoffUpToTenMinutes() {
         leaveSwarm(Result.SUCCESS);
         for (int backoff : List.of(30, 60, 120, 240, 480, 600, 600, 600)) {
-            execute("join rejoining", Result.FAILURE);
-            assertThat(planAfterSeconds(backoff - 1)).isEqualTo("wait backoff");
+            execute(Decision.JOIN, Result.FAILURE);
+            assertThat(decideAfterSeconds(backoff - 1)).isEqualTo(Decision.WAIT_FOR_BACKOFF);
             builder.runSeconds(1);
         }
     }
@@ -506,19 +640,23 @@ class RejoinRuleTest {
     @Test
     void toleratesAgentWithFalseReports() {
         givenNode(SwarmState.WORKER, Kind.UNREACHABLE);
+
         // This agent falsely claims to run on the leader's host, where a2 really runs, and reports a higher epoch.
-        builder.receiveReports(RuleFixtures.reportWithLeader("liar", 2, "m2", 9));
+        builder.receiveReports(
+                new ManagerReportBuilder(2).agent("liar").leader("m2").epoch(9).build());
         stubStatus("liar", Kind.LIMBO);
-        assertThat(planAfterSeconds(600)).isEqualTo("wait grace");
+        assertThat(decideAfterSeconds(TEN_MINUTES)).isEqualTo(Decision.WAIT_FOR_GRACE_PERIOD);
+
+        // The node leaves only when the honest agent agrees that it has dropped out.
         stubStatus("a2", Kind.LIMBO);
-        builder.runSeconds(120);
-        execute("leave limbo", Result.SUCCESS);
+        builder.runSeconds(GRACE_SECONDS);
+        execute(Decision.LEAVE_OUTSIDE_RAFT, Result.SUCCESS);
         setDockerStateWithoutNodeId(SwarmState.INACTIVE);
-        assertThat(((Operation.Join) execute("join rejoining", Result.FAILURE)).agents())
-                .containsExactly("liar");
-        builder.runSeconds(600);
-        assertThat(((Operation.Join) execute("join rejoining", Result.FAILURE)).agents())
-                .containsExactly("a2", "liar");
+
+        // For ten minutes, the node asks only the agent with the highest epoch. Then it asks all agents in turn.
+        assertThat(executeJoin(Result.FAILURE).agents()).containsExactly("liar");
+        builder.runSeconds(TEN_MINUTES);
+        assertThat(executeJoin(Result.FAILURE).agents()).containsExactly("a2", "liar");
         builder.stopReports("liar").runSeconds(100);
         assertThat(readmissionRequests.getLast().agents())
                 .as("an older Raft state with a single manager is never joined")

@@ -11,20 +11,29 @@ import dev.holdfast.swarm.core.cluster.TaskContainer;
 import dev.holdfast.swarm.core.cluster.Workload;
 import dev.holdfast.swarm.core.finding.Finding;
 import dev.holdfast.swarm.core.finding.ServiceFindings;
-import dev.holdfast.swarm.core.world.Observation;
 import dev.holdfast.swarm.core.world.Query;
 import java.util.List;
 import java.util.Set;
 import java.util.stream.Collectors;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.CsvSource;
 
 /**
- * Tests the findings (problems shown to the operator) about services, nodes and overlay networks. The agent runs on
- * host 1 of three managers, beside the only task of the service "web".
+ * Tests the findings (problems shown to the operator) about services, nodes and overlay networks. The agent runs
+ * on host 1 of three managers, beside the only task of the service "web". Initially all is healthy, and the
+ * nodes m2 and m3 are <em>reachable</em>: their gossip port, which overlay networks need, accepts connections.
+ *
+ * <p>A finding is written as its code and its subject. The code {@code services-not-whole} means that tasks are
+ * missing or cannot be listed, and {@code service-unreached} that a task exists but does not serve clients.
  */
 class ServiceFindingsTest {
+
+    /** The checks of ports and networks pause for this long after a change of the nodes. */
+    private static final int SETTLE_SECONDS = 15;
+
+    private static final int AFTER_SETTLING = SETTLE_SECONDS + 5;
+    private static final int SERVICE_LIST_TIMEOUT_SECONDS = 60;
+    private static final int GOSSIP_PORT_TIMEOUT_SECONDS = 30;
+    private static final String ANY_NODE = "node.id!=none";
 
     private final RecoveryFixture host = new RecoveryFixture();
 
@@ -33,7 +42,7 @@ class ServiceFindingsTest {
     }
 
     private void listHost3AsDown() {
-        host.withReachableManagers(2, 3);
+        host.withReachableManagers(/* reachable= */ 2, /* total= */ 3);
     }
 
     /** Lets the time pass, and returns the code and the subject of each finding. */
@@ -45,7 +54,7 @@ class ServiceFindingsTest {
 
     @Test
     void reportsNothingInHealthyCluster() {
-        assertThat(findingsAfterSeconds(20)).isEmpty();
+        assertThat(findingsAfterSeconds(AFTER_SETTLING)).isEmpty();
     }
 
     @Test
@@ -71,94 +80,122 @@ class ServiceFindingsTest {
     @Test
     void toleratesBriefFailureToListServices() {
         host.builder.stub(new Query.ListServices(), new ApiReply.Refused<>(500, ""));
-        assertThat(findingsAfterSeconds(50)).isEmpty();
+        assertThat(findingsAfterSeconds(SERVICE_LIST_TIMEOUT_SECONDS - 10)).isEmpty();
     }
 
     @Test
     void reportsFailureToListServicesAfterOneMinute() {
         host.builder.stub(new Query.ListServices(), new ApiReply.Refused<>(500, ""));
-        assertThat(findingsAfterSeconds(60)).containsExactly("services-not-whole swarm");
+        assertThat(findingsAfterSeconds(SERVICE_LIST_TIMEOUT_SECONDS)).containsExactly("services-not-whole swarm");
     }
 
     @Test
     void toleratesBrieflyClosedGossipPortOnWorker() {
         host.builder.withDocker(SwarmState.WORKER);
         host.gossipPortOpen = false;
-        assertThat(findingsAfterSeconds(29)).isEmpty();
+        assertThat(findingsAfterSeconds(GOSSIP_PORT_TIMEOUT_SECONDS - 1)).isEmpty();
     }
 
     @Test
     void reportsClosedGossipPortOnWorkerAfterThirtySeconds() {
         host.builder.withDocker(SwarmState.WORKER);
         host.gossipPortOpen = false;
-        assertThat(findingsAfterSeconds(30)).containsExactly("network-broken");
+        assertThat(findingsAfterSeconds(GOSSIP_PORT_TIMEOUT_SECONDS)).containsExactly("network-broken");
     }
 
     @Test
     void reportsNothingOnHealthyWorker() {
         host.builder.withDocker(SwarmState.WORKER);
-        assertThat(findingsAfterSeconds(30)).isEmpty();
+        assertThat(findingsAfterSeconds(GOSSIP_PORT_TIMEOUT_SECONDS)).isEmpty();
     }
 
     @Test
     void reportsNodeThatIsDown() {
         listHost3AsDown();
         host.reachableNodes = Set.of("m2");
-        assertThat(findingsAfterSeconds(20)).containsExactly("node-down host3");
+        assertThat(findingsAfterSeconds(AFTER_SETTLING)).containsExactly("node-down host3");
     }
 
     @Test
     void reportsBrokenNetworkIfDownNodeIsStillReachable() {
         listHost3AsDown();
-        assertThat(findingsAfterSeconds(20)).containsExactly("node-down host3", "network-broken host3");
+        assertThat(findingsAfterSeconds(AFTER_SETTLING)).containsExactly("node-down host3", "network-broken host3");
     }
 
     @Test
     void clearsFindingsWhenNodeReturns() {
         listHost3AsDown();
-        host.runSeconds(20).withReachableManagers(3);
+        host.runSeconds(AFTER_SETTLING).withReachableManagers(3);
         assertThat(findingsAfterSeconds(0)).isEmpty();
     }
 
     @Test
     void reportsBrokenNetworkIfReadyNodeIsUnreachable() {
         host.reachableNodes = Set.of("m2");
-        assertThat(findingsAfterSeconds(20)).containsExactly("network-broken host3");
+        assertThat(findingsAfterSeconds(AFTER_SETTLING)).containsExactly("network-broken host3");
     }
 
     @Test
     void reportsPausedContainer() {
-        TaskContainer paused = new TaskContainer("c1", "t1", "web", "web", "m1", true);
+        TaskContainer paused = RuleFixtures.localContainer("web", /* paused= */ true);
         host.builder.stub(new Query.ListTaskContainers(), new ApiReply.Ok<>(List.of(paused)));
         assertThat(findingsAfterSeconds(0)).containsExactly("service-unreached web");
     }
 
-    @ParameterizedTest
-    @CsvSource(textBlock = """
-            # constraint, port of db (web has 80), ingress mode, this host is VRRP MASTER, pattern of the finding
-            node.id!=none, 81, false, true,  port 81 of db answers only on host3
-            node.id!=none, 81, false, false, ^$
-            node.id!=none, 80, false, true,  ^$
-            node.id!=none, 81, true,  true,  ^$
-            node.id==m3,   81, false, true,  ^$
-            """)
-    void reportsOnMasterIfHostModePortIsServedOnlyElsewhere(
-            String constraint, int port, boolean ingress, boolean master, String text) {
+    /** Clients connect to the VRRP MASTER's virtual address, but a host-mode port is open only where its task runs. */
+    @Test
+    void reportsOnMasterIfHostModePortIsServedOnlyElsewhere() {
+        host.builder.becomeMaster();
+        deployDbOnHost3(81, /* ingress= */ false, ANY_NODE);
+        assertThat(findingsText()).contains("port 81 of db answers only on host3");
+    }
+
+    @Test
+    void ignoresRemoteHostModePortUnlessMaster() {
+        deployDbOnHost3(81, /* ingress= */ false, ANY_NODE);
+        assertThat(findingsText()).isEmpty();
+    }
+
+    @Test
+    void ignoresRemoteHostModePortThatLocalServicePublishesToo() {
+        host.builder.becomeMaster();
+        deployDbOnHost3(80, /* ingress= */ false, ANY_NODE);
+        assertThat(findingsText()).isEmpty();
+    }
+
+    @Test
+    void ignoresRemoteIngressPort() {
+        host.builder.becomeMaster();
+        deployDbOnHost3(81, /* ingress= */ true, ANY_NODE);
+        assertThat(findingsText()).isEmpty();
+    }
+
+    @Test
+    void ignoresHostModePortOfServiceConstrainedToOtherNode() {
+        host.builder.becomeMaster();
+        deployDbOnHost3(81, /* ingress= */ false, "node.id==m3");
+        assertThat(findingsText()).isEmpty();
+    }
+
+    /** Adds the service "db". The local service "web" gets the same publish mode and constraint, with port 80. */
+    private void deployDbOnHost3(int port, boolean ingress, String constraint) {
         List<SwarmService> services =
                 List.of(service("web", 80, ingress, constraint), service("db", port, ingress, constraint));
         host.tasks.add(new TaskBuilder("d", "db").nodeId("m3").build());
-        host.builder
-                .apply(new Observation.MastershipChanged(master))
-                .stub(new Query.ListServices(), new ApiReply.Ok<>(new Workload(services, host.tasks, true)));
-        assertThat(ServiceFindings.of(host.builder.world()).stream()
-                        .map(Finding::text)
-                        .collect(Collectors.joining()))
-                .containsPattern(text);
+        Workload workload = new Workload(services, host.tasks, /* includesEndedTasks= */ true);
+        host.builder.stub(new Query.ListServices(), new ApiReply.Ok<>(workload));
+    }
+
+    private String findingsText() {
+        return ServiceFindings.of(host.builder.world()).stream()
+                .map(Finding::text)
+                .collect(Collectors.joining());
     }
 
     @Test
     void marksPortsAndNetworksAsUncheckedAfterNodesChange() {
-        assertThat(host.withReachableManagers(2).runSeconds(14).health().notChecked())
+        host.withReachableManagers(2); // Host 3 is removed.
+        assertThat(host.runSeconds(SETTLE_SECONDS - 1).health().notChecked())
                 .singleElement()
                 .asString()
                 .contains("ports and networks");

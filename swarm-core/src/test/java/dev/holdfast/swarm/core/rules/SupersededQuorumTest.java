@@ -13,26 +13,32 @@ import dev.holdfast.swarm.core.cluster.SwarmState;
 import dev.holdfast.swarm.core.finding.Finding;
 import dev.holdfast.swarm.core.finding.PartitionFindings;
 import dev.holdfast.swarm.core.gate.AgentReportFactory;
-import dev.holdfast.swarm.core.peer.AgentReport;
-import dev.holdfast.swarm.core.peer.ForceReport;
 import dev.holdfast.swarm.core.peer.PeerRequest;
 import dev.holdfast.swarm.core.world.Observation;
 import dev.holdfast.swarm.core.world.Query;
 import java.time.Duration;
 import java.util.List;
-import java.util.Optional;
 import java.util.stream.Collectors;
+import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /**
- * Tests the warning after a working quorum was superseded. Managers m1 (this host) and m2 have lost contact with m3
- * and keep their leader. If m3 meanwhile runs {@code docker swarm init --force-new-cluster} (a force) and then
- * returns, Docker silently replaces their Raft state with that of m3, which drops their changes. An agent's epoch
- * counts the forces in the history of its Raft state.
+ * Tests the warning after a working quorum was <em>superseded</em>: managers m1 (this host) and m2 lose contact
+ * with m3 and keep their leader. If m3 meanwhile runs {@code docker swarm init --force-new-cluster} (a force)
+ * and then returns, Docker silently replaces their Raft state with that of m3, which drops their changes. An
+ * agent's epoch counts the forces in the history of its Raft state.
+ *
+ * <p>Each test starts at the moment when m3 is lost, after the agent has run for a minute in a healthy cluster.
  */
 class SupersededQuorumTest {
+    /** How long m1 and m2 keep working without m3. */
+    private static final int WORKING_SECONDS = 100;
+    /** How long m1 and m2 are then powered off, in the tests that do so. */
+    private static final int OFF_SECONDS = 900;
+
+    private static final int LONG_BEFORE_LOSS = 9000;
     private static final long OLD_EPOCH = 0;
     private static final long NEW_EPOCH = 1;
     private static final List<DroppedChange> DROPPED_SECRET =
@@ -45,21 +51,20 @@ class SupersededQuorumTest {
 
     private List<DroppedChange> dropped = List.of();
     private final WorldBuilder builder = new WorldBuilder()
-            .addSensor(query -> query instanceof Query.FindDroppedChanges ? new ApiReply.Ok<>(dropped) : null)
-            .withLeader(leader(1), manager(2), manager(3))
-            .runSeconds(60)
-            .withLeader(leader(1), manager(2), unreachable(3));
+            .addSensor(query -> query instanceof Query.FindDroppedChanges ? new ApiReply.Ok<>(dropped) : null);
 
-    /** Returns the report of an agent that follows m3 and has never forced. */
-    private static AgentReport report(int hostNumber, long epoch) {
-        return RuleFixtures.reportWithLeader("a" + hostNumber, hostNumber, "m3", epoch);
+    @BeforeEach
+    void loseM3() {
+        builder.withLeader(leader(1), manager(2), manager(3)).runSeconds(60);
+        builder.withLeader(leader(1), manager(2), unreachable(3));
     }
 
-    private static AgentReport forcedSecondsAgo(int seconds, AgentReport report) {
-        ForceReport forces = new ForceReport(Optional.of(seconds), Optional.empty());
-        return RuleFixtures.with(report, "healing", RuleFixtures.with(report.healing(), "forces", forces));
+    /** Starts the report of an agent that follows m3. */
+    private static ManagerReportBuilder report(int hostNumber, long epoch) {
+        return new ManagerReportBuilder(hostNumber).leader("m3").epoch(epoch);
     }
 
+    /** Runs one more second, and returns the text of the warnings. */
     private static String findingsText(WorldBuilder builder) {
         return PartitionFindings.of(builder.runSeconds(1).world()).stream()
                 .map(Finding::text)
@@ -72,12 +77,15 @@ class SupersededQuorumTest {
     }
 
     /** Restarts the agent, which then finds all three managers reunited under the leader m3. */
-    private void reunite(AgentReport m3, AgentReport m2) {
-        builder.restartAgent().receiveReports(m3).receiveReports(m2).withLeader(manager(1), manager(2), leader(3));
+    private void reunite(ManagerReportBuilder m3, ManagerReportBuilder m2) {
+        builder.restartAgent()
+                .receiveReports(m3.build())
+                .receiveReports(m2.build())
+                .withLeader(manager(1), manager(2), leader(3));
     }
 
     private void reuniteAfterForceByM3(int secondsAgo) {
-        reunite(forcedSecondsAgo(secondsAgo, report(3, NEW_EPOCH)), report(2, NEW_EPOCH));
+        reunite(report(3, NEW_EPOCH).forcedSecondsAgo(secondsAgo), report(2, NEW_EPOCH));
     }
 
     /** Asserts the warning on this host, again after a restart of the agent, and on a worker that gets its report. */
@@ -93,7 +101,7 @@ class SupersededQuorumTest {
 
     @Test
     void warnsEvenIfNoChangeWasDropped() {
-        builder.runSeconds(100);
+        builder.runSeconds(WORKING_SECONDS);
         reuniteAfterForceByM3(/* secondsAgo= */ 40);
         assertWarningEverywhere(SUPERSEDED + ": host3 .* No change of theirs is missing.");
     }
@@ -101,27 +109,31 @@ class SupersededQuorumTest {
     @Test
     void namesDroppedChanges() {
         dropped = DROPPED_SECRET;
-        builder.runSeconds(100);
+        builder.runSeconds(WORKING_SECONDS);
         reuniteAfterForceByM3(/* secondsAgo= */ 40);
         assertWarningEverywhere(SUPERSEDED + ".* dropped: secret key \\(created\\).");
     }
 
     @Test
     void warnsIfQuorumWasPoweredOffOnlyAfterForce() {
-        workThenPowerOff(100, 900);
-        reuniteAfterForceByM3(/* secondsAgo= */ 940);
+        workThenPowerOff(WORKING_SECONDS, OFF_SECONDS);
+        reuniteAfterForceByM3(/* secondsAgo= */ OFF_SECONDS + 40);
         assertWarningEverywhere(SUPERSEDED + ".*");
     }
 
     @Test
     void warnsIfAgentFirstStartedAfterForce() {
-        builder.runSeconds(100);
-        reuniteAfterForceByM3(/* secondsAgo= */ 200);
+        builder.runSeconds(WORKING_SECONDS);
+        reuniteAfterForceByM3(/* secondsAgo= */ WORKING_SECONDS + 100);
         assertWarningEverywhere(SUPERSEDED + ".*");
     }
 
     @ParameterizedTest
-    @CsvSource({"100, 900, 500", "2, 100, 65"})
+    @CsvSource(textBlock = """
+            # seconds working, then seconds powered off, seconds since the force
+            100, 900, 500
+              2, 100,  65
+            """)
     void doesNotWarnIfQuorumWasPoweredOffBeforeForce(int workingSeconds, int offSeconds, int secondsSinceForce) {
         workThenPowerOff(workingSeconds, offSeconds);
         reuniteAfterForceByM3(secondsSinceForce);
@@ -131,40 +143,43 @@ class SupersededQuorumTest {
     @Test
     void namesDroppedChangesEvenIfQuorumWasPoweredOffBeforeForce() {
         dropped = DROPPED_SECRET;
-        workThenPowerOff(100, 900);
+        workThenPowerOff(WORKING_SECONDS, OFF_SECONDS);
         reuniteAfterForceByM3(/* secondsAgo= */ 500);
         assertWarningEverywhere("host3 forced with an older copy.* secret key.*");
     }
 
     @Test
     void doesNotWarnIfLostManagerNeverForced() {
-        builder.runSeconds(100);
+        builder.runSeconds(WORKING_SECONDS);
         reunite(report(3, OLD_EPOCH), report(2, OLD_EPOCH));
         assertWarningEverywhere(NO_WARNING);
     }
 
     @Test
     void doesNotWarnAboutForceLongBeforeLoss() {
-        builder.runSeconds(100);
-        reunite(forcedSecondsAgo(9000, report(3, OLD_EPOCH)), report(2, OLD_EPOCH));
+        builder.runSeconds(WORKING_SECONDS);
+        reunite(report(3, OLD_EPOCH).forcedSecondsAgo(LONG_BEFORE_LOSS), report(2, OLD_EPOCH));
         assertWarningEverywhere(NO_WARNING);
     }
 
     @Test
     void doesNotWarnIfMemberOfOwnQuorumForcedLast() {
-        workThenPowerOff(100, 900);
-        reunite(forcedSecondsAgo(9000, report(3, NEW_EPOCH)), forcedSecondsAgo(50, report(2, NEW_EPOCH)));
+        workThenPowerOff(WORKING_SECONDS, OFF_SECONDS);
+        reunite(
+                report(3, NEW_EPOCH).forcedSecondsAgo(LONG_BEFORE_LOSS),
+                report(2, NEW_EPOCH).forcedSecondsAgo(50));
         assertWarningEverywhere(NO_WARNING);
     }
 
     @Test
     void detectsForceWithoutAgentReportAndWarnsUntilDismissed() {
-        builder.runSeconds(100)
-                .withDocker(SwarmState.WORKER)
-                .runSeconds(20)
-                .restartAgent()
-                .withLeader(manager(1), outsideRaft(2), leader(3));
-        assertThat(findingsText(builder.runSeconds(600))).startsWith("A living quorum was overruled");
+        builder.runSeconds(WORKING_SECONDS);
+        // No agent reports the force, but its traces show: m1 is evicted from Raft for a while, and m2 still is.
+        builder.withDocker(SwarmState.WORKER).runSeconds(20);
+        builder.restartAgent().withLeader(manager(1), outsideRaft(2), leader(3));
+        assertThat(findingsText(builder.runSeconds(600))).startsWith(SUPERSEDED);
+
+        // An operator dismisses the warning on host 2.
         builder.apply(new Observation.PeerRequested("a2", new PeerRequest.Dismiss()));
         assertThat(findingsText(builder)).isEmpty();
         assertThat(findingsText(builder.restartAgent())).isEmpty();
@@ -173,10 +188,10 @@ class SupersededQuorumTest {
     @Test
     void clearsWarningOnceDroppedChangesAreRedeployed() {
         dropped = DROPPED_SECRET;
-        builder.runSeconds(100)
-                .withLeader(manager(1), manager(2), leader(3))
-                .runSeconds(20)
-                .receiveReports(forcedSecondsAgo(60, report(3, NEW_EPOCH)));
+        builder.runSeconds(WORKING_SECONDS);
+        // The managers reunite, and the report of the force arrives a little later.
+        builder.withLeader(manager(1), manager(2), leader(3)).runSeconds(20);
+        builder.receiveReports(report(3, NEW_EPOCH).forcedSecondsAgo(60).build());
         assertThat(findingsText(builder)).contains("secret key");
         dropped = List.of();
         assertThat(findingsText(builder)).isEmpty();
@@ -184,14 +199,15 @@ class SupersededQuorumTest {
 
     @Test
     void warnsOnlyAfterAdoptingForcedStateEvenIfForcingHostIsLostAgain() {
-        builder.runSeconds(100)
-                .receiveReports(forcedSecondsAgo(40, report(3, NEW_EPOCH)))
-                .withLeader(leader(1), manager(2), manager(3));
+        builder.runSeconds(WORKING_SECONDS);
+        // Host 3 is back and reports its force, but m1 still leads the old Raft state.
+        builder.receiveReports(report(3, NEW_EPOCH).forcedSecondsAgo(40).build());
+        builder.withLeader(leader(1), manager(2), manager(3));
         assertThat(findingsText(builder)).isEmpty();
-        builder.withDocker(SwarmState.WORKER)
-                .stopReports("a3")
-                .runSeconds(20)
-                .withLeader(manager(1), leader(2), unreachable(3));
-        assertThat(findingsText(builder)).startsWith("A living quorum was overruled: host3");
+
+        // Then m1 is evicted from Raft, and returns with the forced state. By now m3 is gone again.
+        builder.withDocker(SwarmState.WORKER).stopReports("a3").runSeconds(20);
+        builder.withLeader(manager(1), leader(2), unreachable(3));
+        assertThat(findingsText(builder)).startsWith(SUPERSEDED + ": host3");
     }
 }

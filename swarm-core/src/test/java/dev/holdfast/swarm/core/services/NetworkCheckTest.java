@@ -24,6 +24,7 @@ class NetworkCheckTest {
     private static final String M3 = "10.0.0.3";
     private static final String UNKNOWN = "10.0.0.77";
 
+    /** The nodes whose gossip port accepts connections. */
     private Set<String> reachableNodes = Set.of("m2", "m3");
 
     private List<String> faultyNodesWithPeers(String... peerAddresses) {
@@ -40,6 +41,7 @@ class NetworkCheckTest {
         assertThat(faultyNodesWithPeers(M1, M2, M3)).isEmpty();
     }
 
+    /** A restart of any one manager reunites all managers. */
     @Test
     void blamesThisNodeIfManagerIsMissing() {
         assertThat(faultyNodesWithPeers(M1, M3)).containsExactly("m1");
@@ -61,6 +63,7 @@ class NetworkCheckTest {
         assertThat(faultyNodesWithPeers(M1, M3)).isEmpty();
     }
 
+    /** A worker may gossip from another address than the leader lists. A manager cannot. */
     @Test
     void assumesThatUnknownPeerIsMissingWorker() {
         assertThat(faultyNodesWithPeers(M1, M2, UNKNOWN)).isEmpty();
@@ -76,6 +79,7 @@ class NetworkCheckTest {
         assertThat(faultyNodesWithPeers(M1, UNKNOWN)).containsExactly("m1");
     }
 
+    /** Docker lists no peers if the Swarm has no ingress network. */
     @Test
     void reportsNothingForEmptyPeerList() {
         assertThat(faultyNodesWithPeers()).isEmpty();

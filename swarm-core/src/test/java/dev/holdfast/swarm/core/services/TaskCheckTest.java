@@ -30,6 +30,10 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 /**
  * Tests the verdict and the text that {@link TaskCheck} derives from the task history of the service "web".
+ *
+ * <p>Each {@code addTask} is a row of {@code docker service ps}: desired state, current state, time and error.
+ * Tasks are on node m1 and in slot 1 (the first replica) by default. Two failures in one slot within a minute
+ * are a crash loop. {@code WAITING} is the state of a task that waits out a long restart delay.
  */
 class TaskCheckTest {
     private static final String GIVEN_UP = "; Swarm starts no new task, but docker service update --force web does";
@@ -38,8 +42,9 @@ class TaskCheckTest {
 
     private final List<SwarmTask> tasks = new ArrayList<>();
     private int slot = 1;
-    private Map<String, SwarmNode> unready = Map.of();
-    private Set<SwarmTask> stopped = Set.of();
+    private Map<String, SwarmNode> unreadyNodes = Map.of();
+    /** The tasks that Holdfast itself stopped while it healed the Swarm. */
+    private Set<SwarmTask> stoppedByHealing = Set.of();
 
     private List<SwarmService.PublishedPort> ports = List.of();
 
@@ -62,10 +67,11 @@ class TaskCheckTest {
                 .build());
     }
 
+    /** Checks the service. The result starts with "bad" if the check failed or its result is not known yet. */
     private List<String> checkWithReplicas(int replicas) {
         SwarmService service =
                 new ServiceBuilder("web").replicas(replicas).ports(ports).build();
-        return new TaskCheck(unready, stopped, NOW)
+        return new TaskCheck(unreadyNodes, stoppedByHealing, NOW)
                 .check(service, tasks).stream()
                         .map(check -> (check.isOk() ? "good: " : "bad: ") + check.text())
                         .toList();
@@ -85,6 +91,7 @@ class TaskCheckTest {
 
         setNodeState(NodeState.UNKNOWN);
         assertThat(checkWithReplicas(1)).containsExactly("bad: web, not known yet: the leader has not heard h1");
+        // The node explains only one missing task, so a second one is certainly a fault.
         assertThat(checkWithReplicas(2)).singleElement().asString().startsWith("bad: web 0/2");
         setNodeState(NodeState.DOWN);
         assertThat(checkWithReplicas(1)).containsExactly("bad: web 0/1 (last error: h1 is down)");
@@ -99,7 +106,7 @@ class TaskCheckTest {
 
     private void setNodeState(NodeState state) {
         SwarmNode node = new NodeBuilder(1).hostname("h1").state(state).build();
-        unready = Map.of("m1", node);
+        unreadyNodes = Map.of("m1", node);
     }
 
     @Test
@@ -167,6 +174,7 @@ class TaskCheckTest {
 
     @Test
     void countsGlobalTaskStoppedByHealingAsMissing() {
+        // The tasks of a global service have the slot number 0.
         slot = 0;
         tasks.add(new TaskBuilder("other", "web")
                 .nodeId("m2")
@@ -178,7 +186,7 @@ class TaskCheckTest {
                 .as("the failed task's node may no longer be eligible")
                 .containsExactly("good: web 1/1");
         addTask(SHUTDOWN, COMPLETE, secondsAgo(100));
-        stopped = Set.of(tasks.getLast());
+        stoppedByHealing = Set.of(tasks.getLast());
         assertThat(checkWithReplicas(SwarmService.GLOBAL))
                 .singleElement()
                 .asString()
@@ -188,6 +196,7 @@ class TaskCheckTest {
 
     @Test
     void countsGlobalTaskOnOnlyLostHostAsMissing() {
+        // Swarm has given up the task, but its lost host never reported the shutdown.
         addTask(SHUTDOWN, RUNNING, secondsAgo(500));
         assertThat(checkWithReplicas(SwarmService.GLOBAL)).containsExactly("bad: web 0/1");
     }
@@ -200,6 +209,7 @@ class TaskCheckTest {
         addTask(SHUTDOWN, FAILED, secondsAgo(14), "exit 1");
         assertThat(checkWithReplicas(SwarmService.JOB))
                 .containsExactly("bad: web, fails again and again (last error: exit 1)");
+        // Without the running task, the job has failed for good.
         tasks.removeFirst();
         assertThat(checkWithReplicas(SwarmService.JOB)).containsExactly("bad: web, failed (last error: exit 1)");
     }
@@ -219,7 +229,7 @@ class TaskCheckTest {
 
     @Test
     void reportsDeadPortOfCompletedOrUnplacedService() {
-        ports = List.of(new SwarmService.PublishedPort("tcp", 80, true));
+        ports = List.of(new SwarmService.PublishedPort("tcp", 80, /* ingress= */ true));
         assertThat(checkWithReplicas(SwarmService.GLOBAL))
                 .containsExactly("bad: web, no node takes a task, so its port is dead");
         addTask(SHUTDOWN, COMPLETE, secondsAgo(7));

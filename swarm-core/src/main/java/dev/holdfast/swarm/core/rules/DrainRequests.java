@@ -1,0 +1,168 @@
+package dev.holdfast.swarm.core.rules;
+
+import dev.holdfast.swarm.core.cluster.Availability;
+import dev.holdfast.swarm.core.cluster.SwarmNode;
+import dev.holdfast.swarm.core.cluster.SwarmService;
+import dev.holdfast.swarm.core.cluster.SwarmTask;
+import dev.holdfast.swarm.core.data.DataSafety;
+import dev.holdfast.swarm.core.peer.PeerReply;
+import dev.holdfast.swarm.core.peer.PeerRequest;
+import dev.holdfast.swarm.core.plan.Action;
+import dev.holdfast.swarm.core.plan.Operation;
+import dev.holdfast.swarm.core.plan.Plan;
+import dev.holdfast.swarm.core.plan.Result;
+import dev.holdfast.swarm.core.reason.Reason;
+import dev.holdfast.swarm.core.services.NetworkCheck;
+import dev.holdfast.swarm.core.services.Recovery;
+import dev.holdfast.swarm.core.time.Timed;
+import dev.holdfast.swarm.core.world.Observation;
+import dev.holdfast.swarm.core.world.PollRequest;
+import dev.holdfast.swarm.core.world.Query;
+import dev.holdfast.swarm.core.world.World;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/**
+ * Serves the drain requests of nodes that were cut off from the overlay networks when this host ran
+ * {@code docker swarm init --force-new-cluster} (a force). Such a node is missing from the gossip by which
+ * Docker daemons share network state, and must restart Docker. {@link RejoinGossipRule} is the requesting side.
+ * <ol>
+ * <li>The node's agent repeats its request until {@link #reply} returns {@link PeerReply.Done}.
+ * <li>This host verifies that the node is missing from its own gossip too, and drains it ({@link #planDrain}).
+ * <li>Once the node's tasks have ended, the reply is {@code Done}, and the node restarts Docker.
+ * <li>When the node is back in the gossip ({@link #awaitsRestart}), {@link ActivateNodeRule} ends the drain.
+ * </ol>
+ *
+ * <p>Requests are served only as part of the {@link Recovery} from a recent force.
+ */
+public final class DrainRequests {
+    private static final Duration GOSSIP_POLL_INTERVAL = Duration.ofSeconds(3);
+    private static final int MAX_DRAINS_PER_NODE = 3;
+
+    private DrainRequests() {}
+
+    static List<PollRequest> pollRequests(World world) {
+        boolean handlesRequest = agentsRequestingDrain(world).findAny().isPresent()
+                || world.nodes().stream().anyMatch(node -> wasDrainedOnRequest(node, world));
+        return handlesRequest ? List.of(new PollRequest(new Query.ListGossipPeers(), GOSSIP_POLL_INTERVAL)) : List.of();
+    }
+
+    /** Returns whether a node that was drained at its own request has not rejoined the gossip yet. */
+    static boolean awaitsRestart(SwarmNode node, World world) {
+        return wasDrainedOnRequest(node, world)
+                && world.successfulResult(new Query.ListGossipPeers())
+                        .filter(peers -> peers.contains(node.hostAddress()))
+                        .isEmpty();
+    }
+
+    private static boolean wasDrainedOnRequest(SwarmNode node, World world) {
+        return node.isDrainedByHoldfast() && countRequestedDrains(node, world) > 0;
+    }
+
+    /** Counts the node's requested drains since the force. In the journal, their reason is {@code OVERLAY_SPLIT}. */
+    private static long countRequestedDrains(SwarmNode node, World world) {
+        return Recovery.of(world).stream()
+                .flatMap(recovery -> recovery.steps().executed(Action.DRAIN).stream())
+                .filter(step -> step.result() != Result.FAILURE
+                        && step.act().reason() == Reason.OVERLAY_SPLIT
+                        && ((Operation.Drain) step.operation()).nodeIds().contains(node.id()))
+                .count();
+    }
+
+    private static Stream<String> agentsRequestingDrain(World world) {
+        return world.responsibilities().peerRequests().stream()
+                .map(Timed::value)
+                .filter(received -> received.request() instanceof PeerRequest.Drain)
+                .map(Observation.PeerRequested::agent);
+    }
+
+    /** Returns the nodes whose agents request a drain and that are missing from this host's gossip too. */
+    private static List<SwarmNode> findCutOffNodes(World world) {
+        return agentsRequestingDrain(world)
+                .flatMap(agent -> findCutOffNode(agent, world).stream())
+                .toList();
+    }
+
+    /** Returns the agent's node if a restart would help it. An agent may ask only for the node at its own address. */
+    private static Optional<SwarmNode> findCutOffNode(String agent, World world) {
+        if (Recovery.of(world).isEmpty() || world.workload().isEmpty()) {
+            return Optional.empty();
+        }
+        return world.peers()
+                .findByName(agent)
+                .flatMap(host -> world.node(host.report().nodeId()))
+                .filter(node -> world.peers().isAt(agent, node.hostAddress()))
+                .filter(node -> RejoinGossipRule.isMissingFromGossip(node.hostAddress(), world))
+                // A restart is pointless if no service uses an overlay network, unless the drain itself has stopped
+                // the last such task.
+                .filter(node -> wasDrainedOnRequest(node, world)
+                        || NetworkCheck.usesOverlay(world.workload().orElseThrow()));
+    }
+
+    /** Returns one drain for all requesting nodes that still need it and can be drained safely. */
+    static Plan planDrain(World world) {
+        List<SwarmNode> nodes = findCutOffNodes(world).stream()
+                .filter(node ->
+                        !isDrained(node) && findDrainBlocker(node, world).isEmpty())
+                .toList();
+        Set<String> tasks = nodes.stream()
+                .flatMap(node -> runningTasks(node, world))
+                .map(SwarmTask::id)
+                .collect(Collectors.toSet());
+        return nodes.isEmpty() ? Plan.nothingToDo() : RecoverRule.planDrain(nodes, tasks, Reason.OVERLAY_SPLIT);
+    }
+
+    private static Stream<SwarmTask> runningTasks(SwarmNode node, World world) {
+        return world.workload().orElseThrow().tasks().stream()
+                .filter(task -> task.isRunning() && task.nodeId().equals(node.id()));
+    }
+
+    private static boolean isDrained(SwarmNode node) {
+        return node.isDrainedByHoldfast() || node.availability() == Availability.DRAIN;
+    }
+
+    /** Returns a refusal if a drain would stop a service for good, endanger its data, or was tried too often. */
+    private static Optional<Plan> findDrainBlocker(SwarmNode node, World world) {
+        if (node.isPaused()) {
+            return Optional.of(
+                    new Plan.Refuse(Reason.CANNOT_RESTART, "the node is paused, and would start no new task"));
+        }
+        Set<String> running =
+                runningTasks(node, world).map(SwarmTask::serviceId).collect(Collectors.toSet());
+        for (SwarmService service : world.workload().orElseThrow().services()) {
+            if (service.oneShot() && running.contains(service.id())) {
+                return Optional.of(new Plan.Refuse(
+                        Reason.CANNOT_RESTART, "it would end " + service.name() + ", whose restart policy is none"));
+            }
+        }
+        if (countRequestedDrains(node, world) >= MAX_DRAINS_PER_NODE) {
+            return Optional.of(new Plan.Refuse(Reason.LIMIT_REACHED, "drain"));
+        }
+        return DataSafety.checkLeave(world, node.id()).filter(Plan.Refuse.class::isInstance);
+    }
+
+    /**
+     * Returns the reply to a {@link PeerRequest.Drain}: {@link PeerReply.Done} once the node's tasks have ended, and
+     * otherwise a refusal. The reason {@code AS_IT_SHOULD_BE} means that no restart is needed, and
+     * {@code OLD_TASKS_RUN} that the agent should ask again.
+     */
+    public static PeerReply reply(String agent, World world) {
+        SwarmNode node = findCutOffNode(agent, world).orElse(null);
+        if (node == null) {
+            return PeerReply.refused(Reason.AS_IT_SHOULD_BE, "");
+        }
+        if (!isDrained(node)) {
+            return findDrainBlocker(node, world)
+                    .map(plan -> PeerReply.refused(plan.reason(), plan.detail()))
+                    .orElseGet(() -> PeerReply.refused(Reason.OLD_TASKS_RUN, ""));
+        }
+        // A node that is not ready cannot report the end of its tasks, so there is nothing to wait for.
+        boolean tasksStillRun = node.isReady()
+                && ActivateNodeRule.mayRunOldTasks(node, world.workload().orElseThrow(), world);
+        return tasksStillRun ? PeerReply.refused(Reason.OLD_TASKS_RUN, "") : new PeerReply.Done("");
+    }
+}

@@ -1,0 +1,78 @@
+package dev.holdfast.swarm.core.rules;
+
+import dev.holdfast.swarm.core.WorldBuilder;
+import dev.holdfast.swarm.core.cluster.SwarmState;
+import dev.holdfast.swarm.core.peer.AddressReport;
+import dev.holdfast.swarm.core.peer.AgentReport;
+import dev.holdfast.swarm.core.peer.ForceReport;
+import dev.holdfast.swarm.core.peer.StateVersion;
+import java.util.Optional;
+
+/**
+ * Builds the {@link AgentReport} that another manager's agent sends, for tests. Host number N has the agent name aN,
+ * the node id mN and the address 10.0.0.N. By default its manager has no leader, and nobody has ever run
+ * {@code docker swarm init --force-new-cluster} (a force).
+ */
+final class ManagerReportBuilder {
+    private static final long RAFT_INDEX = 10;
+
+    private final int hostNumber;
+    private String agent;
+    private Optional<String> leaderId = Optional.empty();
+    private long epoch;
+    private long lastLogIndex;
+    private ForceReport forces = ForceReport.EMPTY;
+
+    ManagerReportBuilder(int hostNumber) {
+        this.hostNumber = hostNumber;
+        this.agent = "a" + hostNumber;
+    }
+
+    ManagerReportBuilder agent(String agent) {
+        this.agent = agent;
+        return this;
+    }
+
+    ManagerReportBuilder leader(String nodeId) {
+        this.leaderId = Optional.of(nodeId);
+        return this;
+    }
+
+    /** Sets the number of forces, by any host, in the history of the manager's Raft state. */
+    ManagerReportBuilder epoch(long epoch) {
+        this.epoch = epoch;
+        return this;
+    }
+
+    ManagerReportBuilder lastLogIndex(long lastLogIndex) {
+        this.lastLogIndex = lastLogIndex;
+        return this;
+    }
+
+    /** Sets when this agent itself last forced. */
+    ManagerReportBuilder forcedSecondsAgo(int seconds) {
+        this.forces = new ForceReport(Optional.of(seconds), Optional.empty());
+        return this;
+    }
+
+    AgentReport build() {
+        SwarmState state = leaderId.isPresent() ? SwarmState.HAS_LEADER : SwarmState.NO_LEADER;
+        AgentReport.SwarmStatus swarm = new AgentReport.SwarmStatus(
+                Optional.of(state),
+                /* stateMillis= */ 0,
+                "m" + hostNumber,
+                "10.0.0." + hostNumber,
+                WorldBuilder.CLUSTER.id(),
+                leaderId,
+                new StateVersion(epoch, RAFT_INDEX),
+                lastLogIndex);
+        AgentReport.Healing healing = new AgentReport.Healing(
+                /* observeOnly= */ false,
+                /* intent= */ Optional.empty(),
+                /* blocker= */ Optional.empty(),
+                /* foreignForce= */ Optional.empty(),
+                forces);
+        return new AgentReport(
+                agent, /* master= */ false, swarm, AgentReport.Containers.EMPTY, healing, AddressReport.EMPTY);
+    }
+}
