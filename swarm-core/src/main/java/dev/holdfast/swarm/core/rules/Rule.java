@@ -40,8 +40,8 @@ public interface Rule {
 
     /**
      * Returns the query that asks other hosts to agree to the action, or empty if no agreement is needed. The
-     * query's result is their objection, if any. The other hosts may act on the query, so it is sent only after all
-     * other checks of the gate have passed.
+     * query's result is their objection, if any. The other hosts may act on the query, so it is sent only when
+     * nothing else holds the action back, except for a short wait for fresh data or for another host's action.
      */
     default Optional<Query<Optional<Plan>>> consentQuery(Plan.Act action, World world) {
         return Optional.empty();
