@@ -192,7 +192,7 @@ public final class HealRequests {
             boolean ended = force.get().result() != Result.RUNNING;
             return ended ? Optional.of(new Outcome(force.get().act(), force)) : Optional.empty();
         }
-        boolean timedOut = !submittedAt.isWithin(START_TIMEOUT, current.now());
+        boolean timedOut = !submittedAt.isYoungerThan(START_TIMEOUT, current.now());
         Plan plan = timedOut ? new Plan.Refuse(Reason.CHANGE_UNDER_WAY, "") : decide(current);
         // Stale evidence is no final refusal, because the reconciler keeps refreshing the queries.
         boolean mayStillStart = plan instanceof Plan.Act || plan.reason() == Reason.STALE_EVIDENCE;

@@ -48,7 +48,7 @@ public record PinWatchdog(SwarmGateway swarm, ServiceGateway services, HealClock
     /** Blocks until the services are pinned, or for at most three minutes. Call it when the force is sent. */
     public void watch(List<Operation.ServicePin> pins) throws InterruptedException {
         Timestamp forcedAt = clock.timestamp();
-        while (forcedAt.isWithin(TIMEOUT, clock.timestamp())) {
+        while (forcedAt.isYoungerThan(TIMEOUT, clock.timestamp())) {
             SwarmSnapshot snapshot = poll();
             // If other managers remain, the force has failed, and the old quorum may have moved the services since.
             boolean healed = snapshot.selfIsLeader() && snapshot.managers().size() == 1;

@@ -46,7 +46,8 @@ public final class HealEventForwarder implements HealListener {
         // After --force-new-cluster, the healer disrupts Docker on purpose, for example by restarting it. Hide that
         // from the trackers, so that the host keeps its virtual address.
         if (snapshot.isPresent() && !Recovery.shouldKeepVip(round.world())) {
-            latestSnapshot.update(snapshot.get(), round.world().persistentState().everInSwarm());
+            latestSnapshot.update(
+                    snapshot.get(), round.world().persistentState().everInSwarm());
         }
     }
 }

@@ -63,7 +63,7 @@ final class PeerReports {
     synchronized boolean hasReportWithin(String agent, Duration maxAge) {
         KnownPeers.Peer host = hosts.get(agent);
         return host != null
-                && host.reportedAt().isWithin(maxAge, HealClock.system().timestamp());
+                && host.reportedAt().isYoungerThan(maxAge, HealClock.system().timestamp());
     }
 
     synchronized List<KnownPeers.Peer> snapshot() {

@@ -143,7 +143,8 @@ final class AlertPolicy {
     }
 
     private boolean isInQuietPeriod(Timestamp now) {
-        boolean peersMayBeBooting = started.isWithin(START_GRACE, now) && !hostsSeenSinceStart.containsAll(lostHosts);
+        boolean peersMayBeBooting =
+                started.isYoungerThan(START_GRACE, now) && !hostsSeenSinceStart.containsAll(lostHosts);
         return peersMayBeBooting || now.isBefore(quietUntil);
     }
 
@@ -202,7 +203,7 @@ final class AlertPolicy {
     }
 
     private static boolean hasLasted(Optional<Timestamp> since, Duration time, Timestamp now) {
-        return since.isPresent() && !since.get().isWithin(time, now);
+        return since.isPresent() && !since.get().isYoungerThan(time, now);
     }
 
     /** Returns whether the current state has been sent and is not about to change. */

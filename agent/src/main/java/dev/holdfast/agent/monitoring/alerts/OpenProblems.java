@@ -101,7 +101,7 @@ final class OpenProblems {
                 problem.silenced = isSilenced(finding, cause, lostHosts, history);
                 // After a restart, a problem in the last message fires at once. Otherwise it would look resolved.
                 boolean alreadySent = history.lastReceipt().problems().contains(id(finding));
-                boolean delayElapsed = !problem.since.isWithin(firingDelay(finding, cluster, history), now);
+                boolean delayElapsed = !problem.since.isYoungerThan(firingDelay(finding, cluster, history), now);
                 problem.firing |= alreadySent || (delayElapsed && !problem.silenced);
             }
         }
@@ -124,7 +124,8 @@ final class OpenProblems {
                 .filter(problem ->
                         isMissingService(problem.finding) && !problem.silenced && problem.absentSince == null)
                 .toList();
-        boolean allOutlastedDelay = missing.stream().noneMatch(problem -> problem.since.isWithin(ERROR_DELAY, now));
+        boolean allOutlastedDelay =
+                missing.stream().noneMatch(problem -> problem.since.isYoungerThan(ERROR_DELAY, now));
         if (allOutlastedDelay) {
             missing.forEach(problem -> problem.firing = true);
         }

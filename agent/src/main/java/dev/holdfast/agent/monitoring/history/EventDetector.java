@@ -52,7 +52,7 @@ final class EventDetector {
             LocalEvent event = change.event();
             PendingChange id = new PendingChange(event.phase(), event.key(), event.isHidden());
             Timestamp since = pendingSince.getOrDefault(id, snapshot.now());
-            boolean debouncing = since.isWithin(change.debounce(), snapshot.now());
+            boolean debouncing = since.isYoungerThan(change.debounce(), snapshot.now());
             if (debouncing || mayBeFoundAgain(change, snapshot.now())) {
                 stillPending.put(id, since);
             } else {
@@ -79,7 +79,7 @@ final class EventDetector {
         // An end without a debounce rests on positive evidence, such as a report from the host that was lost.
         boolean isProven = change.debounce().isZero();
         boolean predatesRestart = !keysRecordedInThisRun.contains(change.event().key());
-        boolean justRestarted = started.isWithin(RESTART_GRACE, now);
+        boolean justRestarted = started.isYoungerThan(RESTART_GRACE, now);
         return isEnd && !isProven && predatesRestart && justRestarted;
     }
 }

@@ -193,7 +193,7 @@ public final class HistoryRecorder implements AutoCloseable {
 
     private boolean isCatchUpOver() {
         boolean timedOut =
-                !started.isWithin(CATCH_UP_TIMEOUT, HealClock.system().timestamp());
+                !started.isYoungerThan(CATCH_UP_TIMEOUT, HealClock.system().timestamp());
         return !syncedHosts.isEmpty() || peers.get().hosts().channelDisabled() || timedOut;
     }
 

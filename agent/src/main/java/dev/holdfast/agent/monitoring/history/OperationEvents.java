@@ -35,7 +35,8 @@ final class OperationEvents {
         List<LocalEvent> events = new ArrayList<>();
         Set<String> recentKeys = new HashSet<>();
         for (ActionHistory.Entry entry : world.history().entries()) {
-            boolean ranRecently = entry.wasExecuted() && entry.endedAt().isWithin(MAX_OPERATION_AGE, snapshot.now());
+            boolean ranRecently =
+                    entry.wasExecuted() && entry.endedAt().isYoungerThan(MAX_OPERATION_AGE, snapshot.now());
             if (!ranRecently) {
                 continue;
             }
@@ -87,7 +88,7 @@ final class OperationEvents {
      * although the agent has not added them.
      */
     private static List<Operation.ServicePin> findWatchdogPins(ActionHistory.Entry entry, World world) {
-        boolean isRecent = entry.endedAt().isWithin(AlertHistory.FORCE_EFFECT_WINDOW, world.now());
+        boolean isRecent = entry.endedAt().isYoungerThan(AlertHistory.FORCE_EFFECT_WINDOW, world.now());
         if (!isRecent || !(entry.operation() instanceof Operation.Force force)) {
             return List.of();
         }

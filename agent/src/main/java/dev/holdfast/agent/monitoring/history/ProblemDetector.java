@@ -208,8 +208,8 @@ final class ProblemDetector {
 
     private Optional<ActionHistory.Entry> findCurrentForce(ActionHistory history) {
         Optional<ActionHistory.Entry> justFinished = history.lastExecuted(Action.FORCE)
-                .filter(entry ->
-                        entry.result() != Result.FAILURE && entry.endedAt().isWithin(RECENT_FORCE, snapshot.now()));
+                .filter(entry -> entry.result() != Result.FAILURE
+                        && entry.endedAt().isYoungerThan(RECENT_FORCE, snapshot.now()));
         return history.running().filter(entry -> entry.action() == Action.FORCE).or(() -> justFinished);
     }
 

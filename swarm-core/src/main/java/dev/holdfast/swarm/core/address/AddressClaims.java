@@ -164,7 +164,7 @@ final class AddressClaims {
 
     static boolean hasRecentEvent(World world, Query.EventType type, Duration within) {
         Timestamp eventTime = world.queryResults().lastEvents().get(type);
-        return eventTime != null && eventTime.isWithin(within, world.now());
+        return eventTime != null && eventTime.isYoungerThan(within, world.now());
     }
 
     /** Returns the Swarm's services. The stream is empty unless this node is a manager with a leader. */
@@ -256,7 +256,7 @@ final class AddressClaims {
             if (claims.stream().anyMatch(claim -> claim.competitorKey().equals(owner.value()))) {
                 return Optional.of(Timed.at(world.now(), owner.value()));
             }
-            if (owner.receivedAt().isWithin(OWNER_GRACE_PERIOD, world.now())) {
+            if (owner.receivedAt().isYoungerThan(OWNER_GRACE_PERIOD, world.now())) {
                 return previousOwner;
             }
         }

@@ -104,7 +104,8 @@ public final class AddressPolicy {
     static SortedMap<String, AddressReport> peerReports(World world) {
         SortedMap<String, AddressReport> peers = new TreeMap<>();
         for (KnownPeers.Peer peer : world.peers().all()) {
-            if (peer.shutDownAt().isEmpty() && peer.reportedAt().isWithin(KnownPeers.PRESENCE_TIMEOUT, world.now())) {
+            if (peer.shutDownAt().isEmpty()
+                    && peer.reportedAt().isYoungerThan(KnownPeers.PRESENCE_TIMEOUT, world.now())) {
                 peers.put(peer.name(), peer.report().serving());
             }
         }
@@ -165,7 +166,7 @@ public final class AddressPolicy {
         Timestamp now = world.now();
         boolean fitnessChanged = verdict.fitness() != previousRating.fitness();
         boolean handedOverRecently = previousRating.lastHandOver().isPresent()
-                && previousRating.lastHandOver().get().isWithin(HAND_OVER_INTERVAL, now);
+                && previousRating.lastHandOver().get().isYoungerThan(HAND_OVER_INTERVAL, now);
         // The agent starts a hand-over whenever lastHandOver changes.
         boolean handsOver =
                 verdict.handOver() && router.role() == ElectionRole.HOLDER && (fitnessChanged || !handedOverRecently);
@@ -239,7 +240,7 @@ public final class AddressPolicy {
     private boolean awaitsReplacement(Router router, Optional<Timed<String>> owner) {
         return router.role() == ElectionRole.HOLDER
                 && owner.isPresent()
-                && owner.get().receivedAt().isWithin(REPLACEMENT_TIMEOUT, world.now())
+                && owner.get().receivedAt().isYoungerThan(REPLACEMENT_TIMEOUT, world.now())
                 && peers.values().stream().allMatch(peer -> peer.roleFor(router.address()) == ElectionRole.OUT);
     }
 

@@ -77,7 +77,7 @@ public final class AddressFindings {
         State bestState = AddressReport.bestState(ServiceAddress.claimsOn(world, address));
         // A newly started agent has not yet received the claims of the other hosts.
         boolean agentJustStarted =
-                world.transientState().startedAt().isWithin(KnownPeers.PRESENCE_TIMEOUT, world.now());
+                world.transientState().startedAt().isYoungerThan(KnownPeers.PRESENCE_TIMEOUT, world.now());
         boolean noContainerCanServe = State.UNHEALTHY.isBetterThan(bestState);
         if (bestState == State.UNHEALTHY) {
             findings.add(new Finding(
@@ -128,7 +128,7 @@ public final class AddressFindings {
     private static boolean hasLastingPortFailure(AddressTracking.PortStatus ports, World world) {
         boolean otherHostServesMorePorts = ports.comparison() == AddressTracking.PortComparison.BEHIND
                 && !ports.missingPorts().isEmpty();
-        boolean inGracePeriod = ports.since().isWithin(PORT_GRACE_PERIOD, world.now());
+        boolean inGracePeriod = ports.since().isYoungerThan(PORT_GRACE_PERIOD, world.now());
         return otherHostServesMorePorts && !inGracePeriod;
     }
 

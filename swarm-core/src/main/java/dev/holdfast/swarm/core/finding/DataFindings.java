@@ -157,7 +157,7 @@ public final class DataFindings {
 
     private static Set<String> findServicesAboutToBePinned(World world) {
         return world.history().lastExecuted(Action.FORCE).stream()
-                .filter(force -> force.endedAt().isWithin(PIN_GRACE_PERIOD, world.now()))
+                .filter(force -> force.endedAt().isYoungerThan(PIN_GRACE_PERIOD, world.now()))
                 .flatMap(force -> ((Operation.Force) force.operation()).pins().stream())
                 .map(Operation.ServicePin::serviceId)
                 .collect(Collectors.toSet());

@@ -38,7 +38,7 @@ final class DockerFindings {
     private static List<Finding> checkState(
             Timed<DockerState.PollResult> poll, World world, Plan forcePlan, String host) {
         SwarmSnapshot snapshot = poll.value().snapshot();
-        boolean changedRecently = poll.unchangedSince().isWithin(STARTUP_GRACE_PERIOD, poll.receivedAt());
+        boolean changedRecently = poll.unchangedSince().isYoungerThan(STARTUP_GRACE_PERIOD, poll.receivedAt());
         return switch (snapshot.state()) {
             case HAS_LEADER -> checkFaultTolerance(Quorum.ofReachable(world.managers()));
             case NO_LEADER ->

@@ -58,7 +58,7 @@ public final class Findings {
             return Optional.empty();
         }
         Timestamp refusedSince = world.transientState().refusals().get(plan.reason());
-        if (refusedSince == null || refusedSince.isWithin(REFUSAL_GRACE_PERIOD, world.now())) {
+        if (refusedSince == null || refusedSince.isYoungerThan(REFUSAL_GRACE_PERIOD, world.now())) {
             return Optional.empty();
         }
         return Optional.of(new Finding(

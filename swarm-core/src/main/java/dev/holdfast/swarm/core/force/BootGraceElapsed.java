@@ -45,7 +45,7 @@ final class BootGraceElapsed implements OverridableCondition {
     /** Returns a wait until {@code boot-grace} after the event, or empty if that time has passed. */
     static Optional<Plan.Wait> waitForGraceAfter(Timestamp event, Reason reason, String detailSuffix, World world) {
         Duration grace = world.config().heal().bootGrace();
-        boolean graceElapsed = !event.isWithin(grace, world.now());
+        boolean graceElapsed = !event.isYoungerThan(grace, world.now());
         if (graceElapsed) {
             return Optional.empty();
         }

@@ -29,7 +29,7 @@ public final class ForceAttempts {
         int count = 0;
         Timestamp next = world.now();
         for (ActionHistory.Entry force : world.history().executed(Action.FORCE).reversed()) {
-            boolean cooledDownAfterwards = !force.endedAt().isWithin(COOLDOWN, next);
+            boolean cooledDownAfterwards = !force.endedAt().isYoungerThan(COOLDOWN, next);
             if (cooledDownAfterwards) {
                 break;
             }

@@ -218,7 +218,9 @@ public final class ForceEvidence {
     }
 
     private static boolean isRecent(Optional<Timestamp> blockedAt, World world) {
-        return blockedAt.filter(time -> time.isWithin(HIDDEN_TTL, world.now())).isPresent();
+        return blockedAt
+                .filter(time -> time.isYoungerThan(HIDDEN_TTL, world.now()))
+                .isPresent();
     }
 
     /**

@@ -80,7 +80,8 @@ public final class HealBlockers {
         Timestamp lastChecked = disk == null ? world.transientState().startedAt() : disk.receivedAt();
         // A check of a hanging disk never returns, while the polls of Docker go on. boolean diskHangs =
         // poll.isPresent() && !lastChecked.isWithin(STUCK_TIMEOUT, poll.get().receivedAt()); if (diskHangs) {
-        if (poll.isPresent() && !lastChecked.isWithin(STUCK_TIMEOUT, poll.get().receivedAt())) {
+        if (poll.isPresent()
+                && !lastChecked.isYoungerThan(STUCK_TIMEOUT, poll.get().receivedAt())) {
             return Optional.of(new Plan.Refuse(Reason.STATE_NOT_SAVED, "its disk hangs"));
         }
         if (disk != null && disk.value().state() == StorageStatus.State.UNUSABLE) {

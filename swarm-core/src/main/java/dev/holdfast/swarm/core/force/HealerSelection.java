@@ -78,7 +78,7 @@ public final class HealerSelection {
         // On a busy host, Docker can respond before the channel to the other agents is open.
         boolean awaitsFirstReport = !world.peers().channelDisabled()
                 && world.peers().all().isEmpty()
-                && world.transientState().startedAt().isWithin(FIRST_REPORT_TIMEOUT, world.now());
+                && world.transientState().startedAt().isYoungerThan(FIRST_REPORT_TIMEOUT, world.now());
         boolean isCutOff = world.transientState().leaderWait().cutOffSince().isPresent();
         boolean masterHasLeader = world.clusterReports(KnownPeers.PRESENCE_TIMEOUT).stream()
                 .anyMatch(report -> report.master() && report.seesLeader());
@@ -127,7 +127,7 @@ public final class HealerSelection {
             return Optional.empty();
         }
         return RaftStateIsNewest.findHostWithNewerState(world)
-                .filter(host -> host.reportedAt().isWithin(SwarmSnapshot.MAX_AGE, world.now()))
+                .filter(host -> host.reportedAt().isYoungerThan(SwarmSnapshot.MAX_AGE, world.now()))
                 .map(KnownPeers.Peer::report)
                 .filter(report -> report.isIn(SwarmState.NO_LEADER) && !mayHaveLeader(world));
     }

@@ -49,7 +49,7 @@ final class HoldElapsed implements OverridableCondition {
     private static Optional<Plan> waitForHold(Timed<DockerState.PollResult> poll, World world) {
         Timestamp start = holdStart(poll, world);
         Duration hold = world.config().heal().hold();
-        boolean holdElapsed = !start.isWithin(hold, poll.receivedAt());
+        boolean holdElapsed = !start.isYoungerThan(hold, poll.receivedAt());
         if (holdElapsed) {
             return Optional.empty();
         }
@@ -104,7 +104,7 @@ final class HoldElapsed implements OverridableCondition {
                 onlySurvivor ? world.responsibilities().masterSince() : HealerSelection.responsibleSince(world);
         // The loss itself moves the VIP. Only a later move shows that the network has changed again.
         boolean movedAgain =
-                responsibleSince.isPresent() && !quorumLost.isWithin(DETECTION_DELAY, responsibleSince.get());
+                responsibleSince.isPresent() && !quorumLost.isYoungerThan(DETECTION_DELAY, responsibleSince.get());
         return movedAgain ? responsibleSince : Optional.of(quorumLost);
     }
 
@@ -125,7 +125,7 @@ final class HoldElapsed implements OverridableCondition {
                 .orElse(firstFailedProbe);
         Timestamp earliest = Timestamp.earlier(firstFailedProbe, lastReport);
         // A manager can outlive its agent, so the agent's last report counts only if a probe failed right after it.
-        boolean lostTogether = earliest.isWithin(DETECTION_DELAY, firstFailedProbe);
+        boolean lostTogether = earliest.isYoungerThan(DETECTION_DELAY, firstFailedProbe);
         return Optional.of(lostTogether ? earliest : firstFailedProbe);
     }
 

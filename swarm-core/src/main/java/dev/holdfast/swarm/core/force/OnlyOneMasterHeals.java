@@ -43,7 +43,7 @@ final class OnlyOneMasterHeals implements OverridableCondition {
     private static boolean hasReportingAgent(Manager manager, World world) {
         return world.peers()
                 .findByManager(manager)
-                .filter(host -> host.reportedAt().isWithin(SwarmSnapshot.MAX_AGE, world.now()))
+                .filter(host -> host.reportedAt().isYoungerThan(SwarmSnapshot.MAX_AGE, world.now()))
                 .filter(host -> ForceEvidence.isSameHost(manager, host.report().nodeId(), world))
                 .isPresent();
     }

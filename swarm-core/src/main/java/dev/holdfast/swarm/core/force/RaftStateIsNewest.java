@@ -50,8 +50,8 @@ final class RaftStateIsNewest implements OverridableCondition {
     static Optional<KnownPeers.Peer> findHostWithNewerState(World world) {
         // An agent that has not reported for the hold time counts as lost.
         return world.peers().all().stream()
-                .filter(host -> host.reportedAt().isWithin(SwarmSnapshot.MAX_AGE, world.now())
-                        || host.reportedAt().isWithin(world.config().heal().hold(), world.now()))
+                .filter(host -> host.reportedAt().isYoungerThan(SwarmSnapshot.MAX_AGE, world.now())
+                        || host.reportedAt().isYoungerThan(world.config().heal().hold(), world.now()))
                 .filter(host -> isNewer(host.report(), world.stateVersion()) && world.isSameCluster(host.report()))
                 .max(Comparator.comparing(KnownPeers.Peer::report, HealerSelection.BY_RAFT_STATE));
     }
@@ -70,7 +70,7 @@ final class RaftStateIsNewest implements OverridableCondition {
 
     private static Plan deferTo(KnownPeers.Peer newer, World world) {
         AgentReport report = newer.report();
-        boolean reportIsStale = !newer.reportedAt().isWithin(SwarmSnapshot.MAX_AGE, world.now());
+        boolean reportIsStale = !newer.reportedAt().isYoungerThan(SwarmSnapshot.MAX_AGE, world.now());
         if (reportIsStale) {
             return refuse(
                     report,
@@ -108,7 +108,7 @@ final class RaftStateIsNewest implements OverridableCondition {
         Duration timeInState = Duration.ofMillis(Math.clamp(other.swarm().stateMillis(), 0, Integer.MAX_VALUE));
         Timestamp otherStoppedAt = world.now().minus(timeInState);
         boolean lostLeaderTogether = world.transientState().leaderWait().hadLeader()
-                && world.docker().leaderSeenAt().isWithin(LeaderWait.MAX_DETECTION_SKEW, otherStoppedAt);
+                && world.docker().leaderSeenAt().isYoungerThan(LeaderWait.MAX_DETECTION_SKEW, otherStoppedAt);
         // A former leader's log proves nothing, because it may end with entries that were never replicated.
         boolean wasLeader = world.docker().wasLastLeader(world.nodeId());
         // The comparison is strict, because Docker's version of a change is the index of the entry before the change.

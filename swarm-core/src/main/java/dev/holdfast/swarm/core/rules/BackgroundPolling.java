@@ -92,7 +92,7 @@ public final class BackgroundPolling {
     private static boolean mayMoveTasks(World world) {
         return Stream.of(Query.EventType.NODE, Query.EventType.SERVICE)
                 .map(world.queryResults().lastEvents()::get)
-                .anyMatch(changed -> changed != null && changed.isWithin(SLOW_INTERVAL, world.now()));
+                .anyMatch(changed -> changed != null && changed.isYoungerThan(SLOW_INTERVAL, world.now()));
     }
 
     /**
@@ -121,15 +121,16 @@ public final class BackgroundPolling {
                 || becameMaster
                 || acted
                 || world.peers().all().stream()
-                        .anyMatch(host -> host.reportedAt().isWithin(TROUBLE_WINDOW, now) && isInTrouble(host, now));
+                        .anyMatch(
+                                host -> host.reportedAt().isYoungerThan(TROUBLE_WINDOW, now) && isInTrouble(host, now));
     }
 
     private static boolean isInTrouble(KnownPeers.Peer host, Timestamp now) {
-        boolean stoppedReporting = !host.reportedAt().isWithin(KnownPeers.PRESENCE_TIMEOUT, now);
+        boolean stoppedReporting = !host.reportedAt().isYoungerThan(KnownPeers.PRESENCE_TIMEOUT, now);
         return stoppedReporting || host.report().runsWithoutLeader() || isRecent(host.dockerDownSince(), now);
     }
 
     private static boolean isRecent(Optional<Timestamp> event, Timestamp now) {
-        return event.filter(time -> time.isWithin(TROUBLE_WINDOW, now)).isPresent();
+        return event.filter(time -> time.isYoungerThan(TROUBLE_WINDOW, now)).isPresent();
     }
 }

@@ -85,7 +85,7 @@ final class PinRule implements Rule {
         }
         boolean urgent = world.successfulResult(new Query.ListServices()).isEmpty()
                 && findForceNeedingPins(world)
-                        .filter(force -> force.endedAt().isWithin(RESCHEDULE_WINDOW, world.now()))
+                        .filter(force -> force.endedAt().isYoungerThan(RESCHEDULE_WINDOW, world.now()))
                         .isPresent();
         return List.of(new PollRequest(new Query.ListServices(), urgent ? RETRY_INTERVAL : POLL_INTERVAL));
     }
@@ -99,7 +99,7 @@ final class PinRule implements Rule {
                 .lastExecuted(Action.FORCE)
                 .filter(force -> world.docker().isSoleManager()
                         || (force.result() != Result.FAILURE
-                                && force.endedAt().isWithin(Recovery.MAX_DURATION, world.now())));
+                                && force.endedAt().isYoungerThan(Recovery.MAX_DURATION, world.now())));
     }
 
     /**
@@ -113,7 +113,7 @@ final class PinRule implements Rule {
         }
         boolean alreadyPinned =
                 world.history().after(force).lastExecuted(Action.PIN).isPresent();
-        boolean forceIsRecent = force.endedAt().isWithin(RESCHEDULE_WINDOW, world.now());
+        boolean forceIsRecent = force.endedAt().isYoungerThan(RESCHEDULE_WINDOW, world.now());
         if (alreadyPinned || !forceIsRecent) {
             return List.of();
         }
@@ -142,7 +142,7 @@ final class PinRule implements Rule {
             ActionHistory.Entry force, Workload workload, World world) {
         TaskMap taskMap = world.persistentState().taskMap();
         Map<String, Operation.ServicePin> outstanding = findOutstandingPins(force, world);
-        boolean forceIsRecent = force.endedAt().isWithin(RESCHEDULE_WINDOW, world.now());
+        boolean forceIsRecent = force.endedAt().isYoungerThan(RESCHEDULE_WINDOW, world.now());
         Set<String> pinnedByThisHost = servicesPinnedByThisHost(world.history());
         Map<String, TaskMap.Service> services = new HashMap<>();
         taskMap.services().forEach(service -> services.put(service.spec().id(), service));
@@ -176,7 +176,7 @@ final class PinRule implements Rule {
         TaskMap taskMap = world.persistentState().taskMap();
         boolean allowedToMove = service.spec().isDataAbandonedOn(planned.host())
                 || service.spec().isPinReleased();
-        boolean tooLate = !force.endedAt().isWithin(MOVE_BACK_WINDOW, world.now());
+        boolean tooLate = !force.endedAt().isYoungerThan(MOVE_BACK_WINDOW, world.now());
         if (allowedToMove || tooLate) {
             return false;
         }

@@ -42,7 +42,7 @@ final class ReconnectRule implements Rule {
                     new Operation.Reconnect(manager.endpoint().orElseThrow());
             boolean justReset = world.history().executed(Action.RECONNECT).stream()
                     .anyMatch(entry -> entry.operation().hasSameTarget(reconnect)
-                            && entry.endedAt().isWithin(RESET_COOLDOWN, world.now()));
+                            && entry.endedAt().isYoungerThan(RESET_COOLDOWN, world.now()));
             boolean acceptsConnections =
                     world.result(new Query.ProbeTcpPort(reconnect.manager())).orElse(false);
             if (!justReset && acceptsConnections && !areBothCutOffFromLeader(manager, world)) {

@@ -76,8 +76,8 @@ public final class RejoinGossipRule implements Rule {
         // The journal has the result UNKNOWN for an action during which the agent crashed.
         boolean restartInterrupted = world.history()
                 .lastExecuted(Action.RESTART_ENGINE)
-                .filter(restart ->
-                        restart.result() == Result.UNKNOWN && restart.endedAt().isWithin(MANAGER_GRACE, world.now()))
+                .filter(restart -> restart.result() == Result.UNKNOWN
+                        && restart.endedAt().isYoungerThan(MANAGER_GRACE, world.now()))
                 .isPresent();
         if (restartInterrupted) {
             return RESUME_GRACE;
@@ -135,7 +135,7 @@ public final class RejoinGossipRule implements Rule {
     /** Returns whether no restart has succeeded since the force, and attempts are left. */
     private static boolean mayRestart(Duration forceAge, World world) {
         List<Result> attempts = world.history().executed(Action.RESTART_ENGINE).stream()
-                .filter(restart -> restart.endedAt().isWithin(forceAge, world.now()))
+                .filter(restart -> restart.endedAt().isYoungerThan(forceAge, world.now()))
                 .map(ActionHistory.Entry::result)
                 .toList();
         return Collections.frequency(attempts, Result.FAILURE) < MAX_ATTEMPTS && !attempts.contains(Result.SUCCESS);

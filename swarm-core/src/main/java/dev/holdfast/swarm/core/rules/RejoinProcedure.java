@@ -165,7 +165,7 @@ record RejoinProcedure(World world, ActionHistory.Entry leaveEntry, Operation.Le
      */
     private List<String> agentsToJoinThrough() {
         LeaderReports leaders = LeaderReports.of(world, leave.formerNode());
-        boolean restrictionExpired = !leaveEntry.endedAt().isWithin(NEWEST_STATE_ONLY_PERIOD, world.now());
+        boolean restrictionExpired = !leaveEntry.endedAt().isYoungerThan(NEWEST_STATE_ONLY_PERIOD, world.now());
         List<String> agents = new ArrayList<>();
         for (AgentReport report : leaders.reports()) {
             long epoch = report.stateVersion().epoch();

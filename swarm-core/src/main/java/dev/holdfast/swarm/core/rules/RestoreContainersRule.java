@@ -88,7 +88,7 @@ final class RestoreContainersRule implements Rule {
      */
     private static boolean mayHaveRestarted(ActionHistory.Entry restart, World world) {
         Optional<Timed<DockerState.PollResult>> poll = world.docker().lastPoll();
-        boolean isRecent = restart.wasExecuted() && restart.endedAt().isWithin(RESTORE_WINDOW, world.now());
+        boolean isRecent = restart.wasExecuted() && restart.endedAt().isYoungerThan(RESTORE_WINDOW, world.now());
         if (poll.isEmpty() || !isRecent) {
             return false;
         }

@@ -97,7 +97,7 @@ final class StartServiceRule implements Rule {
         long completedAttempts = attempts.stream()
                 .filter(entry -> entry.result() != Result.UNKNOWN)
                 .count();
-        boolean justAttempted = attempts.getLast().endedAt().isWithin(RETRY_DELAY, world.now());
+        boolean justAttempted = attempts.getLast().endedAt().isYoungerThan(RETRY_DELAY, world.now());
         return completedAttempts < MAX_ATTEMPTS && !service.updating() && !justAttempted;
     }
 }

@@ -106,7 +106,7 @@ final class UnpinRule implements Rule {
         Timestamp lastChange = Timestamp.later(
                 world.transientState().nodeTimers().membershipSince(node),
                 world.transientState().stableSince().readyNodes().unchangedSince());
-        boolean mayRejoinSoon = lastChange.isWithin(PENDING_ACTION_TIMEOUT, world.now());
+        boolean mayRejoinSoon = lastChange.isYoungerThan(PENDING_ACTION_TIMEOUT, world.now());
         return !mayRejoinSoon;
     }
 
@@ -119,7 +119,7 @@ final class UnpinRule implements Rule {
         Duration window = movePending ? PENDING_ACTION_TIMEOUT : SETTLE_TIME;
         return world.history().entries().stream()
                 .filter(entry -> entry.wasExecuted() && affectsPlacement(entry.action()))
-                .anyMatch(entry -> entry.endedAt().isWithin(window, world.now()));
+                .anyMatch(entry -> entry.endedAt().isYoungerThan(window, world.now()));
     }
 
     private static boolean affectsPlacement(Action action) {

@@ -77,7 +77,7 @@ public record Recovery(World world, ActionHistory.Entry forceEntry, Operation.Fo
     public static Optional<Recovery> of(World world) {
         return world.history()
                 .lastExecuted(Action.FORCE)
-                .filter(entry -> entry.endedAt().isWithin(MAX_DURATION, world.now()))
+                .filter(entry -> entry.endedAt().isYoungerThan(MAX_DURATION, world.now()))
                 .map(entry -> new Recovery(
                         world,
                         entry,
@@ -90,8 +90,8 @@ public record Recovery(World world, ActionHistory.Entry forceEntry, Operation.Fo
     /** Returns whether a recovery is making progress, so that a further step may stop or start this host's tasks. */
     public static boolean isInProgress(World world) {
         return of(world)
-                .filter(recovery ->
-                        recovery.lastProgress().isWithin(STALL_TIMEOUT, world.now()) && recovery.phase() != Phase.DONE)
+                .filter(recovery -> recovery.lastProgress().isYoungerThan(STALL_TIMEOUT, world.now())
+                        && recovery.phase() != Phase.DONE)
                 .isPresent();
     }
 
@@ -185,7 +185,7 @@ public record Recovery(World world, ActionHistory.Entry forceEntry, Operation.Fo
         if (force.lostNodes().contains(node.id())) {
             return !node.isReady();
         }
-        return node.state() == NodeState.DOWN && forceEntry.endedAt().isWithin(NODE_LOSS_WINDOW, world.now());
+        return node.state() == NodeState.DOWN && forceEntry.endedAt().isYoungerThan(NODE_LOSS_WINDOW, world.now());
     }
 
     /**
@@ -218,7 +218,7 @@ public record Recovery(World world, ActionHistory.Entry forceEntry, Operation.Fo
     private boolean awaitsRestart() {
         boolean commandJustRan = steps.lastExecuted(Action.RESTART_ENGINE)
                 .filter(restart -> restart.result() != Result.FAILURE)
-                .filter(restart -> restart.endedAt().isWithin(DAEMON_STOP_TIMEOUT, world.now()))
+                .filter(restart -> restart.endedAt().isYoungerThan(DAEMON_STOP_TIMEOUT, world.now()))
                 .isPresent();
         return commandJustRan && canDetectRestart() && !hasDaemonRestarted();
     }

@@ -86,7 +86,7 @@ public record ServiceHealth(
         StableSince stableSince = world.transientState().stableSince();
         Timestamp lastListed = stableSince.replicaCounts().receivedAt();
         Timestamp nodesChanged = stableSince.readyNodes().unchangedSince();
-        if (Timestamp.later(lastListed, nodesChanged).isWithin(SERVICE_LIST_TIMEOUT, world.now())) {
+        if (Timestamp.later(lastListed, nodesChanged).isYoungerThan(SERVICE_LIST_TIMEOUT, world.now())) {
             return Optional.empty();
         }
         String text = "the engine does not list the services or their tasks, so nothing is checked";

@@ -68,7 +68,7 @@ public final class StoppedTasks {
     private static Map<String, ActionHistory.Entry> indexJournalByTaskId(World world) {
         Map<String, ActionHistory.Entry> entriesByTaskId = new HashMap<>();
         for (ActionHistory.Entry entry : world.history().entries()) {
-            if (entry.wasExecuted() && entry.endedAt().isWithin(RETENTION, world.now())) {
+            if (entry.wasExecuted() && entry.endedAt().isYoungerThan(RETENTION, world.now())) {
                 entry.operation().tasks().forEach(id -> entriesByTaskId.put(id, entry));
             }
         }

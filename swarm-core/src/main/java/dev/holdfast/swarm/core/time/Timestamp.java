@@ -35,18 +35,18 @@ public record Timestamp(long nanos, Instant wall) implements Comparable<Timestam
      *
      * <p>The test is not symmetric: it is also true for a timestamp that lies far after {@code now}.
      */
-    public boolean isWithin(Duration maxAge, Timestamp now) {
+    public boolean isYoungerThan(Duration maxAge, Timestamp now) {
         return now.nanos - nanos < maxAge.toNanos();
     }
 
-    /** Returns whether {@code now - this >= age}, which is the opposite of {@link #isWithin}. */
+    /** Returns whether {@code now - this >= age}, which is the opposite of {@link #isYoungerThan}. */
     public boolean hasReachedAge(Duration age, Timestamp now) {
-        return !isWithin(age, now);
+        return !isYoungerThan(age, now);
     }
 
-    /** Like {@link #isWithin}, but checks both clocks, because the monotonic clock stops during a suspend. */
+    /** Like {@link #isYoungerThan}, but checks both clocks, because the monotonic clock stops during a suspend. */
     public boolean isFresh(Duration maxAge, Timestamp now) {
-        return isWithin(maxAge, now) && now.wall.toEpochMilli() - wall.toEpochMilli() < maxAge.toMillis();
+        return isYoungerThan(maxAge, now) && now.wall.toEpochMilli() - wall.toEpochMilli() < maxAge.toMillis();
     }
 
     public static Timestamp later(Timestamp first, Timestamp second) {

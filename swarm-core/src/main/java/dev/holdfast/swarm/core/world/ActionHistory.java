@@ -96,7 +96,7 @@ public record ActionHistory(List<Entry> entries) {
                 kept.add(entry);
             } else if (entry.id() != latest.id() && entry.wasExecuted()) {
                 sameActionCount++;
-                boolean countsForRateLimit = entry.endedAt().isWithin(RATE_LIMIT_WINDOW, latest.endedAt());
+                boolean countsForRateLimit = entry.endedAt().isYoungerThan(RATE_LIMIT_WINDOW, latest.endedAt());
                 if (sameActionCount < RETAINED_PER_ACTION || countsForRateLimit) {
                     kept.add(entry);
                 }
@@ -158,7 +158,7 @@ public record ActionHistory(List<Entry> entries) {
     public Optional<Action> announcedAction(Timestamp now) {
         for (Entry entry : entries.reversed()) {
             boolean inEffect = entry.result() == Result.RUNNING
-                    || (entry.wasExecuted() && entry.endedAt().isWithin(SETTLE_TIME, now));
+                    || (entry.wasExecuted() && entry.endedAt().isYoungerThan(SETTLE_TIME, now));
             if (inEffect && entry.action().scope() == Action.Scope.CLUSTER) {
                 return Optional.of(entry.action());
             }
@@ -172,7 +172,7 @@ public record ActionHistory(List<Entry> entries) {
         List<Entry> attempts = entries.reversed().stream()
                 .filter(entry -> entry.result() != Result.RUNNING
                         && entry.operation().hasSameTarget(operation)
-                        && entry.endedAt().isWithin(RATE_LIMIT_WINDOW, now))
+                        && entry.endedAt().isYoungerThan(RATE_LIMIT_WINDOW, now))
                 .toList();
         if (attempts.stream().filter(Entry::wasExecuted).count() >= limit.perHour()) {
             return Optional.of(new Plan.Refuse(

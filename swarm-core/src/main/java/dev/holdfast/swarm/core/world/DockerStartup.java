@@ -59,7 +59,7 @@ public record DockerStartup(boolean stopped, Optional<Timestamp> pendingSince) {
         if (ownAddress.isEmpty() || ownAddress.get().isAnyLocalAddress()) {
             return false;
         }
-        boolean agentStartedRecently = world.transientState().startedAt().isWithin(MAX_ADDRESS_WAIT, world.now());
+        boolean agentStartedRecently = world.transientState().startedAt().isYoungerThan(MAX_ADDRESS_WAIT, world.now());
         Optional<Set<InetAddress>> assigned = world.result(new Query.ListLocalAddresses());
         return agentStartedRecently && assigned.isPresent() && !assigned.get().contains(ownAddress.get());
     }

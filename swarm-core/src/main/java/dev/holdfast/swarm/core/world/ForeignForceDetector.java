@@ -86,7 +86,7 @@ final class ForeignForceDetector {
                 || world.history().entries().stream()
                         .anyMatch(entry -> entry.action() == Action.FORCE
                                 && entry.result() != Result.CANCELLED
-                                && entry.endedAt().isWithin(OWN_FORCE_WINDOW, world.now()));
+                                && entry.endedAt().isYoungerThan(OWN_FORCE_WINDOW, world.now()));
     }
 
     /**

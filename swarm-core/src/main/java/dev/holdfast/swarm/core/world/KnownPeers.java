@@ -72,7 +72,7 @@ public record KnownPeers(
 
         public Peer withReport(AgentReport latest, Timestamp now) {
             // A report that was in transit when the peer announced its shutdown does not mean that the peer is back.
-            Optional<Timestamp> stillShutDownAt = shutDownAt.filter(at -> at.isWithin(MAX_TRANSIT_TIME, now));
+            Optional<Timestamp> stillShutDownAt = shutDownAt.filter(at -> at.isYoungerThan(MAX_TRANSIT_TIME, now));
             return new Peer(latest, now, stillShutDownAt, handedOverAt, findDockerOutageStart(latest, now));
         }
 
@@ -115,8 +115,8 @@ public record KnownPeers(
                 return Optional.of("has handed its address over");
             }
             boolean restartsDocker =
-                    dockerDownSince.isPresent() && dockerDownSince.get().isWithin(DOCKER_RESTART_TIME, now);
-            if (restartsDocker && reportedAt.isWithin(SwarmSnapshot.MAX_AGE, now)) {
+                    dockerDownSince.isPresent() && dockerDownSince.get().isYoungerThan(DOCKER_RESTART_TIME, now);
+            if (restartsDocker && reportedAt.isYoungerThan(SwarmSnapshot.MAX_AGE, now)) {
                 return Optional.of("restarts its engine; the agent waits at most three minutes for that");
             }
             return Optional.empty();
@@ -124,7 +124,7 @@ public record KnownPeers(
 
         /** Returns whether the event came after the loss of the leader, or shortly enough before to have caused it. */
         private static boolean explainsLeaderLoss(Optional<Timestamp> event, Timestamp leaderLostAt) {
-            return event.isPresent() && event.get().isWithin(MAX_SHUTDOWN_TIME, leaderLostAt);
+            return event.isPresent() && event.get().isYoungerThan(MAX_SHUTDOWN_TIME, leaderLostAt);
         }
     }
 
@@ -132,7 +132,7 @@ public record KnownPeers(
     public List<AgentReport> reportsWithin(Duration maxAge, Timestamp now) {
         List<AgentReport> reports = new ArrayList<>(all.size());
         for (Peer peer : all) {
-            if (peer.reportedAt().isWithin(maxAge, now)) {
+            if (peer.reportedAt().isYoungerThan(maxAge, now)) {
                 reports.add(peer.report());
             }
         }

@@ -151,7 +151,7 @@ public record LostManagers(
         return snapshot.state() == SwarmState.WORKER
                 && !lost.isEmpty()
                 && world.docker().lastLeaderId().isPresent()
-                && world.docker().leaderSeenAt().isWithin(EVICTION_WINDOW, world.now());
+                && world.docker().leaderSeenAt().isYoungerThan(EVICTION_WINDOW, world.now());
     }
 
     private LostManagers withSuperseded(Optional<Superseded> latest) {

@@ -78,6 +78,6 @@ public record NodeRoles(OwnNode ownNode, Map<String, ListedRole> byNodeId) {
         return world.history().executed(Action.DEMOTE).stream()
                 .anyMatch(entry -> entry.act().reason() == Reason.REJOINING
                         && entry.act().subject().equals(node.id())
-                        && entry.endedAt().isWithin(DEMOTION_WINDOW, world.now()));
+                        && entry.endedAt().isYoungerThan(DEMOTION_WINDOW, world.now()));
     }
 }

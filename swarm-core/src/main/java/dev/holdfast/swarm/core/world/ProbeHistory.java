@@ -83,7 +83,7 @@ public record ProbeHistory(
                 Optional.empty());
 
         public boolean wasReachedWithin(Duration duration, Timestamp now) {
-            return reachedAt.isPresent() && reachedAt.get().isWithin(duration, now);
+            return reachedAt.isPresent() && reachedAt.get().isYoungerThan(duration, now);
         }
 
         private ManagerHistory update(ProbeResult probe, boolean overUnprovenDetour, Timestamp at) {

@@ -39,7 +39,7 @@ public record Responsibilities(Optional<Timestamp> masterSince, List<Timed<Obser
 
     private List<Timed<Observation.PeerRequested>> unexpiredRequests(Timestamp now) {
         return peerRequests.stream()
-                .filter(request -> request.receivedAt().isWithin(REQUEST_TTL, now))
+                .filter(request -> request.receivedAt().isYoungerThan(REQUEST_TTL, now))
                 .toList();
     }
 

@@ -61,7 +61,7 @@ public record SuspectedQuorumLoss(List<Manager> unreachableManagers, Timestamp s
     private static boolean hasJustStoppedReporting(KnownPeers.Peer peer, Timestamp now) {
         return peer.shutDownAt().isEmpty()
                 && isReportOverdue(peer, now)
-                && peer.reportedAt().isWithin(SUSPICION_TIMEOUT, now);
+                && peer.reportedAt().isYoungerThan(SUSPICION_TIMEOUT, now);
     }
 
     /** Returns whether Docker reports a leader and no loss of the quorum is suspected. */
