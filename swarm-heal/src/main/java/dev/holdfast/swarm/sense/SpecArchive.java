@@ -82,6 +82,12 @@ public final class SpecArchive {
             return fingerprint.equals(newSpec.map(Spec::fingerprint));
         }
 
+        /** Adopts the version that a force has left as the old one, unless this change has survived the force. */
+        private Change afterRollbackTo(Optional<String> fingerprint) {
+            boolean survived = fingerprint.equals(newSpec.map(Spec::fingerprint));
+            return survived ? this : new Change(summary, fingerprint, newSpec, at);
+        }
+
         private Optional<Secret> json() {
             return newSpec.flatMap(Spec::json);
         }
@@ -267,6 +273,10 @@ public final class SpecArchive {
                         .filter(spec -> !objects.containsKey(spec.subject()))
                         .forEach(spec -> recordChange(spec, Optional.empty()));
             }
+            if (forceStatus == ForceStatus.NEWLY_DETECTED) {
+                // After several changes to one object, only this scan shows which version the lost manager had.
+                dropped.replaceAll((subject, change) -> change.afterRollbackTo(fingerprint(objects, subject)));
+            }
             dropped.values()
                     .removeIf(change -> change.isInEffect(
                             fingerprint(objects, change.summary().subject())));
@@ -292,11 +302,11 @@ public final class SpecArchive {
 
         /** Returns the fingerprint that the object presumably has on a lost manager. */
         private Optional<String> fingerprintOnLostManager(Spec object, Optional<Change> earlier) {
-            if (earlier.isPresent() && previous.managerLost() && !object.kind().isSecret()) {
+            if (earlier.isPresent() && previous.managerLost()) {
                 // The lost manager missed the earlier change too, so it still has the version from before that.
                 return earlier.get().oldFingerprint();
             }
-            // While no manager is lost, and always for secrets, assume the version of the previous scan. If the
+            // While no manager is lost, assume the version of the previous scan. If the
             // object had been removed by then, a manager may have missed that, so use the version that was removed.
             return fingerprint(previous.objects(), object.subject()).or(() -> earlier.flatMap(Change::oldFingerprint));
         }

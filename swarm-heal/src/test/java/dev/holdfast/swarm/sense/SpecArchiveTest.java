@@ -123,6 +123,20 @@ class SpecArchiveTest {
                         initially(API_V1, KEY_V1).duringLoss(API_V1, KEY_V2).afterForce(API_V1, KEY_V1),
                         "key changed"),
                 Arguments.argumentSet(
+                        "reports a secret that was replaced twice",
+                        initially(KEY_V1)
+                                .justBeforeLoss(KEY_V2)
+                                .duringLoss(secret("key", 3))
+                                .afterForce(KEY_V1),
+                        "key changed"),
+                Arguments.argumentSet(
+                        "reports a secret whose second replacement alone was dropped",
+                        initially(KEY_V1)
+                                .justBeforeLoss(KEY_V2)
+                                .duringLoss(secret("key", 3))
+                                .afterForce(KEY_V2),
+                        "key changed"),
+                Arguments.argumentSet(
                         "reports a secret that was removed and then recreated",
                         initially(API_V1, KEY_V1)
                                 .justBeforeLoss(API_V1)
