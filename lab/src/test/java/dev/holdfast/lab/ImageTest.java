@@ -29,7 +29,7 @@ import org.junit.jupiter.api.io.TempDir;
 class ImageTest {
     private static final Path ROOT = Path.of("..").toAbsolutePath().normalize();
     private static final Path IMAGE = AgentProcess.executable().getParent().getParent();
-    private static final Pattern VERSION = Pattern.compile("-\\d[^-]*(-jre)?\\.jar$|\\.jar$");
+    private static final Pattern VERSION = Pattern.compile("-\\d[^-]*(-jre|-rc\\.\\d+)?\\.jar$|\\.jar$");
     private static final Pattern NAME = Pattern.compile("`([A-Za-z0-9-]+)`");
     private static final Set<String> OURS = Set.of(
             "holdfast",

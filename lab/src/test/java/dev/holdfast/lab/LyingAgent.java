@@ -141,7 +141,7 @@ final class LyingAgent {
                         case PeerRequest.Notes _ -> new PeerReply.Notes(new PeerReply.Document(NOTES));
                         case PeerRequest.Reach _ -> new PeerReply.Reached(true);
                         case PeerRequest.Standing _ ->
-                            new PeerReply.Standing(cluster, new NodeStatus(NodeStatus.Kind.LIMBO, false));
+                            new PeerReply.Standing(cluster, new NodeStatus(NodeStatus.Kind.MANAGER_NOT_IN_RAFT, false));
                         case PeerRequest.Inventory _ -> new PeerReply.Inventory(cluster, new SwarmInventory(List.of()));
                         default -> new PeerReply.Done("");
                     });

@@ -175,7 +175,7 @@ final class Executor {
 
     /** Only a force that an operator has ordered with {@code holdfast heal now} proceeds without the watchdog. */
     private static boolean mayRunWithoutWatchdog(Plan.Act act) {
-        return act.reason() == Reason.ORDERED;
+        return act.reason() == Reason.OPERATOR_REQUEST;
     }
 
     private static Plan watchdogUnavailable(Exception cause) {

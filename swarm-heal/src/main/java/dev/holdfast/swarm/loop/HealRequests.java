@@ -42,7 +42,7 @@ import org.slf4j.LoggerFactory;
  *
  * <ol>
  *   <li>{@code GATHER_EVIDENCE}: Docker is polled and the other hosts are probed. A preview skips the next phase.
- *   <li>{@code HEAL}: the reconciler may force once, with the reason {@code ORDERED}. The caller watches the
+ *   <li>{@code HEAL}: the reconciler may force once, with the reason {@code OPERATOR_REQUEST}. The caller watches the
  *       action history for the result.
  *   <li>{@code IDLE}: the request is over. A configuration reload also sets this phase, which withdraws the request.
  * </ol>
@@ -186,7 +186,7 @@ public final class HealRequests {
     private Optional<Outcome> findOutcome(
             World current, List<ActionHistory.Entry> earlierEntries, Timestamp submittedAt) {
         Optional<ActionHistory.Entry> force = current.history().entries().stream()
-                .filter(entry -> entry.act().reason() == Reason.ORDERED && !earlierEntries.contains(entry))
+                .filter(entry -> entry.act().reason() == Reason.OPERATOR_REQUEST && !earlierEntries.contains(entry))
                 .findFirst();
         if (force.isPresent()) {
             boolean ended = force.get().result() != Result.RUNNING;
@@ -202,7 +202,7 @@ public final class HealRequests {
     private Plan decide(World current) {
         return current.transientState().operatorRequest() == OperatorRequest.HEAL
                 ? gate.decide(Rules.FORCE, current)
-                : new Plan.Refuse(Reason.ORDER_WITHDRAWN, "");
+                : new Plan.Refuse(Reason.OPERATOR_REQUEST_CANCELLED, "");
     }
 
     /** Handles a MASTER's request to heal in its place. All other conditions for a force still apply. */

@@ -56,7 +56,7 @@ class DockerCrashLogTest {
                 .get()
                 .isEqualTo("panic: runtime error: makeslice: len out of range, in etcd/wal.(*decoder).decodeRecord()")
                 .extracting(DockerFault::fromMessage)
-                .isEqualTo(Optional.of(DockerFault.COPY_DAMAGED));
+                .isEqualTo(Optional.of(DockerFault.RAFT_STATE_DAMAGED));
     }
 
     @Test

@@ -42,7 +42,7 @@ class JournalFormatTest {
     void keepsFormatOfEveryOperation() throws IOException {
         List<ActionHistory.Entry> written = new ArrayList<>();
         for (Action action : Action.values()) {
-            Plan.Act act = new Plan.Act(samples.create(action.operationType()), Reason.ORDERED, "");
+            Plan.Act act = new Plan.Act(samples.create(action.operationType()), Reason.OPERATOR_REQUEST, "");
             ActionHistory.Entry started = journal.begin(written.size(), act);
             clock.advance(Duration.ofSeconds(1));
             written.add(journal.end(started, Result.SUCCESS, "done"));

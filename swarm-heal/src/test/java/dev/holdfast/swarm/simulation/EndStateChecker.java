@@ -134,7 +134,7 @@ final class EndStateChecker {
         }
         // Agents keep two Swarms on purpose if the one to abandon has a quorum of several managers or holds changes
         // that would be lost, or if neither Swarm has the newer state.
-        boolean forkKept = isAnyAgentRefusing(Reason.FORK_IS_A_QUORUM, Reason.WOULD_BE_LOST)
+        boolean forkKept = isAnyAgentRefusing(Reason.FORK_IS_A_QUORUM, Reason.OBJECTS_WOULD_BE_LOST)
                 || branchesWithLeader.stream()
                         .allMatch(branch -> branch.leader.host.isRefusing(Reason.FORKS_OF_EQUAL_AGE));
         if (branchesWithLeader.size() > 1) {

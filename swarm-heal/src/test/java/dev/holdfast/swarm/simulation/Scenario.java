@@ -45,7 +45,7 @@ public record Scenario(
         /** Forcing a new cluster often breaks the node's overlay network. */
         DEAD_NETWORKS,
         /** A manager that a forced cluster has evicted often stays outside Raft until it rejoins. */
-        LIMBO,
+        STUCK_OUTSIDE_RAFT,
         /** No message between agents is lost. Otherwise one in ten is. */
         GOOD_CHANNEL,
         /** TCP connections remain stalled for a while after a network fault has ended. */

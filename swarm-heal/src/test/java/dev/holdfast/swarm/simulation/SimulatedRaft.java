@@ -249,7 +249,8 @@ final class SimulatedRaft {
             docker.branch = newer.get();
             docker.replica = null;
             docker.evictedAt = now;
-            docker.stuckOutsideRaft = simulation.scenario.has(Scenario.Trait.LIMBO) && simulation.random.nextBoolean();
+            docker.stuckOutsideRaft =
+                    simulation.scenario.has(Scenario.Trait.STUCK_OUTSIDE_RAFT) && simulation.random.nextBoolean();
             docker.host.trace("is thrown out of its old cluster" + (docker.stuckOutsideRaft ? ", into limbo" : ""));
             simulation.recordActivity();
         }

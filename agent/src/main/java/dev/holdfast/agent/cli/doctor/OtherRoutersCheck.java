@@ -93,7 +93,7 @@ final class OtherRoutersCheck {
                 .filter(other -> isSameRouter(spec, other)
                         || other.addresses().stream().map(VipAddress::address).anyMatch(ownAddresses::contains))
                 .map(other -> new Finding(
-                        FindingCode.KEEPALIVED_BESIDE,
+                        FindingCode.KEEPALIVED_CONFLICT,
                         spec.name(),
                         spec.name() + ": keepalived is still enabled; after the next boot its instance " + other.name()
                                 + " fights for the address",
@@ -113,7 +113,7 @@ final class OtherRoutersCheck {
                 .filter(other -> isSameRouter(spec, other))
                 .map(
                         other -> new Finding(
-                                FindingCode.KEEPALIVED_BESIDE,
+                                FindingCode.KEEPALIVED_CONFLICT,
                                 spec.name(),
                                 spec.name() + ": a keepalived on this host runs the virtual router id "
                                         + spec.virtualRouterId() + " on " + spec.interfaceName() + " too, as "

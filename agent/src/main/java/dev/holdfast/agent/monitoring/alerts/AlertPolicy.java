@@ -158,7 +158,7 @@ final class AlertPolicy {
     private boolean wasReportedDown(ClusterView cluster, AlertHistory history) {
         return Stream.concat(Stream.of(cluster.self()), lostHosts.stream())
                 .allMatch(host ->
-                        history.lastReceipt().problems().contains(OpenProblems.id(FindingCode.HOST_SILENT, host)));
+                        history.lastReceipt().problems().contains(OpenProblems.id(FindingCode.HOST_UNREACHABLE, host)));
     }
 
     private void trackHosts(ClusterView cluster, Timestamp now) {

@@ -29,7 +29,7 @@ record ClusterView(ClusterReport report, boolean linkDown) {
     /** Returns the sorted names of the cluster members that unexpectedly do not respond. */
     List<String> lostHosts() {
         return report.findings()
-                .filter(finding -> finding.code() == FindingCode.HOST_SILENT)
+                .filter(finding -> finding.code() == FindingCode.HOST_UNREACHABLE)
                 .map(Finding::subject)
                 .sorted()
                 .toList();

@@ -111,7 +111,7 @@ record MessageComposer(ClusterView cluster, AlertHistory history, List<Finding> 
             return;
         }
         lines.addAll(toSentences(Stream.concat(Stream.of(mainProblem), problems.stream())
-                .filter(finding -> finding.code() != FindingCode.HOST_SILENT)
+                .filter(finding -> finding.code() != FindingCode.HOST_UNREACHABLE)
                 .map(TextFormat::textWithHost)));
         List<String> impacts = toSentences(problems.stream().flatMap(finding -> Advice.impact(finding).stream()));
         boolean clientsUnaffected = impacts.isEmpty() && findForce().isEmpty();
@@ -183,7 +183,7 @@ record MessageComposer(ClusterView cluster, AlertHistory history, List<Finding> 
                 .orElse(mainProblem);
         // A finding without a host comes from the comparison of all hosts' reports.
         boolean betweenHosts = cause.host().isEmpty()
-                || cause.effects().stream().anyMatch(effect -> effect.code() == FindingCode.HOST_SILENT);
+                || cause.effects().stream().anyMatch(effect -> effect.code() == FindingCode.HOST_UNREACHABLE);
         if (betweenHosts && cause.remedy().size() == 1) {
             return "To do: " + cause.remedy().getFirst();
         }
@@ -204,7 +204,7 @@ record MessageComposer(ClusterView cluster, AlertHistory history, List<Finding> 
             return "The Swarm is repaired, but " + Excerpt.join(", ", missing) + (missing.size() == 1 ? " is" : " are")
                     + " not back";
         }
-        if (mainProblem.code() != FindingCode.HOST_SILENT) {
+        if (mainProblem.code() != FindingCode.HOST_UNREACHABLE) {
             return firstClause(mainProblem.text());
         }
         if (cluster.report().agents().stream()

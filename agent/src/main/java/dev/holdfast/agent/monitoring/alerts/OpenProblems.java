@@ -134,7 +134,7 @@ final class OpenProblems {
     /** Returns whether a particular service lacks tasks, or waits for the lost host that has its data. */
     static boolean isMissingService(Finding finding) {
         return finding.code() == FindingCode.WAITS_FOR_HOST
-                || (finding.code() == FindingCode.SERVICES_NOT_WHOLE
+                || (finding.code() == FindingCode.SERVICES_DEGRADED
                         && !finding.subject().equals(Finding.SWARM));
     }
 
@@ -145,12 +145,12 @@ final class OpenProblems {
      * @param cause the root cause of the finding, which may be the finding itself
      */
     private static boolean isSilenced(Finding finding, Finding cause, List<String> lostHosts, AlertHistory history) {
-        if (finding.code() == FindingCode.HOST_SILENT) {
+        if (finding.code() == FindingCode.HOST_UNREACHABLE) {
             return false;
         }
         // A refused repair needs an operator, even if it follows from the loss of a host.
         boolean needsOperator = finding.code() == FindingCode.REPAIR_REFUSED
-                && (cause.code() == FindingCode.HOST_SILENT || cause.code() == FindingCode.NODE_DOWN);
+                && (cause.code() == FindingCode.HOST_UNREACHABLE || cause.code() == FindingCode.NODE_DOWN);
         boolean isRootCause = id(finding) == id(cause);
         if (isRootCause || needsOperator) {
             return !isError(finding) && !lostHosts.isEmpty() && history.recovering();
@@ -169,7 +169,7 @@ final class OpenProblems {
     }
 
     private static Duration firingDelay(Finding finding, ClusterView cluster, AlertHistory history) {
-        if (finding.code() == FindingCode.HOST_SILENT) {
+        if (finding.code() == FindingCode.HOST_UNREACHABLE) {
             return HOST_DELAY;
         }
         boolean quorumStaysLost = finding.code() == FindingCode.SWARM_NO_LEADER

@@ -116,7 +116,7 @@ final class OperationEvents {
 
     /** Returns a container's name from the Docker restart that recorded it, or else its short id. */
     private static String containerName(String id, World world) {
-        return world.history().executed(Action.RESTART_ENGINE).reversed().stream()
+        return world.history().executed(Action.RESTART_DOCKER).reversed().stream()
                 .flatMap(entry -> ((Operation.RestartDocker) entry.operation()).containers().stream())
                 .filter(container -> container.id().equals(id))
                 .map(StandaloneContainer::name)

@@ -85,7 +85,7 @@ final class ProblemDetector {
             FindingCode.NODE_DOWN,
             FindingCode.NETWORK_BROKEN,
             FindingCode.SERVICE_UNREACHED,
-            FindingCode.SERVICES_NOT_WHOLE,
+            FindingCode.SERVICES_DEGRADED,
             FindingCode.WAITS_FOR_HOST,
             FindingCode.DATA_LEFT_BEHIND);
 
@@ -385,10 +385,10 @@ final class ProblemDetector {
 
     private boolean isCoveredByOtherEvent(Finding finding) {
         return switch (finding.code()) {
-            case HOST_SILENT -> true;
+            case HOST_UNREACHABLE -> true;
             case SWARM_NO_LEADER -> openProblems.containsKey(QUORUM_KEY);
             case NODE_DOWN -> !unreachableHosts.isEmpty() || snapshot.anyPeerReports(SwarmState.DOCKER_DOWN);
-            case SERVICES_NOT_WHOLE -> hasFinding(FindingCode.WAITS_FOR_HOST, finding.subject());
+            case SERVICES_DEGRADED -> hasFinding(FindingCode.WAITS_FOR_HOST, finding.subject());
             default -> false;
         };
     }
@@ -455,7 +455,7 @@ final class ProblemDetector {
             String text = "the error " + start.keyType() + " is over (" + subject.replace("@", " on ") + ")";
             return ended(Kind.ERROR_OVER, key, text, MEDIUM_DEBOUNCE);
         }
-        if (hasFinding(FindingCode.SERVICES_NOT_WHOLE, subject)) {
+        if (hasFinding(FindingCode.SERVICES_DEGRADED, subject)) {
             // The service no longer waits for its node, but still lacks tasks, so its clients are still waiting.
             return Optional.empty();
         }

@@ -26,7 +26,7 @@ final class HealMeters extends SnapshotMeters<HealerStatus> {
      * actions except the forced new cluster are counted in {@code holdfast.swarm.repairs}.
      */
     private static final Set<Action> SERVICE_REPAIRS = EnumSet.of(
-            Action.RESTART_ENGINE,
+            Action.RESTART_DOCKER,
             Action.DRAIN,
             Action.ACTIVATE,
             Action.STOP_CONTAINER,

@@ -153,7 +153,7 @@ public final class ClusterFindings {
         String host = agent.name();
         if (agent.self()) {
             add(
-                    FindingCode.HOST_SILENT,
+                    FindingCode.HOST_UNREACHABLE,
                     host,
                     "the agent here hangs: " + agent.error().orElse(""),
                     "sudo systemctl restart holdfast");
@@ -178,7 +178,7 @@ public final class ClusterFindings {
         boolean noneInService =
                 agents.stream().filter(other -> other.isResponding()).allMatch(Agent::isInMaintenance);
         add(
-                FindingCode.HOST_SILENT,
+                FindingCode.HOST_UNREACHABLE,
                 host,
                 text,
                 (noneInService ? END_MAINTENANCE + ". " : "") + "Switch on " + TextFormat.joinWithAnd(lost)

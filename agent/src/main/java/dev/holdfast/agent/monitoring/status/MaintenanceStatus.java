@@ -43,10 +43,10 @@ public record MaintenanceStatus(boolean includesThisHost, List<Member> members) 
         return switch (code) {
             // These describe the reporting host's own Docker daemon, network or ports, whatever their scope is.
             case DOCKER_DOWN,
-                    SWARM_NODE_SICK,
+                    SWARM_NODE_UNHEALTHY,
                     NETWORK_BROKEN,
                     SERVICE_UNREACHED,
-                    PORTS_SILENT,
+                    PORTS_UNREACHABLE,
                     ADDRESS_UNUSABLE,
                     HTTP_CLOSED -> true;
             // For the rest the scope decides: CLUSTER means that all hosts report one and the same problem.

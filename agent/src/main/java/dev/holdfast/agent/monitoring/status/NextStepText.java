@@ -59,9 +59,9 @@ final class NextStepText {
                 "if there is still no leader" + when
                         + ", the agent checks the other conditions: the managers, the witnesses, the advertise address."
                         + " It waits longer while every service still runs";
-            case SERVICES_RUN, EXPECTED_BACK, NEWER_COPY_AWAY ->
+            case SERVICES_RUN, EXPECTED_BACK, NEWER_STATE_UNREACHABLE ->
                 "if the others are not back" + when + ", " + force + "; to do it now: holdfast heal now";
-            case BOOT_GRACE, RETURN_GRACE, GONE_GRACE ->
+            case BOOT_GRACE, RETURN_GRACE, MANAGER_RECENTLY_LOST ->
                 "if the others are not back" + when
                         + ", the agent checks the other conditions. If you know that they stay away: holdfast heal now";
             case BACKOFF -> "the next attempt is considered" + when;
@@ -83,7 +83,7 @@ final class NextStepText {
     private static String afterRefusal(Reason reason) {
         return switch (reason) {
             case ELECTION_RUNNING, MANAGER_STARTING -> "the agent checks every 2 s until Docker reports a clear state";
-            case ENGINE_DOWN -> "the agent checks every 2 s; start Docker on this host";
+            case DOCKER_UNAVAILABLE -> "the agent checks every 2 s; start Docker on this host";
             case SOCKET_NOT_PERMITTED -> "nothing, until this process may use Docker's socket";
             case QUORUM_STILL_POSSIBLE, QUORUM_WITHOUT_US ->
                 "a leader is expected without a force; if the managers that answer hang or can't recover, stop Docker on "
@@ -117,8 +117,8 @@ final class NextStepText {
             case CERTIFICATE_EXPIRED,
                     CLOCK_WRONG,
                     ADDRESS_CHANGED,
-                    ENGINE_STUCK,
-                    COPY_DAMAGED,
+                    DOCKER_STUCK,
+                    RAFT_STATE_DAMAGED,
                     DISK_FULL,
                     LIVE_RESTORE -> "nothing, until you follow the steps below";
             case STATE_NOT_SAVED -> "the agent checks every 2 s; free some space in the state directory";

@@ -410,7 +410,7 @@ class AlertPolicyTest {
     }
 
     private static Fault missingTasks(String service) {
-        return problem(FindingCode.SERVICES_NOT_WHOLE, service);
+        return problem(FindingCode.SERVICES_DEGRADED, service);
     }
 
     private static Fault waitsForDataNode(String service) {

@@ -251,7 +251,7 @@ class EventDetectorTest {
 
     @Test
     void ignoresMissingTasksDuringDeployment() {
-        run(30, new Problem(FindingCode.SERVICES_NOT_WHOLE));
+        run(30, new Problem(FindingCode.SERVICES_DEGRADED));
         run(60);
 
         assertThat(log.timeline().events()).isEmpty();
@@ -315,7 +315,7 @@ class EventDetectorTest {
     void keepsServiceErrorOpenUntilServiceRuns() {
         run(60, new Problem(FindingCode.WAITS_FOR_HOST));
         // The service no longer waits for its host, but still lacks tasks.
-        run(30, new Problem(FindingCode.SERVICES_NOT_WHOLE));
+        run(30, new Problem(FindingCode.SERVICES_DEGRADED));
 
         assertEvents(Kind.ERROR);
     }

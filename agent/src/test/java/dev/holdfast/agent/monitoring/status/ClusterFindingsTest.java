@@ -415,7 +415,7 @@ class ClusterFindingsTest {
     @ParameterizedTest
     @CsvSource({
         "SWARM_NO_LEADER, false",
-        "SERVICES_NOT_WHOLE, false",
+        "SERVICES_DEGRADED, false",
         "NODE_DOWN, false",
         "DOCKER_DOWN, true",
         "INSTANCE_FAULT, true"

@@ -17,7 +17,7 @@ public enum DockerFault {
      * The Raft files are corrupt or older than the leader expects, or Docker has panicked in etcd's {@code wal}
      * package.
      */
-    COPY_DAMAGED("crc mismatch|irreparable wal error|wal error cannot be repaired|is out of range \\[lastindex"
+    RAFT_STATE_DAMAGED("crc mismatch|irreparable wal error|wal error cannot be repaired|is out of range \\[lastindex"
             + "|raft log corrupted|/wal\\.\\S+\\("),
     /** The leader can't connect to the address that this node advertises. */
     ADDRESS_NOT_REACHED("using its advertised address"),

@@ -54,7 +54,7 @@ public final class DataSafety {
     public static Optional<Plan> checkAction(Plan.Act proposed, World world) {
         // A leave is checked by the manager that hands out the join token; see checkLeave.
         boolean checkedElsewhere = proposed.action() == Action.LEAVE;
-        boolean requestedByOperator = proposed.reason() == Reason.ORDERED;
+        boolean requestedByOperator = proposed.reason() == Reason.OPERATOR_REQUEST;
         if (!movesTasks(proposed.action()) || checkedElsewhere || requestedByOperator) {
             return Optional.empty();
         }

@@ -117,7 +117,7 @@ public final class AddressFindings {
                 .filter(assessment -> hasLastingPortFailure(assessment.portStatus(), world))
                 .filter(assessment -> isExpectedToServe(router, assessment, world))
                 .map(assessment -> new Finding(
-                        FindingCode.PORTS_SILENT,
+                        FindingCode.PORTS_UNREACHABLE,
                         host,
                         host + " leaves " + router.address() + " to another host: " + assessment.explanation() + ".",
                         List.of(

@@ -18,7 +18,7 @@ public final class Advice {
         }
         return switch (finding.code()) {
             case TWO_MASTERS, ADDRESS_CONFLICT -> Optional.of(clients + " may reach the wrong host.");
-            case SERVICES_NOT_WHOLE, SERVICE_UNREACHED, NETWORK_BROKEN -> Optional.of(clients + " may get no answer.");
+            case SERVICES_DEGRADED, SERVICE_UNREACHED, NETWORK_BROKEN -> Optional.of(clients + " may get no answer.");
             case DATA_LEFT_BEHIND -> Optional.of(clients + " do not see their earlier data.");
             default -> Optional.empty();
         };
@@ -56,13 +56,13 @@ public final class Advice {
             case CHANGES_DROPPED -> "Deploy those changes again, then dismiss this notice.";
             case QUORUM_OVERRULED, FORCED_BY_OTHERS -> "Check that your latest changes to the Swarm are still there.";
             case DOCKER_DOWN -> "Start Docker on that host.";
-            case SWARM_NODE_SICK -> "Repair that host's Swarm node, or make it join again.";
+            case SWARM_NODE_UNHEALTHY -> "Repair that host's Swarm node, or make it join again.";
             case NODE_DOWN -> "Start that host and its Docker, and check that it reaches the managers on port 2377.";
             case NETWORK_BROKEN ->
                 "Allow ports 7946 (TCP and UDP) and 4789 (UDP) between the hosts. If they are open, restart Docker on that host.";
-            case SERVICES_NOT_WHOLE ->
+            case SERVICES_DEGRADED ->
                 "Remove what keeps its tasks from starting; docker service ps --no-trunc SERVICE names it.";
-            case SERVICE_UNREACHED, PORTS_SILENT ->
+            case SERVICE_UNREACHED, PORTS_UNREACHABLE ->
                 "Check that the service listens on its port, and that no firewall blocks it.";
             case SERVICES_UNKNOWN, DATA_PINNED -> "Nothing: this ends by itself.";
             case WAITS_FOR_HOST -> "Switch on the host that has the data.";

@@ -48,7 +48,7 @@ final class DockerFindings {
             case STARTING -> changedRecently ? List.of() : leaderUnknown(host);
             case LOCKED ->
                 List.of(new Finding(
-                        FindingCode.SWARM_NODE_SICK,
+                        FindingCode.SWARM_NODE_UNHEALTHY,
                         host,
                         "the Swarm on " + host + " is locked, so it runs no tasks",
                         "docker swarm unlock"));
@@ -64,7 +64,7 @@ final class DockerFindings {
             return List.of();
         }
         return List.of(new Finding(
-                FindingCode.SWARM_NODE_SICK,
+                FindingCode.SWARM_NODE_UNHEALTHY,
                 host,
                 "the Swarm node on " + host + " reports an error",
                 "docker info; journalctl -u docker"));

@@ -26,7 +26,7 @@ public enum FindingCode {
     /** An instance can't hold its addresses on this host. */
     INSTANCE_FAULT(Severity.WARNING, Scope.HOST),
     /** A host of the cluster does not answer. */
-    HOST_SILENT(Severity.ERROR),
+    HOST_UNREACHABLE("host-silent", Severity.ERROR, Scope.CLUSTER),
     /** The Swarm or the configuration names a host whose agent has never answered. */
     HOST_NOT_JOINED(Severity.WARNING),
     /** Two hosts have the same priority. */
@@ -79,7 +79,7 @@ public enum FindingCode {
     /** Docker is not running or does not respond. */
     DOCKER_DOWN(Severity.ERROR),
     /** A Swarm node has a problem that it can't fix by itself. */
-    SWARM_NODE_SICK(Severity.ERROR),
+    SWARM_NODE_UNHEALTHY("swarm-node-sick", Severity.ERROR, Scope.CLUSTER),
     /** The leader receives no heartbeats from a node. */
     NODE_DOWN(Severity.ERROR),
     /** A node's part of the overlay networks is dead, or cut off from the rest. */
@@ -87,7 +87,7 @@ public enum FindingCode {
     /** A service runs, but clients don't reach it by its port or its name. */
     SERVICE_UNREACHED(Severity.ERROR),
     /** A service lacks tasks. */
-    SERVICES_NOT_WHOLE(Severity.ERROR),
+    SERVICES_DEGRADED("services-not-whole", Severity.ERROR, Scope.CLUSTER),
     /** A new leader still lacks heartbeats from some nodes, so it does not know whether their tasks run. */
     SERVICES_UNKNOWN(Severity.WARNING),
     /** A service has data on its host and is not tied to it. */
@@ -103,7 +103,7 @@ public enum FindingCode {
     /** A port in host mode does not answer on the host that holds the virtual addresses. */
     PORT_NOT_AT_VIP(Severity.WARNING),
     /** A host gives up an address, because published ports answer only on other hosts. */
-    PORTS_SILENT(Severity.WARNING),
+    PORTS_UNREACHABLE("ports-silent", Severity.WARNING, Scope.CLUSTER),
     /** A label names an address that the administrator has not allowed. */
     ADDRESS_NOT_ALLOWED(Severity.WARNING),
     /** The address label is on the service or the image, and not on the containers. */
@@ -153,7 +153,7 @@ public enum FindingCode {
     /** Another router uses the same virtual router id on the same link, for other addresses. */
     VRID_IN_USE(Severity.ERROR, Scope.DOCTOR),
     /** A keepalived on this host runs the same virtual router, or will after the next boot. */
-    KEEPALIVED_BESIDE(Severity.ERROR, Scope.DOCTOR),
+    KEEPALIVED_CONFLICT("keepalived-beside", Severity.ERROR, Scope.DOCTOR),
     /** A script or hook is not there. */
     SCRIPT_MISSING(Severity.ERROR, Scope.DOCTOR),
     /** A script or hook may not be executed. */
@@ -204,13 +204,21 @@ public enum FindingCode {
 
     private final Severity severity;
     private final Scope scope;
-    private final String label = name().toLowerCase(Locale.ROOT).replace('_', '-');
+    private final String label;
 
     FindingCode(Severity severity) {
         this(severity, Scope.CLUSTER);
     }
 
     FindingCode(Severity severity, Scope scope) {
+        this.label = name().toLowerCase(Locale.ROOT).replace('_', '-');
+        this.severity = severity;
+        this.scope = scope;
+    }
+
+    /** Creates a code whose label for users is not derived from the constant's name. */
+    FindingCode(String label, Severity severity, Scope scope) {
+        this.label = label;
         this.severity = severity;
         this.scope = scope;
     }

@@ -40,7 +40,7 @@ public final class ForceFindings {
 
     private static Finding brokenNodeFinding(Diagnosis diagnosis) {
         return new Finding(
-                FindingCode.SWARM_NODE_SICK, Finding.THIS_HOST, toSentence(diagnosis.text()), diagnosis.steps());
+                FindingCode.SWARM_NODE_UNHEALTHY, Finding.THIS_HOST, toSentence(diagnosis.text()), diagnosis.steps());
     }
 
     private static List<Finding> checkBlockers(World world) {

@@ -14,20 +14,20 @@ import static dev.holdfast.swarm.core.finding.FindingCode.DOCKER_SOCKET_REFUSED;
 import static dev.holdfast.swarm.core.finding.FindingCode.FORCED_BY_OTHERS;
 import static dev.holdfast.swarm.core.finding.FindingCode.HEALING_BLOCKED;
 import static dev.holdfast.swarm.core.finding.FindingCode.HOST_NOT_JOINED;
-import static dev.holdfast.swarm.core.finding.FindingCode.HOST_SILENT;
+import static dev.holdfast.swarm.core.finding.FindingCode.HOST_UNREACHABLE;
 import static dev.holdfast.swarm.core.finding.FindingCode.INSTANCE_FAULT;
 import static dev.holdfast.swarm.core.finding.FindingCode.NETWORK_BROKEN;
 import static dev.holdfast.swarm.core.finding.FindingCode.NOBODY_TAKES_OVER;
 import static dev.holdfast.swarm.core.finding.FindingCode.NODE_DOWN;
 import static dev.holdfast.swarm.core.finding.FindingCode.NODE_DRAINED;
 import static dev.holdfast.swarm.core.finding.FindingCode.NO_MANAGER_MAY_FAIL;
-import static dev.holdfast.swarm.core.finding.FindingCode.PORTS_SILENT;
+import static dev.holdfast.swarm.core.finding.FindingCode.PORTS_UNREACHABLE;
 import static dev.holdfast.swarm.core.finding.FindingCode.QUORUM_OVERRULED;
 import static dev.holdfast.swarm.core.finding.FindingCode.REPAIR_REFUSED;
-import static dev.holdfast.swarm.core.finding.FindingCode.SERVICES_NOT_WHOLE;
+import static dev.holdfast.swarm.core.finding.FindingCode.SERVICES_DEGRADED;
 import static dev.holdfast.swarm.core.finding.FindingCode.SERVICES_UNKNOWN;
 import static dev.holdfast.swarm.core.finding.FindingCode.SERVICE_UNREACHED;
-import static dev.holdfast.swarm.core.finding.FindingCode.SWARM_NODE_SICK;
+import static dev.holdfast.swarm.core.finding.FindingCode.SWARM_NODE_UNHEALTHY;
 import static dev.holdfast.swarm.core.finding.FindingCode.SWARM_NO_LEADER;
 import static dev.holdfast.swarm.core.finding.FindingCode.TWO_LEADERS;
 import static dev.holdfast.swarm.core.finding.FindingCode.TWO_MASTERS;
@@ -92,33 +92,33 @@ public final class RootCauses {
         }
     }
 
-    private static final Set<FindingCode> DOCKER_FAILURES = Set.of(DOCKER_DOWN, SWARM_NODE_SICK, SWARM_NO_LEADER);
+    private static final Set<FindingCode> DOCKER_FAILURES = Set.of(DOCKER_DOWN, SWARM_NODE_UNHEALTHY, SWARM_NO_LEADER);
     private static final Set<FindingCode> HOST_FAILURES =
-            Set.of(HOST_SILENT, DOCKER_DOWN, SWARM_NODE_SICK, SWARM_NO_LEADER);
+            Set.of(HOST_UNREACHABLE, DOCKER_DOWN, SWARM_NODE_UNHEALTHY, SWARM_NO_LEADER);
     private static final Set<FindingCode> LEADER_FAILURES = Set.of(TWO_LEADERS, SWARM_NO_LEADER);
 
     /** The symptoms of a Swarm that has lost a node. */
     private static final Set<FindingCode> LOST_NODE_SYMPTOMS =
-            Set.of(NO_MANAGER_MAY_FAIL, SERVICES_NOT_WHOLE, SERVICES_UNKNOWN, SERVICE_UNREACHED, REPAIR_REFUSED);
+            Set.of(NO_MANAGER_MAY_FAIL, SERVICES_DEGRADED, SERVICES_UNKNOWN, SERVICE_UNREACHED, REPAIR_REFUSED);
 
     /** The known links in order of precedence. The first match determines the cause of a finding. */
     private static final List<Link> LINKS = List.of(
             // Failures of one host.
             new Link(HOST_FAILURES, Match.SAME_SUBJECT, NODE_DOWN, NETWORK_BROKEN),
-            new Link(Set.of(SWARM_NODE_SICK), Match.SAME_SUBJECT, DOCKER_DOWN, SWARM_NO_LEADER),
+            new Link(Set.of(SWARM_NODE_UNHEALTHY), Match.SAME_SUBJECT, DOCKER_DOWN, SWARM_NO_LEADER),
             new Link(DOCKER_FAILURES, Match.SAME_HOST, INSTANCE_FAULT, REPAIR_REFUSED, HEALING_BLOCKED),
             new Link(Set.of(DOCKER_DOWN), Match.ALWAYS, DOCKER_SOCKET_MISSING, DOCKER_SOCKET_REFUSED),
             // Failures of the Swarm. Lost hosts are listed under the lost leader, although they caused it, because an
             // entry for each host would bury the main problem.
-            new Link(LEADER_FAILURES, Match.WHOLE_SWARM, HOST_SILENT, DOCKER_DOWN, SWARM_NO_LEADER),
+            new Link(LEADER_FAILURES, Match.WHOLE_SWARM, HOST_UNREACHABLE, DOCKER_DOWN, SWARM_NO_LEADER),
             new Link(LEADER_FAILURES, Match.WHOLE_SWARM, NODE_DOWN, NETWORK_BROKEN),
             new Link(LEADER_FAILURES, Match.WHOLE_SWARM, HEALING_BLOCKED, WAITS_FOR_HOST, DATA_PINNED, NODE_DRAINED),
             new Link(LEADER_FAILURES, Match.WHOLE_SWARM, LOST_NODE_SYMPTOMS),
             new Link(Set.of(TWO_LEADERS), Match.ALWAYS, FORCED_BY_OTHERS, CHANGES_MAY_BE_DROPPED),
-            new Link(Set.of(WAITS_FOR_HOST), Match.SAME_SUBJECT, SERVICES_NOT_WHOLE),
+            new Link(Set.of(WAITS_FOR_HOST), Match.SAME_SUBJECT, SERVICES_DEGRADED),
             new Link(Set.of(NODE_DOWN), Match.SAME_SUBJECT, NODE_DRAINED),
             new Link(Set.of(NODE_DOWN), Match.IF_ALONE, WAITS_FOR_HOST, DATA_PINNED),
-            new Link(Set.of(HOST_SILENT), Match.ALWAYS, WAITS_FOR_HOST, DATA_PINNED),
+            new Link(Set.of(HOST_UNREACHABLE), Match.ALWAYS, WAITS_FOR_HOST, DATA_PINNED),
             new Link(Set.of(NODE_DOWN), Match.ALWAYS, LOST_NODE_SYMPTOMS),
             new Link(HOST_FAILURES, Match.ALWAYS, NO_MANAGER_MAY_FAIL, SERVICES_UNKNOWN),
             // A manual --force-new-cluster is listed under the damage that it has done.
@@ -126,14 +126,15 @@ public final class RootCauses {
             new Link(Set.of(FORCED_BY_OTHERS), Match.ALWAYS, NO_MANAGER_MAY_FAIL),
             // Services. NOT_WHOLE means that tasks are missing; UNREACHED, that clients cannot reach running tasks.
             new Link(Set.of(NETWORK_BROKEN), Match.ALWAYS, SERVICE_UNREACHED, REPAIR_REFUSED),
-            new Link(Set.of(SERVICES_NOT_WHOLE), Match.SAME_SUBJECT, SERVICE_UNREACHED),
+            new Link(Set.of(SERVICES_DEGRADED), Match.SAME_SUBJECT, SERVICE_UNREACHED),
             new Link(Set.of(SERVICE_UNREACHED), Match.ALWAYS, REPAIR_REFUSED),
-            // Addresses. PORTS_SILENT means that a host gives up an address because its published ports do not answer.
-            new Link(Set.of(SERVICES_NOT_WHOLE), Match.ALWAYS, PORTS_SILENT),
-            new Link(Set.of(SERVICE_UNREACHED), Match.ALWAYS, PORTS_SILENT),
+            // Addresses. PORTS_UNREACHABLE means that a host gives up an address because its published ports do not
+            // answer.
+            new Link(Set.of(SERVICES_DEGRADED), Match.ALWAYS, PORTS_UNREACHABLE),
+            new Link(Set.of(SERVICE_UNREACHED), Match.ALWAYS, PORTS_UNREACHABLE),
             new Link(Set.of(ADDRESS_NOT_SERVED), Match.ALWAYS, ADDRESS_LABEL_MISPLACED),
             new Link(Set.of(TWO_MASTERS), Match.ALWAYS, ADDRESS_CONFLICT, ADVERTS_REFUSED, ADVERTS_REWRITTEN),
-            new Link(Set.of(HOST_SILENT, HOST_NOT_JOINED, INSTANCE_FAULT), Match.ALWAYS, NOBODY_TAKES_OVER));
+            new Link(Set.of(HOST_UNREACHABLE, HOST_NOT_JOINED, INSTANCE_FAULT), Match.ALWAYS, NOBODY_TAKES_OVER));
 
     private RootCauses() {}
 
@@ -185,7 +186,7 @@ public final class RootCauses {
         }
         // Bringing the lost hosts back resolves all effects, so that remedy replaces the others.
         return Stream.concat(Stream.of(cause), effects.stream())
-                .filter(finding -> finding.code() == HOST_SILENT)
+                .filter(finding -> finding.code() == HOST_UNREACHABLE)
                 .findFirst()
                 .map(lostHost -> cause.withRemedy(lostHost.remedy())
                         .withEffects(effects.stream()
@@ -224,7 +225,7 @@ public final class RootCauses {
         if (first.code() != second.code() || first.code().scope() == FindingCode.Scope.DOCTOR) {
             return false;
         }
-        return first.subject().equals(second.subject()) || first.code() == HOST_SILENT;
+        return first.subject().equals(second.subject()) || first.code() == HOST_UNREACHABLE;
     }
 
     private static Finding findRoot(Finding finding, Map<Finding, Finding> causeByEffect) {

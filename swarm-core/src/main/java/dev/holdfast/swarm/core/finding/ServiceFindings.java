@@ -78,7 +78,7 @@ public final class ServiceFindings {
 
     private static String remedy(Key key) {
         return switch (key.code()) {
-            case SERVICES_NOT_WHOLE ->
+            case SERVICES_DEGRADED ->
                 key.subject().equals(Finding.SWARM)
                         ? "docker service ls"
                         : "docker service ps --no-trunc " + key.subject();
@@ -89,7 +89,7 @@ public final class ServiceFindings {
     }
 
     /**
-     * Maps a failed check to its finding. SERVICES_NOT_WHOLE means that tasks are missing, and SERVICE_UNREACHED
+     * Maps a failed check to its finding. SERVICES_DEGRADED means that tasks are missing, and SERVICE_UNREACHED
      * that clients cannot reach running tasks.
      */
     private static Key keyOf(CheckResult fault, SwarmSnapshot snapshot) {
@@ -100,9 +100,9 @@ public final class ServiceFindings {
                 fault.nodeId().flatMap(snapshot::node).map(SwarmNode::hostname).orElse(Finding.THIS_HOST);
         String service = fault.service().orElse(Finding.THIS_HOST);
         return switch (fault.kind()) {
-            case LIST -> new Key(FindingCode.SERVICES_NOT_WHOLE, Finding.SWARM);
+            case LIST -> new Key(FindingCode.SERVICES_DEGRADED, Finding.SWARM);
             case NODE -> new Key(FindingCode.NODE_DOWN, host);
-            case TASKS, PORT_WITHOUT_TASK -> new Key(FindingCode.SERVICES_NOT_WHOLE, service);
+            case TASKS, PORT_WITHOUT_TASK -> new Key(FindingCode.SERVICES_DEGRADED, service);
             case NETWORK, OVERLAY -> new Key(FindingCode.NETWORK_BROKEN, host);
             case PORT, CONTAINER -> new Key(FindingCode.SERVICE_UNREACHED, service);
         };

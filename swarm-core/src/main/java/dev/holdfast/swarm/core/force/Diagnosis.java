@@ -67,8 +67,8 @@ public record Diagnosis(Reason reason, String detail, List<String> steps) {
             List<String> steps = List.of("timedatectl set-ntp true   # or set it by hand: date --set", RESTART_DOCKER);
             return Optional.of(new Diagnosis(Reason.CLOCK_WRONG, "", steps));
         }
-        if (snapshot.hasFault(DockerFault.COPY_DAMAGED)) {
-            return Optional.of(new Diagnosis(Reason.COPY_DAMAGED, "", replaceRaftStateSteps(facts)));
+        if (snapshot.hasFault(DockerFault.RAFT_STATE_DAMAGED)) {
+            return Optional.of(new Diagnosis(Reason.RAFT_STATE_DAMAGED, "", replaceRaftStateSteps(facts)));
         }
         // A firewall can cause such an error too, so it counts only if the address has really changed.
         boolean isAddressFault =
@@ -107,7 +107,7 @@ public record Diagnosis(Reason reason, String detail, List<String> steps) {
     }
 
     private static Diagnosis dockerStuck() {
-        return new Diagnosis(Reason.ENGINE_STUCK, "", List.of(RESTART_DOCKER));
+        return new Diagnosis(Reason.DOCKER_STUCK, "", List.of(RESTART_DOCKER));
     }
 
     private static Diagnosis liveRestoreEnabled() {
@@ -200,7 +200,7 @@ public record Diagnosis(Reason reason, String detail, List<String> steps) {
 
     private static Diagnosis raftStateOutdated(NodeFacts facts) {
         return new Diagnosis(
-                Reason.COPY_OLD,
+                Reason.RAFT_STATE_FROM_BACKUP,
                 facts.missingRaftEntries() + " changes are missing",
                 List.of(
                         START_DOCKER + "   # on " + Manager.displayNames(facts.otherManagers())

@@ -88,7 +88,7 @@ public final class ForceConditions {
         String detail = describeEvidence(world) + (overridden.isEmpty() ? "" : "; overruled: " + overridden);
         return objections(conditions, world, condition -> !(condition instanceof OverridableCondition))
                 .findFirst()
-                .orElseGet(() -> planForce(world, Reason.ORDERED, detail));
+                .orElseGet(() -> planForce(world, Reason.OPERATOR_REQUEST, detail));
     }
 
     private static Stream<Plan> objections(

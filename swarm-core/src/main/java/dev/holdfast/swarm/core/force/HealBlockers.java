@@ -78,8 +78,7 @@ public final class HealBlockers {
                 world.queryResults().get(new Query.CheckStorage()).orElse(null);
         Optional<Timed<DockerState.PollResult>> poll = world.docker().lastPoll();
         Timestamp lastChecked = disk == null ? world.transientState().startedAt() : disk.receivedAt();
-        // A check of a hanging disk never returns, while the polls of Docker go on. boolean diskHangs =
-        // poll.isPresent() && !lastChecked.isWithin(STUCK_TIMEOUT, poll.get().receivedAt()); if (diskHangs) {
+        // A check of a hanging disk never returns, while the polls of Docker go on.
         if (poll.isPresent()
                 && !lastChecked.isYoungerThan(STUCK_TIMEOUT, poll.get().receivedAt())) {
             return Optional.of(new Plan.Refuse(Reason.STATE_NOT_SAVED, "its disk hangs"));

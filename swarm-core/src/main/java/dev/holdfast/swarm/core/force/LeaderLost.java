@@ -23,7 +23,7 @@ final class LeaderLost implements ForceCondition {
     public Optional<Plan> findObjection(World world) {
         Optional<SwarmSnapshot> snapshot = world.docker().snapshot();
         if (snapshot.isEmpty()) {
-            return Optional.of(new Plan.Wait(Reason.FIRST_LOOK, "", world.now()));
+            return Optional.of(new Plan.Wait(Reason.AWAITING_FIRST_POLL, "", world.now()));
         }
         return checkState(snapshot.get());
     }
@@ -34,7 +34,7 @@ final class LeaderLost implements ForceCondition {
             case HAS_LEADER -> Optional.of(new Plan.Nothing(Reason.HAS_LEADER, snapshot.detail()));
             case DOCKER_DOWN -> {
                 boolean permissionDenied = snapshot.hasFault(ConnectionFault.PERMISSION_DENIED);
-                yield refuse(permissionDenied ? Reason.SOCKET_NOT_PERMITTED : Reason.ENGINE_DOWN, snapshot);
+                yield refuse(permissionDenied ? Reason.SOCKET_NOT_PERMITTED : Reason.DOCKER_UNAVAILABLE, snapshot);
             }
             case INACTIVE -> refuse(Reason.NOT_IN_SWARM, snapshot);
             case LOCKED -> refuse(Reason.SWARM_LOCKED, snapshot);

@@ -47,7 +47,7 @@ final class ManagersAreStable implements OverridableCondition {
             return afterReturn;
         }
         // After a force elsewhere, the old managers close their ports for most of a minute before they rejoin.
-        return waitAfterLatest(unreachable, ManagerHistory::reachedAt, Reason.GONE_GRACE, world);
+        return waitAfterLatest(unreachable, ManagerHistory::reachedAt, Reason.MANAGER_RECENTLY_LOST, world);
     }
 
     /** Returns a wait until {@code boot-grace} after the latest event of any manager, or empty if that has passed. */

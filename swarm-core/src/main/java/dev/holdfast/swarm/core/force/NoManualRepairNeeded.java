@@ -23,7 +23,7 @@ final class NoManualRepairNeeded implements ForceCondition {
         }
         // An outdated Raft state is left to NotRestoredFromBackup, which the operator can override.
         return Diagnosis.find(world)
-                .filter(diagnosis -> diagnosis.reason() != Reason.COPY_OLD)
+                .filter(diagnosis -> diagnosis.reason() != Reason.RAFT_STATE_FROM_BACKUP)
                 .map(diagnosis -> new Plan.Refuse(diagnosis.reason(), diagnosis.detail()));
     }
 }

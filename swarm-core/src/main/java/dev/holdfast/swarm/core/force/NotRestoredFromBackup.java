@@ -20,7 +20,7 @@ final class NotRestoredFromBackup implements OverridableCondition {
     @Override
     public Optional<Plan> findObjection(World world) {
         return Diagnosis.find(world)
-                .filter(diagnosis -> diagnosis.reason() == Reason.COPY_OLD)
+                .filter(diagnosis -> diagnosis.reason() == Reason.RAFT_STATE_FROM_BACKUP)
                 .map(diagnosis -> new Plan.Refuse(diagnosis.reason(), diagnosis.detail()));
     }
 }

@@ -123,7 +123,7 @@ final class RaftStateIsNewest implements OverridableCondition {
         Timestamp until = waiting.since().plus(world.config().heal().patience());
         return waiting.newerState()
                 .filter(_ -> world.now().isBefore(until))
-                .map(sign -> new Plan.Wait(Reason.NEWER_COPY_AWAY, sign.describe(), until));
+                .map(sign -> new Plan.Wait(Reason.NEWER_STATE_UNREACHABLE, sign.describe(), until));
     }
 
     private static Plan refuseUntilRepaired(AgentReport newer) {

@@ -110,7 +110,7 @@ public record Gate(List<Check> checks, BiFunction<Rule, World, Plan> ruleEvaluat
 
     /** Applies one check. Like each {@code check} method, returns the plan to follow instead, or empty on a pass. */
     private static Optional<Plan> findObjection(Check check, Plan.Act proposal, Rule rule, World world) {
-        boolean byOperator = proposal.reason() == Reason.ORDERED;
+        boolean byOperator = proposal.reason() == Reason.OPERATOR_REQUEST;
         return switch (check) {
             case GRACE -> checkGracePeriod(proposal, rule, world);
             case SWITCH -> checkEnabled(proposal, world.config().heal());
@@ -241,7 +241,7 @@ public record Gate(List<Check> checks, BiFunction<Rule, World, Plan> ruleEvaluat
     private static Optional<Plan> checkQuorumWithoutLeader(Plan.Act proposal, World world) {
         boolean mayVote =
                 world.docker().is(SwarmState.ELECTING) || world.docker().is(SwarmState.NO_LEADER);
-        boolean disruptsElection = mayVote && proposal.action() == Action.RESTART_ENGINE;
+        boolean disruptsElection = mayVote && proposal.action() == Action.RESTART_DOCKER;
         if (disruptsElection || proposal.action().risks().contains(Action.Risk.CHANGES_MANAGERS)) {
             return Optional.of(new Plan.Refuse(Reason.NO_LEADER, proposal.explanation()));
         }

@@ -82,7 +82,8 @@ public sealed interface RejoinAdmission {
     private static Refused refusalUntilDemoted(World world, String nodeId) {
         // This rule demotes and removes the former nodes of rejoining hosts.
         Plan demotionPlan = Gate.ALL.decide(Rules.OLD_ENTRIES, world);
-        boolean leavingRaft = Readmission.nodeStatus(world, nodeId).kind() == PeerReply.NodeStatus.Kind.LIMBO;
+        boolean leavingRaft =
+                Readmission.nodeStatus(world, nodeId).kind() == PeerReply.NodeStatus.Kind.MANAGER_NOT_IN_RAFT;
         if (leavingRaft || demotionPlan instanceof Plan.Act || demotionPlan instanceof Plan.Wait) {
             return new Refused(Reason.CHANGE_UNDER_WAY, "the former entry leaves raft first");
         }

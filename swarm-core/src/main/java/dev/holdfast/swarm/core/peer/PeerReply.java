@@ -77,7 +77,7 @@ public sealed interface PeerReply {
             /** A Raft member that the leader does not reach. */
             UNREACHABLE,
             /** Neither a full manager nor a real worker: a manager outside Raft, or one demoted only to rejoin. */
-            LIMBO,
+            MANAGER_NOT_IN_RAFT,
             /** A worker by role. */
             WORKER,
             /** The leader has no such node. */

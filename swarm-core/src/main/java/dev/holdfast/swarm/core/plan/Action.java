@@ -30,11 +30,11 @@ public enum Action implements LabelledEnum {
 
     // After a force.
     /** Drains the lost nodes, and a node whose Docker is about to restart. */
-    DRAIN(Operation.Drain.class, Scope.ENGINE, new Limit(60, Duration.ofMillis(250)), Step.FINISHES, Risk.STOPS_TASKS),
+    DRAIN(Operation.Drain.class, Scope.DOCKER, new Limit(60, Duration.ofMillis(250)), Step.FINISHES, Risk.STOPS_TASKS),
     /** Sets the Swarm's snapshot interval to 1 and back. The snapshot saves an election after the restart. */
-    SNAPSHOT(Operation.Snapshot.class, Scope.ENGINE, new Limit(60, Duration.ofMillis(250)), Step.FINISHES),
+    SNAPSHOT(Operation.Snapshot.class, Scope.DOCKER, new Limit(60, Duration.ofMillis(250)), Step.FINISHES),
     /** Restarts Docker on the host that has forced, and on a node that the force has cut off. */
-    RESTART_ENGINE(
+    RESTART_DOCKER(
             Operation.RestartDocker.class,
             Scope.CLUSTER,
             new Limit(30, Duration.ofSeconds(2)),
@@ -42,15 +42,15 @@ public enum Action implements LabelledEnum {
             Risk.STOPS_TASKS,
             Risk.COSTS_A_VOTE),
     /** Makes a drained node active again, once its old tasks have ended. */
-    ACTIVATE(Operation.Activate.class, Scope.ENGINE, new Limit(60, Duration.ofMillis(250)), Step.FINISHES),
+    ACTIVATE(Operation.Activate.class, Scope.DOCKER, new Limit(60, Duration.ofMillis(250)), Step.FINISHES),
     /** Starts a container that the restart has left stopped. */
-    START_CONTAINER(Operation.StartContainer.class, Scope.ENGINE, new Limit(20, Duration.ofSeconds(2)), Step.FINISHES),
+    START_CONTAINER(Operation.StartContainer.class, Scope.DOCKER, new Limit(20, Duration.ofSeconds(2)), Step.FINISHES),
     /** Stops a stopped container that the restart has started. */
-    STOP_CONTAINER(Operation.StopContainer.class, Scope.ENGINE, new Limit(20, Duration.ofSeconds(2)), Step.FINISHES),
+    STOP_CONTAINER(Operation.StopContainer.class, Scope.DOCKER, new Limit(20, Duration.ofSeconds(2)), Step.FINISHES),
     /** Starts a service that healing has stopped, if Swarm does not. */
     START_SERVICE(
             Operation.StartService.class,
-            Scope.ENGINE,
+            Scope.DOCKER,
             new Limit(6, Duration.ofSeconds(10)),
             Step.FINISHES,
             Risk.STARTS_TASKS),
@@ -65,25 +65,25 @@ public enum Action implements LabelledEnum {
     /** Takes a manager that has dropped out off the Swarm, to join again. */
     LEAVE(Operation.Leave.class, Scope.CLUSTER, Limit.perHour(3), Step.BEGINS, Risk.STOPS_TASKS, Risk.COSTS_A_VOTE),
     /** Joins again. */
-    JOIN(Operation.Join.class, Scope.ENGINE, Limit.perHour(12), Step.FINISHES),
+    JOIN(Operation.Join.class, Scope.DOCKER, Limit.perHour(12), Step.FINISHES),
     /** Ends a join that hangs. */
-    ABORT_JOIN(Operation.AbortJoin.class, Scope.ENGINE, Limit.perHour(12), Step.FINISHES),
+    ABORT_JOIN(Operation.AbortJoin.class, Scope.DOCKER, Limit.perHour(12), Step.FINISHES),
     /** Gives the new node the labels of the old one. */
-    LABEL(Operation.Label.class, Scope.ENGINE, new Limit(10, Duration.ofSeconds(2)), Step.FINISHES),
+    LABEL(Operation.Label.class, Scope.DOCKER, new Limit(10, Duration.ofSeconds(2)), Step.FINISHES),
     /** Connects a container to its overlay network again. */
-    ATTACH(Operation.Attach.class, Scope.ENGINE, Limit.perHour(6), Step.FINISHES),
+    ATTACH(Operation.Attach.class, Scope.DOCKER, Limit.perHour(6), Step.FINISHES),
     /** Only notes that the node is back. */
-    END_REJOIN(Operation.EndRejoin.class, Scope.ENGINE, Limit.perHour(6), Step.FINISHES),
+    END_REJOIN(Operation.EndRejoin.class, Scope.DOCKER, Limit.perHour(6), Step.FINISHES),
 
     // Other nodes.
     /** Makes a worker of a manager that is gone. */
     DEMOTE(Operation.Demote.class, Scope.CLUSTER, Limit.perHour(3), Step.BEGINS, Risk.CHANGES_MANAGERS),
     /** Removes the old entry of a node that has joined again. */
-    REMOVE(Operation.Remove.class, Scope.ENGINE, Limit.perHour(3), Step.BEGINS),
+    REMOVE(Operation.Remove.class, Scope.DOCKER, Limit.perHour(3), Step.BEGINS),
 
     // Data.
     /** Ties services to the hosts with their data. */
-    PIN(Operation.Pin.class, Scope.ENGINE, new Limit(240, Duration.ofMillis(250)), Step.FINISHES),
+    PIN(Operation.Pin.class, Scope.DOCKER, new Limit(240, Duration.ofMillis(250)), Step.FINISHES),
     /** Removes these pins. It takes its turn, because another host may be relying on them. */
     UNPIN(Operation.Unpin.class, Scope.CLUSTER, Limit.perHour(20), Step.FINISHES),
     ;
@@ -93,7 +93,7 @@ public enum Action implements LabelledEnum {
         /** The action changes only this host's networking, so it may run even while Docker hangs. */
         KERNEL,
         /** The action calls the Docker daemon, and is safe while other hosts act at the same time. */
-        ENGINE,
+        DOCKER,
         /** The action affects the whole cluster, so only one host may act at a time. */
         CLUSTER
     }
@@ -151,6 +151,11 @@ public enum Action implements LabelledEnum {
         this.limit = limit;
         this.step = step;
         this.risks = List.of(risks);
+    }
+
+    @Override
+    public String label() {
+        return this == RESTART_DOCKER ? "restart-engine" : LabelledEnum.super.label();
     }
 
     static Action of(Operation operation) {

@@ -13,7 +13,7 @@ public sealed interface Plan {
 
     /** Returns the plan of a rule that finds nothing wrong. */
     static Plan nothingToDo() {
-        return new Nothing(Reason.AS_IT_SHOULD_BE, "");
+        return new Nothing(Reason.NOTHING_TO_REPAIR, "");
     }
 
     /** Returns the refusal that stands in for a rule that threw an exception. */

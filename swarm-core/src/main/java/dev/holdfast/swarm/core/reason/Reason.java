@@ -21,7 +21,7 @@ public enum Reason implements LabelledEnum {
     LIMIT_REACHED("this was done too often within an hour; check this host"),
     OTHER_HOST_ACTS("another host acts on the swarm; only one does at a time"),
     /** An operator ran {@code holdfast heal now}. The gate skips its policy, rate limit and turn checks. */
-    ORDERED("an operator's order"),
+    OPERATOR_REQUEST("ordered", "an operator's order"),
 
     // Healing: nothing to do, or something to wait for.
 
@@ -29,16 +29,20 @@ public enum Reason implements LabelledEnum {
     DISABLED("switched off"),
     NOT_MASTER("only the MASTER does this"),
     /** The first poll of Docker has not completed. */
-    FIRST_LOOK("the engine has not answered yet"),
+    AWAITING_FIRST_POLL("first-look", "the engine has not answered yet"),
     HAS_LEADER("the swarm has a leader"),
     /** The leader has been missing for less than {@code swarm.heal.hold}. */
     HOLD("no leader, but not yet for long enough"),
     BOOT_GRACE("no leader since the engine or the host started; the other managers may still come"),
     RETURN_GRACE("another manager has come back; if it has a leader, this node rejoins by itself"),
-    GONE_GRACE("another manager answered and is silent now; it may be joining a cluster that was healed elsewhere"),
+    MANAGER_RECENTLY_LOST(
+            "gone-grace",
+            "another manager answered and is silent now; it may be joining a cluster that was healed elsewhere"),
     BETTER_CANDIDATE("another agent has the newer state and should heal"),
     OTHER_HOST_HEALS("this MASTER can't heal, so it has asked another host"),
-    NEWER_COPY_AWAY("the swarm went on without this host; waiting for the manager with the newer copy to return"),
+    NEWER_STATE_UNREACHABLE(
+            "newer-copy-away",
+            "the swarm went on without this host; waiting for the manager with the newer copy to return"),
     SERVICES_RUN("a force would interrupt services and bring none back; waiting for the other managers"),
     EXPECTED_BACK("a manager left on purpose and is expected back"),
     BACKOFF("the last try did not help; pausing"),
@@ -51,7 +55,7 @@ public enum Reason implements LabelledEnum {
      * {@link ConnectionFault#NOT_RUNNING}, {@link ConnectionFault#NO_ANSWER} or
      * {@link ConnectionFault#NOT_UNDERSTOOD}.
      */
-    ENGINE_DOWN("the engine does not answer"),
+    DOCKER_UNAVAILABLE("engine-down", "the engine does not answer"),
     SOCKET_NOT_PERMITTED("this process may not use the engine's socket"),
     NOT_IN_SWARM("the node is in no swarm; a force would make a new, empty one"),
     SWARM_LOCKED("the swarm is locked"),
@@ -66,11 +70,14 @@ public enum Reason implements LabelledEnum {
     ADDRESS_CHANGED(
             "this host has lost the address by which the swarm knows it; after a force the next manager that joins would cost the quorum"),
     /** Follows a force with a wrong address, or a force that Docker did not finish in time. */
-    ENGINE_STUCK("the engine has stopped its node and refuses everything; only a restart of the engine helps"),
+    DOCKER_STUCK(
+            "engine-stuck",
+            "the engine has stopped its node and refuses everything; only a restart of the engine helps"),
     /** Raft's files are damaged, or older than what the leader has from this node. */
-    COPY_DAMAGED("this node's copy of the swarm is damaged, or comes from an old backup"),
+    RAFT_STATE_DAMAGED("copy-damaged", "this node's copy of the swarm is damaged, or comes from an old backup"),
     /** A manager that was restored from a backup, while the others are away. */
-    COPY_OLD("this node's copy of the swarm is older than what this agent has seen: it comes from a backup"),
+    RAFT_STATE_FROM_BACKUP(
+            "copy-old", "this node's copy of the swarm is older than what this agent has seen: it comes from a backup"),
     DISK_FULL("Docker's disk is full; until there is room, this host can't heal the swarm"),
     LIVE_RESTORE(
             "Docker has live-restore switched on; it could not start its node again after a force, a restart or a leave"),
@@ -86,7 +93,7 @@ public enum Reason implements LabelledEnum {
     MANAGER_NOT_PROBED("not every known manager could be asked"),
     MANAGER_HIDDEN(
             "a firewall or a route may be hiding managers that have a leader: their host answers, another MASTER is heard but does not answer, or ip route get shows another interface than the Swarm's"),
-    /** The fault is on this node. */
+    /** The other managers probably have a leader, so the fault is on this node. */
     QUORUM_WITHOUT_US("enough other managers accept connections to be a quorum without this node"),
     QUORUM_STILL_POSSIBLE("enough managers answer to elect a leader without force"),
     /** No witness is configured, and there is no default gateway. */
@@ -105,10 +112,10 @@ public enum Reason implements LabelledEnum {
     DATA_UNKNOWN("this agent does not know what ran where, so after a force a service could start without its data"),
     /** The state directory cannot be written: a force would leave no trace and could not be counted. */
     STATE_NOT_SAVED("the state directory cannot be read or written"),
-    /** The policy is {@link HealMode#OBSERVE}. Listed among the precautions that an operator overrides. */
+    /** The policy is {@link HealMode#OBSERVE}. An operator can still heal by hand. */
     POLICY_OBSERVE("the policy is observe, which never acts"),
     /** A reload of the configuration has cancelled an operator's request to heal. */
-    ORDER_WITHDRAWN("the configuration or the policy has changed since the order"),
+    OPERATOR_REQUEST_CANCELLED("order-withdrawn", "the configuration or the policy has changed since the order"),
 
     // Recovery of services and networks after a force.
 
@@ -124,14 +131,14 @@ public enum Reason implements LabelledEnum {
     // Rejoining: why a manager rejoins, waits, or needs no repair.
 
     /** The rule finds nothing to repair. */
-    AS_IT_SHOULD_BE("as it should be"),
+    NOTHING_TO_REPAIR("as-it-should-be", "as it should be"),
     NEVER_A_MANAGER("this node was no manager"),
-    ON_PURPOSE("somebody demoted this node or took it out of the swarm on purpose"),
+    REMOVED_BY_OPERATOR("on-purpose", "somebody demoted this node or took it out of the swarm on purpose"),
     /** Docker does not respond, or the node is still starting. */
-    ENGINE_NOT_READY("the engine is not ready yet"),
+    DOCKER_NOT_READY("engine-not-ready", "the engine is not ready yet"),
     LEADER_REACHES_IT("the leader reaches this manager, so nothing is to be repaired"),
 
-    LIMBO("the leader lists this node as a manager, but raft does not have it"),
+    MANAGER_NOT_IN_RAFT("limbo", "the leader lists this node as a manager, but raft does not have it"),
     EVICTED("the cluster was forced elsewhere, and its list lacks this node, which nobody demoted"),
     /** The node's Raft instance does not start. */
     ERROR("the node reports an error, and the leader does not reach it"),
@@ -143,23 +150,25 @@ public enum Reason implements LabelledEnum {
     STABILISING("the last change must have been in effect for half a minute"),
     /** A host gets a new node id when it rejoins, and its former node stays in {@code docker node ls}. */
     OLD_ENTRY("a node that rejoined left an old entry behind"),
-    /** Leaving this half of a split cluster would lose services, secrets or other objects. */
+
     LABELS_WOULD_BE_LOST("the old entry of a node stays, because it has labels that the new one lacks"),
     /** The node got a certificate, but did not complete the join. */
-    NEVER_CAME("a node started to join but never finished"),
+    JOIN_INCOMPLETE("never-came", "a node started to join but never finished"),
 
     // Rejoining: why a manager that has dropped out is not repaired.
 
     REJOIN_OFF("swarm.heal.rejoin is off"),
-    NO_SURVIVOR("no other agent sees a leader of this cluster"),
-    ZOMBIE("the engine has no node id, and no other agent sees a leader to join again"),
+    NO_PEER_SEES_LEADER("no-survivor", "no other agent sees a leader of this cluster"),
+    NODE_ID_LOST("zombie", "the engine has no node id, and no other agent sees a leader to join again"),
     FORKS_OF_EQUAL_AGE("two leaders of this cluster, and neither copy is the newer one"),
     FORK_IS_A_QUORUM("this fork has several managers that agree on a leader; swarm.heal.rejoin = force discards it"),
-    WOULD_BE_LOST(
+    /** Leaving this half of a split cluster would lose services, secrets or other objects. */
+    OBJECTS_WOULD_BE_LOST(
+            "would-be-lost",
             "this fork holds what the other swarm lacks or has in another form; swarm.heal.rejoin = force discards it"),
     /** The objects in the two halves of a split cluster could not be compared. */
     INVENTORY_UNKNOWN("it is not known what would be lost"),
-    OLD_TASK_RUNS("this node has left, and joins only after its old tasks have ended"),
+    JOIN_AWAITS_OLD_TASKS("old-task-runs", "this node has left, and joins only after its old tasks have ended"),
     NOT_READMITTED("the other agent does not admit this node"),
     /** The managers to join are of another CA. */
     ANOTHER_SWARM(
@@ -180,12 +189,25 @@ public enum Reason implements LabelledEnum {
     OLD_TASKS_RUN("old tasks may still write on that node, and new ones would share their volumes"),
     OLD_TASKS_ENDED("the old tasks of that node have ended, so it may take new ones"),
     PIN_LEFT_OVER("these services run with their data again, and still have the pins of another host"),
-    BACK_AT_HOME("these services run with their data again, and need their pins no more");
+    PIN_NO_LONGER_NEEDED("back-at-home", "these services run with their data again, and need their pins no more");
 
+    private final String label;
     private final String text;
 
     Reason(String text) {
+        this.label = LabelledEnum.super.label();
         this.text = text;
+    }
+
+    /** Creates a reason whose label for users is not derived from the constant's name. */
+    Reason(String label, String text) {
+        this.label = label;
+        this.text = text;
+    }
+
+    @Override
+    public String label() {
+        return label;
     }
 
     /** Returns the explanation for users. */

@@ -147,13 +147,13 @@ public final class DrainRequests {
 
     /**
      * Returns the reply to a {@link PeerRequest.Drain}: {@link PeerReply.Done} once the node's tasks have ended, and
-     * otherwise a refusal. The reason {@code AS_IT_SHOULD_BE} means that no restart is needed, and
+     * otherwise a refusal. The reason {@code NOTHING_TO_REPAIR} means that no restart is needed, and
      * {@code OLD_TASKS_RUN} that the agent should ask again.
      */
     public static PeerReply reply(String agent, World world) {
         SwarmNode node = findCutOffNode(agent, world).orElse(null);
         if (node == null) {
-            return PeerReply.refused(Reason.AS_IT_SHOULD_BE, "");
+            return PeerReply.refused(Reason.NOTHING_TO_REPAIR, "");
         }
         if (!isDrained(node)) {
             return findDrainBlocker(node, world)

@@ -117,7 +117,7 @@ record DropoutDetector(
             case INACTIVE ->
                 ownNode.id().isEmpty()
                         ? nothingToDo(Reason.NEVER_A_MANAGER, "")
-                        : nothingToDo(Reason.ON_PURPOSE, "in no swarm");
+                        : nothingToDo(Reason.REMOVED_BY_OPERATOR, "in no swarm");
             case WORKER, BROKEN -> verdictWithoutRaftState(decidingAgents);
             case ELECTING, NO_LEADER, HAS_LEADER -> verdictWithRaftState(decidingAgents);
         };
@@ -160,13 +160,13 @@ record DropoutDetector(
     private Verdict verdictWithoutReply() {
         if (snapshot.state() == SwarmState.BROKEN && snapshot.nodeId().isEmpty()) {
             // Docker has even lost its node id.
-            return refuse(Reason.ZOMBIE, snapshot.detail());
+            return refuse(Reason.NODE_ID_LOST, snapshot.detail());
         }
         if (!ownNode.manager()) {
             return nothingToDo(Reason.NEVER_A_MANAGER, "");
         }
         boolean hasPeerChannel = world.peers().memberCount() != 0;
-        return refuse(hasPeerChannel ? Reason.NO_SURVIVOR : Reason.PEER_CHANNEL_MISSING, snapshot.detail());
+        return refuse(hasPeerChannel ? Reason.NO_PEER_SEES_LEADER : Reason.PEER_CHANNEL_MISSING, snapshot.detail());
     }
 
     /** Decides for a node whose manager no longer runs, by how the peer's leader lists the node. */
@@ -175,9 +175,10 @@ record DropoutDetector(
         return switch (status.kind()) {
             case REACHABLE -> nothingToDo(Reason.LEADER_REACHES_IT, describeSource(peer));
             // A role changes only on purpose, so a demoted node stays a worker.
-            case WORKER -> nothingToDo(Reason.ON_PURPOSE, describeSource(peer));
+            case WORKER -> nothingToDo(Reason.REMOVED_BY_OPERATOR, describeSource(peer));
             // The node has the manager role, but is no longer a Raft member.
-            case LIMBO -> new MustRejoin(broken ? Reason.ERROR : Reason.LIMBO, peer.agent());
+            case MANAGER_NOT_IN_RAFT ->
+                new MustRejoin(broken ? Reason.ERROR : Reason.MANAGER_NOT_IN_RAFT, peer.agent());
             case ABSENT -> {
                 // A force may have continued from a Raft state that never contained this node. Without a force, only a
                 // deliberate removal explains the absence.
@@ -185,7 +186,7 @@ record DropoutDetector(
                 if (forcedSince && !status.demoted()) {
                     yield new MustRejoin(Reason.EVICTED, peer.agent());
                 }
-                yield nothingToDo(Reason.ON_PURPOSE, "no longer listed, " + describeSource(peer));
+                yield nothingToDo(Reason.REMOVED_BY_OPERATOR, "no longer listed, " + describeSource(peer));
             }
             case UNREACHABLE -> {
                 // A broken node cannot start Raft again. Any other node may be about to do so.
@@ -216,7 +217,7 @@ record DropoutDetector(
             return cutOffByNewAddress ? new MustRejoin(Reason.ADDRESS_CHANGED, peer.agent()) : notReady();
         }
         if (peerEpoch < ownEpoch) {
-            return nothingToDo(Reason.AS_IT_SHOULD_BE, peer.agent() + " has an older copy");
+            return nothingToDo(Reason.NOTHING_TO_REPAIR, peer.agent() + " has an older copy");
         }
         // Both sides have a leader and the same epoch. Unless that epoch is 0, two hosts have forced independently.
         if (ownEpoch > 0 && losesTieBreak(peer, status)) {
@@ -244,7 +245,7 @@ record DropoutDetector(
     private boolean losesTieBreak(AgentReport other, NodeStatus status) {
         // If the other Raft group still contains this node, only this node forced, and Docker will discard the other
         // state by itself.
-        boolean removedByOtherForce = status.kind() == NodeStatus.Kind.LIMBO
+        boolean removedByOtherForce = status.kind() == NodeStatus.Kind.MANAGER_NOT_IN_RAFT
                 || (status.kind() == NodeStatus.Kind.ABSENT && !status.demoted());
         boolean otherHasSmallerId = other.swarm().leaderId().orElse("").compareTo(snapshot.nodeId()) < 0;
         boolean otherWins = leaderReports.hasSeveralManagers(other) || otherHasSmallerId;
@@ -252,7 +253,7 @@ record DropoutDetector(
     }
 
     private Verdict notReady() {
-        return nothingToDo(Reason.ENGINE_NOT_READY, snapshot.state().name());
+        return nothingToDo(Reason.DOCKER_NOT_READY, snapshot.state().name());
     }
 
     private static Verdict nothingToDo(Reason reason, String detail) {

@@ -75,7 +75,7 @@ public final class RejoinGossipRule implements Rule {
     public Duration gracePeriod(Plan.Act action, World world) {
         // The journal has the result UNKNOWN for an action during which the agent crashed.
         boolean restartInterrupted = world.history()
-                .lastExecuted(Action.RESTART_ENGINE)
+                .lastExecuted(Action.RESTART_DOCKER)
                 .filter(restart -> restart.result() == Result.UNKNOWN
                         && restart.endedAt().isYoungerThan(MANAGER_GRACE, world.now()))
                 .isPresent();
@@ -134,7 +134,7 @@ public final class RejoinGossipRule implements Rule {
 
     /** Returns whether no restart has succeeded since the force, and attempts are left. */
     private static boolean mayRestart(Duration forceAge, World world) {
-        List<Result> attempts = world.history().executed(Action.RESTART_ENGINE).stream()
+        List<Result> attempts = world.history().executed(Action.RESTART_DOCKER).stream()
                 .filter(restart -> restart.endedAt().isYoungerThan(forceAge, world.now()))
                 .map(ActionHistory.Entry::result)
                 .toList();
@@ -165,7 +165,7 @@ public final class RejoinGossipRule implements Rule {
         }
         Plan objection = switch (reason.get()) {
             // The healer finds that no restart is needed.
-            case AS_IT_SHOULD_BE -> Plan.nothingToDo();
+            case NOTHING_TO_REPAIR -> Plan.nothingToDo();
             // The drain is under way.
             case OLD_TASKS_RUN -> new Plan.Wait(Reason.OLD_TASKS_RUN, "", now);
             default -> new Plan.Refuse(Reason.CANNOT_RESTART, reply.describeFailure());

@@ -139,7 +139,7 @@ record RejoinProcedure(World world, ActionHistory.Entry leaveEntry, Operation.Le
                 .findFirst();
         if (oldTask.isPresent()) {
             return new Plan.Refuse(
-                    Reason.OLD_TASK_RUNS,
+                    Reason.JOIN_AWAITS_OLD_TASKS,
                     "if it does not end: docker rm --force " + oldTask.get().containerId());
         }
         return switch (RejoinRule.chooseAdvertiseAddress(world, leave.formerNode())) {

@@ -100,7 +100,7 @@ final class RejoinRule implements Rule {
     public Plan decide(World world) {
         Optional<SwarmSnapshot> snapshot = world.docker().snapshot();
         if (snapshot.isEmpty()) {
-            return new Plan.Nothing(Reason.FIRST_LOOK, "");
+            return new Plan.Nothing(Reason.AWAITING_FIRST_POLL, "");
         }
         if (!world.hasResults(pollRequests(world))) {
             return new Plan.Wait(Reason.STALE_EVIDENCE, "", world.now());
@@ -184,7 +184,7 @@ final class RejoinRule implements Rule {
                 ", ",
                 lost.stream().map(SwarmInventory.Item::displayName).distinct().toList());
         if (localIsOlder) {
-            return Optional.of(new Plan.Refuse(Reason.WOULD_BE_LOST, names));
+            return Optional.of(new Plan.Refuse(Reason.OBJECTS_WOULD_BE_LOST, names));
         }
         return Optional.of(new Plan.Refuse(Reason.FORKS_OF_EQUAL_AGE, "they differ in " + names));
     }
@@ -197,7 +197,7 @@ final class RejoinRule implements Rule {
         }
         return switch (action.reason()) {
             case ADDRESS_CHANGED -> ADDRESS_GRACE;
-            case LIMBO -> {
+            case MANAGER_NOT_IN_RAFT -> {
                 // The node has the manager role, but is not a Raft member. A request for readmission can itself cause
                 // that, because the other agent may demote the node first. The node has then already waited.
                 boolean readmissionRequested =
@@ -222,7 +222,7 @@ final class RejoinRule implements Rule {
 
     /** Returns whether the node's Raft files are damaged or its certificate has expired. Waiting repairs neither. */
     private static boolean hasPermanentFault(World world) {
-        return hasFault(world, DockerFault.COPY_DAMAGED) || hasFault(world, DockerFault.CERTIFICATE_EXPIRED);
+        return hasFault(world, DockerFault.RAFT_STATE_DAMAGED) || hasFault(world, DockerFault.CERTIFICATE_EXPIRED);
     }
 
     @Override

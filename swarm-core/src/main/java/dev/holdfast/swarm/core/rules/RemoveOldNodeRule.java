@@ -152,7 +152,7 @@ public final class RemoveOldNodeRule implements Rule {
     }
 
     private static Plan planRemovalOfIncompleteJoin(SwarmNode node) {
-        return new Plan.Act(new Operation.Remove(node.id()), Reason.NEVER_CAME, node.id());
+        return new Plan.Act(new Operation.Remove(node.id()), Reason.JOIN_INCOMPLETE, node.id());
     }
 
     private static Plan planRemoval(SwarmNode node, SwarmNode successor, String detail) {

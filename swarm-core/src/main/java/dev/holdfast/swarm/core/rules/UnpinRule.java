@@ -41,7 +41,7 @@ final class UnpinRule implements Rule {
     private static final Duration FOREIGN_PIN_GRACE = Duration.ofMinutes(5);
 
     // The reason of an action records whether this host or another one added the pins.
-    private static final Reason OWN_PINS = Reason.BACK_AT_HOME;
+    private static final Reason OWN_PINS = Reason.PIN_NO_LONGER_NEEDED;
     private static final Reason FOREIGN_PINS = Reason.PIN_LEFT_OVER;
 
     @Override

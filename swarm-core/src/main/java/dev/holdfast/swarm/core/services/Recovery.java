@@ -50,7 +50,7 @@ public record Recovery(World world, ActionHistory.Entry forceEntry, Operation.Fo
 
     private static final int MAX_ATTEMPTS = 3;
     private static final Set<Action> STEP_ACTIONS =
-            Set.of(Action.DRAIN, Action.SNAPSHOT, Action.RESTART_ENGINE, Action.ACTIVATE);
+            Set.of(Action.DRAIN, Action.SNAPSHOT, Action.RESTART_DOCKER, Action.ACTIVATE);
 
     /** The steps of a recovery, in their normal order. */
     public enum Phase {
@@ -216,7 +216,7 @@ public record Recovery(World world, ActionHistory.Entry forceEntry, Operation.Fo
     }
 
     private boolean awaitsRestart() {
-        boolean commandJustRan = steps.lastExecuted(Action.RESTART_ENGINE)
+        boolean commandJustRan = steps.lastExecuted(Action.RESTART_DOCKER)
                 .filter(restart -> restart.result() != Result.FAILURE)
                 .filter(restart -> restart.endedAt().isYoungerThan(DAEMON_STOP_TIMEOUT, world.now()))
                 .isPresent();
@@ -230,7 +230,7 @@ public record Recovery(World world, ActionHistory.Entry forceEntry, Operation.Fo
     /** Returns whether the daemon process that was forced still has to be restarted. */
     public boolean needsRestart() {
         return !hasDaemonRestarted()
-                && steps.executed(Action.RESTART_ENGINE).stream().noneMatch(this::countsAsRestart);
+                && steps.executed(Action.RESTART_DOCKER).stream().noneMatch(this::countsAsRestart);
     }
 
     /** An interrupted attempt that cannot be verified counts as a restart, so that Docker is not restarted twice. */
@@ -251,7 +251,7 @@ public record Recovery(World world, ActionHistory.Entry forceEntry, Operation.Fo
 
     /** Returns a refusal if the restart is impossible or has failed too often, and so is left to the operator. */
     public Optional<Plan> findRestartBlocker() {
-        List<ActionHistory.Entry> failed = steps.executed(Action.RESTART_ENGINE).stream()
+        List<ActionHistory.Entry> failed = steps.executed(Action.RESTART_DOCKER).stream()
                 .filter(attempt -> attempt.result() == Result.FAILURE)
                 .toList();
         if (failed.size() >= MAX_ATTEMPTS) {

@@ -31,7 +31,7 @@ public record Timestamp(long nanos, Instant wall) implements Comparable<Timestam
 
     /**
      * Returns whether this timestamp is still younger than {@code maxAge} at the time {@code now}, that is, whether
-     * {@code now - this < maxAge}. Call it on the earlier time, as in {@code reportedAt.isWithin(TIMEOUT, now)}.
+     * {@code now - this < maxAge}. Call it on the earlier time, as in {@code reportedAt.isYoungerThan(TIMEOUT, now)}.
      *
      * <p>The test is not symmetric: it is also true for a timestamp that lies far after {@code now}.
      */

@@ -80,7 +80,7 @@ public record LoadBalancerGossip(Map<String, String> gossipNames, Set<String> st
         boolean clockWasSetBack = world.now().wall().isBefore(forcedAt);
         boolean dockerRestarted = world.history()
                 .after(force.get())
-                .lastExecuted(Action.RESTART_ENGINE)
+                .lastExecuted(Action.RESTART_DOCKER)
                 .isPresent();
         if (clockWasSetBack || dockerRestarted || !balancer.created().isBefore(forcedAt)) {
             return false;

@@ -33,6 +33,6 @@ public enum OperatorRequest {
     }
 
     private static boolean endsRequestedAttempt(ActionHistory.Entry entry) {
-        return entry.result() != Result.RUNNING && entry.act().reason() == Reason.ORDERED;
+        return entry.result() != Result.RUNNING && entry.act().reason() == Reason.OPERATOR_REQUEST;
     }
 }

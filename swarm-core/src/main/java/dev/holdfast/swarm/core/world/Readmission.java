@@ -61,7 +61,7 @@ public final class Readmission {
         }
         if (node.get().membership() != SwarmNode.Membership.MANAGER) {
             // The node has the manager role but is not in Raft, or was demoted only for its rejoin.
-            return new NodeStatus(NodeStatus.Kind.LIMBO, /* demoted= */ false);
+            return new NodeStatus(NodeStatus.Kind.MANAGER_NOT_IN_RAFT, /* demoted= */ false);
         }
         return new NodeStatus(
                 node.get().isHealthy() ? NodeStatus.Kind.REACHABLE : NodeStatus.Kind.UNREACHABLE, /* demoted= */ false);

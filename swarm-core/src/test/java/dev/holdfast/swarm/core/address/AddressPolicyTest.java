@@ -281,7 +281,7 @@ class AddressPolicyTest {
         assertThat(runSeconds(DOWNGRADE_SECONDS / 2)).isEqualTo(expected);
         assertThat(a.findings()).isEmpty();
         assertThat(runSeconds(WARNING_SECONDS - DOWNGRADE_SECONDS)).isEqualTo(expected);
-        assertThat(a.findings().contains(FindingCode.PORTS_SILENT)).isEqualTo(expected.getFirst() == OUTDONE);
+        assertThat(a.findings().contains(FindingCode.PORTS_UNREACHABLE)).isEqualTo(expected.getFirst() == OUTDONE);
     }
 
     @Test

@@ -335,7 +335,7 @@ class DataSafetyTest {
     @ParameterizedTest
     @CsvSource({
         // db has a volume, expected reason
-        "true, OLD_TASK_RUNS",
+        "true, JOIN_AWAITS_OLD_TASKS",
         "false, REJOINING"
     })
     void delaysRejoinWhileOldTaskStillUsesVolume(boolean hasVolume, Reason reason) {
@@ -356,7 +356,9 @@ class DataSafetyTest {
                 .stub(new Query.FindReplacementAddress("10.0.0.1"), Optional.empty())
                 .recordAction(
                         new Plan.Act(
-                                new Operation.Leave(formerNode, NodeSetup.DEFAULTS, /* epoch= */ 0), Reason.LIMBO, ""),
+                                new Operation.Leave(formerNode, NodeSetup.DEFAULTS, /* epoch= */ 0),
+                                Reason.MANAGER_NOT_IN_RAFT,
+                                ""),
                         Result.SUCCESS);
         assertThat(Rules.REJOIN.decide(swarm.builder.runSeconds(1).world()).reason())
                 .isEqualTo(reason);

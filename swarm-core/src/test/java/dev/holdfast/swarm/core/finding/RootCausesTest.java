@@ -7,7 +7,7 @@ import static dev.holdfast.swarm.core.finding.FindingCode.DOCKER_DOWN;
 import static dev.holdfast.swarm.core.finding.FindingCode.FORCED_BY_OTHERS;
 import static dev.holdfast.swarm.core.finding.FindingCode.HEALING_BLOCKED;
 import static dev.holdfast.swarm.core.finding.FindingCode.HOOK_FAILED;
-import static dev.holdfast.swarm.core.finding.FindingCode.HOST_SILENT;
+import static dev.holdfast.swarm.core.finding.FindingCode.HOST_UNREACHABLE;
 import static dev.holdfast.swarm.core.finding.FindingCode.INSTANCE_FAULT;
 import static dev.holdfast.swarm.core.finding.FindingCode.NOBODY_TAKES_OVER;
 import static dev.holdfast.swarm.core.finding.FindingCode.NODE_DOWN;
@@ -15,7 +15,7 @@ import static dev.holdfast.swarm.core.finding.FindingCode.NODE_DRAINED;
 import static dev.holdfast.swarm.core.finding.FindingCode.NO_MANAGER_MAY_FAIL;
 import static dev.holdfast.swarm.core.finding.FindingCode.QUORUM_OVERRULED;
 import static dev.holdfast.swarm.core.finding.FindingCode.REPAIR_REFUSED;
-import static dev.holdfast.swarm.core.finding.FindingCode.SERVICES_NOT_WHOLE;
+import static dev.holdfast.swarm.core.finding.FindingCode.SERVICES_DEGRADED;
 import static dev.holdfast.swarm.core.finding.FindingCode.SERVICE_UNREACHED;
 import static dev.holdfast.swarm.core.finding.FindingCode.SWARM_NO_LEADER;
 import static dev.holdfast.swarm.core.finding.FindingCode.TWO_LEADERS;
@@ -37,7 +37,7 @@ import org.junit.jupiter.params.provider.MethodSource;
  *
  * <p>{@code reportedBy("a", NODE_DOWN, "c")} reads: host a reports that node c is down. The key of a finding is {@code
  * code/subject}, followed by {@code @host} if each host's report is a separate problem. Reports with the same key
- * count once. HOST_SILENT is an unreachable agent, and SERVICES_NOT_WHOLE a service that lacks tasks.
+ * count once. HOST_UNREACHABLE is an unreachable agent, and SERVICES_DEGRADED a service that lacks tasks.
  */
 class RootCausesTest {
 
@@ -46,8 +46,8 @@ class RootCausesTest {
         // cause, subject of the cause, effect, remedies that each effect keeps
         "NODE_DOWN, m2, WAITS_FOR_HOST, 1",
         "TWO_LEADERS, swarm, WAITS_FOR_HOST, 0",
-        "SERVICE_UNREACHED, web, PORTS_SILENT, 1",
-        "HOST_SILENT, m1, DATA_PINNED, 0"
+        "SERVICE_UNREACHED, web, PORTS_UNREACHABLE, 1",
+        "HOST_UNREACHABLE, m1, DATA_PINNED, 0"
     })
     void keepsRemediesOfEffectsUnlessSwarmIsSplitOrHostIsLost(
             FindingCode cause, String subject, FindingCode effect, int expectedRemedies) {
@@ -68,7 +68,7 @@ class RootCausesTest {
                 finding(NODE_DOWN, "m1"),
                 finding(NODE_DRAINED, "m1"),
                 finding(DATA_PINNED, "cache"),
-                finding(SERVICES_NOT_WHOLE, "db"),
+                finding(SERVICES_DEGRADED, "db"),
                 finding(WAITS_FOR_HOST, "db")));
         assertThat(grouped)
                 .map(root -> root.flatten().map(Finding::key).toList())
@@ -87,11 +87,11 @@ class RootCausesTest {
                 Arguments.of(
                         "a host is unreachable",
                         List.of(
-                                finding(HOST_SILENT, "c"),
+                                finding(HOST_UNREACHABLE, "c"),
                                 finding(NOBODY_TAKES_OVER, "vip"),
                                 reportedBy("a", NODE_DOWN, "c"),
                                 reportedBy("b", NODE_DOWN, "c"),
-                                reportedBy("a", SERVICES_NOT_WHOLE, "db"),
+                                reportedBy("a", SERVICES_DEGRADED, "db"),
                                 reportedBy("a", WAITS_FOR_HOST, "db"),
                                 reportedBy("a", NO_MANAGER_MAY_FAIL, "swarm")),
                         List.of(new Root("host-silent/c", /* effects= */ 5))),
@@ -108,8 +108,8 @@ class RootCausesTest {
                 Arguments.of(
                         "the Swarm has no leader",
                         List.of(
-                                finding(HOST_SILENT, "b"),
-                                finding(HOST_SILENT, "c"),
+                                finding(HOST_UNREACHABLE, "b"),
+                                finding(HOST_UNREACHABLE, "c"),
                                 finding(NOBODY_TAKES_OVER, "vip"),
                                 reportedBy("a", SWARM_NO_LEADER, "swarm"),
                                 reportedBy("a", HEALING_BLOCKED, "x")),
@@ -121,7 +121,7 @@ class RootCausesTest {
                                 reportedBy("a", NODE_DOWN, "b"),
                                 reportedBy("a", NODE_DOWN, "c"),
                                 reportedBy("b", NODE_DOWN, "a"),
-                                reportedBy("a", SERVICES_NOT_WHOLE, "web"),
+                                reportedBy("a", SERVICES_DEGRADED, "web"),
                                 reportedBy("b", REPAIR_REFUSED, "rejoin"),
                                 reportedBy("a", FORCED_BY_OTHERS, "a")),
                         List.of(new Root("two-leaders/swarm", /* effects= */ 6))),
@@ -156,9 +156,9 @@ class RootCausesTest {
                 Arguments.of(
                         "three hosts report the same problem",
                         List.of(
-                                reportedBy("a", SERVICES_NOT_WHOLE, "web"),
-                                reportedBy("b", SERVICES_NOT_WHOLE, "web"),
-                                reportedBy("c", SERVICES_NOT_WHOLE, "web")),
+                                reportedBy("a", SERVICES_DEGRADED, "web"),
+                                reportedBy("b", SERVICES_DEGRADED, "web"),
+                                reportedBy("c", SERVICES_DEGRADED, "web")),
                         List.of(new Root("services-not-whole/web", /* effects= */ 0))),
                 Arguments.of(
                         "the same hook fails on two hosts",
@@ -167,7 +167,7 @@ class RootCausesTest {
                 Arguments.of(
                         "two hosts fail independently",
                         List.of(
-                                finding(HOST_SILENT, "b"),
+                                finding(HOST_UNREACHABLE, "b"),
                                 reportedBy("c", DOCKER_DOWN, "c"),
                                 reportedBy("a", NODE_DOWN, "c")),
                         List.of(
@@ -175,7 +175,7 @@ class RootCausesTest {
                                 new Root("docker-down/c", /* effects= */ 1))),
                 Arguments.of(
                         "an unreachable agent does not explain missing tasks",
-                        List.of(finding(HOST_SILENT, "b"), reportedBy("a", SERVICES_NOT_WHOLE, "web")),
+                        List.of(finding(HOST_UNREACHABLE, "b"), reportedBy("a", SERVICES_DEGRADED, "web")),
                         List.of(
                                 new Root("host-silent/b", /* effects= */ 0),
                                 new Root("services-not-whole/web", /* effects= */ 0))),

@@ -166,19 +166,21 @@ class DiagnosisTest {
                         broken("certificate (1 - m1) not valid before Tue"),
                         manager(),
                         Reason.CLOCK_WRONG),
-                argumentSet("active without a node id", activeWithoutNodeId(), manager(), Reason.ENGINE_STUCK),
+                argumentSet("active without a node id", activeWithoutNodeId(), manager(), Reason.DOCKER_STUCK),
                 argumentSet(
                         "manager stays a worker after a failed force",
                         runningAsWorker("m1"),
                         manager().withFailedForce(),
-                        Reason.ENGINE_STUCK),
-                argumentSet("checksum error in the Raft log", broken(DAMAGED_LOG), manager(), Reason.COPY_DAMAGED),
+                        Reason.DOCKER_STUCK),
+                argumentSet(
+                        "checksum error in the Raft log", broken(DAMAGED_LOG), manager(), Reason.RAFT_STATE_DAMAGED),
                 argumentSet(
                         "truncated Raft log",
                         broken("WAL error cannot be repaired: unexpected EOF"),
                         manager(),
-                        Reason.COPY_DAMAGED),
-                argumentSet("Docker panics on its Raft log", dockerDown(RAFT_PANIC), manager(), Reason.COPY_DAMAGED),
+                        Reason.RAFT_STATE_DAMAGED),
+                argumentSet(
+                        "Docker panics on its Raft log", dockerDown(RAFT_PANIC), manager(), Reason.RAFT_STATE_DAMAGED),
                 argumentSet(
                         "unreachable after an address change",
                         broken(UNREACHABLE_ADDRESS),

@@ -92,6 +92,6 @@ class ForceBackoffTest {
 
         // With a Raft log, the failed force must have stopped the node.
         cluster.host1.indexOnDisk = 500;
-        cluster.assertRefusesAfter(ofSeconds(2), Reason.ENGINE_STUCK);
+        cluster.assertRefusesAfter(ofSeconds(2), Reason.DOCKER_STUCK);
     }
 }

@@ -44,7 +44,7 @@ class ForceConditionsTest {
         cluster.host1.restartAgent();
         assertThat(ForceConditions.decide(ForceConditions.ALL, cluster.host1.world())
                         .reason())
-                .isEqualTo(Reason.FIRST_LOOK);
+                .isEqualTo(Reason.AWAITING_FIRST_POLL);
     }
 
     @ClusterTest(managers = 2)
@@ -154,7 +154,7 @@ class ForceConditionsTest {
     @ParameterizedTest
     @CsvSource({
         // Docker's state, Docker's error (if any), expected reason
-        "DOCKER_DOWN, , ENGINE_DOWN",
+        "DOCKER_DOWN, , DOCKER_UNAVAILABLE",
         "INACTIVE, , NOT_IN_SWARM",
         "LOCKED, , SWARM_LOCKED",
         "WORKER, , NOT_A_MANAGER",
@@ -162,8 +162,8 @@ class ForceConditionsTest {
         "BROKEN, , NODE_BROKEN",
         "BROKEN, CERTIFICATE_EXPIRED, CERTIFICATE_EXPIRED",
         "BROKEN, CLOCK_WRONG, CLOCK_WRONG",
-        "BROKEN, NODE_LOST, ENGINE_STUCK",
-        "BROKEN, COPY_DAMAGED, COPY_DAMAGED"
+        "BROKEN, NODE_LOST, DOCKER_STUCK",
+        "BROKEN, RAFT_STATE_DAMAGED, RAFT_STATE_DAMAGED"
     })
     void refusesInEveryStateExceptNoLeader(SwarmState state, DockerFault fault, Reason reason) {
         FakeCluster cluster = FakeCluster.withManagers(2);

@@ -191,7 +191,7 @@ class ForceDelaysTest {
         cluster.loseHosts(4, 5);
         cluster.runSeconds(20);
         cluster.loseHosts(3);
-        cluster.assertWaitsAfter(BOOT_GRACE.minus(ROUND), Reason.GONE_GRACE);
+        cluster.assertWaitsAfter(BOOT_GRACE.minus(ROUND), Reason.MANAGER_RECENTLY_LOST);
         cluster.host1.assertForcesWithin(ROUND);
     }
 

@@ -208,7 +208,7 @@ class HealerSelectionTest {
         cluster.host1.assertForcesWithin(HOLD.plus(ROUND));
 
         cluster.host1.state = DOCKER_DOWN;
-        cluster.assertRefusesAfter(ForceAttempts.COOLDOWN.minusSeconds(100), Reason.ENGINE_DOWN);
+        cluster.assertRefusesAfter(ForceAttempts.COOLDOWN.minusSeconds(100), Reason.DOCKER_UNAVAILABLE);
     }
 
     @ClusterTest(managers = 5)

@@ -23,7 +23,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 /**
  * Tests that a force ({@code docker swarm init --force-new-cluster}) does not discard a newer Raft state on another
  * host. While the agent of that host reports, host 1 defers to it (BETTER_CANDIDATE). If a host with the result of a
- * force is lost, host 1 waits for it (NEWER_COPY_AWAY) until the {@code PATIENCE} (10 min) ends.
+ * force is lost, host 1 waits for it (NEWER_STATE_UNREACHABLE) until the {@code PATIENCE} (10 min) ends.
  *
  * <p>In the {@link FakeCluster}, host 1 is VRRP MASTER, and the cluster's assertions let time pass and then check the
  * plan of host 1. {@code loseHosts} powers off the hosts with the given numbers and leaves the others without a
@@ -54,7 +54,7 @@ class RaftStateIsNewestTest {
         cluster.runSeconds(60);
         cluster.loseHosts(2);
         // The patience counts from the loss of the leader, 60 s ago.
-        cluster.assertWaitsAfter(PATIENCE.minusSeconds(100), Reason.NEWER_COPY_AWAY);
+        cluster.assertWaitsAfter(PATIENCE.minusSeconds(100), Reason.NEWER_STATE_UNREACHABLE);
         cluster.host1.assertForcesWithin(ofSeconds(60));
     }
 
@@ -68,7 +68,7 @@ class RaftStateIsNewestTest {
         cluster.host2.state = BROKEN;
         cluster.runSeconds(5);
         cluster.host1.agentRunning = true;
-        cluster.assertWaitsAfter(PATIENCE.minusSeconds(100), Reason.NEWER_COPY_AWAY);
+        cluster.assertWaitsAfter(PATIENCE.minusSeconds(100), Reason.NEWER_STATE_UNREACHABLE);
     }
 
     /** Host 2 was never a worker and still has its state, so nothing points to an unknown leader. */
@@ -85,7 +85,7 @@ class RaftStateIsNewestTest {
         cluster.host2.assertForcesWithin(ofSeconds(50));
 
         cluster.loseHosts(2);
-        cluster.assertWaitsAfter(PATIENCE.minusMinutes(1), Reason.NEWER_COPY_AWAY);
+        cluster.assertWaitsAfter(PATIENCE.minusMinutes(1), Reason.NEWER_STATE_UNREACHABLE);
         assertThat(cluster.host1.plan.detail()).contains("a2 has healed");
 
         cluster.runSeconds(100);
@@ -101,7 +101,7 @@ class RaftStateIsNewestTest {
         cluster.host1.state = HAS_LEADER;
         cluster.runSeconds(30);
         cluster.loseHosts(2);
-        cluster.assertWaitsAfter(PATIENCE.minusMinutes(1), Reason.NEWER_COPY_AWAY);
+        cluster.assertWaitsAfter(PATIENCE.minusMinutes(1), Reason.NEWER_STATE_UNREACHABLE);
     }
 
     /** Unlike a lost host, host 2 still reports its newer state, so the refusal has no timeout. */

@@ -108,7 +108,7 @@ class RaftStateVersionTest {
         cluster.host1.restartAgent();
         cluster.host1.indexOnDisk = 600;
         cluster.loseHosts(2);
-        cluster.assertRefusesAfter(HOLD.multipliedBy(2), Reason.COPY_OLD);
+        cluster.assertRefusesAfter(HOLD.multipliedBy(2), Reason.RAFT_STATE_FROM_BACKUP);
 
         cluster.host1.requestHealNow();
         cluster.host1.assertForcesWithin(ROUND);

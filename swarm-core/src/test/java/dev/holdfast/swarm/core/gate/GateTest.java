@@ -268,14 +268,14 @@ class GateTest {
                         Check.TURN,
                         RESTART,
                         "wait other-host-acts",
-                        builder -> builder.receiveReports(report(3, SwarmState.HAS_LEADER, Action.RESTART_ENGINE))),
+                        builder -> builder.receiveReports(report(3, SwarmState.HAS_LEADER, Action.RESTART_DOCKER))),
                 new Row(
                         "waits when the final check reveals a simultaneous restart",
                         Check.TURN,
                         RESTART,
                         "wait other-host-acts",
                         builder -> atFinalCheck(
-                                builder, Optional.of(report(3, SwarmState.HAS_LEADER, Action.RESTART_ENGINE)))),
+                                builder, Optional.of(report(3, SwarmState.HAS_LEADER, Action.RESTART_DOCKER)))),
                 new Row(
                         "only reports the action under the observe policy",
                         Check.OBSERVE,
@@ -326,7 +326,7 @@ class GateTest {
     void announcesActionForAsLongAsItRuns() {
         assertThat(announcedAction(
                         healthy().recordAction(RESTART, Result.RUNNING).runSeconds(3 * SETTLE_SECONDS)))
-                .contains(Action.RESTART_ENGINE);
+                .contains(Action.RESTART_DOCKER);
     }
 
     @Test
@@ -338,7 +338,7 @@ class GateTest {
     @Test
     void announcesInterruptedActionUntilClusterHasSettled() {
         WorldBuilder crashed = healthy().recordAction(RESTART, Result.UNKNOWN).restartAgent();
-        assertThat(announcedAction(crashed.runSeconds(SETTLE_SECONDS - 1))).contains(Action.RESTART_ENGINE);
+        assertThat(announcedAction(crashed.runSeconds(SETTLE_SECONDS - 1))).contains(Action.RESTART_DOCKER);
         assertThat(announcedAction(crashed.runSeconds(1))).isEmpty();
     }
 

@@ -101,7 +101,7 @@ class RecoveryTest {
 
         assertThat(host.executed).hasSize(expectedActions);
         assertThat(host.executed.stream().map(Plan.Act::action).distinct())
-                .containsExactly(Action.DRAIN, Action.SNAPSHOT, Action.RESTART_ENGINE, Action.ACTIVATE);
+                .containsExactly(Action.DRAIN, Action.SNAPSHOT, Action.RESTART_DOCKER, Action.ACTIVATE);
     }
 
     private void crashDuringNextStep(boolean stepTakesEffect) {
@@ -200,7 +200,7 @@ class RecoveryTest {
         host.force().runSeconds(SECONDS_BEFORE_RESTART);
         host.actionResult = Result.FAILURE;
         // With their backoff, the three allowed attempts run after 0, 2 and 6 seconds.
-        assertThat(host.runSeconds(7).count(Action.RESTART_ENGINE)).isEqualTo(3);
+        assertThat(host.runSeconds(7).count(Action.RESTART_DOCKER)).isEqualTo(3);
         host.actionResult = Result.SUCCESS;
         assertThat(host.runSeconds(1).actionLog()).endsWith("activate host1");
         assertThat(host.plan(Rules.RECOVER)).isEqualTo("refuse cannot-restart");

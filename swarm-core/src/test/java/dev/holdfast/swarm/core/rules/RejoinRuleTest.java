@@ -47,7 +47,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 /**
  * Tests when a manager that has dropped out of its Swarm leaves and joins again, and when it is left alone. The
  * agent under test runs on m1, which gets the new node id m9 if it rejoins. Agent a2 runs on the leader m2, and
- * reports how that leader lists m1; {@code LIMBO} means a manager by role that is not a Raft member. By default
+ * reports how that leader lists m1; {@code MANAGER_NOT_IN_RAFT} means a manager by role that is not a Raft member. By default
  * a2 agrees to readmit m1, and neither side has any services.
  *
  * <p>A force is {@code docker swarm init --force-new-cluster}, an epoch counts the forces, and a fork is a Raft
@@ -201,7 +201,7 @@ class RejoinRuleTest {
     }
 
     private void leaveSwarm(Result result) {
-        givenNode(SwarmState.WORKER, Kind.LIMBO, /* ownEpoch= */ 0, /* peerEpoch= */ 1);
+        givenNode(SwarmState.WORKER, Kind.MANAGER_NOT_IN_RAFT, /* ownEpoch= */ 0, /* peerEpoch= */ 1);
         builder.runSeconds(GRACE_SECONDS);
         execute(Decision.LEAVE_OUTSIDE_RAFT, result);
         setDockerStateWithoutNodeId(SwarmState.INACTIVE);
@@ -213,7 +213,7 @@ class RejoinRuleTest {
     @CsvSource(textBlock = """
             # state of m1, status according to a2 (empty = no reply), epoch of m1, epoch of a2, decision
             # Docker reports a manager that was evicted from Raft as a worker.
-            WORKER,      LIMBO,       0, 0, LEAVE_OUTSIDE_RAFT
+            WORKER,      MANAGER_NOT_IN_RAFT,       0, 0, LEAVE_OUTSIDE_RAFT
             WORKER,      ABSENT,      0, 0, STAY_OUT_ON_PURPOSE
             WORKER,      ABSENT,      0, 1, LEAVE_EVICTED_BY_FORCE
             WORKER,      WORKER,      0, 0, STAY_WORKER
@@ -222,14 +222,14 @@ class RejoinRuleTest {
             WORKER,      ,            0, 0, REFUSE_NO_AGENT_WITH_LEADER
             # The local Raft does not start.
             BROKEN,      UNREACHABLE, 0, 0, LEAVE_BROKEN_NODE
-            BROKEN,      LIMBO,       0, 0, LEAVE_BROKEN_NODE
+            BROKEN,      MANAGER_NOT_IN_RAFT,       0, 0, LEAVE_BROKEN_NODE
             BROKEN,      ABSENT,      0, 0, STAY_OUT_ON_PURPOSE
             BROKEN,      REACHABLE,   0, 0, STAY_REACHED_BY_LEADER
             BROKEN,      WORKER,      0, 0, STAY_OUT_ON_PURPOSE
             BROKEN,      ,            0, 0, REFUSE_NO_AGENT_WITH_LEADER
             # Without a newer epoch elsewhere, a running manager can find its leader again.
             NO_LEADER,   ABSENT,      0, 0, STAY_DOCKER_NOT_READY
-            NO_LEADER,   LIMBO,       0, 0, STAY_DOCKER_NOT_READY
+            NO_LEADER,   MANAGER_NOT_IN_RAFT,       0, 0, STAY_DOCKER_NOT_READY
             NO_LEADER,   UNREACHABLE, 0, 0, STAY_DOCKER_NOT_READY
             NO_LEADER,   ,            0, 0, STAY_DOCKER_NOT_READY
             NO_LEADER,   UNREACHABLE, 2, 1, STAY_DOCKER_NOT_READY
@@ -289,7 +289,7 @@ class RejoinRuleTest {
 
     @Test
     void refusesIfNoOtherAgentReports() {
-        givenNode(SwarmState.WORKER, Kind.LIMBO);
+        givenNode(SwarmState.WORKER, Kind.MANAGER_NOT_IN_RAFT);
         builder.stopReports("a2");
         assertThat(decideAfterSeconds(GRACE_SECONDS + 1)).isEqualTo(Decision.REFUSE_NO_AGENT_WITH_LEADER);
     }
@@ -298,13 +298,13 @@ class RejoinRuleTest {
     @CsvSource(textBlock = """
             # status according to a2 (empty = no reply), fault, seconds, decision
             UNREACHABLE, ,                    120, LEAVE_BROKEN_NODE
-            LIMBO,       ,                    120, LEAVE_BROKEN_NODE
+            MANAGER_NOT_IN_RAFT,       ,                    120, LEAVE_BROKEN_NODE
             REACHABLE,   ,                    120, STAY_REACHED_BY_LEADER
             WORKER,      ,                    120, STAY_OUT_ON_PURPOSE
             ,            ,                    120, REFUSE_NO_NODE_ID_AND_NO_LEADER
             # Damaged Raft files and expired certificates are permanent, so their grace period is only 30 s.
-            UNREACHABLE, COPY_DAMAGED,         29, WAIT_FOR_GRACE_PERIOD
-            UNREACHABLE, COPY_DAMAGED,         30, LEAVE_BROKEN_NODE
+            UNREACHABLE, RAFT_STATE_DAMAGED,         29, WAIT_FOR_GRACE_PERIOD
+            UNREACHABLE, RAFT_STATE_DAMAGED,         30, LEAVE_BROKEN_NODE
             UNREACHABLE, CERTIFICATE_EXPIRED,  30, LEAVE_BROKEN_NODE
             UNREACHABLE, CLOCK_WRONG,         120, REFUSE_CLOCK_WRONG
             """)
@@ -322,7 +322,7 @@ class RejoinRuleTest {
             # state of m1, epoch of m1, epoch of a2, status according to a2, seconds, decision
             NO_LEADER, 0, 0, UNREACHABLE, 299, WAIT_FOR_GRACE_PERIOD
             NO_LEADER, 0, 0, UNREACHABLE, 300, LEAVE_FOR_NEW_ADDRESS
-            NO_LEADER, 0, 0, LIMBO,       300, LEAVE_FOR_NEW_ADDRESS
+            NO_LEADER, 0, 0, MANAGER_NOT_IN_RAFT,       300, LEAVE_FOR_NEW_ADDRESS
             NO_LEADER, 0, 0, REACHABLE,   300, STAY_HEALTHY
             NO_LEADER, 0, 0, WORKER,      300, STAY_DOCKER_NOT_READY
             NO_LEADER, 1, 0, UNREACHABLE, 300, STAY_DOCKER_NOT_READY
@@ -366,7 +366,7 @@ class RejoinRuleTest {
 
     @Test
     void restartsGracePeriodWhenForkLosesLeader() {
-        givenNode(SwarmState.HAS_LEADER, Kind.LIMBO, /* ownEpoch= */ 0, /* peerEpoch= */ 1);
+        givenNode(SwarmState.HAS_LEADER, Kind.MANAGER_NOT_IN_RAFT, /* ownEpoch= */ 0, /* peerEpoch= */ 1);
         builder.withRejoinMode(RejoinMode.FORCE);
         builder.runSeconds(WELL_PAST_GRACE).withDocker(SwarmState.ELECTING);
         assertThat(decideAfterSeconds(GRACE_SECONDS - 1)).isEqualTo(Decision.WAIT_FOR_GRACE_PERIOD);
@@ -376,13 +376,13 @@ class RejoinRuleTest {
     @CsvSource(textBlock = """
             # epoch of both forks, leader of the other fork, it has several managers, status of m1 there, m1 leaves
             # A single manager loses against a smaller node id, or against several managers.
-            1, m0, false, LIMBO,       true
+            1, m0, false, MANAGER_NOT_IN_RAFT,       true
             1, m0, false, ABSENT,      true
-            1, m2, true,  LIMBO,       true
-            1, m2, false, LIMBO,       false
+            1, m2, true,  MANAGER_NOT_IN_RAFT,       true
+            1, m2, false, MANAGER_NOT_IN_RAFT,       false
             # There is no tie if the other Raft group still contains m1, or if nobody has forced.
             1, m0, true,  UNREACHABLE, false
-            0, m0, true,  LIMBO,       false
+            0, m0, true,  MANAGER_NOT_IN_RAFT,       false
             """)
     void breaksTieBetweenForksWithEqualEpoch(
             long epoch, String otherLeaderId, boolean otherHasSeveralManagers, Kind status, boolean leaves) {
@@ -409,7 +409,7 @@ class RejoinRuleTest {
 
     @Test
     void keepsForkWithSeveralManagersEvenIfTheyAreUnreachable() {
-        givenNode(SwarmState.HAS_LEADER, Kind.LIMBO, /* ownEpoch= */ 0, /* peerEpoch= */ 9);
+        givenNode(SwarmState.HAS_LEADER, Kind.MANAGER_NOT_IN_RAFT, /* ownEpoch= */ 0, /* peerEpoch= */ 9);
         builder.withLeader(leader(1), manager(3), manager(4));
         assertThat(decideAfterSeconds(WELL_PAST_GRACE)).isEqualTo(Decision.REFUSE_FORK_HAS_QUORUM);
         builder.withLeader(leader(1), unreachable(3), unreachable(4));
@@ -432,7 +432,7 @@ class RejoinRuleTest {
                 "CALL_FAILED"
             })
     void doesNotRequestReadmissionIfLeaveIsBlocked(Reason reason) {
-        givenNode(SwarmState.WORKER, Kind.LIMBO);
+        givenNode(SwarmState.WORKER, Kind.MANAGER_NOT_IN_RAFT);
         blockLeave(reason);
 
         Plan plan = builder.runSeconds(WELL_PAST_GRACE).plan(Rules.REJOIN);
@@ -449,7 +449,10 @@ class RejoinRuleTest {
             case LIMIT_REACHED -> {
                 for (int i = 0; i < MAX_LEAVES_PER_HOUR; i++) {
                     builder.recordAction(
-                            new Plan.Act(new Operation.Leave(OwnNode.INITIAL, NodeSetup.DEFAULTS, 0), Reason.LIMBO, ""),
+                            new Plan.Act(
+                                    new Operation.Leave(OwnNode.INITIAL, NodeSetup.DEFAULTS, 0),
+                                    Reason.MANAGER_NOT_IN_RAFT,
+                                    ""),
                             Result.SUCCESS);
                 }
                 builder.recordAction(new Plan.Act(new Operation.EndRejoin(), Reason.REJOINING, ""), Result.SUCCESS)
@@ -479,7 +482,7 @@ class RejoinRuleTest {
 
     @Test
     void doesNotRequestReadmissionInObserveMode() {
-        givenNode(SwarmState.WORKER, Kind.LIMBO);
+        givenNode(SwarmState.WORKER, Kind.MANAGER_NOT_IN_RAFT);
         builder.withHealMode(HealMode.OBSERVE);
         assertThat(decideAfterSeconds(WELL_PAST_GRACE)).isEqualTo(Decision.ONLY_REPORT_LEAVE);
         assertThat(readmissionRequests).isEmpty();
@@ -493,7 +496,7 @@ class RejoinRuleTest {
 
         // Agent a2 has taken m1 out of Raft, and now agrees. That changes the reason for the leave.
         readmissionRefusal = Optional.empty();
-        stubStatus("a2", Kind.LIMBO);
+        stubStatus("a2", Kind.MANAGER_NOT_IN_RAFT);
         builder.withDocker(SwarmState.WORKER);
         assertThat(decideAfterSeconds(1)).isEqualTo(Decision.LEAVE_OUTSIDE_RAFT);
     }
@@ -512,7 +515,7 @@ class RejoinRuleTest {
 
     @Test
     void resetsGracePeriodIfNodeRejoinsByItself() {
-        givenNode(SwarmState.WORKER, Kind.LIMBO);
+        givenNode(SwarmState.WORKER, Kind.MANAGER_NOT_IN_RAFT);
         builder.runSeconds(GRACE_SECONDS - 20);
 
         // The node is a manager again for one second, and then drops out once more.
@@ -524,7 +527,7 @@ class RejoinRuleTest {
 
     @Test
     void doesNotJoinAfterObserveModeCancelledLeave() {
-        givenNode(SwarmState.WORKER, Kind.LIMBO);
+        givenNode(SwarmState.WORKER, Kind.MANAGER_NOT_IN_RAFT);
         builder.runSeconds(GRACE_SECONDS).stub(new Query.GetPeerReport("a2"), Optional.empty());
         execute(Decision.LEAVE_OUTSIDE_RAFT, Result.RUNNING);
         builder.withHealMode(HealMode.OBSERVE);
@@ -644,11 +647,11 @@ class RejoinRuleTest {
         // This agent falsely claims to run on the leader's host, where a2 really runs, and reports a higher epoch.
         builder.receiveReports(
                 new ManagerReportBuilder(2).agent("liar").leader("m2").epoch(9).build());
-        stubStatus("liar", Kind.LIMBO);
+        stubStatus("liar", Kind.MANAGER_NOT_IN_RAFT);
         assertThat(decideAfterSeconds(TEN_MINUTES)).isEqualTo(Decision.WAIT_FOR_GRACE_PERIOD);
 
         // The node leaves only when the honest agent agrees that it has dropped out.
-        stubStatus("a2", Kind.LIMBO);
+        stubStatus("a2", Kind.MANAGER_NOT_IN_RAFT);
         builder.runSeconds(GRACE_SECONDS);
         execute(Decision.LEAVE_OUTSIDE_RAFT, Result.SUCCESS);
         setDockerStateWithoutNodeId(SwarmState.INACTIVE);

@@ -159,10 +159,11 @@ class RemoveOldNodeRuleTest {
         assertThat(plan()).isEqualTo(expectedPlan);
 
         // The agent or an operator demotes m3. Because that only serves the rejoin, m3 does not count as a worker, but
-        // as a manager outside Raft (LIMBO), even after a restart and after the request has expired.
+        // as a manager outside Raft (MANAGER_NOT_IN_RAFT), even after a restart and after the request has expired.
         observeNodes(leader(1), manager(2), downWorker(3));
         builder.restartAgent().runSeconds(REQUEST_TTL_SECONDS + 5);
-        assertThat(Readmission.nodeStatus(builder.world(), "m3").kind()).isEqualTo(PeerReply.NodeStatus.Kind.LIMBO);
+        assertThat(Readmission.nodeStatus(builder.world(), "m3").kind())
+                .isEqualTo(PeerReply.NodeStatus.Kind.MANAGER_NOT_IN_RAFT);
         assertThat(requestReadmission("m3")).isEqualTo(JOIN_AS_MANAGER);
     }
 
