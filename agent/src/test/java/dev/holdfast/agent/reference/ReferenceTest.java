@@ -95,7 +95,7 @@ class ReferenceTest {
                 action.scope().label(),
                 Integer.toString(action.limit().perHour()),
                 risks.isEmpty() ? "none" : risks,
-                action.step() == Action.Step.FINISHES ? "yes" : "no");
+                action.step() == Action.Step.CONTINUES ? "yes" : "no");
     }
 
     private static String findingsTable(Predicate<FindingCode> filter) {

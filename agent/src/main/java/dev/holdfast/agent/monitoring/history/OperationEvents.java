@@ -127,9 +127,9 @@ final class OperationEvents {
     /** Returns the history's sentence for a journal entry, or {@link LocalEvent#HIDDEN}. */
     private static String describeEntry(String self, ActionHistory.Entry entry, World world) {
         String description = describeOperation(entry.operation(), world);
-        // The final steps of a repair are retried at once, and a lasting failure is reported as a refusal.
+        // The later steps of a repair are retried at once, and a lasting failure is reported as a refusal.
         boolean willBeRetried =
-                entry.result() == Result.FAILURE && entry.action().step() == Action.Step.FINISHES;
+                entry.result() == Result.FAILURE && entry.action().step() == Action.Step.CONTINUES;
         if (description.equals(LocalEvent.HIDDEN) || willBeRetried) {
             return LocalEvent.HIDDEN;
         }

@@ -1,5 +1,7 @@
 package dev.holdfast.swarm.core.cluster;
 
+import java.util.ArrayList;
+import java.util.Collections;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
@@ -142,10 +144,11 @@ public record Placements(List<Node> nodes, List<Service> services) {
     /** Describes the resource or host-mode port that the node's current tasks leave unavailable. */
     private Optional<String> findShortage(Service service, Node node) {
         // The list has one element for each task that runs on the node.
-        List<Service> tasks = services.stream()
-                .flatMap(other ->
-                        other.nodeIds().stream().filter(node.id()::equals).map(_ -> other))
-                .toList();
+        List<Service> tasks = new ArrayList<>();
+        for (Service other : services) {
+            int taskCount = Collections.frequency(other.nodeIds(), node.id());
+            tasks.addAll(Collections.nCopies(taskCount, other));
+        }
         if (!fits(service, tasks, node, Resources::memoryBytes) || !fits(service, tasks, node, Resources::nanoCpus)) {
             return Optional.of("the memory and CPUs that it reserves");
         }

@@ -9,7 +9,7 @@ import java.util.Optional;
 /**
  * Derives this node's {@link SwarmState} from Docker's responses to {@code GET /info} and {@code GET /nodes}. Because
  * {@link SwarmState#NO_LEADER} can lead to a forced new cluster, only Docker's explicit error yields that state;
- * timeouts and unknown errors never do.
+ * timeouts and unknown errors yield {@link SwarmState#ELECTING}, which also stands for "uncertain".
  *
  * <p>The matched messages come from moby's {@code daemon/cluster/errors.go} and from swarmkit. They are the same from
  * Docker 1.13 to 28.
@@ -181,9 +181,12 @@ public final class SwarmClassifier {
     }
 
     private Optional<DockerFault> findFault(String message) {
+        Optional<DockerFault> namedFault = DockerFault.fromMessage(message);
+        if (namedFault.isPresent()) {
+            return namedFault;
+        }
         boolean nodeLost = info.nodeId().isEmpty() && reportedState == LocalNodeState.ACTIVE;
-        return DockerFault.fromMessage(message)
-                .or(() -> nodeLost ? Optional.of(DockerFault.NODE_LOST) : Optional.empty());
+        return nodeLost ? Optional.of(DockerFault.NODE_LOST) : Optional.empty();
     }
 
     private static SwarmSnapshot dockerDown(ConnectionFault fault, String detail, long observedNanos) {

@@ -37,6 +37,9 @@ import java.util.stream.Stream;
  * executor's <em>final check</em>: after the action has been journaled and announced to the other agents, and
  * right before it is executed.
  *
+ * <p>A <em>force</em> is {@code docker swarm init --force-new-cluster}. A <em>pin</em> is a placement constraint that
+ * keeps a service on the node with its data.
+ *
  * @param checks the checks to apply; an action runs only after {@link #ALL} of them
  * @param ruleEvaluator obtains a rule's proposal; tests replace it to disable a rule or a condition
  */
@@ -98,9 +101,8 @@ public record Gate(List<Check> checks, BiFunction<Rule, World, Plan> ruleEvaluat
             }
             if (objection.get() instanceof Plan.Act pin) {
                 // The remaining checks still apply to the proposal, so nothing is pinned for an action that is blocked.
-                admitted = world.history()
-                        .checkRateLimit(pin.operation(), world.now())
-                        .orElse(pin);
+                Optional<Plan> pinRateLimited = world.history().checkRateLimit(pin.operation(), world.now());
+                admitted = pinRateLimited.orElse(pin);
             } else {
                 return objection.get();
             }
@@ -129,24 +131,34 @@ public record Gate(List<Check> checks, BiFunction<Rule, World, Plan> ruleEvaluat
     /** Returns the queries that the rule and the checks need in order to decide on the proposal. */
     public static List<PollRequest> pollRequests(Plan.Act proposal, Rule rule, World world) {
         List<PollRequest> requests = new ArrayList<>(rule.pollRequests(world));
-        // A pin action that the gate substituted for the rule's proposal needs the same data as that proposal.
-        Plan.Act original =
-                proposal.action() == Action.PIN && rule.decide(world) instanceof Plan.Act act ? act : proposal;
-        requests.addAll(DataSafety.pollRequests(original, world));
+        requests.addAll(DataSafety.pollRequests(originalProposal(proposal, rule, world), world));
         if (isFinalCheck(proposal, world) && proposal.action().scope() == Action.Scope.CLUSTER) {
-            contenders(KnownPeers.PRESENCE_TIMEOUT, world)
-                    .forEach(peer ->
-                            requests.add(new PollRequest(new Query.GetPeerReport(peer.agent()), FINAL_CHECK_MAX_AGE)));
+            for (AgentReport peer : contenders(KnownPeers.PRESENCE_TIMEOUT, world)) {
+                requests.add(new PollRequest(new Query.GetPeerReport(peer.agent()), FINAL_CHECK_MAX_AGE));
+            }
         }
         // Asking for consent has side effects, such as a drain, so it waits until the action is otherwise ready.
-        rule.consentQuery(proposal, world)
-                .filter(_ -> world.docker().isFresh(world.now())
-                        && BEFORE_CONSENT.admit(proposal, rule, world).equals(proposal))
-                .ifPresent(query -> requests.add(new PollRequest(query, FINAL_CHECK_MAX_AGE)));
+        Optional<Query<Optional<Plan>>> consentQuery = rule.consentQuery(proposal, world);
+        if (consentQuery.isPresent() && isReadyForConsent(proposal, rule, world)) {
+            requests.add(new PollRequest(consentQuery.get(), FINAL_CHECK_MAX_AGE));
+        }
         if (proposal.action().scope() != Action.Scope.KERNEL) {
             requests.add(new PollRequest(new Query.PollDocker(), FINAL_CHECK_MAX_AGE));
         }
         return requests;
+    }
+
+    /** Returns the rule's own proposal if {@link #admit} has replaced it with a pin action. */
+    private static Plan.Act originalProposal(Plan.Act proposal, Rule rule, World world) {
+        if (proposal.action() == Action.PIN && rule.decide(world) instanceof Plan.Act original) {
+            return original;
+        }
+        return proposal;
+    }
+
+    private static boolean isReadyForConsent(Plan.Act proposal, Rule rule, World world) {
+        return world.docker().isFresh(world.now())
+                && BEFORE_CONSENT.admit(proposal, rule, world).equals(proposal);
     }
 
     /** Returns the queries whose results are missing or too old to act on. */
@@ -288,6 +300,7 @@ public record Gate(List<Check> checks, BiFunction<Rule, World, Plan> ruleEvaluat
         return reports.anyMatch(report -> report.nodeId().equals(manager.id()) && report.seesLeader());
     }
 
+    /** Returns the report that the final check has fetched from the same agent, if that agent has replied. */
     private static Optional<AgentReport> fetchedReport(AgentReport cached, World world) {
         return world.result(new Query.GetPeerReport(cached.agent())).flatMap(report -> report);
     }
@@ -301,7 +314,7 @@ public record Gate(List<Check> checks, BiFunction<Rule, World, Plan> ruleEvaluat
         if (proposal.action().scope() != Action.Scope.CLUSTER) {
             return Optional.empty();
         }
-        return contenders(SwarmSnapshot.MAX_AGE, world)
+        return contenders(SwarmSnapshot.MAX_AGE, world).stream()
                 .map(cached -> fetchedReport(cached, world).orElse(cached))
                 .filter(report -> report.healing().intent().isPresent())
                 .min(Comparator.comparing(AgentReport::nodeId))
@@ -316,19 +329,23 @@ public record Gate(List<Check> checks, BiFunction<Rule, World, Plan> ruleEvaluat
     }
 
     /** Returns the peers that might act on this cluster. A stopped node has no id and may belong to any cluster. */
-    private static Stream<AgentReport> contenders(Duration maxAge, World world) {
+    private static List<AgentReport> contenders(Duration maxAge, World world) {
         return world.peerReports(maxAge).stream()
                 .filter(peer -> world.isSameCluster(peer)
                         || peer.nodeId().isEmpty()
-                        || world.nodeId().isEmpty());
+                        || world.nodeId().isEmpty())
+                .toList();
     }
 
     /**
      * Waits for the result of the rule's consent query, if it has one. That result is the peer's objection, if any.
      */
     private static Optional<Plan> checkConsent(Plan.Act proposal, Rule rule, World world) {
+        Optional<Query<Optional<Plan>>> consentQuery = rule.consentQuery(proposal, world);
+        if (consentQuery.isEmpty()) {
+            return Optional.empty();
+        }
         Optional<Plan> waitForReply = Optional.of(new Plan.Wait(Reason.STALE_EVIDENCE, "", world.now()));
-        return rule.consentQuery(proposal, world)
-                .flatMap(query -> world.result(query).orElse(waitForReply));
+        return world.result(consentQuery.get()).orElse(waitForReply);
     }
 }

@@ -58,7 +58,10 @@ public record AddressReport(
         return bestState(claims.stream().filter(claim -> claim.address().equals(address)));
     }
 
-    /** Returns the best state among the claims of the service that owns the address. */
+    /**
+     * Returns the best state among the claims of the service that owns the address. The states are declared best
+     * first.
+     */
     public static Claimant.State bestState(Stream<Claim> claims) {
         return claims.filter(Claim::owns)
                 .map(Claim::state)

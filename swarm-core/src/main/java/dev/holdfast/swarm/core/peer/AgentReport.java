@@ -4,6 +4,7 @@ import dev.holdfast.swarm.core.cluster.DataLocation;
 import dev.holdfast.swarm.core.cluster.SwarmState;
 import dev.holdfast.swarm.core.plan.Action;
 import dev.holdfast.swarm.core.reason.Reason;
+import java.util.Comparator;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
@@ -77,11 +78,20 @@ public record AgentReport(
 
         /** Limits the number of entries, dropping shared data before local data. */
         private static Map<String, DataLocation> truncate(Map<String, DataLocation> locations) {
-            var localFirst = Map.Entry.<String, DataLocation>comparingByValue().reversed();
+            Comparator<Map.Entry<String, DataLocation>> localFirst =
+                    Comparator.comparingInt(entry -> rank(entry.getValue()));
             return locations.entrySet().stream()
                     .sorted(localFirst.thenComparing(Map.Entry.comparingByKey()))
                     .limit(MAX_DATA_LOCATIONS)
                     .collect(Collectors.toUnmodifiableMap(Map.Entry::getKey, Map.Entry::getValue));
+        }
+
+        private static int rank(DataLocation location) {
+            return switch (location) {
+                case LOCAL -> 0;
+                case SHARED -> 1;
+                case NONE -> 2;
+            };
         }
     }
 

@@ -90,9 +90,9 @@ public record MemberList(
     }
 
     /**
-     * Rebuilds the list after a cluster token was retired, keeping the named members, the allowed addresses and the
-     * settings, but no tombstones. The counters restart, because a holder of the old token could have frozen an entry
-     * by setting its counter to the maximum.
+     * Rebuilds the list after a cluster token (the agents' shared secret) was retired, keeping the named members, the
+     * allowed addresses and the settings, but no tombstones. Generations and revisions restart, because a holder of the
+     * old token could have frozen an entry by setting them to the maximum.
      *
      * @param epochMillis the current time; a setting keeps its generation unless that lies in the future
      */
@@ -120,10 +120,12 @@ public record MemberList(
 
     /** Returns a copy with the named host's maintenance flag set or cleared. */
     public MemberList withMaintenance(String name, boolean on) {
-        return entry(name)
-                .filter(old -> old.maintenance() != on)
-                .map(old -> with(new Member(name, old.generation(), increment(old.revision()), old.details(), on)))
-                .orElse(this);
+        Optional<Member> existing = entry(name);
+        if (existing.isEmpty() || existing.get().maintenance() == on) {
+            return this;
+        }
+        Member old = existing.get();
+        return with(new Member(name, old.generation(), increment(old.revision()), old.details(), on));
     }
 
     /** Returns the addresses that containers may claim. */
@@ -141,9 +143,8 @@ public record MemberList(
 
     /** Returns a copy in which containers may claim the address, or this list if the limit of addresses is reached. */
     public MemberList allow(InetAddress address, int routerId) {
-        return allows(address) || allowedAddresses().size() == AllowedAddress.MAX_ALLOWED
-                ? this
-                : toggle(address, routerId);
+        boolean isFull = allowedAddresses().size() == AllowedAddress.MAX_ALLOWED;
+        return allows(address) || isFull ? this : toggle(address, routerId);
     }
 
     /** Returns a copy in which the address is revoked. */
@@ -217,10 +218,13 @@ public record MemberList(
 
     /** Adds the host with the next odd generation, which supersedes every earlier entry of that name. */
     private MemberList admit(String name, Member.Details details) {
-        long generation = entry(name)
-                .map(old -> increment(old.isMember() ? increment(old.generation()) : old.generation()))
-                .orElse(1L);
+        long generation = entry(name).map(MemberList::nextOddGeneration).orElse(1L);
         return with(new Member(name, generation, /* revision= */ 0, details, /* maintenance= */ false));
+    }
+
+    private static long nextOddGeneration(Member entry) {
+        long tombstoneGeneration = entry.isMember() ? increment(entry.generation()) : entry.generation();
+        return increment(tombstoneGeneration);
     }
 
     /** Returns a copy with the current details of a running agent. An unknown or forgotten host becomes a member. */
@@ -240,11 +244,13 @@ public record MemberList(
 
     /** Returns a copy in which the member is replaced by a tombstone. */
     public MemberList forget(String name) {
-        return entry(name)
-                .filter(Member::isMember)
-                .map(old -> with(new Member(
-                        name, increment(old.generation()), /* revision= */ 0, old.details(), /* maintenance= */ false)))
-                .orElse(this);
+        if (!hasMember(name)) {
+            return this;
+        }
+        Member old = entry(name).orElseThrow();
+        Member tombstone = new Member(
+                name, increment(old.generation()), /* revision= */ 0, old.details(), /* maintenance= */ false);
+        return with(tombstone);
     }
 
     private MemberList with(Member entry) {

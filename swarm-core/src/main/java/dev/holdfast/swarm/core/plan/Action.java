@@ -10,7 +10,7 @@ import java.util.stream.Stream;
 
 /**
  * The kinds of change that Holdfast makes to Docker and the kernel, each with the scope, rate limit and risks that the
- * gate enforces for it. An {@link Operation} is an action with its arguments.
+ * gate (the safety checks before every action) enforces for it. An {@link Operation} is an action with its arguments.
  *
  * <p>The comments on the constants also appear in the user reference. There, a "force" is {@code docker swarm init
  * --force-new-cluster}, and a "pin" is a placement constraint that keeps a service on the node with its data.
@@ -30,29 +30,29 @@ public enum Action implements LabelledEnum {
 
     // After a force.
     /** Drains the lost nodes, and a node whose Docker is about to restart. */
-    DRAIN(Operation.Drain.class, Scope.DOCKER, new Limit(60, Duration.ofMillis(250)), Step.FINISHES, Risk.STOPS_TASKS),
+    DRAIN(Operation.Drain.class, Scope.DOCKER, new Limit(60, Duration.ofMillis(250)), Step.CONTINUES, Risk.STOPS_TASKS),
     /** Sets the Swarm's snapshot interval to 1 and back. The snapshot saves an election after the restart. */
-    SNAPSHOT(Operation.Snapshot.class, Scope.DOCKER, new Limit(60, Duration.ofMillis(250)), Step.FINISHES),
+    SNAPSHOT(Operation.Snapshot.class, Scope.DOCKER, new Limit(60, Duration.ofMillis(250)), Step.CONTINUES),
     /** Restarts Docker on the host that has forced, and on a node that the force has cut off. */
     RESTART_DOCKER(
             Operation.RestartDocker.class,
             Scope.CLUSTER,
             new Limit(30, Duration.ofSeconds(2)),
-            Step.FINISHES,
+            Step.CONTINUES,
             Risk.STOPS_TASKS,
             Risk.COSTS_A_VOTE),
     /** Makes a drained node active again, once its old tasks have ended. */
-    ACTIVATE(Operation.Activate.class, Scope.DOCKER, new Limit(60, Duration.ofMillis(250)), Step.FINISHES),
+    ACTIVATE(Operation.Activate.class, Scope.DOCKER, new Limit(60, Duration.ofMillis(250)), Step.CONTINUES),
     /** Starts a container that the restart has left stopped. */
-    START_CONTAINER(Operation.StartContainer.class, Scope.DOCKER, new Limit(20, Duration.ofSeconds(2)), Step.FINISHES),
+    START_CONTAINER(Operation.StartContainer.class, Scope.DOCKER, new Limit(20, Duration.ofSeconds(2)), Step.CONTINUES),
     /** Stops a stopped container that the restart has started. */
-    STOP_CONTAINER(Operation.StopContainer.class, Scope.DOCKER, new Limit(20, Duration.ofSeconds(2)), Step.FINISHES),
+    STOP_CONTAINER(Operation.StopContainer.class, Scope.DOCKER, new Limit(20, Duration.ofSeconds(2)), Step.CONTINUES),
     /** Starts a service that healing has stopped, if Swarm does not. */
     START_SERVICE(
             Operation.StartService.class,
             Scope.DOCKER,
             new Limit(6, Duration.ofSeconds(10)),
-            Step.FINISHES,
+            Step.CONTINUES,
             Risk.STARTS_TASKS),
 
     // The kernel.
@@ -65,15 +65,15 @@ public enum Action implements LabelledEnum {
     /** Takes a manager that has dropped out off the Swarm, to join again. */
     LEAVE(Operation.Leave.class, Scope.CLUSTER, Limit.perHour(3), Step.BEGINS, Risk.STOPS_TASKS, Risk.COSTS_A_VOTE),
     /** Joins again. */
-    JOIN(Operation.Join.class, Scope.DOCKER, Limit.perHour(12), Step.FINISHES),
+    JOIN(Operation.Join.class, Scope.DOCKER, Limit.perHour(12), Step.CONTINUES),
     /** Ends a join that hangs. */
-    ABORT_JOIN(Operation.AbortJoin.class, Scope.DOCKER, Limit.perHour(12), Step.FINISHES),
+    ABORT_JOIN(Operation.AbortJoin.class, Scope.DOCKER, Limit.perHour(12), Step.CONTINUES),
     /** Gives the new node the labels of the old one. */
-    LABEL(Operation.Label.class, Scope.DOCKER, new Limit(10, Duration.ofSeconds(2)), Step.FINISHES),
+    LABEL(Operation.Label.class, Scope.DOCKER, new Limit(10, Duration.ofSeconds(2)), Step.CONTINUES),
     /** Connects a container to its overlay network again. */
-    ATTACH(Operation.Attach.class, Scope.DOCKER, Limit.perHour(6), Step.FINISHES),
+    ATTACH(Operation.Attach.class, Scope.DOCKER, Limit.perHour(6), Step.CONTINUES),
     /** Only notes that the node is back. */
-    END_REJOIN(Operation.EndRejoin.class, Scope.DOCKER, Limit.perHour(6), Step.FINISHES),
+    END_REJOIN(Operation.EndRejoin.class, Scope.DOCKER, Limit.perHour(6), Step.CONTINUES),
 
     // Other nodes.
     /** Makes a worker of a manager that is gone. */
@@ -83,9 +83,9 @@ public enum Action implements LabelledEnum {
 
     // Data.
     /** Ties services to the hosts with their data. */
-    PIN(Operation.Pin.class, Scope.DOCKER, new Limit(240, Duration.ofMillis(250)), Step.FINISHES),
+    PIN(Operation.Pin.class, Scope.DOCKER, new Limit(240, Duration.ofMillis(250)), Step.CONTINUES),
     /** Removes these pins. It takes its turn, because another host may be relying on them. */
-    UNPIN(Operation.Unpin.class, Scope.CLUSTER, Limit.perHour(20), Step.FINISHES),
+    UNPIN(Operation.Unpin.class, Scope.CLUSTER, Limit.perHour(20), Step.CONTINUES),
     ;
 
     /** How far the effect of an action reaches, which determines the coordination that it needs. */
@@ -103,7 +103,7 @@ public enum Action implements LabelledEnum {
         /** The action starts a procedure. The {@code observe} policy suppresses it. */
         BEGINS,
         /** The action continues a started procedure, so it runs even after a switch to {@code observe}. */
-        FINISHES
+        CONTINUES
     }
 
     /** A possible harmful side effect of an action. The gate has a check for each risk. */

@@ -14,7 +14,8 @@ import dev.holdfast.swarm.core.config.HealMode;
  */
 public enum Reason implements LabelledEnum {
 
-    // Reasons of the gate, which apply to the proposals of all rules.
+    // Reasons of the gate: the safety checks that apply to the proposals of all rules.
+
     /** The rule's grace period has not elapsed, so the fault may still be transient. */
     GRACE("it may still end by itself"),
     INTERNAL_ERROR("this is a bug in Holdfast; please report it"),
@@ -28,22 +29,27 @@ public enum Reason implements LabelledEnum {
     /** {@code swarm.enabled = false}. */
     DISABLED("switched off"),
     NOT_MASTER("only the MASTER does this"),
-    /** The first poll of Docker has not completed. */
     AWAITING_FIRST_POLL("first-look", "the engine has not answered yet"),
     HAS_LEADER("the swarm has a leader"),
     /** The leader has been missing for less than {@code swarm.heal.hold}. */
     HOLD("no leader, but not yet for long enough"),
+    /** This host or its Docker daemon has just started, so the other managers may still be starting too. */
     BOOT_GRACE("no leader since the engine or the host started; the other managers may still come"),
+    /** A manager has just become reachable again, and may belong to a cluster that was forced elsewhere. */
     RETURN_GRACE("another manager has come back; if it has a leader, this node rejoins by itself"),
+    /** A manager has just become unreachable. Managers close their ports for a while after a force elsewhere. */
     MANAGER_RECENTLY_LOST(
             "gone-grace",
             "another manager answered and is silent now; it may be joining a cluster that was healed elsewhere"),
     BETTER_CANDIDATE("another agent has the newer state and should heal"),
     OTHER_HOST_HEALS("this MASTER can't heal, so it has asked another host"),
+    /** An unreachable manager seems to have newer Raft state, which a force on this host would discard. */
     NEWER_STATE_UNREACHABLE(
             "newer-copy-away",
             "the swarm went on without this host; waiting for the manager with the newer copy to return"),
+    /** The services keep running without a leader, so a force can wait. */
     SERVICES_RUN("a force would interrupt services and bring none back; waiting for the other managers"),
+    /** A manager's outage is planned: a shutdown, a handover of its address, or a restart of Docker. */
     EXPECTED_BACK("a manager left on purpose and is expected back"),
     BACKOFF("the last try did not help; pausing"),
     COOLDOWN("too many forces in a row; pausing, check the swarm"),
@@ -63,19 +69,19 @@ public enum Reason implements LabelledEnum {
     MANAGER_STARTING("the manager is still starting"),
     ELECTION_RUNNING("an election may be running; a force would destroy its outcome"),
     NODE_BROKEN("the node is broken, and a force cannot fix it"),
-    /** Hosts that were off for months need new certificates. */
+    /** The node's Swarm certificate has expired, as happens on a host that was off for months. */
     CERTIFICATE_EXPIRED("the certificate of this node has expired; a force or a restart cannot fix that"),
     CLOCK_WRONG("the certificate of this node is not valid yet: the clock of this host is wrong"),
-    /** The other managers still use the old address. */
+    /** This host's IP address has changed, but the other managers still use the old one. */
     ADDRESS_CHANGED(
             "this host has lost the address by which the swarm knows it; after a force the next manager that joins would cost the quorum"),
-    /** Follows a force with a wrong address, or a force that Docker did not finish in time. */
+    /** Docker rejects all Swarm commands, after a force that had a wrong address or did not finish in time. */
     DOCKER_STUCK(
             "engine-stuck",
             "the engine has stopped its node and refuses everything; only a restart of the engine helps"),
     /** Raft's files are damaged, or older than what the leader has from this node. */
     RAFT_STATE_DAMAGED("copy-damaged", "this node's copy of the swarm is damaged, or comes from an old backup"),
-    /** A manager that was restored from a backup, while the others are away. */
+    /** The Raft log on disk lacks entries that this agent has already observed. */
     RAFT_STATE_FROM_BACKUP(
             "copy-old", "this node's copy of the swarm is older than what this agent has seen: it comes from a backup"),
     DISK_FULL("Docker's disk is full; until there is room, this host can't heal the swarm"),
@@ -87,10 +93,12 @@ public enum Reason implements LabelledEnum {
     PEER_CHANNEL_MISSING("there is no channel between the agents"),
     PEER_SEES_LEADER("another agent sees a leader"),
     OTHER_MASTER("another MASTER has no leader either and takes precedence; only one may heal"),
+    /** A manager is running, but no report arrives from its agent, so the two agents cannot coordinate. */
     AGENT_NOT_ASKED("another manager answers and its agent does not report on it, so it may be healing too"),
     MANAGERS_UNKNOWN("no other manager is known, so the quorum is unknown"),
-    /** A manager is known, but not where to reach it, or it was not asked. */
+    /** A known manager has no known address, or has not been probed yet. */
     MANAGER_NOT_PROBED("not every known manager could be asked"),
+    /** The network seems to block the probes of some managers, and with those there could be a quorum. */
     MANAGER_HIDDEN(
             "a firewall or a route may be hiding managers that have a leader: their host answers, another MASTER is heard but does not answer, or ip route get shows another interface than the Swarm's"),
     /** The other managers probably have a leader, so the fault is on this node. */
@@ -108,6 +116,7 @@ public enum Reason implements LabelledEnum {
     /** Loopback, unspecified or multicast. */
     ADVERTISE_ADDRESS_UNUSABLE("the advertise address cannot be reached by other hosts"),
     DATA_AT_RISK("a service could start without its data"),
+    /** The helper process that pins services to their data during a force could not be started. */
     NO_PIN_WATCHDOG("the process that keeps services with their data during a force does not start"),
     DATA_UNKNOWN("this agent does not know what ran where, so after a force a service could start without its data"),
     /** The state directory cannot be written: a force would leave no trace and could not be counted. */
@@ -122,6 +131,7 @@ public enum Reason implements LabelledEnum {
     RECOVERING("after a force, Docker must restart before its networks work again"),
     OVERLAY_SPLIT("a force has cut a node off from the overlay networks, until its Docker restarts"),
     STOPPED_BY_FORCE("healing stopped a service, and its restart policy does not start it again"),
+    /** A standalone container is restored to the state that it had before Docker restarted. */
     CHANGED_BY_RESTART("the restart of Docker has stopped or started a container"),
     CONNECTION_STALLED("a manager is reachable again, but the engine still waits on its old connection"),
     STALE_VXLAN("the engine left a VXLAN link behind, so no task here can join that overlay network"),
@@ -130,8 +140,8 @@ public enum Reason implements LabelledEnum {
 
     // Rejoining: why a manager rejoins, waits, or needs no repair.
 
-    /** The rule finds nothing to repair. */
     NOTHING_TO_REPAIR("as-it-should-be", "as it should be"),
+    /** The agent has no record of this node as a manager, and only managers rejoin. */
     NEVER_A_MANAGER("this node was no manager"),
     REMOVED_BY_OPERATOR("on-purpose", "somebody demoted this node or took it out of the swarm on purpose"),
     /** Docker does not respond, or the node is still starting. */
@@ -139,14 +149,17 @@ public enum Reason implements LabelledEnum {
     LEADER_REACHES_IT("the leader reaches this manager, so nothing is to be repaired"),
 
     MANAGER_NOT_IN_RAFT("limbo", "the leader lists this node as a manager, but raft does not have it"),
+    /** A force on another host continued from Raft state that does not contain this node. */
     EVICTED("the cluster was forced elsewhere, and its list lacks this node, which nobody demoted"),
     /** The node's Raft instance does not start. */
     ERROR("the node reports an error, and the leader does not reach it"),
+    /** The cluster has split, and this node is in the half with the older Raft state. */
     STALE_FORK("the cluster was forced elsewhere, and this copy of it is the older one"),
     /** Both halves of a split cluster have forced. This half rejoins the other if no object would be lost. */
     SECOND_FORK("two hosts have healed in turn, and this copy yields to the other one if they do not differ"),
     REJOINING("the node leaves the swarm in order to join it again"),
     CHANGE_UNDER_WAY("another change is under way"),
+    /** The Raft membership has changed recently, so the next change waits. */
     STABILISING("the last change must have been in effect for half a minute"),
     /** A host gets a new node id when it rejoins, and its former node stays in {@code docker node ls}. */
     OLD_ENTRY("a node that rejoined left an old entry behind"),
@@ -160,7 +173,9 @@ public enum Reason implements LabelledEnum {
     REJOIN_OFF("swarm.heal.rejoin is off"),
     NO_PEER_SEES_LEADER("no-survivor", "no other agent sees a leader of this cluster"),
     NODE_ID_LOST("zombie", "the engine has no node id, and no other agent sees a leader to join again"),
+    /** Both halves of a split cluster have gone through the same number of forces, so neither is outdated. */
     FORKS_OF_EQUAL_AGE("two leaders of this cluster, and neither copy is the newer one"),
+    /** This half of a split cluster is outdated, but still works with several managers. */
     FORK_IS_A_QUORUM("this fork has several managers that agree on a leader; swarm.heal.rejoin = force discards it"),
     /** Leaving this half of a split cluster would lose services, secrets or other objects. */
     OBJECTS_WOULD_BE_LOST(
@@ -170,7 +185,7 @@ public enum Reason implements LabelledEnum {
     INVENTORY_UNKNOWN("it is not known what would be lost"),
     JOIN_AWAITS_OLD_TASKS("old-task-runs", "this node has left, and joins only after its old tasks have ended"),
     NOT_READMITTED("the other agent does not admit this node"),
-    /** The managers to join are of another CA. */
+    /** The managers to join have certificates from another CA, so they may belong to a different Swarm. */
     ANOTHER_SWARM(
             "the managers to join show no certificate from the CA that this node knows; if it was rotated meanwhile, leave and join by hand"),
     JOIN_TOKEN_ROTATED("the Swarm's join token was rotated after this host saved it"),
@@ -186,9 +201,13 @@ public enum Reason implements LabelledEnum {
 
     /** Services need a pin. Adding it is a service update, so it replaces the spec that a rollback restores. */
     KEEP_WITH_DATA("Swarm could start these services without their data; a pin costs their docker service rollback"),
+    /** A node is being drained, and the next step waits until its tasks have stopped. */
     OLD_TASKS_RUN("old tasks may still write on that node, and new ones would share their volumes"),
+    /** The wait for a drained node's tasks is over, so the node is made active again. */
     OLD_TASKS_ENDED("the old tasks of that node have ended, so it may take new ones"),
+    /** Pins that another host added are removed. */
     PIN_LEFT_OVER("these services run with their data again, and still have the pins of another host"),
+    /** Pins that this host added are removed. */
     PIN_NO_LONGER_NEEDED("back-at-home", "these services run with their data again, and need their pins no more");
 
     private final String label;

@@ -13,7 +13,8 @@ import java.util.Optional;
 
 /**
  * The operations that this agent has started, including those of its earlier runs: the in-memory form of the journal.
- * The gate uses it to enforce rate limits, and multi-step procedures such as a rejoin use it to find their next step.
+ * It enforces the rate limit of each {@link Action}, and multi-step procedures such as a rejoin use it to find their
+ * next step.
  *
  * <p>Operations run one at a time. Each is recorded as {@code RUNNING} before it starts, and again under the same id
  * when it ends. Its result can be corrected later by recording it once more.
@@ -89,20 +90,20 @@ public record ActionHistory(List<Entry> entries) {
      * never executed, and old attempts beyond {@link #RETAINED_PER_ACTION}.
      */
     private ActionHistory appendAndPrune(Entry latest) {
-        List<Entry> kept = new ArrayList<>(List.of(latest));
+        List<Entry> keptNewestFirst = new ArrayList<>(List.of(latest));
         int sameActionCount = 0;
         for (Entry entry : entries.reversed()) {
             if (entry.action() != latest.action()) {
-                kept.add(entry);
+                keptNewestFirst.add(entry);
             } else if (entry.id() != latest.id() && entry.wasExecuted()) {
                 sameActionCount++;
                 boolean countsForRateLimit = entry.endedAt().isYoungerThan(RATE_LIMIT_WINDOW, latest.endedAt());
                 if (sameActionCount < RETAINED_PER_ACTION || countsForRateLimit) {
-                    kept.add(entry);
+                    keptNewestFirst.add(entry);
                 }
             }
         }
-        return new ActionHistory(List.copyOf(kept.reversed()));
+        return new ActionHistory(List.copyOf(keptNewestFirst.reversed()));
     }
 
     /** Returns the {@linkplain Entry#wasExecuted executed} entries of an action, oldest first. */
@@ -169,25 +170,26 @@ public record ActionHistory(List<Entry> entries) {
     /** Returns the plan that blocks the operation if its {@link Action.Limit} is used up or it is backing off. */
     public Optional<Plan> checkRateLimit(Operation operation, Timestamp now) {
         Action.Limit limit = operation.action().limit();
-        List<Entry> attempts = entries.reversed().stream()
+        List<Entry> attemptsNewestFirst = entries.reversed().stream()
                 .filter(entry -> entry.result() != Result.RUNNING
                         && entry.operation().hasSameTarget(operation)
                         && entry.endedAt().isYoungerThan(RATE_LIMIT_WINDOW, now))
                 .toList();
-        if (attempts.stream().filter(Entry::wasExecuted).count() >= limit.perHour()) {
+        if (attemptsNewestFirst.stream().filter(Entry::wasExecuted).count() >= limit.perHour()) {
             return Optional.of(new Plan.Refuse(
                     Reason.LIMIT_REACHED, operation.action().label() + ", " + limit.perHour() + " times"));
         }
-        if (attempts.isEmpty()) {
+        if (attemptsNewestFirst.isEmpty()) {
             return Optional.empty();
         }
-        Entry last = attempts.getFirst();
-        Duration backoff = backoffAfter(attempts, operation.action());
-        if (last.endedAt().hasReachedAge(backoff, now)) {
+        Entry newest = attemptsNewestFirst.getFirst();
+        Duration backoff = backoffAfter(attemptsNewestFirst, operation.action());
+        if (newest.endedAt().hasReachedAge(backoff, now)) {
             return Optional.empty();
         }
-        String detail = operation.action().label() + ": " + last.message();
-        return Optional.of(new Plan.Wait(Reason.BACKOFF, detail, last.endedAt().plus(backoff)));
+        String detail = operation.action().label() + ": " + newest.message();
+        return Optional.of(
+                new Plan.Wait(Reason.BACKOFF, detail, newest.endedAt().plus(backoff)));
     }
 
     /** Returns the delay before the next attempt, given the previous attempts, newest first. */
@@ -198,12 +200,17 @@ public record ActionHistory(List<Entry> entries) {
                 .takeWhile(entry -> entry.result() == Result.FAILURE)
                 .count();
         return switch (attempts.getFirst().result()) {
-            case FAILURE -> min(MAX_BACKOFF, base.multipliedBy(1L << Math.min(consecutiveFailures - 1, MAX_DOUBLINGS)));
+            case FAILURE -> exponentialBackoff(base, consecutiveFailures);
             // A procedure that is already under way may retry sooner, so that it is not left half done.
             case CANCELLED ->
                 action.step() == Action.Step.BEGINS ? BACKOFF_AFTER_CANCEL : min(BACKOFF_AFTER_CANCEL, base);
             case RUNNING, SUCCESS, UNKNOWN -> Duration.ZERO;
         };
+    }
+
+    private static Duration exponentialBackoff(Duration base, long failures) {
+        long doublings = Math.min(failures - 1, MAX_DOUBLINGS);
+        return min(MAX_BACKOFF, base.multipliedBy(1L << doublings));
     }
 
     private static Duration min(Duration first, Duration second) {

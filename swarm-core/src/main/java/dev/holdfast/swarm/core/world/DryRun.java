@@ -55,9 +55,11 @@ public record DryRun(World realWorld, HypotheticalLoss loss, World world) {
     /** Adds the predicted result of the query to the simulated world. Does nothing if there is no prediction. */
     @SuppressWarnings("unchecked")
     public <T> DryRun simulateQuery(Query<T> query) {
-        return predictResult(query)
-                .map(value -> update(new Observation.QueryCompleted<>(query, (T) value, world.now(), world.now())))
-                .orElse(this);
+        Optional<?> predicted = predictResult(query);
+        if (predicted.isEmpty()) {
+            return this;
+        }
+        return update(new Observation.QueryCompleted<>(query, (T) predicted.get(), world.now(), world.now()));
     }
 
     private Optional<?> predictResult(Query<?> query) {
@@ -130,22 +132,22 @@ public record DryRun(World realWorld, HypotheticalLoss loss, World world) {
 
     /** Predicts a peer's report. Managers that share a leader are assumed to have this node's state version. */
     private AgentReport withoutLeader(AgentReport actual) {
-        boolean manager = actual.isIn(SwarmState.HAS_LEADER);
-        Set<String> running = realWorld.persistentState().taskMap().services().stream()
+        boolean seesLeader = actual.isIn(SwarmState.HAS_LEADER);
+        Set<String> runningServices = realWorld.persistentState().taskMap().services().stream()
                 .filter(service -> service.runningOn().contains(actual.nodeId()))
                 .map(service -> service.spec().id())
                 .collect(Collectors.toSet());
         AgentReport.SwarmStatus swarm = new AgentReport.SwarmStatus(
-                manager ? Optional.of(SwarmState.NO_LEADER) : actual.swarm().state(),
+                seesLeader ? Optional.of(SwarmState.NO_LEADER) : actual.swarm().state(),
                 actual.swarm().stateMillis(),
                 actual.nodeId(),
                 actual.swarm().nodeAddress(),
                 actual.swarm().clusterId(),
                 /* leaderId= */ Optional.empty(),
-                manager ? realWorld.persistentState().raftState().version() : actual.stateVersion(),
+                seesLeader ? realWorld.persistentState().raftState().version() : actual.stateVersion(),
                 /* lastLogIndex= */ 0);
         AgentReport.Containers containers = new AgentReport.Containers(
-                Optional.of(running), actual.containers().dataLocations());
+                Optional.of(runningServices), actual.containers().dataLocations());
         AgentReport.Healing healing = new AgentReport.Healing(
                 actual.healing().observeOnly(),
                 /* intent= */ Optional.empty(),

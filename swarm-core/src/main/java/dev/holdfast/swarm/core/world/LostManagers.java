@@ -79,8 +79,10 @@ public record LostManagers(
      */
     public record LostManager(String id, String host, Instant since, long epoch) {}
 
+    /** A force by a lost manager that has superseded this node's state. */
     private record DetectedForce(LostManager manager, Instant at) {}
 
+    /** A peer's own latest force, which may or may not affect this node. */
     private record ReportedForce(AgentReport report, long secondsAgo) {}
 
     /** Requests the query that archives spec changes and finds the dropped ones, if this cluster needs it. */
@@ -113,11 +115,15 @@ public record LostManagers(
                 .filter(entry -> entry.result() != Result.FAILURE)
                 .map(entry -> world.now().since(entry.startedAt()));
         Stream<Duration> byOperator = world.persistentState().foreignForce().stream()
-                .filter(force -> world.managers().stream()
-                        .anyMatch(manager -> manager.id().equals(world.nodeId())
-                                && manager.hostname().equals(force.host())))
+                .filter(force -> isOwnHostName(force.host(), world))
                 .map(force -> Duration.between(force.noticedAt(), world.now().wall()));
         return Stream.concat(byAgent, byOperator).min(Comparator.naturalOrder());
+    }
+
+    private static boolean isOwnHostName(String host, World world) {
+        return world.managers().stream()
+                .anyMatch(manager -> manager.id().equals(world.nodeId())
+                        && manager.hostname().equals(host));
     }
 
     LostManagers update(Observation.QueryCompleted<?> completed, SwarmSnapshot snapshot, World world) {
@@ -125,10 +131,8 @@ public record LostManagers(
             return withSuperseded(Optional.empty());
         }
         if (superseded.isPresent() && completed.query().equals(droppedChangesQuery())) {
-            Superseded previous = superseded.get();
-            return world.successfulResult(droppedChangesQuery())
-                    .map(dropped -> withDroppedChanges(previous, dropped))
-                    .orElse(this);
+            Optional<List<DroppedChange>> dropped = world.successfulResult(droppedChangesQuery());
+            return dropped.isPresent() ? withDroppedChanges(superseded.get(), dropped.get()) : this;
         }
         if (!(completed.query() instanceof Query.PollDocker)) {
             return this;
@@ -158,6 +162,7 @@ public record LostManagers(
         return new LostManagers(clusterId, lost, hadLeaderUntil, evicted, forceNoticedAt, latest);
     }
 
+    /** Puts the changes that are still not redeployed into the notice, or ends the notice if there are none. */
     private LostManagers withDroppedChanges(Superseded previous, List<DroppedChange> dropped) {
         // A working quorum may have made changes that the archive missed. So if no dropped change was ever found,
         // the notice stays until an operator dismisses it.
@@ -190,11 +195,13 @@ public record LostManagers(
         return new LostManagers(cluster, stillLost, leaderUntil, /* evicted= */ false, forceNoticedAt, superseded);
     }
 
+    /** Creates the notice, which records whether this node's quorum still had a leader at the time of the force. */
     private LostManagers supersededBy(DetectedForce force, String cluster, Instant now) {
-        boolean quorumWasAlive = evicted
-                || force.at().isBefore(hadLeaderUntil)
-                || (superseded.isPresent() && superseded.get().quorumHadLeader());
-        Superseded notice = new Superseded(force.manager().host(), quorumWasAlive, Optional.empty(), List.of());
+        boolean hadLeaderAtThisForce = evicted || force.at().isBefore(hadLeaderUntil);
+        boolean hadLeaderAtEarlierForce =
+                superseded.isPresent() && superseded.get().quorumHadLeader();
+        Superseded notice = new Superseded(
+                force.manager().host(), hadLeaderAtThisForce || hadLeaderAtEarlierForce, Optional.empty(), List.of());
         return new LostManagers(
                 cluster, List.of(), hadLeaderUntil, /* evicted= */ false, Optional.of(now), Optional.of(notice));
     }
@@ -259,12 +266,14 @@ public record LostManagers(
         }
         AgentReport forcer = latest.get().report();
         Instant forcedAt = world.now().wall().minusSeconds(latest.get().secondsAgo());
-        return returned.stream()
-                .filter(manager -> manager.id().equals(forcer.nodeId()))
-                .findFirst()
-                .filter(manager -> forcedAt.isAfter(manager.since())
-                        || forcer.stateVersion().epoch() > manager.epoch())
-                .map(manager -> new DetectedForce(manager, forcedAt));
+        for (LostManager manager : returned) {
+            if (manager.id().equals(forcer.nodeId())) {
+                boolean forcedWhileLost = forcedAt.isAfter(manager.since())
+                        || forcer.stateVersion().epoch() > manager.epoch();
+                return forcedWhileLost ? Optional.of(new DetectedForce(manager, forcedAt)) : Optional.empty();
+            }
+        }
+        return Optional.empty();
     }
 
     /** Returns the latest force that a peer reports, unless this node has forced since. */
@@ -289,10 +298,15 @@ public record LostManagers(
         if (!evicted) {
             return Optional.empty();
         }
-        return lost.stream()
-                .filter(manager -> isLeader(manager.id(), snapshot) || highestEpoch(world) > manager.epoch())
-                .max(Comparator.comparing(manager -> isLeader(manager.id(), snapshot)))
-                .map(manager -> new DetectedForce(manager, manager.since()));
+        Optional<LostManager> lostLeader = lost.stream()
+                .filter(manager -> isLeader(manager.id(), snapshot))
+                .findFirst();
+        long currentEpoch = highestEpoch(world);
+        Optional<LostManager> lostInEarlierEpoch =
+                lost.stream().filter(manager -> manager.epoch() < currentEpoch).findFirst();
+        Optional<LostManager> forcer = lostLeader.isPresent() ? lostLeader : lostInEarlierEpoch;
+        // The time of the force is unknown, so the time of the loss stands in for it.
+        return forcer.map(manager -> new DetectedForce(manager, manager.since()));
     }
 
     private static boolean hasSameLeader(AgentReport report, SwarmSnapshot snapshot) {

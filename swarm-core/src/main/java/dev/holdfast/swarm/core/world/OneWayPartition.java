@@ -36,7 +36,7 @@ public record OneWayPartition(List<InetAddress> routers, long epochMinute) {
         // The monotonic clock limits the retention too, in case the wall clock was set back.
         boolean expired = started.hasReachedAge(RETENTION, world.now())
                 || toEpochMinute(world.now()) - epochMinute > RETENTION.toMinutes();
-        boolean recordedByThisRun = world.transientState().probeHistory().foundUnreachableRouter();
+        boolean recordedByThisRun = world.transientState().probeHistory().partitionFoundByThisRun();
         return expired || recordedByThisRun ? List.of() : routers;
     }
 

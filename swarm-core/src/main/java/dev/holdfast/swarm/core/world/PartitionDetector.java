@@ -27,18 +27,21 @@ import java.util.stream.Collectors;
  * and then each side of the partition has a leader. So a manager that has lost both the witnesses and another manager
  * must not trust its own leader. That other manager is called a <em>rival</em>.
  *
+ * <p>The detector has these states:
+ *
  * <ol>
- *   <li>Normally only the witnesses are probed, at a slow rate.
- *   <li>When none responds, {@code witnessDeadline} is set, and the other managers are probed too.
- *   <li>After the deadline, each unreachable manager becomes a rival.
- *   <li>A rival is dropped when it follows this node's leader again or is no longer a manager. It is also dropped if
- *       it stays unreachable after a witness is back, because it is then presumed powered off.
+ *   <li><b>Idle:</b> only the witnesses are probed, at a slow rate.
+ *   <li><b>Witnesses failing:</b> no witness responds, so the other managers are probed too. After {@code
+ *       witnessDeadline}, each manager whose probe fails becomes a rival.
+ *   <li><b>Witness back, rivals left:</b> a rival whose port stays silent is presumed powered off, and is dropped.
  * </ol>
+ *
+ * <p>A rival is also dropped when this node's Swarm lists it as a working manager again, or no longer as a manager.
  *
  * @param clusterId the cluster in which this node is a manager, if any
  * @param provenWitnesses the configured witnesses, once one of them has responded. Witnesses that never respond allow
  *     no force
- * @param rivals the rivals, each with the time at which it is presumed powered off if it stays unreachable
+ * @param rivals the rivals, each with the time at which it is presumed powered off if its port stays silent
  * @param witnessDeadline the time from which the witnesses count as lost; absent while one of them responds
  */
 public record PartitionDetector(
@@ -82,7 +85,23 @@ public record PartitionDetector(
 
     /** Returns whether another manager may have forced a new cluster behind a partition. */
     public static boolean hasRival(World world) {
-        return !world.transientState().partition().rivals.isEmpty();
+        return world.transientState().partition().hasRival();
+    }
+
+    private boolean hasRival() {
+        return !rivals.isEmpty();
+    }
+
+    private boolean areWitnessesFailing() {
+        return witnessDeadline.isPresent();
+    }
+
+    private boolean isIdle() {
+        return !areWitnessesFailing() && !hasRival();
+    }
+
+    private boolean isManager() {
+        return clusterId.isPresent();
     }
 
     /**
@@ -90,18 +109,17 @@ public record PartitionDetector(
      * if no local service depends on them, because a manager cannot see the container labels on other hosts.
      */
     public List<PollRequest> pollRequests(World world) {
-        if (clusterId.isEmpty() || !isActive(world)) {
+        if (!isManager() || !isEnabled(world)) {
             return List.of();
         }
-        boolean idle = witnessDeadline.isEmpty() && rivals.isEmpty();
-        Duration interval = idle ? IDLE_PROBE_INTERVAL : ALERT_PROBE_INTERVAL;
+        Duration interval = isIdle() ? IDLE_PROBE_INTERVAL : ALERT_PROBE_INTERVAL;
         List<PollRequest> requests = new ArrayList<>();
         witnessQueries(world).forEach(witness -> requests.add(new PollRequest(witness, interval)));
-        if (idle) {
+        if (isIdle()) {
             return List.copyOf(requests);
         }
         for (Endpoint manager : otherManagers(world)) {
-            if (witnessDeadline.isPresent() || rivals.containsKey(manager)) {
+            if (areWitnessesFailing() || rivals.containsKey(manager)) {
                 requests.add(new PollRequest(new Query.ProbeManagerDirectly(manager), interval));
             }
         }
@@ -115,12 +133,12 @@ public record PartitionDetector(
                 return withPoll(world.docker());
             }
             boolean isProbe = query instanceof Query.ProbeWitness || query instanceof Query.ProbeManagerDirectly;
-            if (isProbe && clusterId.isPresent() && isActive(world)) {
+            if (isProbe && isManager() && isEnabled(world)) {
                 return evaluateProbes(world);
             }
         }
         // After a change of the policy no more probes run, so nothing else would clear the deadline.
-        boolean deadlineObsolete = witnessDeadline.isPresent() && !isActive(world);
+        boolean deadlineObsolete = areWitnessesFailing() && !isEnabled(world);
         return deadlineObsolete ? withoutWitnessDeadline() : this;
     }
 
@@ -148,71 +166,91 @@ public record PartitionDetector(
     }
 
     private PartitionDetector evaluateProbes(World world) {
-        List<String> configured = world.config().heal().effectiveWitnesses().stream()
-                .map(Witness::toString)
-                .toList();
-        List<Optional<Witness.Outcome>> outcomes = witnessQueries(world).stream()
-                .map(query -> world.result(query).map(Witness.ProbeResult::outcome))
-                .toList();
-        // A force needs all witnesses, so reaching one of them rules out a force on the other side.
-        if (outcomes.contains(Optional.of(Witness.Outcome.ANSWERED))) {
-            return new PartitionDetector(
-                    clusterId,
-                    rivals.isEmpty() ? configured : provenWitnesses,
-                    withoutHarmlessRivals(world),
-                    Optional.empty());
+        boolean probesPending = false;
+        for (Query.ProbeWitness query : witnessQueries(world)) {
+            Optional<Witness.ProbeResult> probe = world.result(query);
+            if (probe.isEmpty()) {
+                probesPending = true;
+            } else if (probe.get().outcome() == Witness.Outcome.ANSWERED) {
+                // A force needs all witnesses, so reaching one of them rules out a force on the other side.
+                return withWitnessResponding(world);
+            }
         }
-        boolean probesPending = outcomes.stream().anyMatch(Optional::isEmpty);
-        if (probesPending) {
-            return this;
-        }
-        if (rivals.isEmpty() && !provenWitnesses.equals(configured)) {
+        return probesPending ? this : withWitnessesFailing(world);
+    }
+
+    private PartitionDetector withWitnessResponding(World world) {
+        List<String> proven = hasRival() ? provenWitnesses : configuredWitnesses(world);
+        return new PartitionDetector(
+                clusterId, proven, rivalsWhileWitnessResponds(world), /* witnessDeadline= */ Optional.empty());
+    }
+
+    private PartitionDetector withWitnessesFailing(World world) {
+        if (!hasRival() && !provenWitnesses.equals(configuredWitnesses(world))) {
             // These witnesses have never responded, so their failure is no sign of a partition.
             return withoutWitnessDeadline();
         }
         Timestamp deadline = witnessDeadline.orElse(world.now().plus(WITNESS_TIMEOUT));
-        return new PartitionDetector(clusterId, provenWitnesses, findRivals(deadline, world), Optional.of(deadline));
+        return new PartitionDetector(
+                clusterId, provenWitnesses, rivalsWhileWitnessesFail(deadline, world), Optional.of(deadline));
     }
 
-    /** Returns the rivals while no witness responds. */
-    private Map<Endpoint, Timestamp> findRivals(Timestamp deadline, World world) {
-        boolean witnessesLost = !world.now().isBefore(deadline);
+    private Map<Endpoint, Timestamp> rivalsWhileWitnessesFail(Timestamp deadline, World world) {
+        boolean deadlinePassed = !world.now().isBefore(deadline);
+        Timestamp presumedOffAt = world.now().plus(RIVAL_TIMEOUT);
         Map<Endpoint, Timestamp> next = new HashMap<>(rivals);
         for (Endpoint manager : otherManagers(world)) {
             Optional<ProbeOutcome> probe = world.result(new Query.ProbeManagerDirectly(manager));
-            boolean reachable = probe.equals(Optional.of(ProbeOutcome.ANSWERS));
-            boolean unreachable = probe.isPresent() && !reachable;
-            // The port is checked too, because right after a partition the leader still lists a manager as reachable.
-            if (reachable && followsOwnLeader(world, manager)) {
+            boolean probeSucceeded = probe.equals(Optional.of(ProbeOutcome.ANSWERS));
+            boolean probeFailed = probe.isPresent() && !probeSucceeded;
+            // The probe is needed too, because right after a partition Swarm still lists the manager as working.
+            if (probeSucceeded && isListedAsWorking(manager, world)) {
                 next.remove(manager);
-            } else if (rivals.containsKey(manager) || (witnessesLost && unreachable)) {
+            } else if (rivals.containsKey(manager)) {
                 // While this host is cut off, a rival's silence proves nothing, so its timeout keeps moving ahead.
-                next.merge(manager, world.now().plus(RIVAL_TIMEOUT), Timestamp::later);
+                next.merge(manager, presumedOffAt, Timestamp::later);
+            } else if (deadlinePassed && probeFailed) {
+                next.put(manager, presumedOffAt);
             }
         }
         return Map.copyOf(next);
     }
 
-    /** Drops each rival that follows this node's leader, or that stays unreachable although a witness is back. */
-    private Map<Endpoint, Timestamp> withoutHarmlessRivals(World world) {
+    private Map<Endpoint, Timestamp> rivalsWhileWitnessResponds(World world) {
         Map<Endpoint, Timestamp> next = new HashMap<>(rivals);
-        rivals.forEach((rival, deadline) -> {
+        for (Map.Entry<Endpoint, Timestamp> entry : rivals.entrySet()) {
+            Endpoint rival = entry.getKey();
+            Timestamp presumedOffAt = entry.getValue();
             Optional<Timed<ProbeOutcome>> probe = world.queryResults().get(new Query.ProbeManagerDirectly(rival));
-            boolean presumedOff = probe.isPresent()
-                    && probe.get().value() == ProbeOutcome.SILENT
-                    && !probe.get().receivedAt().isBefore(deadline);
-            if (presumedOff || followsOwnLeader(world, rival)) {
+            if (isListedAsWorking(rival, world)) {
                 next.remove(rival);
-            } else if (probe.isPresent() && probe.get().value() != ProbeOutcome.SILENT) {
-                next.put(rival, probe.get().receivedAt().plus(RESPONSIVE_RIVAL_TIMEOUT));
+            } else if (probe.isPresent()) {
+                Timestamp probedAt = probe.get().receivedAt();
+                boolean timedOut = !probedAt.isBefore(presumedOffAt);
+                if (mayBeRunning(probe.get().value())) {
+                    next.put(rival, probedAt.plus(RESPONSIVE_RIVAL_TIMEOUT));
+                } else if (timedOut) {
+                    next.remove(rival);
+                }
             }
-        });
+        }
         return Map.copyOf(next);
     }
 
-    /** The detector stays active while there is a rival, because changing the policy does not undo its force. */
-    private boolean isActive(World world) {
-        return world.config().heal().mode() == HealMode.GUARDED || !rivals.isEmpty();
+    /** Returns whether the manager accepted the connection, or a firewall or a route seems to hide it. */
+    private static boolean mayBeRunning(ProbeOutcome outcome) {
+        return outcome == ProbeOutcome.ANSWERS || outcome == ProbeOutcome.HIDDEN;
+    }
+
+    private static List<String> configuredWitnesses(World world) {
+        return world.config().heal().effectiveWitnesses().stream()
+                .map(Witness::toString)
+                .toList();
+    }
+
+    /** The detector stays enabled while there is a rival, because changing the policy does not undo its force. */
+    private boolean isEnabled(World world) {
+        return world.config().heal().mode() == HealMode.GUARDED || hasRival();
     }
 
     /**
@@ -221,7 +259,7 @@ public record PartitionDetector(
      */
     private List<Query.ProbeWitness> witnessQueries(World world) {
         return world.config().heal().effectiveWitnesses().stream()
-                .filter(witness -> rivals.isEmpty() || provenWitnesses.contains(witness.toString()))
+                .filter(witness -> !hasRival() || provenWitnesses.contains(witness.toString()))
                 .map(Query.ProbeWitness::new)
                 .toList();
     }
@@ -233,7 +271,11 @@ public record PartitionDetector(
                 .toList();
     }
 
-    private static boolean followsOwnLeader(World world, Endpoint manager) {
+    /**
+     * Returns whether this node's list of managers shows the manager as a reachable Raft member. The list does not
+     * count if the last poll of Docker is stale.
+     */
+    private static boolean isListedAsWorking(Endpoint manager, World world) {
         return world.docker().isFresh(world.now())
                 && world.managers().stream().anyMatch(listed -> listed.isReachable() && listed.hasEndpoint(manager));
     }

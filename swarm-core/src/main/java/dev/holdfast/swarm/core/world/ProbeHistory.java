@@ -8,12 +8,11 @@ import java.net.InetAddress;
 import java.time.Duration;
 import java.util.Collections;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
-import java.util.stream.Collectors;
-import java.util.stream.Stream;
 
 /**
  * The results of probing the other managers since the leader was lost. The conditions for forcing a new cluster use it
@@ -26,15 +25,16 @@ import java.util.stream.Stream;
  *
  * @param managers the history of each manager that is being probed
  * @param provenDetours the detours that worked while the Swarm had a leader
- * @param oneWayPartitionAt when a {@link OneWayPartition} was last detected
- * @param foundUnreachableRouter whether this run of the agent detected that partition, rather than loading it from
- *     disk
+ * @param oneWayPartitionAt when a {@link OneWayPartition} was last detected: VRRP adverts came from a router that
+ *     this host cannot reach
+ * @param partitionFoundByThisRun whether such adverts have arrived since the agent started, as opposed to the router
+ *     being remembered from an earlier run
  */
 public record ProbeHistory(
         Map<Endpoint, ManagerHistory> managers,
         Set<Route> provenDetours,
         Optional<Timestamp> oneWayPartitionAt,
-        boolean foundUnreachableRouter) {
+        boolean partitionFoundByThisRun) {
     static final ProbeHistory EMPTY = new ProbeHistory(Map.of(), Set.of(), Optional.empty(), false);
 
     /** Longer than the gap from a lost packet, shorter than any real outage. */
@@ -133,29 +133,34 @@ public record ProbeHistory(
         if (observation instanceof Observation.QueryCompleted<?> completed) {
             if (completed.query() instanceof Query.ProbeManager(Endpoint manager)
                     && completed.value() instanceof ProbeResult probe) {
-                return withProbe(manager, probe, completed.requestedAt(), world);
+                if (SuspectedQuorumLoss.hasUndoubtedLeader(world)) {
+                    return withDetourIfProven(probe);
+                }
+                return withProbe(manager, probe, completed.requestedAt());
             }
             if (completed.value() instanceof OneWayPartition.UnreachableRouters routers && routers.hasAny()) {
-                return new ProbeHistory(
-                        managers,
-                        provenDetours,
-                        Optional.of(completed.requestedAt()),
-                        foundUnreachableRouter || !routers.advertising().isEmpty());
+                return withOneWayPartition(routers, completed.requestedAt());
             }
         }
         return this;
     }
 
-    private ProbeHistory withProbe(Endpoint manager, ProbeResult probe, Timestamp at, World world) {
-        Optional<Route> detour = probe.detour();
-        if (SuspectedQuorumLoss.hasUndoubtedLeader(world)) {
-            if (detour.isEmpty() || probe.direct() != ProbeOutcome.ANSWERS) {
-                return this;
-            }
-            Set<Route> detours = Stream.concat(provenDetours.stream(), Stream.of(detour.get()))
-                    .collect(Collectors.toUnmodifiableSet());
-            return new ProbeHistory(managers, detours, oneWayPartitionAt, foundUnreachableRouter);
+    private ProbeHistory withOneWayPartition(OneWayPartition.UnreachableRouters routers, Timestamp at) {
+        boolean advertsArriveNow = !routers.advertising().isEmpty();
+        return new ProbeHistory(managers, provenDetours, Optional.of(at), partitionFoundByThisRun || advertsArriveNow);
+    }
+
+    private ProbeHistory withDetourIfProven(ProbeResult probe) {
+        if (probe.detour().isEmpty() || probe.direct() != ProbeOutcome.ANSWERS) {
+            return this;
         }
+        Set<Route> detours = new HashSet<>(provenDetours);
+        detours.add(probe.detour().get());
+        return new ProbeHistory(managers, Set.copyOf(detours), oneWayPartitionAt, partitionFoundByThisRun);
+    }
+
+    private ProbeHistory withProbe(Endpoint manager, ProbeResult probe, Timestamp at) {
+        Optional<Route> detour = probe.detour();
         // Only the Swarm's interface is known to work. A failed probe over an untested bridge or VPN proves nothing.
         boolean overUnprovenDetour = detour.isPresent() && !provenDetours.contains(detour.get());
         Map<Endpoint, ManagerHistory> next = new HashMap<>(managers);
@@ -175,6 +180,6 @@ public record ProbeHistory(
 
     private ProbeHistory withManagers(Map<Endpoint, ManagerHistory> next) {
         return new ProbeHistory(
-                Collections.unmodifiableMap(next), provenDetours, oneWayPartitionAt, foundUnreachableRouter);
+                Collections.unmodifiableMap(next), provenDetours, oneWayPartitionAt, partitionFoundByThisRun);
     }
 }

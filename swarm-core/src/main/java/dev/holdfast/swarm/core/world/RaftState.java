@@ -4,6 +4,7 @@ import dev.holdfast.swarm.core.cluster.ClusterFacts;
 import dev.holdfast.swarm.core.cluster.Manager;
 import dev.holdfast.swarm.core.cluster.SwarmNode;
 import dev.holdfast.swarm.core.cluster.SwarmSnapshot;
+import dev.holdfast.swarm.core.peer.AgentReport;
 import dev.holdfast.swarm.core.peer.StateVersion;
 import dev.holdfast.swarm.core.time.Timed;
 import dev.holdfast.swarm.core.time.Timestamp;
@@ -12,7 +13,8 @@ import java.util.Optional;
 
 /**
  * Identifies the Raft state on this node's disk and records how recent it is. Agents compare their state
- * versions so that only the manager with the newest state forces a new cluster.
+ * versions so that only the manager with the newest state runs {@code docker swarm init --force-new-cluster} (a
+ * "force").
  *
  * <p>The version's <em>epoch</em> counts the forces in the history of the state. It advances in two cases only:
  * this node is the leader after a force here, or this node is a Raft member whose leader's agent reported that
@@ -21,7 +23,7 @@ import java.util.Optional;
  *
  * @param nodeId the node that has the state, or had it last
  * @param clusterId the cluster that the state belongs to; blank, like the node id, until Docker has reported it
- * @param version the epoch and the Raft index
+ * @param version the epoch, and the Raft index as Docker's API shows it
  * @param lastLogIndex the last index in the Raft log on disk when this node last had a leader; 0 until the log is
  *     first read
  */
@@ -72,20 +74,20 @@ public record RaftState(String nodeId, String clusterId, StateVersion version, l
         boolean sameIdentity = snapshot.nodeId().equals(nodeId) && (clusterId.isEmpty() || cluster.equals(clusterId));
         RaftState previous = sameIdentity ? this : INITIAL;
         Optional<Long> indexOnDisk = findIndexOnDisk(poll, world);
-        long epoch = Math.max(
-                previous.version.epoch(),
-                snapshot.selfIsLeader() ? ownEpoch(poll, world) : epochOfLeader(poll, cluster, world.peers()));
+        long observedEpoch =
+                snapshot.selfIsLeader() ? ownEpoch(poll, world) : epochOfLeader(poll, cluster, world.peers());
+        long epoch = Math.max(previous.version.epoch(), observedEpoch);
         // A force may continue from older state, so the index of the previous epoch does not carry over.
-        long index = epoch > previous.version.epoch() ? 0 : previous.version.index();
+        long rememberedIndex = epoch > previous.version.epoch() ? 0 : previous.version.index();
         if (indexOnDisk.isPresent() && world.docker().isSoleManager()) {
             // If a sole manager was restored from a backup, the remembered index is too high. Managers that join
             // later would get the true index, and their state would wrongly seem older than this one.
-            index = Math.min(index, indexOnDisk.get());
+            rememberedIndex = Math.min(rememberedIndex, indexOnDisk.get());
         }
         return new RaftState(
                 snapshot.nodeId(),
                 cluster,
-                new StateVersion(epoch, Math.max(index, snapshot.raftIndex())),
+                new StateVersion(epoch, Math.max(rememberedIndex, snapshot.raftIndex())),
                 indexOnDisk.orElse(previous.lastLogIndex));
     }
 
@@ -121,16 +123,18 @@ public record RaftState(String nodeId, String clusterId, StateVersion version, l
         if (leader.isEmpty() || !isRaftMember) {
             return 0;
         }
+        Optional<KnownPeers.Peer> leaderAgent = peers.findByManager(leader.get());
         // A report from after the poll might include a later force, whose state this node has not received.
-        return peers.findByManager(leader.get())
-                .filter(peer -> !poll.requestedAt().isBefore(peer.reportedAt()))
-                .map(KnownPeers.Peer::report)
-                .filter(report -> report.nodeId().equals(leader.get().id())
-                        && report.swarm().clusterId().equals(cluster)
-                        && report.seesLeader())
-                .map(report -> report.stateVersion().epoch())
-                .filter(epoch -> epoch <= StateVersion.MAX_EPOCH)
-                .orElse(0L);
+        if (leaderAgent.isEmpty()
+                || poll.requestedAt().isBefore(leaderAgent.get().reportedAt())) {
+            return 0;
+        }
+        AgentReport report = leaderAgent.get().report();
+        boolean matchesPoll = report.nodeId().equals(leader.get().id())
+                && report.swarm().clusterId().equals(cluster)
+                && report.seesLeader();
+        long epoch = report.stateVersion().epoch();
+        return matchesPoll && epoch <= StateVersion.MAX_EPOCH ? epoch : 0;
     }
 
     private static RaftState withoutData(String nodeId, String clusterId) {

@@ -19,6 +19,7 @@ import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.NavigableMap;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
@@ -52,9 +53,13 @@ public record TaskMap(
     /** The leader may list a node that has left as ready for this long. */
     private static final Duration STALE_READY_TIME = Duration.ofMinutes(1);
 
-    private static final Duration RECENT_FAILURE = Duration.ofMinutes(10);
+    /** A task that failed this shortly before the service's latest task change counts as a recent failure. */
+    private static final Duration RECENT_FAILURE_WINDOW = Duration.ofMinutes(10);
+
     private static final Set<TaskState> STARTING_STATES =
             Set.of(TaskState.ASSIGNED, TaskState.ACCEPTED, TaskState.PREPARING, TaskState.READY, TaskState.STARTING);
+
+    /** The number of removed services whose data nodes are retained. */
     private static final int MAX_REMOVED_SERVICES = 100;
 
     /** A node chooses its own host name, so the name may be unsafe in a placement constraint or a shell command. */
@@ -127,9 +132,12 @@ public record TaskMap(
          * seem to exclude, Holdfast has misread a constraint and treats every node as allowed.
          */
         public boolean isAllowedOn(String node) {
-            return eligibleNodes.isEmpty()
-                    || eligibleNodes.get().contains(node)
-                    || (!spec.isPinned() && !eligibleNodes.get().containsAll(runningOn));
+            if (eligibleNodes.isEmpty() || eligibleNodes.get().contains(node)) {
+                return true;
+            }
+            boolean runsOnExcludedNode = !eligibleNodes.get().containsAll(runningOn);
+            // A pin is Holdfast's own constraint, so a pinned service gets no such exception.
+            return runsOnExcludedNode && !spec.isPinned();
         }
     }
 
@@ -160,9 +168,10 @@ public record TaskMap(
 
     TaskMap update(Query<?> completedQuery, World world) {
         boolean isPoll = completedQuery instanceof Query.PollDocker;
-        if (!isPoll
-                && !(completedQuery instanceof Query.ListServices)
-                && !(completedQuery instanceof Query.ListTaskContainers)) {
+        boolean affectsMap = isPoll
+                || completedQuery instanceof Query.ListServices
+                || completedQuery instanceof Query.ListTaskContainers;
+        if (!affectsMap) {
             return this;
         }
         SwarmSnapshot snapshot = world.docker().snapshotWithLeader().orElse(null);
@@ -172,12 +181,13 @@ public record TaskMap(
         }
         Map<String, Node> newNodes = buildNodes(snapshot.nodes(), world.now().wall());
         TaskMap withNewNodes = new TaskMap(snapshot.nodeId(), newNodes, services, dataNodes);
-        // A poll only brings news about nodes. If there is none, the costly steps below are skipped.
+        // A poll lists only nodes. If they are unchanged, the costly steps below are skipped.
         if (isPoll && withNewNodes.equals(this)) {
             return this;
         }
         List<Service> newServices = withNewNodes.buildServices(workload, snapshot, world);
-        Map<String, DataNodes> newDataNodes = buildDataNodes(workload, newServices, withNewNodes);
+        Map<String, DataNodes> newDataNodes = new TreeMap<>(dataNodesOfRemovedServices(workload));
+        newDataNodes.putAll(buildDataNodes(workload, newServices, withNewNodes));
         TaskMap next = new TaskMap(snapshot.nodeId(), newNodes, newServices, newDataNodes);
         return next.equals(this) ? this : next;
     }
@@ -221,38 +231,48 @@ public record TaskMap(
         return previous.address();
     }
 
+    /** Builds the new services. It is called on a map that has the new nodes, but still the previous services. */
     private List<Service> buildServices(Workload workload, SwarmSnapshot snapshot, World world) {
         Placements placements = Placements.of(workload, snapshot.nodes());
-        Map<String, Set<String>> eligible = placements.eligibleNodes();
+        Map<String, Set<String>> eligibleNodesById = placements.eligibleNodes();
         Map<String, Map<String, DataLocation>> reports = dataLocations(world);
         Map<String, Service> previousById = new HashMap<>();
         services.forEach(service -> previousById.put(service.spec().id(), service));
         var tasksOf = SwarmTask.byService(workload.tasks());
+        boolean thisNodeIsActive = snapshot.self().filter(SwarmNode::isActive).isPresent();
+
         List<Service> result = new ArrayList<>();
-        for (Placements.Service service : placements.services()) {
-            SwarmService spec = service.spec();
-            Service previous = previousById.get(spec.id());
-            Set<String> running = Set.copyOf(service.nodeIds());
-            DataLocation reported = findDataLocation(spec.id(), running, reports)
-                    .orElse(previous == null ? DataLocation.NONE : previous.dataLocation());
+        for (Placements.Service placed : placements.services()) {
+            SwarmService spec = placed.spec();
+            List<SwarmTask> tasks = tasksOf.apply(spec);
+            Set<String> runningOn = Set.copyOf(placed.nodeIds());
+            Optional<Service> previous = Optional.ofNullable(previousById.get(spec.id()));
+            Optional<Set<String>> eligibleNodes = Optional.ofNullable(eligibleNodesById.get(spec.id()));
+
+            DataLocation previousLocation = previous.map(Service::dataLocation).orElse(DataLocation.NONE);
+            DataLocation location =
+                    findDataLocation(spec.id(), runningOn, reports).orElse(previousLocation);
             boolean mayStartHere =
-                    eligible.getOrDefault(spec.id(), nodes.keySet()).contains(nodeId)
-                            && snapshot.self().filter(SwarmNode::isActive).isPresent();
-            if (running.isEmpty()
-                    && previous != null
-                    && hasJustLostNode(previous, world.now().wall())) {
-                // If the quorum is lost before Swarm reschedules the service, the service must still count as one
-                // that a heal would bring back.
-                running = previous.runningOn();
-            }
+                    thisNodeIsActive && eligibleNodes.orElse(nodes.keySet()).contains(nodeId);
             result.add(new Service(
-                    spec.toPersistentForm(hasLocalData(spec, reported, mayStartHere), hasFinished(tasksOf.apply(spec))),
-                    running,
-                    startingNodes(tasksOf.apply(spec)),
-                    Optional.ofNullable(eligible.get(spec.id())),
-                    reported));
+                    spec.toPersistentForm(hasLocalData(spec, location, mayStartHere), hasFinished(tasks)),
+                    runningOrJustLostNodes(runningOn, previous, world.now().wall()),
+                    startingNodes(tasks),
+                    eligibleNodes,
+                    location));
         }
         return List.copyOf(result);
+    }
+
+    /**
+     * Returns the nodes that run the service, or its previous nodes if it has just gone down with one of them. If the
+     * quorum is lost before Swarm reschedules the service, it must still count as one that a heal would bring back.
+     */
+    private Set<String> runningOrJustLostNodes(Set<String> runningOn, Optional<Service> previous, Instant now) {
+        if (runningOn.isEmpty() && previous.isPresent() && hasJustLostNode(previous.get(), now)) {
+            return previous.get().runningOn();
+        }
+        return runningOn;
     }
 
     /** Returns the most restrictive data location that any of the given nodes reports for the service. */
@@ -319,7 +339,7 @@ public record TaskMap(
         Instant latest = tasks.stream()
                 .map(SwarmTask::timestamp)
                 .reduce(Instant.EPOCH, BinaryOperator.maxBy(Instant::compareTo));
-        if (tasks.stream().anyMatch(task -> task.hasFailedSince(latest.minus(RECENT_FAILURE)))) {
+        if (tasks.stream().anyMatch(task -> task.hasFailedSince(latest.minus(RECENT_FAILURE_WINDOW)))) {
             return Set.of();
         }
         return tasks.stream()
@@ -328,29 +348,41 @@ public record TaskMap(
                 .collect(Collectors.toSet());
     }
 
-    /** Updates the data nodes of each replicated service with local data, and retains those of removed services. */
-    private Map<String, DataNodes> buildDataNodes(Workload workload, List<Service> activeServices, TaskMap next) {
+    /** Returns the data nodes of services that no longer exist, whose volumes a new deployment would use again. */
+    private Map<String, DataNodes> dataNodesOfRemovedServices(Workload workload) {
+        NavigableMap<String, DataNodes> removed = new TreeMap<>(dataNodes);
+        for (SwarmService existing : workload.services()) {
+            removed.remove(existing.name());
+        }
+        while (removed.size() > MAX_REMOVED_SERVICES) {
+            removed.pollLastEntry();
+        }
+        return removed;
+    }
+
+    /** Returns the updated data nodes of each replicated service with local data. */
+    private Map<String, DataNodes> buildDataNodes(Workload workload, List<Service> newServices, TaskMap withNewNodes) {
         Map<String, Boolean> hasLocalDataById = new HashMap<>();
-        activeServices.forEach(service ->
-                hasLocalDataById.put(service.spec().id(), service.spec().localData()));
-        Map<String, String> newHostNames = mapHostNamesTo(next);
-        var tasksOf = SwarmTask.byService(workload.tasks().stream()
-                .filter(task -> next.nodes.containsKey(task.nodeId()))
-                .toList());
-        Map<String, DataNodes> removed = new TreeMap<>(dataNodes);
+        for (Service service : newServices) {
+            hasLocalDataById.put(service.spec().id(), service.spec().localData());
+        }
+        Map<String, String> newHostNames = mapHostNamesTo(withNewNodes);
+        List<SwarmTask> tasksOnListedNodes = workload.tasks().stream()
+                .filter(task -> withNewNodes.nodes.containsKey(task.nodeId()))
+                .toList();
+        var tasksOf = SwarmTask.byService(tasksOnListedNodes);
+
         Map<String, DataNodes> result = new TreeMap<>();
         for (SwarmService spec : workload.services()) {
-            DataNodes previous = Objects.requireNonNullElse(removed.remove(spec.name()), DataNodes.EMPTY);
             boolean replicated = spec.replicas() >= 0;
-            if (replicated && hasLocalDataById.getOrDefault(spec.id(), spec.localData())) {
-                result.put(
-                        spec.name(),
-                        previous.withRenamedHosts(newHostNames).update(spec, tasksOf.apply(spec), next::hostOf));
+            // A service that is scaled to zero is not among the new services, so its spec decides.
+            boolean hasLocalData = hasLocalDataById.getOrDefault(spec.id(), spec.localData());
+            if (replicated && hasLocalData) {
+                DataNodes previous =
+                        dataNodes.getOrDefault(spec.name(), DataNodes.EMPTY).withRenamedHosts(newHostNames);
+                result.put(spec.name(), previous.update(spec, tasksOf.apply(spec), withNewNodes::hostOf));
             }
         }
-        removed.entrySet().stream()
-                .limit(MAX_REMOVED_SERVICES)
-                .forEach(entry -> result.put(entry.getKey(), entry.getValue()));
         return result;
     }
 

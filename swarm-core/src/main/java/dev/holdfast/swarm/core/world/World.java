@@ -23,8 +23,8 @@ import java.util.Optional;
 import java.util.stream.Stream;
 
 /**
- * An immutable snapshot of everything that the healer knows. Rules, the gate and findings are pure functions of
- * it, and {@link #update} derives the next snapshot from an {@link Observation}.
+ * An immutable snapshot of everything that the healer knows. All its decisions, safety checks and findings are pure
+ * functions of the snapshot, and {@link #update} derives the next snapshot from an {@link Observation}.
  *
  * @param now the time of the snapshot
  * @param config the configuration in effect
@@ -66,8 +66,13 @@ public record World(
         if (docker.isOutdatedPoll(observation)) {
             return this;
         }
+        return withObservedState(observation).withDerivedState(observation);
+    }
+
+    /** Updates the components that depend only on the observation. */
+    private World withObservedState(Observation observation) {
         Timestamp time = observation instanceof Observation.Tick tick ? tick.now() : now;
-        World next = new World(
+        return new World(
                 time,
                 observation instanceof Observation.ConfigReloaded reloaded ? reloaded.config() : config,
                 responsibilities.update(observation, time),
@@ -77,18 +82,23 @@ public record World(
                 docker.update(observation),
                 persistentState,
                 transientState);
-        // The derived state is updated second. Each of its parts sees the new values of the components above, but the
-        // old values of all derived state, so the order among those parts does not matter.
+    }
+
+    /**
+     * Updates the derived state. Each of its parts sees the new observed state, but the old values of all derived
+     * state, so the order among those parts does not matter.
+     */
+    private World withDerivedState(Observation observation) {
         return new World(
-                time,
-                next.config,
-                next.responsibilities,
-                next.peers,
-                next.queryResults,
-                next.history,
-                next.docker,
-                persistentState.update(observation, next),
-                transientState.update(observation, next));
+                now,
+                config,
+                responsibilities,
+                peers,
+                queryResults,
+                history,
+                docker,
+                persistentState.update(observation, this),
+                transientState.update(observation, this));
     }
 
     /** Returns how well this host can serve its virtual addresses. */

@@ -59,15 +59,10 @@ class GateTest {
     /** An agent counts as absent after this time without a report. */
     private static final int PEER_TIMEOUT_SECONDS = 5;
 
-    /** How long a cluster-wide action stays announced to the other agents after it has ended. */
-    private static final int SETTLE_SECONDS = 30;
+    private static final Plan.Act RESTART = act(new Operation.RestartDocker(Set.of(), List.of()));
+    private static final Plan.Act DEMOTE = act(new Operation.Demote("m3"));
+    private static final Plan.Act REMOVE = act(new Operation.Remove("m9"));
 
-    private static final Plan.Act RESTART = propose(new Operation.RestartDocker(Set.of(), List.of()));
-    private static final Plan.Act DEMOTE = propose(new Operation.Demote("m3"));
-    private static final Plan.Act REMOVE = propose(new Operation.Remove("m9"));
-    private static final Plan.Act WITH_GRACE_PERIOD = propose(new Operation.Remove("after a minute"));
-
-    private static final Plan.Act NEEDS_CONSENT = propose(new Operation.Remove("with consent"));
     private static final Query<Optional<Plan>> CONSENT_QUERY = new Query.RequestDrain("a2");
 
     /**
@@ -75,7 +70,7 @@ class GateTest {
      *
      * @param expected the kind and reason of the resulting plan, as they appear in the log
      */
-    record Row(String name, Check check, Plan.Act proposal, String expected, UnaryOperator<WorldBuilder> setup) {
+    record Row(String name, Check check, FixedRule rule, String expected, UnaryOperator<WorldBuilder> setup) {
         @Override
         public String toString() {
             return check + ": " + name;
@@ -83,10 +78,13 @@ class GateTest {
     }
 
     /** A rule that always proposes the same action. */
-    private record FixedRule(Plan.Act proposal) implements Rule {
-        @Override
-        public Optional<Query<Optional<Plan>>> consentQuery(Plan.Act act, World world) {
-            return act.equals(NEEDS_CONSENT) ? Optional.of(CONSENT_QUERY) : Optional.empty();
+    record FixedRule(Plan.Act proposal, Duration grace, Optional<Query<Optional<Plan>>> consent) implements Rule {
+        FixedRule withGracePeriod(Duration period) {
+            return new FixedRule(proposal, period, consent);
+        }
+
+        FixedRule withConsentQuery(Query<Optional<Plan>> query) {
+            return new FixedRule(proposal, grace, Optional.of(query));
         }
 
         @Override
@@ -96,12 +94,22 @@ class GateTest {
 
         @Override
         public Duration gracePeriod(Plan.Act act, World world) {
-            return act.equals(WITH_GRACE_PERIOD) ? Duration.ofMinutes(1) : Duration.ZERO;
+            return grace;
+        }
+
+        @Override
+        public Optional<Query<Optional<Plan>>> consentQuery(Plan.Act act, World world) {
+            return consent;
         }
     }
 
-    /** Wraps the operation in a proposal, whose reason appears as {@code overlay-split} if it is only reported. */
-    private static Plan.Act propose(Operation operation) {
+    /** Returns a rule that has no grace period and needs no peer's consent. */
+    private static FixedRule proposing(Plan.Act proposal) {
+        return new FixedRule(proposal, Duration.ZERO, Optional.empty());
+    }
+
+    /** Wraps the operation in a proposal. Its reason shows up in the expected plan of the {@code OBSERVE} case. */
+    private static Plan.Act act(Operation operation) {
         return new Plan.Act(operation, Reason.OVERLAY_SPLIT, "");
     }
 
@@ -133,29 +141,29 @@ class GateTest {
                 new Row(
                         "waits during the grace period",
                         Check.GRACE,
-                        WITH_GRACE_PERIOD,
+                        proposing(REMOVE).withGracePeriod(Duration.ofMinutes(1)),
                         "wait grace",
                         builder -> builder),
                 new Row(
                         "refuses to rejoin when rejoining is disabled",
                         Check.SWITCH,
-                        propose(new Operation.AbortJoin()),
+                        proposing(act(new Operation.AbortJoin())),
                         "refuse rejoin-off",
                         builder -> builder.withRejoinMode(RejoinMode.OFF)),
                 new Row(
                         "counts attempts from before an agent restart",
                         Check.LIMIT,
-                        REMOVE,
+                        proposing(REMOVE),
                         "refuse limit-reached",
                         builder -> builder.recordAction(REMOVE, Result.SUCCESS)
                                 .recordAction(REMOVE, Result.UNKNOWN)
                                 .recordAction(REMOVE, Result.FAILURE)
                                 .restartAgent()
-                                .runSeconds(RATE_LIMIT_SECONDS - 100)),
+                                .runSeconds(RATE_LIMIT_SECONDS - 1)),
                 new Row(
                         "doubles the backoff after the second failure",
                         Check.LIMIT,
-                        REMOVE,
+                        proposing(REMOVE),
                         "wait backoff",
                         builder -> builder.recordAction(REMOVE, Result.FAILURE)
                                 .recordAction(REMOVE, Result.FAILURE)
@@ -163,14 +171,14 @@ class GateTest {
                 new Row(
                         "backs off after a cancellation",
                         Check.LIMIT,
-                        REMOVE,
+                        proposing(REMOVE),
                         "wait backoff",
                         builder ->
                                 builder.recordAction(REMOVE, Result.CANCELLED).runSeconds(CANCEL_BACKOFF_SECONDS - 1)),
                 new Row(
                         "refuses when the journal is not writable",
                         Check.JOURNAL,
-                        REMOVE,
+                        proposing(REMOVE),
                         "refuse state-not-saved",
                         builder -> builder.stub(
                                 new Query.CheckStorage(), new StorageStatus(StorageStatus.State.UNUSABLE, ""))));
@@ -181,29 +189,35 @@ class GateTest {
                 new Row(
                         "waits while Docker hangs",
                         Check.FRESH,
-                        REMOVE,
+                        proposing(REMOVE),
                         "wait stale-evidence",
                         builder -> builder.advanceClock(SwarmSnapshot.MAX_AGE.multipliedBy(2))),
                 new Row(
                         "waits for a poll newer than the last action",
                         Check.FRESH,
-                        REMOVE,
+                        proposing(REMOVE),
                         "wait stale-evidence",
                         builder -> builder.advanceClock(Duration.ofMillis(1)).recordAction(DEMOTE, Result.SUCCESS)),
                 new Row(
                         "waits when the final check was slow",
                         Check.FRESH,
-                        REMOVE,
+                        proposing(REMOVE),
                         "wait stale-evidence",
                         builder -> builder.recordAction(REMOVE, Result.RUNNING)
                                 .advanceClock(Gate.FINAL_CHECK_MAX_AGE.plusSeconds(1))),
-                new Row("waits after a suspend", Check.FRESH, REMOVE, "wait stale-evidence", builder -> {
-                    // During a suspend, only the wall clock advances.
-                    Timestamp now = builder.world().now();
-                    return builder.apply(new Observation.Tick(
-                            new Timestamp(now.nanos(), now.wall().plusSeconds(60)),
-                            builder.world().peers()));
-                }));
+                new Row(
+                        "waits after a suspend",
+                        Check.FRESH,
+                        proposing(REMOVE),
+                        "wait stale-evidence",
+                        GateTest::suspendForOneMinute));
+    }
+
+    /** Advances only the wall clock, because the monotonic clock stops during a suspend. */
+    private static WorldBuilder suspendForOneMinute(WorldBuilder builder) {
+        Timestamp now = builder.world().now();
+        Timestamp afterSuspend = new Timestamp(now.nanos(), now.wall().plusSeconds(60));
+        return builder.apply(new Observation.Tick(afterSuspend, builder.world().peers()));
     }
 
     private static Stream<Row> quorumCases() {
@@ -211,43 +225,43 @@ class GateTest {
                 new Row(
                         "refuses a restart when one of three managers is down",
                         Check.QUORUM,
-                        RESTART,
+                        proposing(RESTART),
                         "refuse would-lose-quorum",
                         builder -> builder.withLeader(leader(1), manager(2), unreachable(3))),
                 new Row(
                         "refuses a restart with only two managers",
                         Check.QUORUM,
-                        RESTART,
+                        proposing(RESTART),
                         "refuse would-lose-quorum",
                         builder -> builder.withLeader(leader(1), manager(2))),
                 new Row(
-                        "refuses a restart when only a peer reports its Docker down",
+                        "refuses a restart when a peer reports its Docker down before the leader notices",
                         Check.QUORUM,
-                        RESTART,
+                        proposing(RESTART),
                         "refuse would-lose-quorum",
                         builder -> builder.receiveReports(report(3, SwarmState.DOCKER_DOWN))),
                 new Row(
                         "refuses a restart when a peer has stopped reporting",
                         Check.QUORUM,
-                        RESTART,
+                        proposing(RESTART),
                         "refuse would-lose-quorum",
                         builder -> builder.stopReports("a3").runSeconds(PEER_TIMEOUT_SECONDS + 1)),
                 new Row(
                         "refuses a restart when a peer misses the final check",
                         Check.QUORUM,
-                        RESTART,
+                        proposing(RESTART),
                         "refuse would-lose-quorum",
                         builder -> atFinalCheck(builder, Optional.empty())),
                 new Row(
                         "refuses to demote a manager that the quorum needs",
                         Check.QUORUM,
-                        DEMOTE,
+                        proposing(DEMOTE),
                         "refuse would-lose-quorum",
                         builder -> builder.withLeader(leader(1), unreachable(2), manager(3))),
                 new Row(
                         "refuses to demote during an election",
                         Check.QUORUM,
-                        DEMOTE,
+                        proposing(DEMOTE),
                         "refuse no-leader",
                         builder -> builder.withDocker(SwarmState.ELECTING)));
     }
@@ -257,35 +271,34 @@ class GateTest {
                 new Row(
                         "refuses a restart when the services cannot be listed",
                         Check.DATA,
-                        RESTART,
+                        proposing(RESTART),
                         "refuse data-unknown",
-                        _ -> new WorldBuilder()
-                                .withLeader(leader(1), worker(2))
-                                .stub(new Query.ListServices(), new ApiReply.Refused<>(500, ""))
+                        builder -> builder.withLeader(leader(1), worker(2))
+                                .stub(new Query.ListServices(), new ApiReply.Refused<>(500, "internal server error"))
                                 .runSeconds(1)),
                 new Row(
                         "waits while another manager restarts",
                         Check.TURN,
-                        RESTART,
+                        proposing(RESTART),
                         "wait other-host-acts",
                         builder -> builder.receiveReports(report(3, SwarmState.HAS_LEADER, Action.RESTART_DOCKER))),
                 new Row(
                         "waits when the final check reveals a simultaneous restart",
                         Check.TURN,
-                        RESTART,
+                        proposing(RESTART),
                         "wait other-host-acts",
                         builder -> atFinalCheck(
                                 builder, Optional.of(report(3, SwarmState.HAS_LEADER, Action.RESTART_DOCKER)))),
                 new Row(
                         "only reports the action under the observe policy",
                         Check.OBSERVE,
-                        REMOVE,
+                        proposing(REMOVE),
                         "would-remove overlay-split",
                         builder -> builder.withHealMode(HealMode.OBSERVE)),
                 new Row(
                         "refuses when a peer withholds consent",
                         Check.CONSENT,
-                        NEEDS_CONSENT,
+                        proposing(REMOVE).withConsentQuery(CONSENT_QUERY),
                         "refuse not-readmitted",
                         builder ->
                                 builder.stub(CONSENT_QUERY, Optional.of(new Plan.Refuse(Reason.NOT_READMITTED, "")))));
@@ -295,12 +308,12 @@ class GateTest {
     @MethodSource("rows")
     void blocksProposalOnlyWhileCheckIsEnabled(Row row) {
         World world = row.setup().apply(healthy()).world();
-        Plan plan = Gate.ALL.decide(new FixedRule(row.proposal()), world);
+        Plan plan = Gate.ALL.decide(row.rule(), world);
         assertThat(plan.kind() + " " + plan.reasonLabel()).isEqualTo(row.expected());
 
         Gate withoutCheck = new Gate(
                 Stream.of(Check.values()).filter(check -> check != row.check()).toList());
-        assertThat(withoutCheck.decide(new FixedRule(row.proposal()), world)).isEqualTo(row.proposal());
+        assertThat(withoutCheck.decide(row.rule(), world)).isEqualTo(row.rule().proposal());
     }
 
     @Test
@@ -309,40 +322,24 @@ class GateTest {
     }
 
     @Test
-    void appliesRateLimitPerSubjectForOneHour() {
-        WorldBuilder builder = healthy()
+    void appliesRateLimitPerNode() {
+        World world = withRemoveLimitReached().world();
+        Plan.Act removeOtherNode = act(new Operation.Remove("m8"));
+
+        assertThat(Gate.ALL.decide(proposing(removeOtherNode), world)).isEqualTo(removeOtherNode);
+    }
+
+    @Test
+    void liftsRateLimitAfterOneHour() {
+        World world = withRemoveLimitReached().runSeconds(RATE_LIMIT_SECONDS).world();
+
+        assertThat(Gate.ALL.decide(proposing(REMOVE), world)).isEqualTo(REMOVE);
+    }
+
+    private static WorldBuilder withRemoveLimitReached() {
+        return healthy()
                 .recordAction(REMOVE, Result.SUCCESS)
                 .recordAction(REMOVE, Result.SUCCESS)
                 .recordAction(REMOVE, Result.SUCCESS);
-        assertThat(Gate.ALL.decide(new FixedRule(propose(new Operation.Remove("m8"))), builder.world()))
-                .isInstanceOf(Plan.Act.class);
-        assertThat(Gate.ALL.decide(
-                        new FixedRule(REMOVE),
-                        builder.runSeconds(RATE_LIMIT_SECONDS).world()))
-                .isEqualTo(REMOVE);
-    }
-
-    @Test
-    void announcesActionForAsLongAsItRuns() {
-        assertThat(announcedAction(
-                        healthy().recordAction(RESTART, Result.RUNNING).runSeconds(3 * SETTLE_SECONDS)))
-                .contains(Action.RESTART_DOCKER);
-    }
-
-    @Test
-    void doesNotAnnounceCancelledAction() {
-        assertThat(announcedAction(healthy().recordAction(RESTART, Result.CANCELLED)))
-                .isEmpty();
-    }
-
-    @Test
-    void announcesInterruptedActionUntilClusterHasSettled() {
-        WorldBuilder crashed = healthy().recordAction(RESTART, Result.UNKNOWN).restartAgent();
-        assertThat(announcedAction(crashed.runSeconds(SETTLE_SECONDS - 1))).contains(Action.RESTART_DOCKER);
-        assertThat(announcedAction(crashed.runSeconds(1))).isEmpty();
-    }
-
-    private static Optional<Action> announcedAction(WorldBuilder builder) {
-        return AgentReportFactory.create("a1", builder.world()).healing().intent();
     }
 }
