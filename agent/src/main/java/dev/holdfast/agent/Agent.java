@@ -12,8 +12,9 @@ import dev.holdfast.agent.api.http.HttpPages;
 import dev.holdfast.agent.api.http.ServerSentEvents;
 import dev.holdfast.agent.api.http.StatusPageFeed;
 import dev.holdfast.agent.cluster.AddressFollower;
-import dev.holdfast.agent.cluster.ClusterHost;
+import dev.holdfast.agent.cluster.AdvertSenders;
 import dev.holdfast.agent.cluster.ClusterSettings;
+import dev.holdfast.agent.cluster.ClusterVrrpBridge;
 import dev.holdfast.agent.cluster.Maintenance;
 import dev.holdfast.agent.cluster.PeerChannelWiring;
 import dev.holdfast.agent.cluster.heal.HealEventForwarder;
@@ -154,7 +155,7 @@ public final class Agent {
     /** Runs the healer, which is the loop that monitors and repairs the Swarm, while {@code swarm.enabled} is set. */
     private final SwarmSupervisor swarm;
     /** Holds the agents' shared member list, and configures the VRRP engine from that list and the file. */
-    private final ClusterHost cluster;
+    private final ClusterVrrpBridge cluster;
 
     private final PeerChannelWiring peers;
     /** Merges the values of {@code holdfast set} with the file, and passes the result to alerts and healing. */
@@ -220,7 +221,7 @@ public final class Agent {
                 timers::recordDockerRequest,
                 this::otherAgents,
                 this::competingMasters);
-        this.cluster = new ClusterHost(
+        this.cluster = new ClusterVrrpBridge(
                 engine, config, () -> Path.of(configStatus.file()), swarm::healer, serviceAddresses, stateDir);
         this.peers = new PeerChannelWiring(mastership::isMaster, swarm::healer, this::handlePeerRequest, cluster);
         this.maintenance = new Maintenance(stateDir, cluster, engine, peers);
@@ -582,7 +583,7 @@ public final class Agent {
         return queryInstances().orElse(List.of()).stream()
                 .flatMap(instance -> instance.rival().stream()
                         .map(rival ->
-                                ClusterHost.withScope(rival, instance.spec().interfaceName())))
+                                AdvertSenders.withScope(rival, instance.spec().interfaceName())))
                 .distinct()
                 .toList();
     }

@@ -93,9 +93,9 @@ record DoctorCommand(Output output) implements Subcommand {
         return new Doctor.Result(
                 result.checks() + 1,
                 Stream.concat(Stream.of(stopped), result.findings().stream()).toList(),
-                result.unseen(),
-                result.unmeasured(),
-                result.openPorts());
+                result.skippedChecks(),
+                result.untestedTraffic(),
+                result.firewallCommands());
     }
 
     /** Shows progress, because the checks take some seconds. */
@@ -125,10 +125,10 @@ record DoctorCommand(Output output) implements Subcommand {
                     .append(result.checks())
                     .append(agentRunning ? " checks.\n" : " checks. But no agent is running here.\n");
         }
-        result.unmeasured()
+        result.untestedTraffic()
                 .forEach(check -> text.append("not measured: ").append(check).append('\n'));
-        if (!result.openPorts().isEmpty()) {
-            String lines = String.join("\n", result.openPorts());
+        if (!result.firewallCommands().isEmpty()) {
+            String lines = String.join("\n", result.firewallCommands());
             text.append("If the hosts have a firewall, one of these lines opens it. Run it on each host");
             if (lines.contains(Doctor.SUBNET_PLACEHOLDER)) {
                 text.append(". Replace NETWORK with the hosts' subnet, such as 10.0.0.0/24");
@@ -136,7 +136,7 @@ record DoctorCommand(Output output) implements Subcommand {
             text.append(":\n").append(lines.indent(4));
         }
         if (verbose) {
-            result.unseen()
+            result.skippedChecks()
                     .forEach(check -> text.append("not checked: ").append(check).append('\n'));
         }
         return text.toString();

@@ -107,7 +107,8 @@ record InitCommand(Output output, Path keepalivedConf) implements Subcommand {
             // --force overrides one safety check at a time. If it is needed to replace a file, it does not also permit
             // an address conflict.
             boolean allowAddressConflict = force && !hasExistingConfig;
-            return createConfiguration(parsed, wizard, wizard.chooseVip(allowAddressConflict), file);
+            InitWizard.VipLocation location = wizard.chooseVip(allowAddressConflict);
+            return createConfiguration(parsed, wizard, location, file);
         } catch (IllegalArgumentException e) {
             throw new ParameterException(parsed.commandSpec().commandLine(), String.valueOf(e.getMessage()), e);
         } catch (InitRefusedException | EngineException e) {
@@ -163,7 +164,8 @@ record InitCommand(Output output, Path keepalivedConf) implements Subcommand {
                     .println(
                             "keepalived also balances load or sets static addresses or routes here. That ends when it stops.");
         }
-        return offerSwitchFromKeepalived(parsed, file, !hasErrors && !usesUnsupportedFeatures);
+        boolean switchRecommended = !hasErrors && !usesUnsupportedFeatures;
+        return offerSwitchFromKeepalived(parsed, file, switchRecommended);
     }
 
     /**
@@ -177,9 +179,8 @@ record InitCommand(Output output, Path keepalivedConf) implements Subcommand {
         output.err().flush();
         output.out().flush();
         KeepalivedSwitch services = KeepalivedSwitch.onThisHost(output);
-        if (file.equals(DefaultPaths.CONFIG_FILE)
-                && services.isPossible()
-                && confirm(parsed, "Stop and disable keepalived, and start Holdfast now?", recommended)) {
+        boolean canSwitch = file.equals(DefaultPaths.CONFIG_FILE) && services.isPossible();
+        if (canSwitch && confirm(parsed, "Stop and disable keepalived, and start Holdfast now?", recommended)) {
             return services.run();
         }
         output.out()

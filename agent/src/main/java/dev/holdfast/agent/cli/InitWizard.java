@@ -93,15 +93,16 @@ record InitWizard(Output output, ParseResult parsed, HostSurvey host) {
     InitConfigFile collectSettings(VipLocation location) throws InitRefusedException {
         Optional<ObservedAdvert> master = location.master();
         String address = location.vip().address().toString();
-        master.ifPresent(router -> output.err()
-                .println(router.source() + " has " + address + " now, with the virtual router id "
-                        + router.virtualRouterId() + ". This host joins it."));
+        if (master.isPresent()) {
+            output.err()
+                    .println(master.get().source() + " has " + address + " now, with the virtual router id "
+                            + master.get().virtualRouterId() + ". This host joins it.");
+        }
         List<VipAddress> addresses = InitDefaults.allVirtualAddresses(location.vip(), master, host);
         // The first address is the one that the user asked for.
-        addresses.stream()
-                .skip(1)
-                .forEach(extraVip -> output.err()
-                        .println("It also advertises " + extraVip.address() + ", which this host will take over too."));
+        for (VipAddress extraVip : addresses.subList(1, addresses.size())) {
+            output.err().println("It also advertises " + extraVip.address() + ", which this host will take over too.");
+        }
 
         List<IpAddress> peers = choosePeers(location);
         int id = master.isPresent() ? master.get().virtualRouterId() : chooseRouterId(location);
@@ -166,14 +167,19 @@ record InitWizard(Output output, ParseResult parsed, HostSurvey host) {
      * default to the Swarm's nodes, which the file then lists only in a comment, as an alternative to multicast.
      */
     private List<IpAddress> choosePeers(VipLocation location) throws InitRefusedException {
-        IpFamily family = location.vip().address().family();
-        if (!isUnicast(location.master())) {
-            return resolvePeers(
-                    parsed.matchedOptionValue("--peers", PEERS_FROM_SWARM).strip(),
-                    /* required= */ parsed.hasMatchedOption("--peers"),
-                    family,
-                    location.nic());
+        if (isUnicast(location.master())) {
+            return choosePeersOfUnicastMaster(location);
         }
+        return resolvePeers(
+                parsed.matchedOptionValue("--peers", PEERS_FROM_SWARM).strip(),
+                /* required= */ parsed.hasMatchedOption("--peers"),
+                location.vip().address().family(),
+                location.nic());
+    }
+
+    /** Returns the peers that the user names, which must include the MASTER. */
+    private List<IpAddress> choosePeersOfUnicastMaster(VipLocation location) throws InitRefusedException {
+        IpFamily family = location.vip().address().family();
         ObservedAdvert master = location.master().orElseThrow();
         if (!parsed.hasMatchedOption("--peers") && !isInteractive()) {
             throw new InitRefusedException(
@@ -240,12 +246,14 @@ record InitWizard(Output output, ParseResult parsed, HostSurvey host) {
                 "The virtual router id",
                 Optional.of(String.valueOf(InitDefaults.findUnusedRouterId(location.adverts()))),
                 InitWizard::parseRouterId);
-        location.adverts().stream()
-                .filter(router -> router.virtualRouterId() == id)
-                .findFirst()
-                .ifPresent(router -> output.err()
-                        .println("warning: " + router.source() + " uses the virtual router id " + id + " on "
-                                + location.nic().name() + " for other addresses"));
+        for (ObservedAdvert advert : location.adverts()) {
+            if (advert.virtualRouterId() == id) {
+                output.err()
+                        .println("warning: " + advert.source() + " uses the virtual router id " + id + " on "
+                                + location.nic().name() + " for other addresses");
+                break;
+            }
+        }
         return id;
     }
 

@@ -142,10 +142,7 @@ record JoinCommand(Output output, Path keepalivedConf) implements Subcommand {
         SharedSettings shared = SharedSettings.parse(String.join("\n", cluster.lines()));
         HostSurvey host = HostSurvey.collectWithoutDocker();
         JoinPlan plan = new JoinPlan(cluster.members(), cluster.running(), host);
-        Optional<Member> contactedMember = cluster.members().entry(client.awaitMemberName());
-        if (contactedMember.filter(plan::isThisHost).isPresent()) {
-            throw new InitRefusedException(InitRefusal.ADDRESS_IS_HERE, "that is this host; name another one");
-        }
+        requireOtherHost(plan, client.awaitMemberName());
         HoldfastConfig baseConfig =
                 keepSettings ? ConfigLoader.loadForCheck(file).config() : shared.load();
         if (keepSettings) {
@@ -156,25 +153,35 @@ record JoinCommand(Output output, Path keepalivedConf) implements Subcommand {
         String text = keepSettings
                 ? Files.readString(file)
                 : copySettings(parsed, plan, shared, client.awaitMemberName(), name);
-        boolean signed = requiresSignedAdverts(cluster.members());
         try (ConfigDraft draft = new ConfigDraft(file, text)) {
             addMembershipSettings(draft, baseConfig, name, secret, plan);
             LoadedConfig checked = draft.check();
             output.printWarnings(ConfigDraft.warnings(checked));
-            Member.Details details =
-                    ClusterAdverts.describeLocalHost(checked.config(), host.interfaces(), List.of(), signed);
+            Member.Details details = ClusterAdverts.describeLocalHost(
+                    checked.config(),
+                    host.interfaces(),
+                    /* extraAddresses= */ List.of(),
+                    requiresSignedAdverts(cluster.members()));
             if (details.addresses().isEmpty() && !keepSettings) {
                 throw new InitRefusedException(
                         InitRefusal.NO_LINK,
                         "this host has no address on the cluster's interface; name the right one: --interface NAME");
             }
-            var _ = client.ask(new PeerRequest.Join(name, details), PeerReply.Done.class);
+            client.ask(new PeerRequest.Join(name, details), PeerReply.Done.class);
             draft.commit();
             output.out()
                     .println("Joined as " + name + ", with the priority " + details.priority() + ". "
                             + (keepSettings ? "Kept the settings in " : "Wrote ") + file + ".");
         }
         printFollowUps(name, requestedName, baseConfig, shared, cluster.members());
+    }
+
+    /** Refuses to join through this host's own agent. */
+    private static void requireOtherHost(JoinPlan plan, String contactedName) throws InitRefusedException {
+        Optional<Member> contacted = plan.members().entry(contactedName);
+        if (contacted.isPresent() && plan.isThisHost(contacted.get())) {
+            throw new InitRefusedException(InitRefusal.ADDRESS_IS_HERE, "that is this host; name another one");
+        }
     }
 
     /** Adds what a member needs: its name, the token, the members to contact first, and whether to sign adverts. */
@@ -199,11 +206,9 @@ record JoinCommand(Output output, Path keepalivedConf) implements Subcommand {
     /** Returns the text of a new configuration: the settings of {@code member}, adapted to this host. */
     private String copySettings(ParseResult parsed, JoinPlan plan, SharedSettings shared, String member, String name)
             throws ConfigException {
-        SharedSettings adapted = plan.adaptSettings(
-                confirmCommands(parsed, shared, member),
-                name,
-                option(parsed, "--interface"),
-                option(parsed, "--priority"));
+        SharedSettings accepted = confirmCommands(parsed, shared, member);
+        SharedSettings adapted =
+                plan.adaptSettings(accepted, name, option(parsed, "--interface"), option(parsed, "--priority"));
         return "# Holdfast: the settings of " + member + ", for this host. After a change: sudo holdfast reload\n"
                 + adapted.toHocon();
     }
@@ -217,10 +222,10 @@ record JoinCommand(Output output, Path keepalivedConf) implements Subcommand {
                     .println("warning: a host at another address is called " + requestedName
                             + " too. If this one replaces it, join again with --node " + requestedName);
         }
-        // If the member has its receiver only in its own file, a host that keeps its settings does not get it.
-        boolean hasReceiver = baseConfig.alerts().isEnabled()
+        // If the alert URL is only in the contacted member's file, a host that keeps its own settings does not get it.
+        boolean hasAlertUrl = baseConfig.alerts().isEnabled()
                 || members.setting(SettingKey.ALERTS).isPresent();
-        if (!hasReceiver && shared.load().alerts().isEnabled()) {
+        if (!hasAlertUrl && shared.load().alerts().isEnabled()) {
             output.err()
                     .println(
                             "warning: this host sends no messages; to give all hosts a URL: sudo holdfast set alerts URL");

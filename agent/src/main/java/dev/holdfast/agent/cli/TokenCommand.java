@@ -44,11 +44,7 @@ record TokenCommand(Output output) implements Subcommand {
                 return ExitCode.DONE;
             }
             ClusterSecret secret = ClusterSecret.random();
-            try (ConfigDraft draft = new ConfigDraft(file, Files.readString(file))) {
-                draft.setSecret(secret);
-                var _ = draft.check();
-                draft.commit();
-            }
+            saveSecret(file, secret);
             output.err()
                     .println(
                             "This host had no token, so it has a new one. On each other host: sudo holdfast join THIS_HOST");
@@ -63,6 +59,15 @@ record TokenCommand(Output output) implements Subcommand {
             return output.reportInvalidConfig(e);
         } catch (IOException e) {
             return output.reportFailure(file + " can't be read or changed; use sudo: " + e);
+        }
+    }
+
+    /** Writes the secret file and refers to it in the configuration, unless the result would be invalid. */
+    private static void saveSecret(Path file, ClusterSecret secret) throws IOException, ConfigException {
+        try (ConfigDraft draft = new ConfigDraft(file, Files.readString(file))) {
+            draft.setSecret(secret);
+            draft.check();
+            draft.commit();
         }
     }
 }

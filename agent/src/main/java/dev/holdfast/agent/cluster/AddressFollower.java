@@ -90,7 +90,17 @@ public final class AddressFollower {
      * new {@linkplain ServiceRouters service router} has to be in FAULT before its first election ends.
      */
     public synchronized void onConfigApplied(
-            HoldfastConfig config, List<InstanceSpec> serviceRouters, List<AllowedAddress> allowed) {
+            HoldfastConfig config, List<InstanceSpec> serviceRouters, List<AllowedAddress> serviceVips) {
+        List<ManagedAddress> addresses = listAddresses(config, serviceRouters, serviceVips);
+        localName = config.node();
+        // Comparing this host with the others needs both the peer channel and Docker.
+        managedAddresses = config.peers().isEnabled() && config.swarm().enabled() ? addresses : List.of();
+        publishPriorities();
+    }
+
+    /** Lists the addresses that containers may claim, and one address of each other instance that tracks the Swarm. */
+    private static List<ManagedAddress> listAddresses(
+            HoldfastConfig config, List<InstanceSpec> serviceRouters, List<AllowedAddress> serviceVips) {
         // An address owner (priority 255) is left out, because its priority cannot be lowered.
         List<InstanceSpec> swarmTrackingInstances = config.vrrp().effectiveInstances().stream()
                 .filter(instance -> instance.track().swarm().isPresent()
@@ -100,23 +110,19 @@ public final class AddressFollower {
         List<ManagedAddress> addresses = new ArrayList<>();
         List<InstanceSpec> candidates = Stream.concat(serviceRouters.stream(), swarmTrackingInstances.stream())
                 .toList();
-        for (AllowedAddress entry : allowed) {
+        for (AllowedAddress entry : serviceVips) {
             addresses.add(withInstance(entry.address(), candidates));
         }
         for (InstanceSpec spec : swarmTrackingInstances) {
             boolean alreadyAdded =
                     addresses.stream().anyMatch(managed -> managed.instance().equals(Optional.of(spec)));
-            if (!alreadyAdded && addresses.size() < AddressReport.MAX_ADDRESSES) {
-                // Instance names may differ between hosts, so the lowest address identifies an instance.
-                lowestAddress(spec)
-                        .ifPresent(address -> addresses.add(
-                                new ManagedAddress(address, AddressReport.Kind.CONFIGURED, Optional.of(spec))));
+            // Instance names may differ between hosts, so the lowest address identifies an instance.
+            Optional<String> address = lowestAddress(spec);
+            if (!alreadyAdded && address.isPresent() && addresses.size() < AddressReport.MAX_ADDRESSES) {
+                addresses.add(new ManagedAddress(address.get(), AddressReport.Kind.CONFIGURED, Optional.of(spec)));
             }
         }
-        localName = config.node();
-        // Comparing this host with the others needs both the peer channel and Docker.
-        managedAddresses = config.peers().isEnabled() && config.swarm().enabled() ? addresses : List.of();
-        publishPriorities();
+        return addresses;
     }
 
     /**
@@ -167,6 +173,10 @@ public final class AddressFollower {
         if (fitnessChanged) {
             publishPriorities();
         }
+        return observeRoutersIfChanged(latest);
+    }
+
+    private Optional<Observation> observeRoutersIfChanged(AddressTracking latest) {
         List<AddressReport.Router> routers = managedAddresses.stream()
                 .map(managed -> new AddressReport.Router(
                         managed.address(), managed.kind(), electionRole(managed), hostAddress(managed)))
@@ -195,8 +205,8 @@ public final class AddressFollower {
 
     /** Logs when another host starts or stops being the better choice for an address. */
     private static void logFitnessChange(String instance, Optional<Assessment> previous, Assessment current) {
-        boolean wasOutranked = previous.isPresent() && previous.get().fitness() == Fitness.OUTDONE;
-        if (wasOutranked || current.fitness() == Fitness.OUTDONE) {
+        boolean wasOutdone = previous.isPresent() && previous.get().fitness() == Fitness.OUTDONE;
+        if (wasOutdone || current.fitness() == Fitness.OUTDONE) {
             String change = current.fitness() == Fitness.FIT ? "is back in line" : "gives way";
             LOG.info("({}) this host {}: {}", instance, change, current.explanation());
         }

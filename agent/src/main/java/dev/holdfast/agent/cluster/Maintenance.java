@@ -23,7 +23,7 @@ public final class Maintenance {
     static final String MARKER_FILE = "maintenance";
 
     private final Path stateDir;
-    private final ClusterHost host;
+    private final ClusterVrrpBridge host;
     private final VrrpEngineApi engine;
     private final PeerChannelWiring peers;
     private volatile boolean on;
@@ -37,7 +37,7 @@ public final class Maintenance {
     public record Request(boolean on, boolean force) {}
 
     /** Restores the saved state. Call it before the routers start. */
-    public Maintenance(Path stateDir, ClusterHost host, VrrpEngineApi engine, PeerChannelWiring peers) {
+    public Maintenance(Path stateDir, ClusterVrrpBridge host, VrrpEngineApi engine, PeerChannelWiring peers) {
         this.stateDir = stateDir;
         this.host = host;
         this.engine = engine;

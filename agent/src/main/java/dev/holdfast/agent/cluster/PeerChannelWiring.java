@@ -54,7 +54,7 @@ public final class PeerChannelWiring implements AutoCloseable {
             BooleanSupplier isMaster,
             Supplier<Optional<Reconciler>> healer,
             PeerRequestHandler requestHandler,
-            ClusterHost host) {
+            ClusterVrrpBridge host) {
         this.membership = host.membership();
         this.isMaster = isMaster;
         this.healer = healer;

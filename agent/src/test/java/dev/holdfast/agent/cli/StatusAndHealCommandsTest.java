@@ -78,6 +78,12 @@ class StatusAndHealCommandsTest {
               {"address": "10.0.0.3", "error": "connection refused"}]}
             """.formatted(HOST_STATUS, HOST_STATUS.replace("\"a\"", "\"b\""));
 
+    private static final String ESCAPE = "\u001b";
+    private static final String GREEN = ESCAPE + "[32m";
+    private static final String RED = ESCAPE + "[31m";
+    private static final String RESET = ESCAPE + "[0m";
+    private static final String CLEAR_SCREEN = ESCAPE + "[H" + ESCAPE + "[2J";
+
     private static final Clock CLOCK = Clock.fixed(Instant.parse("2020-01-02T12:00:00Z"), ZoneId.of("+01:00"));
 
     @TempDir
@@ -146,7 +152,7 @@ class StatusAndHealCommandsTest {
     }
 
     private static Terminal answering(String answer) {
-        return new FakeTerminal(Optional.of(answer), false, new AtomicInteger(1));
+        return new FakeTerminal(Optional.of(answer), /* hasColours= */ false, new AtomicInteger(1));
     }
 
     private static Terminal withoutInput(int refreshes) {
@@ -286,7 +292,7 @@ class StatusAndHealCommandsTest {
             assertThat(run(Terminal.NON_INTERACTIVE, line)).isEqualTo(ExitCode.DONE);
             assertThat(out.toString())
                     .contains("a and b", "10.0.0.3   not responding (connection refused)")
-                    .doesNotContain("\u001b");
+                    .doesNotContain(ESCAPE);
         }
         assertThat(receivedCommands).containsOnly("status-all");
     }
@@ -294,7 +300,7 @@ class StatusAndHealCommandsTest {
     @Test
     void statusColoursStatesAtTerminal() {
         assertThat(run(withColours(), "status")).isEqualTo(ExitCode.DONE);
-        assertThat(out.toString()).contains("\u001b[32mMASTER\u001b[0m", "\u001b[31mnot responding\u001b[0m");
+        assertThat(out.toString()).contains(GREEN + "MASTER" + RESET, RED + "not responding" + RESET);
         assertThat(receivedCommands).containsOnly("status-all");
     }
 
@@ -331,7 +337,7 @@ class StatusAndHealCommandsTest {
         assertThat(receivedCommands).isEmpty();
         assertThat(run(withoutInput(/* refreshes= */ 3), "--watch")).isEqualTo(ExitCode.DONE);
         assertThat(receivedCommands).containsExactly("status-all", "status-all", "status-all");
-        assertThat(out.toString()).startsWith("\u001b[H\u001b[2J");
+        assertThat(out.toString()).startsWith(CLEAR_SCREEN);
     }
 
     @Test
@@ -340,6 +346,7 @@ class StatusAndHealCommandsTest {
         assertThat(cli.run("completion", "bash")).isEqualTo(ExitCode.DONE);
         assertThat(out.toString()).contains("complete -F", "handover", "maintenance");
         Path script = Files.writeString(folder.resolve("completion"), out.toString());
+        // Simulates pressing Tab after "holdfast he", and prints the suggestions.
         Process bash = new ProcessBuilder(
                         "bash",
                         "-c",

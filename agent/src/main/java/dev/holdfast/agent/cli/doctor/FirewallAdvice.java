@@ -125,12 +125,15 @@ final class FirewallAdvice {
         String subnet = Doctor.SUBNET_PLACEHOLDER;
         return List.of(
                 firewalldCommand(required, subnet),
-                join(required, traffic -> ufwCommand(traffic, subnet, true), " && "),
+                join(required, traffic -> ufwCommand(traffic, subnet, /* inbound= */ true), " && "),
                 join(
                         required,
-                        traffic -> "nft insert rule inet filter input " + nftRule(traffic, subnet, true),
+                        traffic -> "nft insert rule inet filter input " + nftRule(traffic, subnet, /* inbound= */ true),
                         " && "),
-                join(required, traffic -> "iptables -I INPUT " + iptablesRule(traffic, subnet, true), " && ")
+                join(
+                                required,
+                                traffic -> "iptables -I INPUT " + iptablesRule(traffic, subnet, /* inbound= */ true),
+                                " && ")
                         + (ipv6 ? "   # and with ip6tables" : ""));
     }
 

@@ -18,6 +18,7 @@ import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
@@ -28,11 +29,11 @@ final class HostInspector {
     private static final Path NETWORKD = Path.of("/run/systemd/netif/links");
     private static final String EFFECTIVE_CAPABILITIES = "CapEff:";
 
-    /** The caller's list, to which a note is added for everything that cannot be inspected. */
-    private final List<String> skipped;
+    /** Receives a note about everything that cannot be inspected. */
+    private final Consumer<String> onSkipped;
 
-    HostInspector(List<String> skipped) {
-        this.skipped = skipped;
+    HostInspector(Consumer<String> onSkipped) {
+        this.onSkipped = onSkipped;
     }
 
     /** Returns the content of a file, or empty if the file is missing or unreadable. */
@@ -68,7 +69,7 @@ final class HostInspector {
                         .filter(line -> line.startsWith(EFFECTIVE_CAPABILITIES))
                         .findFirst());
         if (statusLine.isEmpty()) {
-            skipped.add("capabilities: /proc/self/status does not list them");
+            onSkipped.accept("capabilities: /proc/self/status does not list them");
             return OptionalLong.empty();
         }
         String hex = statusLine.get().substring(EFFECTIVE_CAPABILITIES.length()).strip();
@@ -89,12 +90,12 @@ final class HostInspector {
                     return Optional.of(Files.readString(out));
                 }
                 process.destroyForcibly();
-                skipped.add(String.join(" ", command) + ": fails");
+                onSkipped.accept(String.join(" ", command) + ": fails");
             } finally {
                 Files.delete(out);
             }
         } catch (IOException e) {
-            skipped.add(String.join(" ", command) + ": can't be run here");
+            onSkipped.accept(String.join(" ", command) + ": can't be run here");
         }
         return Optional.empty();
     }
@@ -108,13 +109,19 @@ final class HostInspector {
         }
         String state = readFile(link).orElse("");
         StringBuilder network = new StringBuilder();
-        Stream.of("NETWORK_FILE", "NETWORK_FILE_DROPINS")
+        for (String file : listNetworkFiles(state)) {
+            network.append(readFile(Path.of(file)).orElse("")).append('\n');
+        }
+        return Optional.of(new NetworkdFiles(state, network.toString()));
+    }
+
+    /** Returns the paths of the .network file and its drop-ins, which the state file separates by colons or spaces. */
+    private static List<String> listNetworkFiles(String state) {
+        return Stream.of("NETWORK_FILE", "NETWORK_FILE_DROPINS")
                 .flatMap(key -> SystemSettingsCheck.findValue(state, key).stream())
                 .flatMap(files -> Stream.of(files.replace("\"", "").split("[: ]", -1)))
                 .filter(file -> !file.isEmpty())
-                .forEach(file ->
-                        network.append(readFile(Path.of(file)).orElse("")).append('\n'));
-        return Optional.of(new NetworkdFiles(state, network.toString()));
+                .toList();
     }
 
     /** The text of an interface's state file, and of its .network file with drop-ins. */
@@ -130,7 +137,7 @@ final class HostInspector {
                         readFile(process.resolve("cmdline")).orElse("")));
             }
         } catch (IOException e) {
-            skipped.add("processes: " + e.getMessage());
+            onSkipped.accept("processes: " + e.getMessage());
         }
         return loadKeepalivedInstances(files);
     }
@@ -145,9 +152,10 @@ final class HostInspector {
     /** Returns the VRRP instances of the keepalived that systemd will start at the next boot, if any. */
     List<InstanceSpec> findEnabledKeepalivedInstances() throws InterruptedException {
         // systemctl fails for a missing or disabled unit. That is not a skipped check, so the note is discarded.
-        if (new HostInspector(new ArrayList<>())
-                .runTool("systemctl", "is-enabled", "keepalived")
-                .isEmpty()) {
+        HostInspector withoutNotes = new HostInspector(_ -> {});
+        boolean enabled =
+                withoutNotes.runTool("systemctl", "is-enabled", "keepalived").isPresent();
+        if (!enabled) {
             return List.of();
         }
         String options = readFile(Path.of("/etc/default/keepalived"))
@@ -167,7 +175,7 @@ final class HostInspector {
                         .vrrp()
                         .specs());
             } catch (ConfigException e) {
-                skipped.add("the keepalived of this host: its configuration " + file + " can't be read");
+                onSkipped.accept("the keepalived of this host: its configuration " + file + " can't be read");
             }
         }
         return specs;

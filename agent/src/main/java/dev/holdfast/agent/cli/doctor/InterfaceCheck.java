@@ -120,13 +120,8 @@ final class InterfaceCheck {
         for (VipAddress vip : Stream.concat(spec.addresses().stream(), spec.excludedAddresses().stream())
                 .toList()) {
             String device = spec.deviceOf(vip);
-            // The list is in the kernel's order. For IPv4, the kernel uses a subnet's first address as the source.
-            List<IpAddress> subnet = interfaces.stream()
-                    .filter(nic -> nic.name().equals(device))
-                    .flatMap(nic -> nic.addresses().stream())
-                    .filter(other -> other.prefixLength() == vip.prefixLength() && vip.networkContains(other.address()))
-                    .map(VipAddress::address)
-                    .toList();
+            // For IPv4, the kernel uses a subnet's first address as the source.
+            List<IpAddress> subnet = addressesInSubnetOf(vip, device, interfaces);
             Optional<IpAddress> ownAddress = subnet.stream()
                     .filter(address -> !virtualAddresses.contains(address))
                     .findFirst();
@@ -139,6 +134,16 @@ final class InterfaceCheck {
             }
         }
         return List.copyOf(findings);
+    }
+
+    /** Returns the device's addresses in the VIP's subnet, in the kernel's order. */
+    private static List<IpAddress> addressesInSubnetOf(VipAddress vip, String device, List<InterfaceInfo> interfaces) {
+        return interfaces.stream()
+                .filter(nic -> nic.name().equals(device))
+                .flatMap(nic -> nic.addresses().stream())
+                .filter(other -> other.prefixLength() == vip.prefixLength() && vip.networkContains(other.address()))
+                .map(VipAddress::address)
+                .toList();
     }
 
     private static boolean hasExpiringIpv6Prefix(InstanceSpec spec, VipAddress vip) {

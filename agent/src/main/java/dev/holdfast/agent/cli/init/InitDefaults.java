@@ -35,14 +35,18 @@ public final class InitDefaults {
      */
     public static Optional<InterfaceInfo> findInterface(IpAddress vip, HostSurvey host) {
         List<InterfaceInfo> usable = usableInterfaces(host);
-        return usable.stream()
-                .filter(nic -> nic.addresses().stream().anyMatch(own -> own.networkContains(vip)))
-                .findFirst()
-                .or(() -> host.defaultRoute()
-                        .flatMap(route -> usable.stream()
-                                .filter(nic -> nic.name().equals(route.interfaceName()))
-                                .findFirst()))
-                .or(() -> usable.size() == 1 ? Optional.of(usable.getFirst()) : Optional.empty());
+        for (InterfaceInfo nic : usable) {
+            if (nic.addresses().stream().anyMatch(own -> own.networkContains(vip))) {
+                return Optional.of(nic);
+            }
+        }
+        for (InterfaceInfo nic : usable) {
+            if (host.defaultRoute().isPresent()
+                    && nic.name().equals(host.defaultRoute().get().interfaceName())) {
+                return Optional.of(nic);
+            }
+        }
+        return usable.size() == 1 ? Optional.of(usable.getFirst()) : Optional.empty();
     }
 
     private static List<InterfaceInfo> usableInterfaces(HostSurvey host) {

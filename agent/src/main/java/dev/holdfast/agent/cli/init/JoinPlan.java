@@ -14,6 +14,7 @@ import dev.holdfast.vrrp.engine.spec.InstanceSpec;
 import dev.holdfast.vrrp.engine.spec.VipAddress;
 import dev.holdfast.vrrp.net.IpAddress;
 import java.net.Inet6Address;
+import java.net.InetSocketAddress;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
@@ -107,11 +108,16 @@ public record JoinPlan(MemberList members, List<String> reachableMembers, HostSu
             return spec.interfaceName();
         }
         IpAddress vip = firstVip.get();
-        // Without a matching subnet, findInterface returns the default interface, which ranks below the same name.
-        return InitDefaults.findInterface(vip, host)
-                .filter(nic -> !hasSameName || nic.addresses().stream().anyMatch(own -> own.networkContains(vip)))
-                .map(InterfaceInfo::name)
-                .orElse(spec.interfaceName());
+        Optional<InterfaceInfo> inSubnetOrDefault = InitDefaults.findInterface(vip, host);
+        if (inSubnetOrDefault.isEmpty()) {
+            return spec.interfaceName();
+        }
+        InterfaceInfo candidate = inSubnetOrDefault.get();
+        boolean inSubnet = candidate.addresses().stream().anyMatch(own -> own.networkContains(vip));
+        if (inSubnet) {
+            return candidate.name();
+        }
+        return hasSameName ? spec.interfaceName() : candidate.name();
     }
 
     /** Returns a reinstalled host's previous priority, or for a new host a priority below all others. */
@@ -133,10 +139,14 @@ public record JoinPlan(MemberList members, List<String> reachableMembers, HostSu
         return members.members().stream()
                 .filter(member -> !member.name().equals(name) && !isThisHost(member))
                 .flatMap(member -> member.details().endpoints().stream().limit(1))
-                .map(endpoint -> (endpoint.getAddress() instanceof Inet6Address ? "[%s]:%s" : "%s:%s")
-                        .formatted(endpoint.getAddress().getHostAddress(), endpoint.getPort()))
+                .map(JoinPlan::formatSeed)
                 .distinct()
                 .toList();
+    }
+
+    private static String formatSeed(InetSocketAddress endpoint) {
+        String format = endpoint.getAddress() instanceof Inet6Address ? "[%s]:%s" : "%s:%s";
+        return format.formatted(endpoint.getAddress().getHostAddress(), endpoint.getPort());
     }
 
     /** Refuses to keep a configuration that shares no virtual router with the cluster. */

@@ -150,11 +150,8 @@ public final class SwarmSupervisor implements AutoCloseable {
      * empty if Swarm support is disabled.
      */
     public Optional<HealerStatus> status() {
-        return Optional.ofNullable(running).map(current -> {
-            Reconciler reconciler = current.healer().reconciler();
-            return new HealerStatus(
-                    reconciler.currentRound(), reconciler.journal().counts(), reconciler.refusalCounts());
-        });
+        return healer().map(reconciler ->
+                new HealerStatus(reconciler.currentRound(), reconciler.journal().counts(), reconciler.refusalCounts()));
     }
 
     /**

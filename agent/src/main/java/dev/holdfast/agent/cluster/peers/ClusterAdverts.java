@@ -29,9 +29,11 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * Completes the configured VRRP instances from the cluster's state. The cluster's secret provides the key that
- * signs VRRP adverts, and the {@link MemberList} provides the unicast peers. So a new host can join without an
- * edit of the other hosts' files. All methods are pure functions.
+ * Translates between this host's VRRP configuration and the cluster's {@link MemberList}, with pure functions.
+ *
+ * <p>{@link #engineSpec} completes the configured VRRP instances: the cluster's secret provides the key that
+ * signs adverts, and the list provides the unicast peers. So a new host can join without an edit of the other
+ * hosts' files. In the other direction, {@link #describeLocalHost} builds this host's entry for the list.
  */
 public final class ClusterAdverts {
     private ClusterAdverts() {}
@@ -107,8 +109,8 @@ public final class ClusterAdverts {
                     !member.name().equals(localName) && host.unicastIds().contains(spec.virtualRouterId());
             boolean alreadyListed = peers.stream()
                     .anyMatch(peer -> host.hasAddress(peer.address().toInetAddress()));
-            if (needsUnicast && !alreadyListed) {
-                template.flatMap(peer -> closestPeer(peer, host)).ifPresent(peers::add);
+            if (needsUnicast && !alreadyListed && template.isPresent()) {
+                closestPeer(template.get(), host).ifPresent(peers::add);
             }
         }
         // Accept signed adverts from unlisted senders, because the MASTER may have joined while this host was down.
@@ -119,13 +121,17 @@ public final class ClusterAdverts {
 
     /** Creates a unicast peer from the host's address that shares the longest prefix with the template. */
     private static Optional<Transport.Peer> closestPeer(Transport.Peer template, Member.Details host) {
-        BigInteger templateBits = new BigInteger(1, template.address().toBytes());
         return host.addresses().stream()
                 .map(IpAddress::parse)
                 .filter(address -> address.family() == template.address().family())
-                .min(Comparator.comparingInt(address ->
-                        new BigInteger(1, address.toBytes()).xor(templateBits).bitLength()))
+                .min(Comparator.comparingInt(address -> bitsAfterCommonPrefix(address, template.address())))
                 .map(address -> new Transport.Peer(address, template.minHopLimit(), template.maxHopLimit()));
+    }
+
+    private static int bitsAfterCommonPrefix(IpAddress first, IpAddress second) {
+        return new BigInteger(1, first.toBytes())
+                .xor(new BigInteger(1, second.toBytes()))
+                .bitLength();
     }
 
     /**

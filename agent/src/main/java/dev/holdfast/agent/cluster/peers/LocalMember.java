@@ -14,8 +14,11 @@ import java.util.Set;
  * configuration. Implementations must be thread-safe.
  */
 public interface LocalMember {
-    /** Applies the member list to the VRRP instances, and returns this host's up-to-date entry. */
-    Member.Details applyMemberList(MemberList list);
+    /**
+     * Applies the member list to the VRRP instances, and returns the details that this host then publishes in its
+     * own entry of the list.
+     */
+    Member.Details applyListAndDescribeHost(MemberList list);
 
     /** Called when another agent reports a change in its containers, its routers or its probes. */
     default void onPeerAddressReportChanged() {}

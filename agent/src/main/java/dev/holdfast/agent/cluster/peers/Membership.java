@@ -41,7 +41,7 @@ import org.slf4j.LoggerFactory;
  * <ol>
  *   <li>The operator adds a new token. {@link #open} records it next to the old token, and keeps the list.
  *   <li>The operator removes the old token, and the members reconnect with the new one.
- *   <li>{@link #renewIfTokenRetired} keeps only the members that have reconnected, and marks the old token as
+ *   <li>{@link #rebuildIfTokenRetired} keeps only the members that have reconnected, and marks the old token as
  *       retired.
  *   <li>A host that was down meanwhile may return with the old list. {@link #merge} takes at most that host's own
  *       entry from it.
@@ -80,7 +80,7 @@ public final class Membership {
      * Whether the state file is up to date. If not, the next {@link #store} writes it even if the list is
      * unchanged.
      */
-    private boolean saved = true;
+    private boolean fileUpToDate = true;
 
     /** The view from the latest {@link #updateLocalEntry}. */
     private NetworkView network = new NetworkView("", Set.of(), Set.of(), Set.of());
@@ -153,7 +153,7 @@ public final class Membership {
         writerTokenIds = Stream.concat(writerTokenIds.stream(), acceptedTokenIds.stream())
                 .collect(Collectors.toSet());
         retiredTokenIds.removeAll(acceptedTokenIds);
-        saved = false;
+        fileUpToDate = false;
         peerLists.clear();
         verifiedMembers.clear();
     }
@@ -164,14 +164,14 @@ public final class Membership {
      *
      * @return whether the list was rebuilt
      */
-    synchronized boolean renewIfTokenRetired() {
+    synchronized boolean rebuildIfTokenRetired() {
         if (writerTokenIds.equals(acceptedTokenIds)) {
             return false;
         }
         retiredTokenIds.addAll(writerTokenIds);
         retiredTokenIds.removeAll(acceptedTokenIds);
         writerTokenIds = acceptedTokenIds;
-        saved = false;
+        fileUpToDate = false;
         store(list().resetTo(verifiedMembers, System.currentTimeMillis()));
         LOG.warn("Peers: the old token is gone, so the members start anew: {}", new TreeSet<>(verifiedMembers));
         return true;
@@ -191,9 +191,12 @@ public final class Membership {
     synchronized void updateLocalEntry(NetworkView view, Member.Details localDetails, MemberList.Signing signing) {
         network = view;
         peerLists.keySet().retainAll(view.connectedAgents());
-        runningAgents().stream()
-                .filter(name -> name.equals(view.localName()) || list().hasMember(name))
-                .forEach(verifiedMembers::add);
+        verifiedMembers.add(view.localName());
+        for (String agent : view.connectedAgents()) {
+            if (list().hasMember(agent)) {
+                verifiedMembers.add(agent);
+            }
+        }
         store(list().withDetails(view.localName(), localDetails)
                 .withMaintenance(view.localName(), maintenance)
                 .advanceSigningTo(signing)
@@ -217,7 +220,10 @@ public final class Membership {
             store(list().merge(remoteList), /* shouldAnnounce= */ !isCatchingUp);
         } else if (!list().hasMember(from)) {
             // The sender's list was written under a retired token, so only the sender's own entry can be trusted.
-            remoteList.entry(from).ifPresent(entry -> store(list().join(from, entry.details())));
+            Optional<Member> sender = remoteList.entry(from);
+            if (sender.isPresent()) {
+                store(list().join(from, sender.get().details()));
+            }
         }
         return list();
     }
@@ -246,28 +252,41 @@ public final class Membership {
     public synchronized void forget(String host, Set<String> configuredNames) throws ControlException {
         Optional<InetAddress> address =
                 Endpoint.parse(host, PeersConfig.DEFAULT_PORT).flatMap(Endpoint::address);
+        MemberList withHost = withEntryIfNeverJoined(host, address, configuredNames);
+        String name = requireEntry(withHost, host, address).name();
+        if (runningAgents().contains(name)) {
+            throw new ControlException("host-runs: stop Holdfast on " + name + " first, and forget it on another host");
+        }
+        store(withHost.forget(name));
+        requireChanged(!list().hasMember(name));
+    }
+
+    /**
+     * Returns the list with an entry for a host that is expected but has never joined. That entry can then become a
+     * tombstone, so that no member keeps waiting for the host.
+     */
+    private MemberList withEntryIfNeverJoined(String host, Optional<InetAddress> address, Set<String> configuredNames) {
         MemberList next = list();
-        // A host that never joined gets an entry to mark as removed, so that no member keeps waiting for it.
         if (address.isPresent() && !next.containsAddress(address.get()) && isRouterOrSeed(address.get())) {
             String literal = address.get().getHostAddress();
-            next = next.join(literal.replaceAll("[:%]", "-"), placeholderDetails(List.of(literal)));
+            String nameFromAddress = literal.replaceAll("[:%]", "-");
+            next = next.join(nameFromAddress, placeholderDetails(List.of(literal)));
         }
         if (configuredNames.contains(host) && next.entry(host).isEmpty()) {
             next = next.join(host, placeholderDetails(List.of()));
         }
-        // A tombstone and a current member can have the same address. Prefer the member.
-        String name = next.entries().stream()
+        return next;
+    }
+
+    /** Returns the entry with this name or address. A current member is preferred to a tombstone. */
+    private static Member requireEntry(MemberList members, String host, Optional<InetAddress> address)
+            throws ControlException {
+        return members.entries().stream()
                 .filter(entry -> entry.name().equals(host)
-                        || address.filter(entry.details()::hasAddress).isPresent())
+                        || (address.isPresent() && entry.details().hasAddress(address.get())))
                 .max(Comparator.comparing(Member::isMember))
                 .orElseThrow(() -> new ControlException(
-                        "unknown-host: " + host + " is not a member. If it is a node of the Swarm: docker node rm"))
-                .name();
-        if (runningAgents().contains(name)) {
-            throw new ControlException("host-runs: stop Holdfast on " + name + " first, and forget it on another host");
-        }
-        store(next.forget(name));
-        requireChanged(!list().hasMember(name));
+                        "unknown-host: " + host + " is not a member. If it is a node of the Swarm: docker node rm"));
     }
 
     private boolean isRouterOrSeed(InetAddress address) {
@@ -360,11 +379,11 @@ public final class Membership {
     /** Saves and publishes a list. If saving fails the list is still used, because VRRP adverts depend on it. */
     private void store(MemberList next, boolean shouldAnnounce) {
         MemberList before = list();
-        if (saved && next.equals(before)) {
+        if (fileUpToDate && next.equals(before)) {
             return;
         }
         logChanges(before, next);
-        saved = folder.get().trySave(FILE, new SavedState(writerTokenIds, retiredTokenIds, next));
+        fileUpToDate = folder.get().trySave(FILE, new SavedState(writerTokenIds, retiredTokenIds, next));
         list = next;
         listener.accept(new Change(before, next, shouldAnnounce, runningAgents()));
     }

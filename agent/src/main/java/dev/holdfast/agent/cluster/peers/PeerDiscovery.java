@@ -4,9 +4,7 @@ import dev.holdfast.peer.PeerChannel;
 import dev.holdfast.peer.PeerChannel.PeerState;
 import dev.holdfast.swarm.core.cluster.Endpoint;
 import dev.holdfast.swarm.core.peer.AgentReport;
-import dev.holdfast.swarm.core.peer.Member;
 import dev.holdfast.swarm.core.peer.MemberList;
-import dev.holdfast.swarm.core.peer.SettingKey;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.util.HashSet;
@@ -19,9 +17,9 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Finds the addresses at which other agents may run, and keeps this host's own entry in the {@link MemberList} up
- * to date. The addresses come from the member list, the configured seeds, the Swarm's nodes, and the other hosts
- * that take part in VRRP ("routers").
+ * Finds the addresses at which other agents may run, and connects the peer channel to them. The addresses come from
+ * the {@link MemberList}, the configured seeds, the Swarm's nodes, and the other hosts that take part in VRRP
+ * ("routers"). Each run also triggers {@link MemberListUpkeep}, which needs the routers and may change the list.
  *
  * <p>{@link PeerMessenger}'s background thread calls {@link #runIfDue} in each round, about once a second. Other
  * threads may only call {@link #addresses}.
@@ -39,6 +37,7 @@ final class PeerDiscovery {
     private final Membership membership;
     private final PeerReports reports;
     private final LocalMember host;
+    private final MemberListUpkeep upkeep;
     private volatile PeerAddresses peerAddresses = PeerAddresses.EMPTY;
 
     private @Nullable DiscoveryInputs lastDiscoveryInputs;
@@ -65,6 +64,7 @@ final class PeerDiscovery {
         this.membership = membership;
         this.reports = reports;
         this.host = host;
+        this.upkeep = new MemberListUpkeep(membership, reports, host);
     }
 
     /** Returns the result of the latest discovery. */
@@ -86,31 +86,41 @@ final class PeerDiscovery {
                 return;
             }
         }
+        limitStoredReports(states);
         discoverPeers(settings, states);
         channel.connect(peerAddresses.allAddresses());
         lastDiscoveryInputs = inputs;
     }
 
-    /** Updates the members and the addresses to connect to, from the interfaces, the routers and the Swarm. */
-    private void discoverPeers(PeerSettings settings, List<PeerState> states) {
+    /** If the store of reports is full, drops those of agents that this host has not contacted itself. */
+    private void limitStoredReports(List<PeerState> states) {
         Set<String> contactedAgents =
                 states.stream().map(PeerState::name).flatMap(Optional::stream).collect(Collectors.toSet());
         reports.evictUnexpectedIfFull(contactedAgents);
+    }
 
+    private void discoverPeers(PeerSettings settings, List<PeerState> states) {
         Set<InetAddress> localAddresses = hostAddresses.get();
         int port = settings.config().listen().getPort();
-        Set<InetAddress> candidates = new HashSet<>(swarmAddresses.get());
-        candidates.removeAll(settings.virtualAddresses());
-        Predicate<InetSocketAddress> isLocal =
-                address -> address.getPort() == port && localAddresses.contains(address.getAddress());
-        // Behind NAT, this host's own Swarm address is not among its local addresses.
-        Endpoint.parse(localReport.get().swarm().nodeAddress(), port)
-                .flatMap(Endpoint::address)
-                .ifPresent(candidates::remove);
+        Set<InetAddress> candidates = findOtherSwarmNodes(settings, port);
         Set<InetAddress> routers = findOtherRouters(settings, localAddresses);
         candidates.addAll(routers);
-        updateMembers(settings, PeerState.connectedNames(states), routers);
+
+        upkeep.run(settings, PeerState.connectedNames(states), routers);
+
+        Predicate<InetSocketAddress> isLocal =
+                address -> address.getPort() == port && localAddresses.contains(address.getAddress());
         peerAddresses = PeerAddresses.of(settings.config(), settings.node(), membership.list(), candidates, isLocal);
+    }
+
+    private Set<InetAddress> findOtherSwarmNodes(PeerSettings settings, int port) {
+        Set<InetAddress> nodes = new HashSet<>(swarmAddresses.get());
+        nodes.removeAll(settings.virtualAddresses());
+        // Behind NAT, this host's own Swarm address is not among its local addresses, so it is removed explicitly.
+        Optional<InetAddress> ownAddress =
+                Endpoint.parse(localReport.get().swarm().nodeAddress(), port).flatMap(Endpoint::address);
+        ownAddress.ifPresent(nodes::remove);
+        return nodes;
     }
 
     /** Returns the other hosts that are known to take part in VRRP. */
@@ -125,27 +135,5 @@ final class PeerDiscovery {
         routers.removeAll(localAddresses);
         routers.removeAll(settings.virtualAddresses());
         return routers;
-    }
-
-    /** Applies the member list to VRRP, updates this host's entry, and drops the reports of removed members. */
-    private void updateMembers(PeerSettings settings, Set<String> connected, Set<InetAddress> routers) {
-        Set<InetAddress> seeds = settings.config().seeds().stream()
-                .map(InetSocketAddress::getAddress)
-                .collect(Collectors.toSet());
-        MemberList before = membership.list();
-        // A host that has lost its state folder no longer knows that the cluster signs adverts. It must resume
-        // signing, or the other hosts would reject its adverts and there would be two MASTERs.
-        boolean missedSigning =
-                before.signing() == MemberList.Signing.OFF && !host.signers().isEmpty();
-        MemberList withSigning = missedSigning ? before.advanceSigningTo(MemberList.Signing.STARTED) : before;
-        membership.updateLocalEntry(
-                new Membership.NetworkView(settings.node(), connected, routers, seeds),
-                host.applyMemberList(before),
-                ClusterAdverts.signingStage(settings.config(), withSigning));
-        host.initialAlertUrl().ifPresent(url -> membership.setIfAbsent(SettingKey.ALERTS, url.toString()));
-        before.entries().stream()
-                .filter(entry -> !entry.isMember())
-                .map(Member::name)
-                .forEach(reports::forget);
     }
 }

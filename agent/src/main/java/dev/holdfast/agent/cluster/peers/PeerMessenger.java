@@ -24,6 +24,7 @@ import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ExecutorService;
@@ -57,7 +58,7 @@ public final class PeerMessenger implements Peers, AutoCloseable {
     /** The time between reports. */
     private static final Duration REPORT_INTERVAL = Duration.ofSeconds(1);
 
-    /** How long the members have to reconnect after a token was retired. */
+    /** How long the members have to reconnect after a token was removed from the configuration. */
     private static final Duration RECONNECT_GRACE_PERIOD = Duration.ofSeconds(15);
 
     /** The timeout for announcements. It is short, because shutdown waits for it. */
@@ -67,8 +68,8 @@ public final class PeerMessenger implements Peers, AutoCloseable {
 
     private final Supplier<AgentReport> localReport;
     private final Membership membership;
-    private final RefusalCounters counters = new RefusalCounters();
-    private final RequestCounts requests = new RequestCounts();
+    private final RefusalCounters refusalCounts = new RefusalCounters();
+    private final RequestCounts requestCounts = new RequestCounts();
     private final PeerReports reports = new PeerReports();
 
     private final PeerDiscovery discovery;
@@ -111,7 +112,7 @@ public final class PeerMessenger implements Peers, AutoCloseable {
         this.localReport = localReport;
         this.membership = membership;
         this.discovery = new PeerDiscovery(localReport, hostAddresses, swarmAddresses, membership, reports, host);
-        this.inbox = new PeerInbox(requestHandler, membership, reports, host, counters, wakeUps::release);
+        this.inbox = new PeerInbox(requestHandler, membership, reports, host, refusalCounts, wakeUps::release);
         this.heartbeats = new PeerHeartbeats(this, inbox, membership, reports, wakeUps::release);
     }
 
@@ -135,17 +136,17 @@ public final class PeerMessenger implements Peers, AutoCloseable {
     }
 
     private void run() {
-        PeerSettings applied = null;
+        PeerSettings channelSettings = null;
         while (!closed) {
-            PeerSettings current = settings;
+            // apply() stores the settings before it starts this thread.
+            PeerSettings current = Objects.requireNonNull(settings);
             try {
-                if (current != null && (applied == null || !current.usesSameChannelAs(applied))) {
+                boolean needsNewChannel = channelSettings == null || !current.usesSameChannelAs(channelSettings);
+                if (needsNewChannel) {
                     reopen(current);
-                    applied = current;
+                    channelSettings = current;
                 }
-                if (current != null) {
-                    runRound(current);
-                }
+                runRound(current);
             } catch (RuntimeException e) {
                 LOG.error("Peers: a round failed; trying again", e);
             }
@@ -173,7 +174,7 @@ public final class PeerMessenger implements Peers, AutoCloseable {
                     current.config().listen(),
                     current.config().secrets(),
                     inbox::handleMessage,
-                    counters,
+                    refusalCounts,
                     PeerLimits.DEFAULT);
             membership.open(current.config().secrets());
             channel = newChannel;
@@ -205,12 +206,13 @@ public final class PeerMessenger implements Peers, AutoCloseable {
 
     /** After a token was removed from the configuration, drops the members that have not reconnected without it. */
     private void rebuildMembersIfTokenRetired() {
-        boolean rebuilt = membership.renewIfTokenRetired();
+        boolean rebuilt = membership.rebuildIfTokenRetired();
         if (rebuilt) {
-            reports.snapshot().stream()
-                    .map(KnownPeers.Peer::name)
-                    .filter(name -> !membership.list().hasMember(name))
-                    .forEach(reports::forget);
+            for (KnownPeers.Peer peer : reports.snapshot()) {
+                if (!membership.list().hasMember(peer.name())) {
+                    reports.forget(peer.name());
+                }
+            }
         }
     }
 
@@ -258,7 +260,7 @@ public final class PeerMessenger implements Peers, AutoCloseable {
             LOG.error("Peers: a request to {} failed", agent, e);
             reply = new PeerReply.NoAnswer("failed: " + e);
         }
-        requests.increment(PeerCodec.metricLabel(request), reply);
+        requestCounts.increment(PeerCodec.metricLabel(request), reply);
         return reply;
     }
 
@@ -292,7 +294,7 @@ public final class PeerMessenger implements Peers, AutoCloseable {
         Optional<String> error = openChannel == null ? Optional.ofNullable(openError) : openChannel.listenError();
         String listenAddress = SocketAddresses.format(current.config().listen());
         PeerAddresses addresses = discovery.addresses();
-        Map<String, Long> refusalsByLabel = counters.snapshot().entrySet().stream()
+        Map<String, Long> refusalsByLabel = refusalCounts.snapshot().entrySet().stream()
                 .collect(Collectors.toMap(entry -> entry.getKey().label(), Map.Entry::getValue));
         boolean signingPending = current.config().signAdverts() == HoldfastConfig.SignAdverts.AUTO
                 && membership.list().signing() != MemberList.Signing.REQUIRED;
@@ -302,7 +304,7 @@ public final class PeerMessenger implements Peers, AutoCloseable {
                 error.orElse("listening at " + listenAddress),
                 addresses.clusterSize(),
                 PeerStatusRows.of(states, addresses, reports.snapshot(), System.nanoTime()),
-                requests.snapshot(),
+                requestCounts.snapshot(),
                 refusalsByLabel,
                 signingPending);
     }

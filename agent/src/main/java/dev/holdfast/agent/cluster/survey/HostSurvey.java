@@ -32,6 +32,7 @@ import dev.holdfast.vrrp.net.IpAddress;
 import dev.holdfast.vrrp.net.IpFamily;
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.URI;
 import java.nio.file.Files;
@@ -39,16 +40,17 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Collection;
 import java.util.Comparator;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
-import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * A snapshot of this host's network setup and Swarm nodes, from which {@code holdfast init} and {@code join}
- * derive their defaults. It also scans the network for a virtual address. No method changes anything on the
- * host.
+ * Inspects this host for {@code holdfast init} and {@code join}, without changing anything. The record is a
+ * snapshot of the network setup and the Swarm's nodes, from which those commands derive their defaults. Two
+ * further inspections run on demand: {@link #scanForVip} looks for the holder of a virtual address, and
+ * {@link #findDataAtRisk} for services that could be separated from their data.
  *
  * @param interfaces the host's network interfaces
  * @param nodeNames the host names of the Swarm's nodes, managers first; empty if Docker cannot list them
@@ -183,10 +185,9 @@ public record HostSurvey(
         if (isAdvertised || !respondsToPing(vip, nic)) {
             return new VipScan(VipScan.LocalHolder.NOTHING, adverts, /* respondsToPing= */ false);
         }
-        return new VipScan(
-                VipScan.LocalHolder.NOTHING,
-                listenForAdverts(nic, vip.family(), EXTRA_LISTEN_TIME),
-                /* respondsToPing= */ true);
+        // The address is in use, but no advert for it has arrived yet.
+        Set<ObservedAdvert> laterAdverts = listenForAdverts(nic, vip.family(), EXTRA_LISTEN_TIME);
+        return new VipScan(VipScan.LocalHolder.NOTHING, laterAdverts, /* respondsToPing= */ true);
     }
 
     /** Returns whether the agents' peer port is open at the address, which indicates an agent that has a token. */
@@ -234,7 +235,8 @@ public record HostSurvey(
             }
             for (VipAddress own : nic.addresses()) {
                 if (own.address().family() == IpFamily.IPV4) {
-                    return ArpPing.macOf(vip, own.address(), routerMacs(vip, own), PING_TIMEOUT)
+                    Set<Long> ignoredMacs = probeRouterMacs(vip, own);
+                    return ArpPing.macOf(vip, own.address(), ignoredMacs, PING_TIMEOUT)
                             .isPresent();
                 }
             }
@@ -248,12 +250,15 @@ public record HostSurvey(
      * Returns the MAC addresses whose ARP replies must be ignored, because a router with proxy ARP replies for every
      * address outside the subnet.
      */
-    private static Set<Long> routerMacs(IpAddress vip, VipAddress own) {
-        return DefaultGateway.ipv4Routers().stream()
-                .map(router -> IpAddress.of(router.getAddress()))
-                .filter(router -> !own.networkContains(vip) && !router.equals(vip))
-                .flatMap(router -> ArpPing.macOf(router, own.address(), Set.of(), PING_TIMEOUT).stream()
-                        .boxed())
-                .collect(Collectors.toSet());
+    private static Set<Long> probeRouterMacs(IpAddress vip, VipAddress own) {
+        boolean vipIsOutsideSubnet = !own.networkContains(vip);
+        Set<Long> macs = new HashSet<>();
+        for (InetAddress gateway : DefaultGateway.ipv4Routers()) {
+            IpAddress router = IpAddress.of(gateway.getAddress());
+            if (vipIsOutsideSubnet && !router.equals(vip)) {
+                ArpPing.macOf(router, own.address(), Set.of(), PING_TIMEOUT).ifPresent(macs::add);
+            }
+        }
+        return macs;
     }
 }

@@ -28,10 +28,15 @@ import org.junit.jupiter.params.provider.ValueSource;
  * tables, the last column is the expected result, usually the labels of the findings.
  */
 class DoctorChecksTest {
-    /** An instance with the address 10.0.0.70/24 on eth0 and the virtual router id 51. */
-    private static final InstanceSpec SPEC = Fixtures.spec("VI_1", 51, 100);
+    private static final int ROUTER_ID = 51;
+    /** The priority of other routers. */
+    private static final int PRIORITY = 90;
 
-    private static final ConfigFix CONFIG_FIX = new ConfigFix(Path.of("/etc/holdfast/holdfast.conf"), true);
+    /** An instance with the address 10.0.0.70/24 on eth0 and the virtual router id 51. */
+    private static final InstanceSpec SPEC = Fixtures.spec("VI_1", ROUTER_ID, 100);
+
+    private static final ConfigFix CONFIG_FIX =
+            new ConfigFix(Path.of("/etc/holdfast/holdfast.conf"), /* hocon= */ true);
 
     private static List<String> labels(List<Finding> findings) {
         return findings.stream().map(finding -> finding.code().label()).toList();
@@ -73,10 +78,11 @@ class DoctorChecksTest {
 
     @Test
     void acceptsHostRouteOutsideInterfaceSubnet() {
-        InstanceSpec spec = InstanceSpec.builder("VI_1", "eth0", 51)
+        InstanceSpec spec = InstanceSpec.builder("VI_1", "eth0", ROUTER_ID)
                 .addresses(List.of(VipAddress.parse("203.0.113.10/32")))
                 .build();
-        InterfaceInfo nic = new InterfaceInfo(2, "eth0", true, true, List.of(VipAddress.parse("10.0.0.60/24")));
+        InterfaceInfo nic = new InterfaceInfo(
+                /* index= */ 2, "eth0", /* up= */ true, /* carrier= */ true, List.of(VipAddress.parse("10.0.0.60/24")));
         assertThat(InterfaceCheck.checkLinkAndPrefix(spec, List.of(nic), Set.of(), CONFIG_FIX))
                 .isEmpty();
     }
@@ -93,8 +99,8 @@ class DoctorChecksTest {
 
     @Test
     void reportsRouterIdUsedForOtherAddresses() {
-        ObservedAdvert sameIdAndAddress = advert("10.0.0.61", 51, 90, "10.0.0.70");
-        ObservedAdvert otherIdAndAddress = advert("10.0.0.1", 50, 90, "10.0.0.99");
+        ObservedAdvert sameIdAndAddress = advert("10.0.0.61", ROUTER_ID, PRIORITY, "10.0.0.70");
+        ObservedAdvert otherIdAndAddress = advert("10.0.0.1", /* id= */ 50, PRIORITY, "10.0.0.99");
         assertThat(OtherRoutersCheck.checkAdverts(SPEC, List.of(sameIdAndAddress), CONFIG_FIX))
                 .isEmpty();
         assertThat(OtherRoutersCheck.checkAdverts(SPEC, List.of(otherIdAndAddress), CONFIG_FIX))
@@ -103,7 +109,9 @@ class DoctorChecksTest {
         // A foreign router uses the ids 51 and 52, so the next free id is 53.
         List<Finding> findings = OtherRoutersCheck.checkAdverts(
                 SPEC,
-                List.of(advert("10.0.0.1", 51, 90, "10.0.0.99"), advert("10.0.0.1", 52, 90, "10.0.0.98")),
+                List.of(
+                        advert("10.0.0.1", ROUTER_ID, PRIORITY, "10.0.0.99"),
+                        advert("10.0.0.1", /* id= */ 52, PRIORITY, "10.0.0.98")),
                 CONFIG_FIX);
         assertThat(labels(findings)).containsExactly("vrid-in-use");
         assertThat(findings.getFirst().text()).contains("10.0.0.1 uses", "10.0.0.99");
@@ -115,11 +123,11 @@ class DoctorChecksTest {
 
     @Test
     void reportsTwoMastersUnlessOneIsResigning() {
-        ObservedAdvert master = advert("10.0.0.61", 51, 90, "10.0.0.70");
+        ObservedAdvert master = advert("10.0.0.61", ROUTER_ID, PRIORITY, "10.0.0.70");
         assertThat(labels(OtherRoutersCheck.checkAdverts(
-                        SPEC, List.of(master, advert("10.0.0.62", 51, 80, "10.0.0.70")), CONFIG_FIX)))
+                        SPEC, List.of(master, advert("10.0.0.62", ROUTER_ID, PRIORITY - 10, "10.0.0.70")), CONFIG_FIX)))
                 .containsExactly("two-masters");
-        ObservedAdvert resigning = advert("10.0.0.62", 51, /* priority= */ 0, "10.0.0.70");
+        ObservedAdvert resigning = advert("10.0.0.62", ROUTER_ID, /* priority= */ 0, "10.0.0.70");
         assertThat(OtherRoutersCheck.checkAdverts(SPEC, List.of(master, resigning), CONFIG_FIX))
                 .isEmpty();
     }
@@ -143,6 +151,7 @@ class DoctorChecksTest {
 
     @Test
     void reportsSysctlThatSuppressesArpReplies() {
+        // With arp_ignore = 8 the kernel answers no ARP requests; 1 is harmless.
         Map<String, String> kernel = Map.of("net.ipv4.conf.all.arp_ignore", "8", "net.ipv4.conf.eth0.arp_ignore", "1");
         assertThat(SystemSettingsCheck.checkSysctls(SPEC, key -> Optional.ofNullable(kernel.get(key))))
                 .extracting(finding -> String.join("\n", finding.remedy()))
@@ -153,7 +162,7 @@ class DoctorChecksTest {
 
     @Test
     void writesVlanDotAsSlashInSysctlName() {
-        InstanceSpec vlan = InstanceSpec.builder("VI_1", "eth0.100", 51)
+        InstanceSpec vlan = InstanceSpec.builder("VI_1", "eth0.100", ROUTER_ID)
                 .addresses(SPEC.addresses())
                 .build();
         assertThat(SystemSettingsCheck.checkSysctls(vlan, _ -> Optional.of("8")))
@@ -178,7 +187,8 @@ class DoctorChecksTest {
 
     @Test
     void reportsKeepalivedWithSameRouterId() {
-        assertThat(labels(OtherRoutersCheck.checkRunningKeepalived(SPEC, List.of(Fixtures.spec("other", 51, 1)))))
+        assertThat(labels(
+                        OtherRoutersCheck.checkRunningKeepalived(SPEC, List.of(Fixtures.spec("other", ROUTER_ID, 1)))))
                 .containsExactly("keepalived-beside");
         assertThat(OtherRoutersCheck.checkRunningKeepalived(SPEC, List.of(Fixtures.spec("other", 52, 1))))
                 .isEmpty();

@@ -29,7 +29,7 @@ class MembersFileCompatibilityTest {
         // Rotate the token, so that the file also lists a retired one.
         writer.open(List.of(CURRENT_TOKEN, RETIRED_TOKEN));
         writer.open(List.of(CURRENT_TOKEN));
-        assertThat(writer.renewIfTokenRetired()).isTrue();
+        assertThat(writer.rebuildIfTokenRetired()).isTrue();
         writer.merge("cube01", SampleMessages.memberList(), Set.of());
         GOLDEN.assertMatches(Files.readString(writerDir.resolve(FILE_NAME)));
 

@@ -103,7 +103,7 @@ class MembershipTest {
                         MemberList.EMPTY.set(SettingKey.POLICY, "observe", "b", /* epochMillis= */ 2_000),
                         NO_TOKEN_IDS);
         Membership membership = startAgent(NEW_TOKEN);
-        assertThat(membership.renewIfTokenRetired()).isTrue();
+        assertThat(membership.rebuildIfTokenRetired()).isTrue();
 
         membership.merge(
                 "c", MemberList.EMPTY.set(SettingKey.POLICY, "eager", "c", /* epochMillis= */ 1_000), NO_TOKEN_IDS);
@@ -119,10 +119,20 @@ class MembershipTest {
         long maxVersion = Long.MAX_VALUE;
         MemberList forged = new MemberList(
                 List.of(
-                        new Member("a", maxVersion, maxVersion, detailsOfHost(8), true),
-                        new Member("b", /* generation= */ 1, /* revision= */ 0, detailsOfHost(2), false),
-                        new Member("c", /* generation= */ 1, /* revision= */ 0, detailsOfHost(3), false),
-                        new Member("ghost", maxVersion, maxVersion, detailsOfHost(9), false)),
+                        new Member("a", maxVersion, maxVersion, detailsOfHost(8), /* maintenance= */ true),
+                        new Member(
+                                "b",
+                                /* generation= */ 1,
+                                /* revision= */ 0,
+                                detailsOfHost(2),
+                                /* maintenance= */ false),
+                        new Member(
+                                "c",
+                                /* generation= */ 1,
+                                /* revision= */ 0,
+                                detailsOfHost(3),
+                                /* maintenance= */ false),
+                        new Member("ghost", maxVersion, maxVersion, detailsOfHost(9), /* maintenance= */ false)),
                 MemberList.Signing.REQUIRED,
                 List.of(new AllowedAddress("10.0.0.3", /* routerId= */ 7, maxVersion)),
                 List.of(new ClusterSetting(SettingKey.POLICY, "observe", maxVersion, "ghost")));
@@ -131,16 +141,16 @@ class MembershipTest {
         Membership duringRotation = startAgent(NEW_TOKEN, OLD_TOKEN);
         Set<String> bothTokenIds = duringRotation.toSyncRequest().tokenIds();
         duringRotation.merge("b", forged, bothTokenIds);
-        assertThat(duringRotation.renewIfTokenRetired()).isFalse();
+        assertThat(duringRotation.rebuildIfTokenRetired()).isFalse();
         assertThatThrownBy(() -> duringRotation.forget("ghost", NO_CONFIGURED_NAMES))
                 .hasMessageStartingWith("forged-entry");
         assertThatThrownBy(() -> duringRotation.set(SettingKey.POLICY, "guarded"))
                 .hasMessageStartingWith("forged-entry");
 
         // Without the old token, only this agent and the connected host b remain members.
-        Membership renewing = startAgent(NEW_TOKEN);
-        updateNetworkView(renewing, /* connected= */ Set.of("b"), /* routers= */ Set.of());
-        assertThat(renewing.renewIfTokenRetired()).isTrue();
+        Membership rebuilding = startAgent(NEW_TOKEN);
+        updateNetworkView(rebuilding, /* connected= */ Set.of("b"), /* routers= */ Set.of());
+        assertThat(rebuilding.rebuildIfTokenRetired()).isTrue();
 
         // Host c was off, and comes back with the forged list. Only its own entry is taken from that list.
         Membership afterRotation = startAgent(NEW_TOKEN);

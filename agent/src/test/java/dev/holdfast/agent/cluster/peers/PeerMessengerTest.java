@@ -47,6 +47,10 @@ class PeerMessengerTest {
     private static final ClusterSecret SECRET = ClusterSecret.parse("a secret that is long enough for tests");
     private static final ClusterSecret OTHER_SECRET = ClusterSecret.parse("another secret, long enough for the tests");
     private static final Endpoint MANAGER = new Endpoint("10.0.0.1", 2377);
+    private static final Endpoint NOT_A_MANAGER = new Endpoint("10.0.0.1", 22);
+    /** The only agent whose probe of {@link #MANAGER} succeeds. */
+    private static final String AGENT_WITH_MANAGER_ACCESS = "b";
+
     private static final Duration TIMEOUT = Duration.ofSeconds(30);
     private static final List<String> NAMES = List.of("a", "b", "c");
 
@@ -95,8 +99,13 @@ class PeerMessengerTest {
     /** A host that runs no VRRP instances. */
     private record FakeHost(int port) implements LocalMember {
         @Override
-        public Member.Details applyMemberList(MemberList list) {
-            return new Member.Details(List.of(LOOPBACK.getHostAddress()), port, List.of(), 100, false);
+        public Member.Details applyListAndDescribeHost(MemberList list) {
+            return new Member.Details(
+                    List.of(LOOPBACK.getHostAddress()),
+                    port,
+                    /* unicastIds= */ List.of(),
+                    /* priority= */ 100,
+                    /* signs= */ false);
         }
 
         @Override
@@ -120,16 +129,16 @@ class PeerMessengerTest {
         }
     }
 
-    /** Creates a messenger. Only agent "b" can reach {@link #MANAGER}. */
     private PeerMessenger newMessenger(String name) {
         Membership membership = new Membership(() -> StateFolder.in(stateDir.resolve(name)));
-        PeerRequestHandler unknown = (_, _) ->
+        boolean reachesManager = name.equals(AGENT_WITH_MANAGER_ACCESS);
+        PeerRequestHandler refuseAsUnknown = (_, _) ->
                 new PeerReply.Refused(PeerRefusal.UNKNOWN_REQUEST.label(), PeerRefusal.UNKNOWN_REQUEST.text());
         return new PeerMessenger(
-                new PeerRequestRouter(() -> report(name), () -> Set.of(MANAGER), manager -> name.equals("b"), unknown),
+                new PeerRequestRouter(() -> report(name), () -> Set.of(MANAGER), _ -> reachesManager, refuseAsUnknown),
                 () -> report(name),
-                () -> Set.of(LOOPBACK),
-                Set::of,
+                /* hostAddresses= */ () -> Set.of(LOOPBACK),
+                /* swarmAddresses= */ Set::of,
                 membership,
                 new FakeHost(addresses.get(name).getPort()));
     }
@@ -148,7 +157,7 @@ class PeerMessengerTest {
         List<InetSocketAddress> seeds = List.copyOf(addresses.values());
         PeersConfig config =
                 new PeersConfig(addresses.get(name), List.of(secrets), seeds, HoldfastConfig.SignAdverts.AUTO);
-        agent(name).apply(name, config, List.of(), Set.of());
+        agent(name).apply(name, config, /* unicastPeers= */ List.of(), /* virtualAddresses= */ Set.of());
     }
 
     /** Waits until these agents have reported to the messenger, are connected, and are counted as members. */
@@ -157,9 +166,10 @@ class PeerMessengerTest {
                 .untilAsserted(() -> assertThat(messenger.hosts().all().stream()
                                 .map(host -> host.report().agent()))
                         .containsExactly(names));
+        int membersIncludingSelf = names.length + 1;
         // A report can arrive on an incoming connection before the outgoing connection is established.
         await().atMost(TIMEOUT)
-                .until(() -> messenger.status().configured() > names.length
+                .until(() -> messenger.status().configured() >= membersIncludingSelf
                         && messenger.status().connected() >= names.length);
     }
 
@@ -211,9 +221,10 @@ class PeerMessengerTest {
     void probesOnlyKnownManagersForPeers() {
         awaitReportsFrom(agent("a"), "b", "c");
         PeerMessenger a = agent("a");
-        assertThat(a.ask("b", new PeerRequest.Reach(MANAGER), TIMEOUT)).isEqualTo(new PeerReply.Reached(true));
+        assertThat(a.ask(AGENT_WITH_MANAGER_ACCESS, new PeerRequest.Reach(MANAGER), TIMEOUT))
+                .isEqualTo(new PeerReply.Reached(true));
         assertThat(a.ask("c", new PeerRequest.Reach(MANAGER), TIMEOUT)).isEqualTo(new PeerReply.Reached(false));
-        assertThat(a.ask("b", new PeerRequest.Reach(new Endpoint("10.0.0.1", 22)), TIMEOUT))
+        assertThat(a.ask(AGENT_WITH_MANAGER_ACCESS, new PeerRequest.Reach(NOT_A_MANAGER), TIMEOUT))
                 .isInstanceOfSatisfying(
                         PeerReply.Refused.class,
                         refused -> assertThat(refused.reason()).isEqualTo(PeerRequestRouter.NOT_A_MANAGER));
@@ -241,6 +252,7 @@ class PeerMessengerTest {
         await().atMost(TIMEOUT)
                 .until(() -> agent("a").status().refused().get(PeerRefusal.WRONG_TOKEN.label()) > 0
                         && agent("a").status().connected() == 1);
+        // The status must not reveal the text of either secret.
         assertThat(agent("a").status().toString()).doesNotContain("secret that", "another secret,");
         assertThat(agent("a").clusterSize()).isEqualTo(3);
 

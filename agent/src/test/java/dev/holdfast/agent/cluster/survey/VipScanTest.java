@@ -33,11 +33,12 @@ class VipScanTest {
     private static final int PRIORITY = 100;
 
     private static final Optional<Authentication> NO_PASSWORD = Optional.of(new Authentication.None());
-    private static final ObservedAdvert.Settings PLAIN = multicast(2, NO_PASSWORD);
-    private static final ObservedAdvert.Settings VERSION_3 = multicast(3, NO_PASSWORD);
-    private static final ObservedAdvert.Settings PASSWORD = multicast(2, Optional.of(new Authentication.Pass("1161")));
+    private static final ObservedAdvert.Settings PLAIN = multicast(/* version= */ 2, NO_PASSWORD);
+    private static final ObservedAdvert.Settings VERSION_3 = multicast(/* version= */ 3, NO_PASSWORD);
+    private static final ObservedAdvert.Settings PASSWORD =
+            multicast(/* version= */ 2, Optional.of(new Authentication.Pass("1161")));
     /** A listener cannot learn the key of signed adverts, so their authentication is unknown. */
-    private static final ObservedAdvert.Settings SIGNED = multicast(2, Optional.empty());
+    private static final ObservedAdvert.Settings SIGNED = multicast(/* version= */ 2, Optional.empty());
 
     private static final ObservedAdvert.Settings UNICAST =
             new ObservedAdvert.Settings(2, Duration.ofSeconds(1), NO_PASSWORD, /* unicast= */ true);
@@ -103,13 +104,16 @@ class VipScanTest {
     @ParameterizedTest
     @CsvSource({"HOLDFAST", "KEEPALIVED", "HOST"})
     void refusesAddressThatThisHostAlreadyHolds(VipScan.LocalHolder holder) {
-        assertRefused(InitRefusal.ADDRESS_IS_HERE, () -> findMaster(new VipScan(holder, Set.of(), false)));
+        assertRefused(
+                InitRefusal.ADDRESS_IS_HERE,
+                () -> findMaster(new VipScan(holder, Set.of(), /* respondsToPing= */ false)));
     }
 
     @ParameterizedTest
     @CsvSource({"10.0.0.1, gateway", "10.0.0.61, own address"})
     void refusesAdvertThatListsGatewayOrOwnAddress(String address, String expectedMessage) throws InitRefusedException {
-        InterfaceInfo nic = new InterfaceInfo(2, "eth0", true, true, List.of(VipAddress.parse("10.0.0.61/24")));
+        InterfaceInfo nic = new InterfaceInfo(
+                /* index= */ 2, "eth0", /* up= */ true, /* carrier= */ true, List.of(VipAddress.parse("10.0.0.61/24")));
         DefaultGateway.DefaultRoute route = new DefaultGateway.DefaultRoute("eth0", InetAddress.ofLiteral("10.0.0.1"));
         HostSurvey host = new HostSurvey("a", List.of(nic), Optional.of(route), List.of(), List.of());
 
@@ -122,20 +126,22 @@ class VipScanTest {
         return new ObservedAdvert.Settings(version, Duration.ofSeconds(1), authentication, /* unicast= */ false);
     }
 
+    /** Returns HOST_A's advert for the address. */
     private static ObservedAdvert advertFor(IpAddress address) {
         return new ObservedAdvert(HOST_A, ROUTER_ID, PRIORITY, Set.of(address), PLAIN);
     }
 
+    /** Returns HOST_A's advert for {@link #VIP}. */
     private static ObservedAdvert advertWith(ObservedAdvert.Settings settings) {
         return new ObservedAdvert(HOST_A, ROUTER_ID, PRIORITY, Set.of(VIP), settings);
     }
 
     private static VipScan scan(ObservedAdvert... adverts) {
-        return new VipScan(VipScan.LocalHolder.NOTHING, Set.of(adverts), false);
+        return new VipScan(VipScan.LocalHolder.NOTHING, Set.of(adverts), /* respondsToPing= */ false);
     }
 
     private static VipScan scanWithPingReply(ObservedAdvert... adverts) {
-        return new VipScan(VipScan.LocalHolder.NOTHING, Set.of(adverts), true);
+        return new VipScan(VipScan.LocalHolder.NOTHING, Set.of(adverts), /* respondsToPing= */ true);
     }
 
     private static Optional<IpAddress> findMaster(VipScan scan) throws InitRefusedException {

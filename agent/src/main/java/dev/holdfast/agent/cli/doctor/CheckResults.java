@@ -1,0 +1,35 @@
+package dev.holdfast.agent.cli.doctor;
+
+import dev.holdfast.swarm.core.finding.Finding;
+import java.util.ArrayList;
+import java.util.List;
+
+/** Collects the results of the checks during one run of the {@link Doctor}. */
+final class CheckResults {
+    private final List<Finding> findings = new ArrayList<>();
+    private final List<String> skippedChecks = new ArrayList<>();
+    private int checkCount;
+
+    /** Counts one check that has run. It has passed if {@code problems} is empty. */
+    void addCheck(List<Finding> problems) {
+        checkCount++;
+        findings.addAll(problems);
+    }
+
+    /** Notes for the user what was not checked, and why. */
+    void skip(String note) {
+        skippedChecks.add(note);
+    }
+
+    int checkCount() {
+        return checkCount;
+    }
+
+    List<Finding> findings() {
+        return List.copyOf(findings);
+    }
+
+    List<String> skippedChecks() {
+        return skippedChecks.stream().distinct().toList();
+    }
+}

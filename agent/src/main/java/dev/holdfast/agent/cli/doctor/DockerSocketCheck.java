@@ -1,0 +1,74 @@
+package dev.holdfast.agent.cli.doctor;
+
+import dev.holdfast.config.HoldfastConfig;
+import dev.holdfast.config.TrackConfig;
+import dev.holdfast.swarm.core.finding.Finding;
+import dev.holdfast.swarm.core.finding.FindingCode;
+import java.io.IOException;
+import java.net.UnixDomainSocketAddress;
+import java.nio.channels.SocketChannel;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.function.Consumer;
+import java.util.stream.Stream;
+
+/**
+ * The {@link Doctor}'s check that Docker's socket exists, is accessible and accepts connections.
+ *
+ * @param progress receives the name of the check as it starts
+ */
+record DockerSocketCheck(HoldfastConfig config, CheckResults results, Consumer<String> progress) {
+    void run(boolean agentRuns) {
+        if (!config.swarm().enabled()) {
+            return;
+        }
+        Path socket = Path.of(config.swarm().dockerHost().getPath());
+        progress.accept("Docker");
+        if (agentRuns && Files.exists(socket) && !Files.isWritable(socket)) {
+            // This user lacks access to the socket, but the running agent may well have it.
+            return;
+        }
+        if (!Files.exists(socket) && !expectsDocker()) {
+            results.skip("Docker: it is not installed; it will be watched when it comes");
+        } else if (!Files.exists(socket)) {
+            results.addCheck(List.of(new Finding(
+                    FindingCode.DOCKER_SOCKET_MISSING,
+                    socket.toString(),
+                    "the Swarm is watched, and " + socket + " is not there",
+                    "systemctl start docker")));
+        } else if (!Files.isReadable(socket) || !Files.isWritable(socket)) {
+            results.addCheck(List.of(new Finding(
+                    FindingCode.DOCKER_SOCKET_REFUSED,
+                    socket.toString(),
+                    "this user may not use " + socket,
+                    "sudo holdfast doctor   # or: usermod -aG docker USER, which gives that user root access")));
+        } else if (!acceptsConnections(socket)) {
+            results.addCheck(List.of(new Finding(
+                    FindingCode.DOCKER_SOCKET_REFUSED,
+                    socket.toString(),
+                    "the Swarm is watched, and Docker does not run: nobody listens at " + socket,
+                    "systemctl start docker   # if it stops again: journalctl -u docker, and holdfast heal status")));
+        } else {
+            results.addCheck(List.of());
+        }
+    }
+
+    /** Returns whether a missing socket is a problem: Docker is installed, or an instance requires a Swarm. */
+    private boolean expectsDocker() {
+        boolean hasUnit = Stream.of("/etc", "/lib", "/usr/lib")
+                .anyMatch(root -> Files.exists(Path.of(root, "systemd/system/docker.service")));
+        boolean requiresSwarm = config.vrrp().effectiveInstances().stream()
+                .flatMap(instance -> instance.track().swarm().stream())
+                .anyMatch(TrackConfig.SwarmTracking.ON::equals);
+        return hasUnit || requiresSwarm;
+    }
+
+    private static boolean acceptsConnections(Path socket) {
+        try (SocketChannel _ = SocketChannel.open(UnixDomainSocketAddress.of(socket))) {
+            return true;
+        } catch (IOException e) {
+            return false;
+        }
+    }
+}

@@ -1,0 +1,65 @@
+package dev.holdfast.agent.cluster.peers;
+
+import dev.holdfast.swarm.core.peer.Member;
+import dev.holdfast.swarm.core.peer.MemberList;
+import dev.holdfast.swarm.core.peer.SettingKey;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.net.URI;
+import java.util.Optional;
+import java.util.Set;
+import java.util.stream.Collectors;
+
+/**
+ * Keeps this host and the {@link MemberList} consistent with each other: applies the list to VRRP, publishes this
+ * host's own entry and initial alert URL in the list, and drops the reports of removed members. It runs on
+ * {@link PeerMessenger}'s background thread, as a step of each {@link PeerDiscovery} run.
+ */
+record MemberListUpkeep(Membership membership, PeerReports reports, LocalMember host) {
+    /**
+     * Runs all updates once.
+     *
+     * @param connectedAgents the names of the connected agents
+     * @param routers the other hosts that are known to take part in VRRP
+     */
+    void run(PeerSettings settings, Set<String> connectedAgents, Set<InetAddress> routers) {
+        Set<InetAddress> seeds = settings.config().seeds().stream()
+                .map(InetSocketAddress::getAddress)
+                .collect(Collectors.toSet());
+        Membership.NetworkView network = new Membership.NetworkView(settings.node(), connectedAgents, routers, seeds);
+        MemberList list = membership.list();
+
+        MemberList.Signing signing = chooseSigningStage(settings, list);
+        Member.Details localDetails = host.applyListAndDescribeHost(list);
+        membership.updateLocalEntry(network, localDetails, signing);
+        publishInitialAlertUrl();
+        dropReportsOfRemovedMembers(list);
+    }
+
+    /**
+     * Returns how far this host has to go in signing its VRRP adverts. A host that has lost its state folder no longer
+     * knows that the cluster signs. It must resume signing when it receives signed adverts, or the other hosts would
+     * reject its own adverts and there would be two MASTERs.
+     */
+    private MemberList.Signing chooseSigningStage(PeerSettings settings, MemberList list) {
+        boolean onlyOthersSign =
+                list.signing() == MemberList.Signing.OFF && !host.signers().isEmpty();
+        MemberList corrected = onlyOthersSign ? list.advanceSigningTo(MemberList.Signing.STARTED) : list;
+        return ClusterAdverts.signingStage(settings.config(), corrected);
+    }
+
+    private void publishInitialAlertUrl() {
+        Optional<URI> url = host.initialAlertUrl();
+        if (url.isPresent()) {
+            membership.setIfAbsent(SettingKey.ALERTS, url.get().toString());
+        }
+    }
+
+    private void dropReportsOfRemovedMembers(MemberList list) {
+        for (Member entry : list.entries()) {
+            if (!entry.isMember()) {
+                reports.forget(entry.name());
+            }
+        }
+    }
+}
