@@ -138,7 +138,7 @@ public record Gate(List<Check> checks, BiFunction<Rule, World, Plan> ruleEvaluat
             }
         }
         // Asking for consent has side effects, such as a drain, so it waits until the action is otherwise ready.
-        Optional<Query<Optional<Plan>>> consentQuery = rule.consentQuery(proposal, world);
+        Optional<Query.Consent> consentQuery = rule.consentQuery(proposal, world);
         if (consentQuery.isPresent() && isReadyForConsent(proposal, rule, world)) {
             requests.add(new PollRequest(consentQuery.get(), FINAL_CHECK_MAX_AGE));
         }
@@ -341,7 +341,7 @@ public record Gate(List<Check> checks, BiFunction<Rule, World, Plan> ruleEvaluat
      * Waits for the result of the rule's consent query, if it has one. That result is the peer's objection, if any.
      */
     private static Optional<Plan> checkConsent(Plan.Act proposal, Rule rule, World world) {
-        Optional<Query<Optional<Plan>>> consentQuery = rule.consentQuery(proposal, world);
+        Optional<Query.Consent> consentQuery = rule.consentQuery(proposal, world);
         if (consentQuery.isEmpty()) {
             return Optional.empty();
         }

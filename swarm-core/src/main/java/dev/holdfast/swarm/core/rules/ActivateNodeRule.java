@@ -168,9 +168,10 @@ final class ActivateNodeRule implements Rule {
         Set<String> runningServices = findRunningServices(node, workload, world);
         if (node.id().equals(world.nodeId())) {
             // For this node, the local containers are more current than the leader's task list.
-            world.successfulResult(new Query.ListTaskContainers())
-                    .map(TaskContainer::serviceIds)
-                    .ifPresent(runningServices::retainAll);
+            Optional<List<TaskContainer>> containers = world.successfulResult(new Query.ListTaskContainers());
+            if (containers.isPresent()) {
+                runningServices.retainAll(TaskContainer.serviceIds(containers.get()));
+            }
         }
         boolean writesLocalData = workload.services().stream()
                 .anyMatch(service -> service.localData() && runningServices.contains(service.id()));

@@ -117,16 +117,14 @@ public final class BackgroundPolling {
         boolean dockerStateChanged = isRecent(world.docker().lastPoll().map(Timed::unchangedSince), now);
         boolean becameMaster = isRecent(world.responsibilities().masterSince(), now);
         boolean acted = world.history().hasChangedSince(now.minus(TROUBLE_WINDOW));
-        return dockerStateChanged
-                || becameMaster
-                || acted
-                || world.peers().all().stream()
-                        .anyMatch(
-                                host -> host.reportedAt().isYoungerThan(TROUBLE_WINDOW, now) && isInTrouble(host, now));
+        boolean peerInTrouble = world.peers().all().stream()
+                .filter(host -> host.reportedAt().isYoungerThan(TROUBLE_WINDOW, now))
+                .anyMatch(host -> isInTrouble(host, now));
+        return dockerStateChanged || becameMaster || acted || peerInTrouble;
     }
 
     private static boolean isInTrouble(KnownPeers.Peer host, Timestamp now) {
-        boolean stoppedReporting = !host.reportedAt().isYoungerThan(KnownPeers.PRESENCE_TIMEOUT, now);
+        boolean stoppedReporting = host.reportedAt().hasReachedAge(KnownPeers.PRESENCE_TIMEOUT, now);
         return stoppedReporting || host.report().runsWithoutLeader() || isRecent(host.dockerDownSince(), now);
     }
 

@@ -92,15 +92,21 @@ public final class DrainRequests {
         if (Recovery.of(world).isEmpty() || world.workload().isEmpty()) {
             return Optional.empty();
         }
-        return world.peers()
+        SwarmNode node = world.peers()
                 .findByName(agent)
                 .flatMap(host -> world.node(host.report().nodeId()))
-                .filter(node -> world.peers().isAt(agent, node.hostAddress()))
-                .filter(node -> RejoinGossipRule.isMissingFromGossip(node.hostAddress(), world))
-                // A restart is pointless if no service uses an overlay network, unless the drain itself has stopped
-                // the last such task.
-                .filter(node -> wasDrainedOnRequest(node, world)
-                        || NetworkCheck.usesOverlay(world.workload().orElseThrow()));
+                .orElse(null);
+        if (node == null || !world.peers().isAt(agent, node.hostAddress())) {
+            return Optional.empty();
+        }
+        if (!RejoinGossipRule.isMissingFromGossip(node.hostAddress(), world)) {
+            return Optional.empty();
+        }
+        // A restart is pointless if no service uses an overlay network, unless the drain itself has stopped the last
+        // such task.
+        boolean restartHelps = wasDrainedOnRequest(node, world)
+                || NetworkCheck.usesOverlay(world.workload().orElseThrow());
+        return restartHelps ? Optional.of(node) : Optional.empty();
     }
 
     /** Returns one drain for all requesting nodes that still need it and can be drained safely. */
@@ -142,6 +148,7 @@ public final class DrainRequests {
         if (countRequestedDrains(node, world) >= MAX_DRAINS_PER_NODE) {
             return Optional.of(new Plan.Refuse(Reason.LIMIT_REACHED, "drain"));
         }
+        // A drain stops the same tasks as leaving the Swarm would, so the same check of their data applies.
         return DataSafety.checkLeave(world, node.id()).filter(Plan.Refuse.class::isInstance);
     }
 

@@ -67,17 +67,17 @@ record DropoutDetector(
             case HAS_LEADER, NO_LEADER, ELECTING -> true;
             case DOCKER_DOWN, STARTING, LOCKED, INACTIVE -> false;
         };
-        LeaderReports leaders = mayHaveDroppedOut && isOtherLeaderReported(world)
+        LeaderReports leaderReports = mayHaveDroppedOut && isOtherLeaderReported(world)
                 ? LeaderReports.of(world, ownNode)
                 : new LeaderReports(List.of());
-        if (leaders.reports().isEmpty()) {
-            return new DropoutDetector(world, snapshot, ownNode, leaders, List.of());
+        if (leaderReports.reports().isEmpty()) {
+            return new DropoutDetector(world, snapshot, ownNode, leaderReports, List.of());
         }
         Optional<String> ownLeaderId = world.docker()
                 .snapshotWithLeader()
                 .flatMap(SwarmSnapshot::leader)
                 .map(Manager::id);
-        return new DropoutDetector(world, snapshot, ownNode, leaders, leaders.representatives(ownLeaderId));
+        return new DropoutDetector(world, snapshot, ownNode, leaderReports, leaderReports.representatives(ownLeaderId));
     }
 
     private static boolean isOtherLeaderReported(World world) {
@@ -105,26 +105,31 @@ record DropoutDetector(
         if (repliesPending) {
             return new Stay(new Plan.Wait(Reason.STALE_EVIDENCE, "", world.now()));
         }
-        // An agent whose leader lists this node as a regular member overrides all other agents.
-        List<AgentReport> decidingAgents = agentsToAsk.stream()
-                .filter(peer ->
-                        reportedStatus(peer).filter(NodeStatus::isWorkingMember).isPresent())
-                .findFirst()
-                .map(List::of)
-                .orElse(agentsToAsk);
+        List<AgentReport> decidingAgents = selectDecidingAgents();
         return switch (snapshot.state()) {
             case DOCKER_DOWN, STARTING, LOCKED -> notReady();
             case INACTIVE ->
                 ownNode.id().isEmpty()
                         ? nothingToDo(Reason.NEVER_A_MANAGER, "")
                         : nothingToDo(Reason.REMOVED_BY_OPERATOR, "in no swarm");
-            case WORKER, BROKEN -> verdictWithoutRaftState(decidingAgents);
-            case ELECTING, NO_LEADER, HAS_LEADER -> verdictWithRaftState(decidingAgents);
+            case WORKER, BROKEN -> verdictForStoppedManager(decidingAgents);
+            case ELECTING, NO_LEADER, HAS_LEADER -> verdictForRunningManager(decidingAgents);
         };
     }
 
+    /** Returns the agents whose replies count. A reply that this node is a working member overrides the rest. */
+    private List<AgentReport> selectDecidingAgents() {
+        for (AgentReport agent : agentsToAsk) {
+            Optional<NodeStatus> status = reportedStatus(agent);
+            if (status.isPresent() && status.get().isWorkingMember()) {
+                return List.of(agent);
+            }
+        }
+        return agentsToAsk;
+    }
+
     /** Decides for a node whose manager no longer runs. The node rejoins only if every reply gives a reason to. */
-    private Verdict verdictWithoutRaftState(List<AgentReport> agents) {
+    private Verdict verdictForStoppedManager(List<AgentReport> agents) {
         List<Verdict> verdicts = new ArrayList<>();
         for (AgentReport agent : agents) {
             Verdict verdict = reportedStatus(agent)
@@ -139,11 +144,15 @@ record DropoutDetector(
     }
 
     /** Decides for a running manager. Only the reply of the first agent, which has the highest epoch, counts. */
-    private Verdict verdictWithRaftState(List<AgentReport> agents) {
-        return agents.stream()
-                .findFirst()
-                .flatMap(agent -> reportedStatus(agent).map(status -> compareRaftStates(agent, status)))
-                .orElseGet(() -> world.hasLeader() ? new Stay(Plan.nothingToDo()) : notReady());
+    private Verdict verdictForRunningManager(List<AgentReport> agents) {
+        if (!agents.isEmpty()) {
+            AgentReport agent = agents.getFirst();
+            Optional<NodeStatus> status = reportedStatus(agent);
+            if (status.isPresent()) {
+                return compareRaftStates(agent, status.get());
+            }
+        }
+        return world.hasLeader() ? new Stay(Plan.nothingToDo()) : notReady();
     }
 
     /** Returns how the agent's leader lists this node, or empty without a valid reply for this cluster. */
@@ -159,7 +168,6 @@ record DropoutDetector(
     /** Explains why a node stays although its manager no longer runs: no agent with a leader has replied. */
     private Verdict verdictWithoutReply() {
         if (snapshot.state() == SwarmState.BROKEN && snapshot.nodeId().isEmpty()) {
-            // Docker has even lost its node id.
             return refuse(Reason.NODE_ID_LOST, snapshot.detail());
         }
         if (!ownNode.manager()) {
@@ -176,7 +184,6 @@ record DropoutDetector(
             case REACHABLE -> nothingToDo(Reason.LEADER_REACHES_IT, describeSource(peer));
             // A role changes only on purpose, so a demoted node stays a worker.
             case WORKER -> nothingToDo(Reason.REMOVED_BY_OPERATOR, describeSource(peer));
-            // The node has the manager role, but is no longer a Raft member.
             case MANAGER_NOT_IN_RAFT ->
                 new MustRejoin(broken ? Reason.ERROR : Reason.MANAGER_NOT_IN_RAFT, peer.agent());
             case ABSENT -> {

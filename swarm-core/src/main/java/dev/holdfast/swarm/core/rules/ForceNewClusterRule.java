@@ -4,6 +4,7 @@ import dev.holdfast.swarm.core.force.ForceCondition;
 import dev.holdfast.swarm.core.force.ForceConditions;
 import dev.holdfast.swarm.core.force.ForceEvidence;
 import dev.holdfast.swarm.core.force.HealerSelection;
+import dev.holdfast.swarm.core.peer.AgentReport;
 import dev.holdfast.swarm.core.plan.Plan;
 import dev.holdfast.swarm.core.reason.Reason;
 import dev.holdfast.swarm.core.world.OperatorRequest;
@@ -11,14 +12,19 @@ import dev.holdfast.swarm.core.world.PollRequest;
 import dev.holdfast.swarm.core.world.World;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 
 /**
- * Heals a lost quorum with {@code docker swarm init --force-new-cluster}, which makes this node the only
- * manager.
+ * Heals a lost quorum with {@code docker swarm init --force-new-cluster}, which makes this node the only manager.
  *
- * <p>Normally the VRRP MASTER heals. It sends a request to another host, the <em>delegate</em>, if that host has
- * a newer Raft state, or as a <em>substitute</em> if the MASTER cannot heal at all (see
- * {@link HealerSelection}). An operator's {@code holdfast heal now} is never delegated.
+ * <p>Normally the VRRP MASTER, the host that holds the virtual IP address, runs the command. In two cases it
+ * delegates the job to another host, which {@link HealerSelection} chooses:
+ * <ul>
+ * <li>The MASTER is unable to heal. It skips the preconditions, and only reports the reply of its substitute.
+ * <li>The other host has a newer Raft state. One of the preconditions then holds the MASTER back.
+ * </ul>
+ *
+ * <p>An operator's {@code holdfast heal now} is never delegated.
  *
  * @param conditions the preconditions of the command; {@link ForceConditions#ALL} except in tests
  */
@@ -28,19 +34,23 @@ public record ForceNewClusterRule(List<ForceCondition> conditions) implements Ru
         if (world.transientState().operatorRequest() == OperatorRequest.HEAL) {
             return ForceConditions.decideOnOperatorRequest(conditions, world);
         }
-        return HealerSelection.findSubstitute(world)
-                .map(substitute -> HealerSelection.planFromReply(substitute, Reason.OTHER_HOST_HEALS, world))
-                .orElseGet(() -> ForceConditions.decide(conditions, world));
+        Optional<AgentReport> substitute = HealerSelection.findSubstitute(world);
+        if (substitute.isPresent()) {
+            return HealerSelection.planFromReply(substitute.get(), Reason.OTHER_HOST_HEALS, world);
+        }
+        return ForceConditions.decide(conditions, world);
     }
 
     @Override
     public List<PollRequest> pollRequests(World world) {
         List<PollRequest> requests = new ArrayList<>(ForceEvidence.healerPollRequests(world));
-        if (world.transientState().operatorRequest() != OperatorRequest.HEAL) {
-            // A heal request expires at the delegate, so it is repeated like a poll.
-            HealerSelection.findDelegate(world)
-                    .map(HealerSelection::healRequestTo)
-                    .ifPresent(query -> requests.add(new PollRequest(query, ForceEvidence.PROBE_INTERVAL)));
+        if (world.transientState().operatorRequest() == OperatorRequest.HEAL) {
+            return requests;
+        }
+        Optional<AgentReport> delegate = HealerSelection.findDelegate(world);
+        if (delegate.isPresent()) {
+            // The request to heal expires on the other host, so it is repeated like a poll.
+            requests.add(new PollRequest(HealerSelection.healRequestTo(delegate.get()), ForceEvidence.PROBE_INTERVAL));
         }
         return requests;
     }

@@ -28,6 +28,11 @@ record LeaderReports(List<AgentReport> reports) {
                 .toList());
     }
 
+    /** Returns the highest reported epoch. There must be at least one report. */
+    long highestEpoch() {
+        return reports.getFirst().stateVersion().epoch();
+    }
+
     /**
      * Returns one agent for each leader other than this node's, preferably the agent on the leader's host. If
      * several agents claim to run there, all are returned, because the false claim cannot be identified.

@@ -52,9 +52,10 @@ public final class RejoinGossipRule implements Rule {
 
     @Override
     public Plan decide(World world) {
-        return findHealerMissingFromGossip(world)
-                .map(_ -> DaemonRestart.plan(world, Reason.OVERLAY_SPLIT))
-                .orElseGet(Plan::nothingToDo);
+        if (findHealerMissingFromGossip(world).isEmpty()) {
+            return Plan.nothingToDo();
+        }
+        return DaemonRestart.plan(world, Reason.OVERLAY_SPLIT);
     }
 
     @Override
@@ -86,7 +87,7 @@ public final class RejoinGossipRule implements Rule {
     }
 
     @Override
-    public Optional<Query<Optional<Plan>>> consentQuery(Plan.Act action, World world) {
+    public Optional<Query.Consent> consentQuery(Plan.Act action, World world) {
         return findRecentHealer(world).map(healer -> new Query.RequestDrain(healer.agent()));
     }
 
@@ -106,7 +107,7 @@ public final class RejoinGossipRule implements Rule {
         }
         return world.peerReports(KnownPeers.PRESENCE_TIMEOUT).stream()
                 .filter(report -> report.seesLeader() && hasForcedRecently(report))
-                .filter(report -> isAtManager(report, world))
+                .filter(report -> runsOnKnownManager(report, world))
                 .min(Comparator.comparing(RejoinGossipRule::forceAge))
                 .filter(report -> mayRestart(forceAge(report), world));
     }
@@ -115,7 +116,7 @@ public final class RejoinGossipRule implements Rule {
      * Returns whether the agent runs at a manager address that Docker knows. Without this check, any agent could
      * trigger a restart by reporting an address that is not a gossip peer.
      */
-    private static boolean isAtManager(AgentReport report, World world) {
+    private static boolean runsOnKnownManager(AgentReport report, World world) {
         return world.peers().isAt(report.agent(), report.swarm().nodeAddress())
                 && Manager.endpoints(world.membership().others())
                         .anyMatch(

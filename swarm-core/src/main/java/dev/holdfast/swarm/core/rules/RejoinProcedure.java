@@ -50,15 +50,16 @@ record RejoinProcedure(World world, ActionHistory.Entry leaveEntry, Operation.Le
 
     /** Returns the rejoin that has begun and not ended, if there is one. */
     static Optional<RejoinProcedure> findInProgress(World world) {
-        return world.history()
-                .lastExecuted(Action.LEAVE)
-                .map(entry -> new RejoinProcedure(
-                        world,
-                        entry,
-                        (Operation.Leave) entry.operation(),
-                        world.history().after(entry)))
-                .filter(procedure ->
-                        procedure.steps.lastExecuted(Action.END_REJOIN).isEmpty());
+        ActionHistory.Entry leaveEntry =
+                world.history().lastExecuted(Action.LEAVE).orElse(null);
+        if (leaveEntry == null) {
+            return Optional.empty();
+        }
+        ActionHistory steps = world.history().after(leaveEntry);
+        if (steps.lastExecuted(Action.END_REJOIN).isPresent()) {
+            return Optional.empty();
+        }
+        return Optional.of(new RejoinProcedure(world, leaveEntry, (Operation.Leave) leaveEntry.operation(), steps));
     }
 
     Plan nextStep(SwarmSnapshot snapshot) {
@@ -164,20 +165,22 @@ record RejoinProcedure(World world, ActionHistory.Entry leaveEntry, Operation.Le
      * runs of {@code docker swarm init --force-new-cluster}.
      */
     private List<String> agentsToJoinThrough() {
-        LeaderReports leaders = LeaderReports.of(world, leave.formerNode());
-        boolean restrictionExpired = !leaveEntry.endedAt().isYoungerThan(NEWEST_STATE_ONLY_PERIOD, world.now());
+        LeaderReports peersWithLeader = LeaderReports.of(world, leave.formerNode());
+        boolean acceptsOlderState = leaveEntry.endedAt().hasReachedAge(NEWEST_STATE_ONLY_PERIOD, world.now());
         List<String> agents = new ArrayList<>();
-        for (AgentReport report : leaders.reports()) {
+        for (AgentReport report : peersWithLeader.reports()) {
             long epoch = report.stateVersion().epoch();
             // An older Raft state qualifies only with several managers. A single manager with an older state is about
             // to leave and rejoin itself, but would stay if this node joined and made it a quorum.
-            boolean isFallback =
-                    restrictionExpired && epoch >= leave.formerNode().epoch() && leaders.hasSeveralManagers(report);
-            if (epoch >= leave.epoch() || isFallback) {
+            boolean isFallback = acceptsOlderState
+                    && epoch >= leave.formerNode().epoch()
+                    && peersWithLeader.hasSeveralManagers(report);
+            boolean hasNewestState = epoch >= leave.epoch();
+            if (hasNewestState || isFallback) {
                 agents.add(report.agent());
             }
         }
-        if (restrictionExpired) {
+        if (acceptsOlderState) {
             // Try the agents round-robin, so that one agent with wrong replies cannot keep this node out.
             findLastTriedAgent().ifPresent(tried -> rotateToEnd(agents, tried));
         }

@@ -41,7 +41,8 @@ import java.util.stream.Stream;
  * <li>{@link #planLeave} verifies that the node could join again, and that no service, secret or other object is
  * lost.
  * <li>The {@link #gracePeriod} gives Docker time to recover by itself.
- * <li>Another manager's agent agrees to readmit the node ({@link #consentQuery}).
+ * <li>This agent asks another manager's agent to readmit the node ({@link #consentQuery}). To protect the quorum,
+ * that agent may first demote the node, which takes it out of Raft.
  * <li>The node leaves. From then on, this rule delegates to the {@link RejoinProcedure}.
  * </ol>
  *
@@ -78,8 +79,9 @@ final class RejoinRule implements Rule {
             return List.of();
         }
         List<PollRequest> requests = new ArrayList<>(addressPollRequests(detector.ownNode()));
-        detector.agentsToAsk()
-                .forEach(peer -> requests.add(new PollRequest(detector.nodeStatusQuery(peer), POLL_INTERVAL)));
+        for (AgentReport peer : detector.agentsToAsk()) {
+            requests.add(new PollRequest(detector.nodeStatusQuery(peer), POLL_INTERVAL));
+        }
         if (detector.verdict() instanceof DropoutDetector.MustRejoin dropout) {
             requests.add(new PollRequest(new Query.GetNodeSetup(), SLOW_POLL_INTERVAL));
             if (mustCompareObjects(world, dropout) && snapshot.get().state() == SwarmState.HAS_LEADER) {
@@ -124,10 +126,11 @@ final class RejoinRule implements Rule {
         if (chooseAdvertiseAddress(world, ownNode) instanceof AdvertiseAddress.Unusable address) {
             return refuseUnusableAddress(address);
         }
-        Optional<Plan> refusal =
-                mustCompareObjects(world, dropout) ? checkForLostObjects(world, ownNode, dropout) : Optional.empty();
-        if (refusal.isPresent()) {
-            return refusal.get();
+        if (mustCompareObjects(world, dropout)) {
+            Optional<Plan> refusal = checkForLostObjects(world, ownNode, dropout);
+            if (refusal.isPresent()) {
+                return refusal.get();
+            }
         }
         // With live-restore enabled, Docker would leave and then refuse every join.
         if (world.docker().lastPoll().orElseThrow().value().liveRestore()) {
@@ -138,8 +141,7 @@ final class RejoinRule implements Rule {
             return new Plan.Refuse(Reason.AUTHORITY_UNKNOWN, "");
         }
         ApiReply<NodeSetup> reply = world.result(new Query.GetNodeSetup()).orElseThrow();
-        long highestEpoch =
-                detector.leaderReports().reports().getFirst().stateVersion().epoch();
+        long highestEpoch = detector.leaderReports().highestEpoch();
         if (reply instanceof ApiReply.Ok<NodeSetup>(NodeSetup setup)) {
             return new Plan.Act(new Operation.Leave(ownNode, setup, highestEpoch), dropout.cause(), "");
         }
@@ -197,16 +199,17 @@ final class RejoinRule implements Rule {
         }
         return switch (action.reason()) {
             case ADDRESS_CHANGED -> ADDRESS_GRACE;
-            case MANAGER_NOT_IN_RAFT -> {
-                // The node has the manager role, but is not a Raft member. A request for readmission can itself cause
-                // that, because the other agent may demote the node first. The node has then already waited.
-                boolean readmissionRequested =
-                        consentQuery(action, world).flatMap(world::result).isPresent();
-                yield readmissionRequested ? Duration.ZERO : GRACE;
-            }
+            // If this agent has already asked for readmission, the grace period has passed once, and the demotion
+            // in step 4 may be why the node is no longer in Raft.
+            case MANAGER_NOT_IN_RAFT -> hasRequestedReadmission(action, world) ? Duration.ZERO : GRACE;
             case STALE_FORK -> staleForkGrace(action, world);
             default -> hasPermanentFault(world) ? SHORT_GRACE : GRACE;
         };
+    }
+
+    private boolean hasRequestedReadmission(Plan.Act action, World world) {
+        Optional<Query.Consent> request = consentQuery(action, world);
+        return request.isPresent() && world.result(request.get()).isPresent();
     }
 
     /** Extends the grace period so that it restarts whenever the fork loses or finds its leader. */
@@ -215,7 +218,7 @@ final class RejoinRule implements Rule {
         DockerState docker = world.docker();
         Timestamp leaderChangedAt =
                 world.hasLeader() ? docker.lastPoll().orElseThrow().unchangedSince() : docker.leaderSeenAt();
-        // The gate measures the grace period from the first proposal.
+        // A grace period counts from the first proposal of the action, so add the time from then to the change.
         Duration extension = Timestamp.later(proposedAt, leaderChangedAt).since(proposedAt);
         return GRACE.plus(extension);
     }
@@ -225,21 +228,22 @@ final class RejoinRule implements Rule {
         return hasFault(world, DockerFault.RAFT_STATE_DAMAGED) || hasFault(world, DockerFault.CERTIFICATE_EXPIRED);
     }
 
+    /** Returns the request for readmission, which another agent must grant before this node leaves or joins. */
     @Override
-    public Optional<Query<Optional<Plan>>> consentQuery(Plan.Act action, World world) {
+    public Optional<Query.Consent> consentQuery(Plan.Act action, World world) {
         if (action.operation() instanceof Operation.Join join) {
             return Optional.of(new Query.RequestReadmission(join.formerNode(), join.agents(), List.of()));
         }
-        if (!(action.operation() instanceof Operation.Leave(OwnNode ownNode, NodeSetup _, long epoch))) {
+        if (!(action.operation() instanceof Operation.Leave(OwnNode ownNode, NodeSetup _, long highestEpoch))) {
             return Optional.empty();
         }
-        List<AgentReport> leaders = LeaderReports.of(world, ownNode).reports();
-        List<String> agents = leaders.stream()
-                .filter(report -> report.stateVersion().epoch() >= epoch)
+        List<AgentReport> peersWithLeader = LeaderReports.of(world, ownNode).reports();
+        List<String> agentsWithNewestState = peersWithLeader.stream()
+                .filter(report -> report.stateVersion().epoch() >= highestEpoch)
                 .map(AgentReport::agent)
                 .toList();
-        return Optional.of(
-                new Query.RequestReadmission(ownNode, agents, managersToReachFirst(world, ownNode, leaders)));
+        return Optional.of(new Query.RequestReadmission(
+                ownNode, agentsWithNewestState, managersToReachFirst(world, ownNode, peersWithLeader)));
     }
 
     /**
@@ -247,11 +251,12 @@ final class RejoinRule implements Rule {
      * the Swarm runs over a VPN that is down, the host seems to have lost its address while the agents still
      * communicate over the LAN. A request could then get the node demoted although it cannot join again.
      */
-    private static List<Endpoint> managersToReachFirst(World world, OwnNode ownNode, List<AgentReport> leaders) {
+    private static List<Endpoint> managersToReachFirst(
+            World world, OwnNode ownNode, List<AgentReport> peersWithLeader) {
         if (findNewAddress(world, ownNode).isEmpty()) {
             return List.of();
         }
-        Stream<Endpoint> reported = leaders.stream()
+        Stream<Endpoint> reported = peersWithLeader.stream()
                 .flatMap(report -> Endpoint.parse(report.swarm().nodeAddress(), ownNode.port()).stream());
         Stream<Endpoint> known = Manager.endpoints(Manager.without(world.managers(), ownNode.id()));
         return Stream.concat(reported, known).distinct().toList();

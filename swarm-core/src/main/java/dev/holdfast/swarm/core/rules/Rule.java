@@ -43,7 +43,7 @@ public interface Rule {
      * query's result is their objection, if any. The other hosts may act on the query, so it is sent only when
      * nothing else holds the action back, except for a short wait for fresh data or for another host's action.
      */
-    default Optional<Query<Optional<Plan>>> consentQuery(Plan.Act action, World world) {
+    default Optional<Query.Consent> consentQuery(Plan.Act action, World world) {
         return Optional.empty();
     }
 

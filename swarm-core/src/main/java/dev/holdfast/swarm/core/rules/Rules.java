@@ -62,7 +62,7 @@ public enum Rules implements LabelledEnum, Rule {
     }
 
     @Override
-    public Optional<Query<Optional<Plan>>> consentQuery(Plan.Act action, World world) {
+    public Optional<Query.Consent> consentQuery(Plan.Act action, World world) {
         return rule.consentQuery(action, world);
     }
 }

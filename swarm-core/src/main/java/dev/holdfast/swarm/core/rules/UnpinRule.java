@@ -106,8 +106,7 @@ final class UnpinRule implements Rule {
         Timestamp lastChange = Timestamp.later(
                 world.transientState().nodeTimers().membershipSince(node),
                 world.transientState().stableSince().readyNodes().unchangedSince());
-        boolean mayRejoinSoon = lastChange.isYoungerThan(PENDING_ACTION_TIMEOUT, world.now());
-        return !mayRejoinSoon;
+        return lastChange.hasReachedAge(PENDING_ACTION_TIMEOUT, world.now());
     }
 
     /** Returns whether a recent or pending action of this host may still cause Swarm to reschedule tasks. */

@@ -30,23 +30,38 @@ public final class NetworkCheck {
     /** Returns the results of all checks whose data has been polled. The results for this node come first. */
     public static List<CheckResult> checkAll(World world, SwarmSnapshot snapshot) {
         List<CheckResult> checks = new ArrayList<>();
-        world.result(new Query.CheckGossipPort()).ifPresent(open -> checks.add(checkOwnGossipPort(snapshot, open)));
+        Optional<Boolean> ownPortOpen = world.result(new Query.CheckGossipPort());
+        if (ownPortOpen.isPresent()) {
+            checks.add(checkOwnGossipPort(snapshot, ownPortOpen.get()));
+        }
         Optional<Set<String>> reachableNodeIds = world.result(new Query.FindReachableNodes());
+        checks.addAll(checkLoadBalancersAndPeers(world, snapshot, reachableNodeIds.orElse(Set.of())));
+        if (reachableNodeIds.isPresent()) {
+            checks.addAll(checkOtherGossipPorts(snapshot, reachableNodeIds.get()));
+        }
+        return checks;
+    }
+
+    private static List<CheckResult> checkLoadBalancersAndPeers(
+            World world, SwarmSnapshot snapshot, Set<String> reachableNodeIds) {
         Overlay overlay = world.successfulResult(new Query.InspectOverlay()).orElse(null);
-        Workload workload = world.successfulResult(new Query.ListServices()).orElse(null);
-        if (overlay != null && workload != null) {
-            List<LoadBalancer> stale =
-                    world.persistentState().loadBalancerGossip().findStale(overlay);
-            checkLoadBalancers(snapshot, workload, stale).ifPresent(checks::add);
-            if (usesOverlay(workload)) {
-                checks.addAll(checkGossipPeers(snapshot, overlay, reachableNodeIds.orElse(Set.of())));
-            }
-        } else if (overlay == null && world.result(new Query.InspectOverlay()).isPresent()) {
-            checks.add(CheckResult.notChecked(
+        boolean inspectionFailed =
+                overlay == null && world.result(new Query.InspectOverlay()).isPresent();
+        if (inspectionFailed) {
+            return List.of(CheckResult.notChecked(
                     Kind.OVERLAY, "load balancers, because the engine does not list its networks"));
         }
-        reachableNodeIds.ifPresent(ids -> checks.addAll(checkOtherGossipPorts(snapshot, ids)));
-        return checks;
+        Workload workload = world.successfulResult(new Query.ListServices()).orElse(null);
+        if (overlay == null || workload == null) {
+            return List.of();
+        }
+        List<CheckResult> checks = new ArrayList<>();
+        List<LoadBalancer> stale = world.persistentState().loadBalancerGossip().findStale(overlay);
+        checkLoadBalancers(snapshot, workload, stale).ifPresent(checks::add);
+        if (usesOverlay(workload)) {
+            checks.addAll(checkGossipPeers(snapshot, overlay, reachableNodeIds));
+        }
+        return List.copyOf(checks);
     }
 
     static CheckResult checkOwnGossipPort(SwarmSnapshot snapshot, boolean open) {
@@ -145,12 +160,15 @@ public final class NetworkCheck {
             return List.of();
         }
         // A restart does not help a node whose gossip port is blocked. The port check reports such a node.
-        List<SwarmNode> cutOff = absentFromGossip.stream()
+        List<SwarmNode> absentDespiteOpenPort = absentFromGossip.stream()
                 .filter(node -> reachableNodeIds.contains(node.id()))
                 .toList();
-        if (cutOff.stream().anyMatch(node -> node.manager().isPresent())) {
+        if (absentDespiteOpenPort.stream().anyMatch(node -> node.manager().isPresent())) {
             String text = "the overlay network is split: this node does not gossip with "
-                    + cutOff.stream().map(SwarmNode::hostname).sorted().collect(Collectors.joining(", "))
+                    + absentDespiteOpenPort.stream()
+                            .map(SwarmNode::hostname)
+                            .sorted()
+                            .collect(Collectors.joining(", "))
                     + "; a restart of Docker on one manager joins the parts: systemctl restart docker";
             return List.of(overlayFault(snapshot.nodeId(), text));
         }
@@ -158,7 +176,7 @@ public final class NetworkCheck {
             return List.of(CheckResult.notChecked(
                     Kind.OVERLAY, "which worker does not gossip with this node, because some use other addresses"));
         }
-        return cutOff.stream().map(NetworkCheck::isolatedWorker).toList();
+        return absentDespiteOpenPort.stream().map(NetworkCheck::isolatedWorker).toList();
     }
 
     /** Returns the gossip peers whose addresses belong to no listed node. */

@@ -75,16 +75,14 @@ public record Recovery(World world, ActionHistory.Entry forceEntry, Operation.Fo
      * or if the node has left the Swarm since.
      */
     public static Optional<Recovery> of(World world) {
-        return world.history()
-                .lastExecuted(Action.FORCE)
-                .filter(entry -> entry.endedAt().isYoungerThan(MAX_DURATION, world.now()))
-                .map(entry -> new Recovery(
-                        world,
-                        entry,
-                        (Operation.Force) entry.operation(),
-                        world.history().after(entry)))
-                .filter(recovery -> recovery.hadEffect()
-                        && recovery.steps.lastExecuted(Action.LEAVE).isEmpty());
+        ActionHistory.Entry entry = world.history().lastExecuted(Action.FORCE).orElse(null);
+        if (entry == null || entry.endedAt().hasReachedAge(MAX_DURATION, world.now())) {
+            return Optional.empty();
+        }
+        ActionHistory steps = world.history().after(entry);
+        Recovery recovery = new Recovery(world, entry, (Operation.Force) entry.operation(), steps);
+        boolean hasLeftSwarm = steps.lastExecuted(Action.LEAVE).isPresent();
+        return recovery.hadEffect() && !hasLeftSwarm ? Optional.of(recovery) : Optional.empty();
     }
 
     /** Returns whether a recovery is making progress, so that a further step may stop or start this host's tasks. */
@@ -145,10 +143,10 @@ public record Recovery(World world, ActionHistory.Entry forceEntry, Operation.Fo
         if (needsSnapshot()) {
             return Phase.SNAPSHOT;
         }
-        if (awaitsRestart()) {
+        if (isRestartUnderWay()) {
             return Phase.AWAIT_RESTART;
         }
-        if (willRestart()) {
+        if (isRestartNeededAndPossible()) {
             return Phase.RESTART;
         }
         return isDrained() ? Phase.ACTIVATE : Phase.DONE;
@@ -164,14 +162,14 @@ public record Recovery(World world, ActionHistory.Entry forceEntry, Operation.Fo
         return world.nodes().stream()
                 .filter(node -> node.isActive() && !node.isDrainedByHoldfast())
                 .filter(this::needsDrain)
-                .filter(node -> !wasDrained(node))
+                .filter(node -> !wasAlreadyHandled(node))
                 .sorted(Comparator.comparing(node -> !isSelf(node)))
                 .toList();
     }
 
     private boolean needsDrain(SwarmNode node) {
         if (isSelf(node)) {
-            return willRestart() && world.docker().isSoleManager();
+            return isRestartNeededAndPossible() && world.docker().isSoleManager();
         }
         return isLost(node);
     }
@@ -192,7 +190,7 @@ public record Recovery(World world, ActionHistory.Entry forceEntry, Operation.Fo
      * Returns whether this recovery has already drained or activated the node. Each node is drained only once, so
      * that an operator can activate it again.
      */
-    private boolean wasDrained(SwarmNode node) {
+    private boolean wasAlreadyHandled(SwarmNode node) {
         return steps.entries().stream()
                 .filter(step -> step.result() == Result.SUCCESS)
                 .anyMatch(step -> step.operation().equals(new Operation.Activate(node.id()))
@@ -207,7 +205,7 @@ public record Recovery(World world, ActionHistory.Entry forceEntry, Operation.Fo
     private boolean needsSnapshot() {
         List<ActionHistory.Entry> attempts = steps.executed(Action.SNAPSHOT);
         if (attempts.isEmpty()) {
-            return world.docker().isSoleManager() && willRestart();
+            return world.docker().isSoleManager() && isRestartNeededAndPossible();
         }
         long failures = attempts.stream()
                 .filter(attempt -> attempt.result() == Result.FAILURE)
@@ -215,7 +213,7 @@ public record Recovery(World world, ActionHistory.Entry forceEntry, Operation.Fo
         return world.hasLeader() && attempts.getLast().result() != Result.SUCCESS && failures < MAX_ATTEMPTS;
     }
 
-    private boolean awaitsRestart() {
+    private boolean isRestartUnderWay() {
         boolean commandJustRan = steps.lastExecuted(Action.RESTART_DOCKER)
                 .filter(restart -> restart.result() != Result.FAILURE)
                 .filter(restart -> restart.endedAt().isYoungerThan(DAEMON_STOP_TIMEOUT, world.now()))
@@ -223,7 +221,7 @@ public record Recovery(World world, ActionHistory.Entry forceEntry, Operation.Fo
         return commandJustRan && canDetectRestart() && !hasDaemonRestarted();
     }
 
-    private boolean willRestart() {
+    private boolean isRestartNeededAndPossible() {
         return needsRestart() && findRestartBlocker().isEmpty();
     }
 

@@ -54,10 +54,14 @@ public record ServiceHealth(
     }
 
     private static Optional<ServiceHealth> ofWorker(World world, SwarmSnapshot snapshot) {
-        return world.queryResults()
+        boolean portStaysClosed = world.queryResults()
                 .get(new Query.CheckGossipPort())
                 .filter(open -> !open.value() && open.wasUnchangedFor(GOSSIP_PORT_TIMEOUT))
-                .map(_ -> withSingleFault(NetworkCheck.checkOwnGossipPort(snapshot, /* open= */ false)));
+                .isPresent();
+        if (!portStaysClosed) {
+            return Optional.empty();
+        }
+        return Optional.of(withSingleFault(NetworkCheck.checkOwnGossipPort(snapshot, /* open= */ false)));
     }
 
     private static Optional<ServiceHealth> ofManager(World world, SwarmSnapshot snapshot) {
@@ -104,21 +108,23 @@ public record ServiceHealth(
     public static Optional<Instant> lastCheckTime(World world) {
         List<Instant> startTimes = new ArrayList<>();
         for (Query<?> query : ServiceCheckSchedule.QUERIES) {
-            world.queryResults()
-                    .get(query)
-                    .ifPresent(result -> startTimes.add(result.requestedAt().wall()));
+            var result = world.queryResults().get(query);
+            if (result.isEmpty()) {
+                return Optional.empty();
+            }
+            startTimes.add(result.get().requestedAt().wall());
         }
-        boolean complete = startTimes.size() == ServiceCheckSchedule.QUERIES.size();
-        return complete ? Optional.of(Collections.min(startTimes)) : Optional.empty();
+        return Optional.of(Collections.min(startTimes));
     }
 
     /** Returns the results of all checks, including those that pass. */
     private static List<CheckResult> collectResults(World world, SwarmSnapshot snapshot, Workload workload) {
         List<CheckResult> checks = new ArrayList<>(TaskCheck.checkAll(world, snapshot, workload));
-        snapshot.nodes().stream()
-                .filter(node -> !node.isReady())
-                .map(node -> unreadyNodeResult(node, node.id().equals(snapshot.nodeId())))
-                .forEach(checks::add);
+        for (SwarmNode node : snapshot.nodes()) {
+            if (!node.isReady()) {
+                checks.add(unreadyNodeResult(node, node.id().equals(snapshot.nodeId())));
+            }
+        }
         checks.addAll(NetworkCheck.checkAll(world, snapshot));
         checks.addAll(portResults(world, workload));
         if (!workload.includesEndedTasks()) {
@@ -137,14 +143,17 @@ public record ServiceHealth(
                 .filter(SwarmService::wantsTasks)
                 .map(SwarmService::name)
                 .collect(Collectors.toSet());
-        // Ignore the failed ports of services that were removed or scaled to zero after the ports were checked.
-        world.successfulResult(new Query.CheckServicesAsClient()).orElse(List.of()).stream()
-                .filter(check -> check.kind() != Kind.PORT
-                        || check.isOk()
-                        || check.service().filter(activeServices::contains).isPresent())
-                .forEach(checks::add);
-        if (lastCheckTime(world).isEmpty()
-                || world.successfulResult(new Query.CheckServicesAsClient()).isEmpty()) {
+        Optional<List<CheckResult>> connectionTests = world.successfulResult(new Query.CheckServicesAsClient());
+        for (CheckResult check : connectionTests.orElse(List.of())) {
+            boolean portFailed = check.kind() == Kind.PORT && !check.isOk();
+            boolean serviceIsActive =
+                    check.service().filter(activeServices::contains).isPresent();
+            // Ignore the failed ports of services that were removed or scaled to zero after the test.
+            if (serviceIsActive || !portFailed) {
+                checks.add(check);
+            }
+        }
+        if (lastCheckTime(world).isEmpty() || connectionTests.isEmpty()) {
             String text = "not checked yet: ports and networks, since the last change";
             checks.add(new CheckResult(Kind.PORT, Optional.empty(), Optional.empty(), State.NOT_CHECKED, text));
         }

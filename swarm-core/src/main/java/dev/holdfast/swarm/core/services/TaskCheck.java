@@ -133,7 +133,8 @@ public record TaskCheck(Map<String, SwarmNode> unreadyNodes, Set<SwarmTask> stop
         String name = service.name();
         TaskSummary summary = summarize(service, tasks);
         if (!summary.isHealthy()) {
-            return findUndecidedResult(name, summary, tasks).or(() -> Optional.of(failedResult(name, summary, tasks)));
+            return Optional.of(
+                    findNotKnownYetResult(name, summary, tasks).orElseGet(() -> failedResult(name, summary, tasks)));
         }
         if (!service.wantsTasks()) {
             return Optional.empty();
@@ -162,9 +163,9 @@ public record TaskCheck(Map<String, SwarmNode> unreadyNodes, Set<SwarmTask> stop
         boolean unplaced = global && tasks.isEmpty();
         boolean portDead =
                 (done || unplaced) && service.wantsTasks() && !service.ports().isEmpty();
-        // Swarm schedules too few tasks, and a slot that once had a task has none scheduled now.
-        boolean hasAbandonedSlot = service.replicas() > scheduled && newest.size() > scheduled;
-        boolean givenUp = hasAbandonedSlot && !done && !service.updating();
+        // Fewer tasks are scheduled than there are replicas, and a slot that once had a task has none now.
+        boolean hasVacantSlot = service.replicas() > scheduled && newest.size() > scheduled;
+        boolean givenUp = hasVacantSlot && !done && !service.updating();
         return new TaskSummary(running, desired, betweenRuns, failed, done, crashLooping, unplaced, portDead, givenUp);
     }
 
@@ -186,7 +187,7 @@ public record TaskCheck(Map<String, SwarmNode> unreadyNodes, Set<SwarmTask> stop
      * Returns a "not known yet" result if the missing tasks are on nodes that have not yet contacted a new leader, or
      * if they are just starting, as in an ordinary deploy.
      */
-    private Optional<CheckResult> findUndecidedResult(String name, TaskSummary summary, List<SwarmTask> tasks) {
+    private Optional<CheckResult> findNotKnownYetResult(String name, TaskSummary summary, List<SwarmTask> tasks) {
         if (summary.crashLooping()) {
             return Optional.empty();
         }
@@ -249,15 +250,17 @@ public record TaskCheck(Map<String, SwarmNode> unreadyNodes, Set<SwarmTask> stop
     }
 
     private boolean keepsFailing(List<SwarmTask> tasks, boolean lacksTasks) {
-        return tasks.stream()
-                .filter(task -> task.hasFailedSince(now.minus(FAILURE_WINDOW)))
-                // A booting host rejects tasks or has lost their containers. Such failures are not crashes of the
-                // service, and count only while tasks are missing.
-                .filter(task -> lacksTasks || !(task.state() == TaskState.REJECTED || task.hasLostContainer()))
-                .collect(Collectors.groupingBy(SwarmTask::slotKey, Collectors.counting()))
-                .values()
-                .stream()
-                .anyMatch(failures -> failures >= REPEATED_FAILURES);
+        Instant windowStart = now.minus(FAILURE_WINDOW);
+        var failuresPerSlot = tasks.stream()
+                .filter(task -> task.hasFailedSince(windowStart))
+                .filter(task -> lacksTasks || !mayBeBootError(task))
+                .collect(Collectors.groupingBy(SwarmTask::slotKey, Collectors.counting()));
+        return failuresPerSlot.values().stream().anyMatch(failures -> failures >= REPEATED_FAILURES);
+    }
+
+    /** A booting host rejects tasks or has lost their containers. Such failures are not crashes of the service. */
+    private static boolean mayBeBootError(SwarmTask task) {
+        return task.state() == TaskState.REJECTED || task.hasLostContainer();
     }
 
     /** Describes the newest error. Outside a crash loop, an error is obsolete once a later task in its slot has run. */
@@ -267,10 +270,15 @@ public record TaskCheck(Map<String, SwarmNode> unreadyNodes, Set<SwarmTask> stop
                 .filter(this::hasError)
                 .filter(task -> summary.crashLooping() || !hasRunSince(task, slotOf.apply(task)))
                 .max(Comparator.comparing(SwarmTask::timestamp))
-                .map(task -> findLostNode(task)
-                        .map(node -> ": " + describeLostNode(node))
-                        .orElse(describeAge(task) + ": " + task.error().orElse("")))
-                .map(error -> " (last error" + error + ")");
+                .map(this::describeError);
+    }
+
+    private String describeError(SwarmTask task) {
+        Optional<SwarmNode> lostNode = findLostNode(task);
+        if (lostNode.isPresent()) {
+            return " (last error: " + describeLostNode(lostNode.get()) + ")";
+        }
+        return " (last error" + describeAge(task) + ": " + task.error().orElse("") + ")";
     }
 
     private boolean hasError(SwarmTask task) {
@@ -293,13 +301,13 @@ public record TaskCheck(Map<String, SwarmNode> unreadyNodes, Set<SwarmTask> stop
      */
     private long countDesiredGlobalTasks(List<SwarmTask> tasks, long scheduled) {
         Set<TaskState> lostStates = Set.of(TaskState.RUNNING, TaskState.ORPHANED);
-        long abandoned = tasks.stream()
+        long givenUpSlots = tasks.stream()
                 .filter(task ->
                         stoppedByHealing.contains(task) || (scheduled == 0 && lostStates.contains(task.state())))
                 .map(SwarmTask::slotKey)
                 .distinct()
                 .count();
-        return scheduled + abandoned;
+        return scheduled + givenUpSlots;
     }
 
     /**

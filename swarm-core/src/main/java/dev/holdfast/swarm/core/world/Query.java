@@ -161,7 +161,7 @@ public sealed interface Query<T> {
      * Asks the healer, the agent that ran the force, to drain this node before its Docker restarts. The result is
      * the reason why Docker must not restart yet, or empty if it may.
      */
-    record RequestDrain(String healer) implements Query<Optional<Plan>> {}
+    record RequestDrain(String healer) implements Consent {}
 
     /** Checks whether a TCP port accepts a connection. */
     record ProbeTcpPort(Endpoint endpoint) implements Query<Boolean> {}
@@ -218,7 +218,7 @@ public sealed interface Query<T> {
      * @param managersToProbe if not empty, no agent is asked unless one of these managers is reachable
      */
     record RequestReadmission(OwnNode formerNode, List<String> agents, List<Endpoint> managersToProbe)
-            implements Query<Optional<Plan>> {}
+            implements Consent {}
 
     // Data safety.
 
@@ -235,4 +235,7 @@ public sealed interface Query<T> {
         /** An address of another host, and the ports to probe there. */
         public record Target(String address, List<Integer> ports) {}
     }
+
+    /** Asks other agents to agree to an action. The result is their objection, or empty if they agree. */
+    sealed interface Consent extends Query<Optional<Plan>> {}
 }

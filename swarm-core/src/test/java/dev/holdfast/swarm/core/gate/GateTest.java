@@ -62,8 +62,7 @@ class GateTest {
     private static final Plan.Act RESTART = act(new Operation.RestartDocker(Set.of(), List.of()));
     private static final Plan.Act DEMOTE = act(new Operation.Demote("m3"));
     private static final Plan.Act REMOVE = act(new Operation.Remove("m9"));
-
-    private static final Query<Optional<Plan>> CONSENT_QUERY = new Query.RequestDrain("a2");
+    private static final Query.Consent CONSENT_QUERY = new Query.RequestDrain("a2");
 
     /**
      * A situation in which {@code check} blocks the proposal.
@@ -78,12 +77,12 @@ class GateTest {
     }
 
     /** A rule that always proposes the same action. */
-    record FixedRule(Plan.Act proposal, Duration grace, Optional<Query<Optional<Plan>>> consent) implements Rule {
+    record FixedRule(Plan.Act proposal, Duration grace, Optional<Query.Consent> consent) implements Rule {
         FixedRule withGracePeriod(Duration period) {
             return new FixedRule(proposal, period, consent);
         }
 
-        FixedRule withConsentQuery(Query<Optional<Plan>> query) {
+        FixedRule withConsentQuery(Query.Consent query) {
             return new FixedRule(proposal, grace, Optional.of(query));
         }
 
@@ -98,7 +97,7 @@ class GateTest {
         }
 
         @Override
-        public Optional<Query<Optional<Plan>>> consentQuery(Plan.Act act, World world) {
+        public Optional<Query.Consent> consentQuery(Plan.Act act, World world) {
             return consent;
         }
     }
@@ -332,7 +331,6 @@ class GateTest {
     @Test
     void liftsRateLimitAfterOneHour() {
         World world = withRemoveLimitReached().runSeconds(RATE_LIMIT_SECONDS).world();
-
         assertThat(Gate.ALL.decide(proposing(REMOVE), world)).isEqualTo(REMOVE);
     }
 

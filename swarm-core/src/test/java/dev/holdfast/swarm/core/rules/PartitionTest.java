@@ -125,12 +125,16 @@ class PartitionTest {
 
     /** Runs the healthy cluster briefly, and then cuts m1 off from the gateway and from m2. */
     private void splitNetwork() {
-        runSeconds(2);
-        assertThat(hasRival()).isFalse();
-
+        runHealthyCluster();
         reachableWitnesses.remove(GATEWAY);
         m2PortOpen = false;
         m2FollowsLeader = false;
+    }
+
+    /** Lets the agent learn the managers, and which witnesses respond. */
+    private void runHealthyCluster() {
+        runSeconds(2);
+        assertThat(hasRival()).isFalse();
     }
 
     @Test
@@ -200,9 +204,8 @@ class PartitionTest {
 
     @Test
     void findsNoRivalIfOnlyWitnessIsLost() {
-        splitNetwork();
-        m2PortOpen = true;
-        m2FollowsLeader = true;
+        runHealthyCluster();
+        reachableWitnesses.remove(GATEWAY);
         runSeconds(TEN_MINUTES);
         assertThat(hasRival()).isFalse();
     }

@@ -45,12 +45,16 @@ import org.junit.jupiter.params.provider.EnumSource;
 class RecoveryTest {
     private static final String FULL_RECOVERY = "drain host1, host2, host3; snapshot; restart-engine; activate host1";
     private static final int SECONDS_BEFORE_RESTART = 2;
+    private static final int SECONDS_INCLUDING_RESTART = 3;
     private static final int FULL_RECOVERY_SECONDS = 4;
 
     /** A recovery that makes no progress for this long no longer counts as running. */
     private static final int STALL_TIMEOUT_SECONDS = 90;
     /** How long a restart or an activation waits for the tasks of a drained node to end. */
     private static final int TASK_TIMEOUT_SECONDS = 30;
+
+    private static final Set<String> GOSSIP_WITH_WORKER = Set.of("10.0.0.1", "10.0.0.4");
+    private static final Set<String> GOSSIP_WITHOUT_WORKER = Set.of("10.0.0.1", "10.0.0.2");
 
     private final RecoveryFixture host = new RecoveryFixture();
 
@@ -230,7 +234,7 @@ class RecoveryTest {
     @Test
     void startsContainerOnceThatTheRestartLeftStopped() {
         host.proxy = RecoveryFixture.proxyContainer(/* running= */ true, /* startedAt= */ Instant.EPOCH);
-        host.force().runSeconds(SECONDS_BEFORE_RESTART + 1);
+        host.force().runSeconds(SECONDS_INCLUDING_RESTART);
 
         host.proxy = RecoveryFixture.proxyContainer(/* running= */ false, /* startedAt= */ Instant.EPOCH);
 
@@ -240,7 +244,7 @@ class RecoveryTest {
     @Test
     void stopsContainerOnceThatTheRestartStarted() {
         host.proxy = RecoveryFixture.proxyContainer(/* running= */ false, /* startedAt= */ Instant.EPOCH);
-        host.force().runSeconds(SECONDS_BEFORE_RESTART + 1);
+        host.force().runSeconds(SECONDS_INCLUDING_RESTART);
 
         host.proxy = RecoveryFixture.proxyContainer(/* running= */ true, /* startedAt= */ host.now());
 
@@ -282,7 +286,7 @@ class RecoveryTest {
     @Test
     void drainsWorkerOnRequestUntilItIsBackInGossip() {
         recoverWithSurvivingWorker();
-        host.gossipPeers = Set.of("10.0.0.1", "10.0.0.2");
+        host.gossipPeers = GOSSIP_WITHOUT_WORKER;
 
         workerRequestsDrain();
         assertThat(replyToWorker()).as("before the drain").isInstanceOf(PeerReply.Refused.class);
@@ -290,14 +294,14 @@ class RecoveryTest {
         assertThat(replyToWorker()).as("after the drain").isInstanceOf(PeerReply.Done.class);
         assertThat(host.runSeconds(30).actionLog()).doesNotContain("activate host4");
 
-        host.gossipPeers = Set.of("10.0.0.1", "10.0.0.4");
+        host.gossipPeers = GOSSIP_WITH_WORKER;
         assertThat(host.runSeconds(10).actionLog()).isEqualTo(FULL_RECOVERY + "; drain host4; activate host4");
     }
 
     @Test
     void refusesToDrainWorkerThatIsInGossip() {
         recoverWithSurvivingWorker();
-        host.gossipPeers = Set.of("10.0.0.1", "10.0.0.4");
+        host.gossipPeers = GOSSIP_WITH_WORKER;
 
         workerRequestsDrain();
 

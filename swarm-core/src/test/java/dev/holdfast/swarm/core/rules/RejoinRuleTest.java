@@ -47,8 +47,8 @@ import org.junit.jupiter.params.provider.EnumSource;
 /**
  * Tests when a manager that has dropped out of its Swarm leaves and joins again, and when it is left alone. The
  * agent under test runs on m1, which gets the new node id m9 if it rejoins. Agent a2 runs on the leader m2, and
- * reports how that leader lists m1; {@code MANAGER_NOT_IN_RAFT} means a manager by role that is not a Raft member. By default
- * a2 agrees to readmit m1, and neither side has any services.
+ * reports how that leader lists m1 (its <em>status</em>). By default a2 agrees to readmit m1, and neither side
+ * has any services.
  *
  * <p>A force is {@code docker swarm init --force-new-cluster}, an epoch counts the forces, and a fork is a Raft
  * state that lives on beside the forced one.
@@ -141,7 +141,7 @@ class RejoinRuleTest {
     }
 
     private void givenNode(SwarmState state, Kind status) {
-        givenNode(state, status, 0, 0);
+        givenNode(state, status, /* ownEpoch= */ 0, /* peerEpoch= */ 0);
     }
 
     /** Starts m1 as a healthy manager, and then puts it into the given state. With a leader, m1 leads its own fork. */
@@ -213,38 +213,38 @@ class RejoinRuleTest {
     @CsvSource(textBlock = """
             # state of m1, status according to a2 (empty = no reply), epoch of m1, epoch of a2, decision
             # Docker reports a manager that was evicted from Raft as a worker.
-            WORKER,      MANAGER_NOT_IN_RAFT,       0, 0, LEAVE_OUTSIDE_RAFT
-            WORKER,      ABSENT,      0, 0, STAY_OUT_ON_PURPOSE
-            WORKER,      ABSENT,      0, 1, LEAVE_EVICTED_BY_FORCE
-            WORKER,      WORKER,      0, 0, STAY_WORKER
-            WORKER,      REACHABLE,   0, 0, STAY_REACHED_BY_LEADER
-            WORKER,      UNREACHABLE, 0, 0, WAIT_FOR_GRACE_PERIOD
-            WORKER,      ,            0, 0, REFUSE_NO_AGENT_WITH_LEADER
+            WORKER,      MANAGER_NOT_IN_RAFT, 0, 0, LEAVE_OUTSIDE_RAFT
+            WORKER,      ABSENT,              0, 0, STAY_OUT_ON_PURPOSE
+            WORKER,      ABSENT,              0, 1, LEAVE_EVICTED_BY_FORCE
+            WORKER,      WORKER,              0, 0, STAY_WORKER
+            WORKER,      REACHABLE,           0, 0, STAY_REACHED_BY_LEADER
+            WORKER,      UNREACHABLE,         0, 0, WAIT_FOR_GRACE_PERIOD
+            WORKER,      ,                    0, 0, REFUSE_NO_AGENT_WITH_LEADER
             # The local Raft does not start.
-            BROKEN,      UNREACHABLE, 0, 0, LEAVE_BROKEN_NODE
-            BROKEN,      MANAGER_NOT_IN_RAFT,       0, 0, LEAVE_BROKEN_NODE
-            BROKEN,      ABSENT,      0, 0, STAY_OUT_ON_PURPOSE
-            BROKEN,      REACHABLE,   0, 0, STAY_REACHED_BY_LEADER
-            BROKEN,      WORKER,      0, 0, STAY_OUT_ON_PURPOSE
-            BROKEN,      ,            0, 0, REFUSE_NO_AGENT_WITH_LEADER
+            BROKEN,      UNREACHABLE,         0, 0, LEAVE_BROKEN_NODE
+            BROKEN,      MANAGER_NOT_IN_RAFT, 0, 0, LEAVE_BROKEN_NODE
+            BROKEN,      ABSENT,              0, 0, STAY_OUT_ON_PURPOSE
+            BROKEN,      REACHABLE,           0, 0, STAY_REACHED_BY_LEADER
+            BROKEN,      WORKER,              0, 0, STAY_OUT_ON_PURPOSE
+            BROKEN,      ,                    0, 0, REFUSE_NO_AGENT_WITH_LEADER
             # Without a newer epoch elsewhere, a running manager can find its leader again.
-            NO_LEADER,   ABSENT,      0, 0, STAY_DOCKER_NOT_READY
-            NO_LEADER,   MANAGER_NOT_IN_RAFT,       0, 0, STAY_DOCKER_NOT_READY
-            NO_LEADER,   UNREACHABLE, 0, 0, STAY_DOCKER_NOT_READY
-            NO_LEADER,   ,            0, 0, STAY_DOCKER_NOT_READY
-            NO_LEADER,   UNREACHABLE, 2, 1, STAY_DOCKER_NOT_READY
+            NO_LEADER,   ABSENT,              0, 0, STAY_DOCKER_NOT_READY
+            NO_LEADER,   MANAGER_NOT_IN_RAFT, 0, 0, STAY_DOCKER_NOT_READY
+            NO_LEADER,   UNREACHABLE,         0, 0, STAY_DOCKER_NOT_READY
+            NO_LEADER,   ,                    0, 0, STAY_DOCKER_NOT_READY
+            NO_LEADER,   UNREACHABLE,         2, 1, STAY_DOCKER_NOT_READY
             # Node m1 leads a Raft state of its own.
-            HAS_LEADER,  ,            0, 0, STAY_HEALTHY
-            HAS_LEADER,  UNREACHABLE, 0, 0, REFUSE_EQUAL_EPOCHS
-            HAS_LEADER,  UNREACHABLE, 0, 1, LEAVE_OLDER_FORK
-            HAS_LEADER,  UNREACHABLE, 1, 0, STAY_HEALTHY
-            HAS_LEADER,  ABSENT,      1, 1, REFUSE_EQUAL_EPOCHS
-            HAS_LEADER,  REACHABLE,   0, 1, STAY_HEALTHY
+            HAS_LEADER,  ,                    0, 0, STAY_HEALTHY
+            HAS_LEADER,  UNREACHABLE,         0, 0, REFUSE_EQUAL_EPOCHS
+            HAS_LEADER,  UNREACHABLE,         0, 1, LEAVE_OLDER_FORK
+            HAS_LEADER,  UNREACHABLE,         1, 0, STAY_HEALTHY
+            HAS_LEADER,  ABSENT,              1, 1, REFUSE_EQUAL_EPOCHS
+            HAS_LEADER,  REACHABLE,           0, 1, STAY_HEALTHY
             # The node was taken out by hand, or its state is unknown.
-            INACTIVE,    ABSENT,      0, 0, STAY_OUT_ON_PURPOSE
-            LOCKED,      ABSENT,      0, 0, STAY_DOCKER_NOT_READY
-            DOCKER_DOWN, ABSENT,      0, 0, STAY_DOCKER_NOT_READY
-            STARTING,    ABSENT,      0, 0, STAY_DOCKER_NOT_READY
+            INACTIVE,    ABSENT,              0, 0, STAY_OUT_ON_PURPOSE
+            LOCKED,      ABSENT,              0, 0, STAY_DOCKER_NOT_READY
+            DOCKER_DOWN, ABSENT,              0, 0, STAY_DOCKER_NOT_READY
+            STARTING,    ABSENT,              0, 0, STAY_DOCKER_NOT_READY
             """)
     void leavesOnlyIfDroppedOutAndOnlyAfterGracePeriod(
             SwarmState state, Kind status, long ownEpoch, long peerEpoch, Decision expected) {
@@ -297,16 +297,16 @@ class RejoinRuleTest {
     @ParameterizedTest
     @CsvSource(textBlock = """
             # status according to a2 (empty = no reply), fault, seconds, decision
-            UNREACHABLE, ,                    120, LEAVE_BROKEN_NODE
-            MANAGER_NOT_IN_RAFT,       ,                    120, LEAVE_BROKEN_NODE
-            REACHABLE,   ,                    120, STAY_REACHED_BY_LEADER
-            WORKER,      ,                    120, STAY_OUT_ON_PURPOSE
-            ,            ,                    120, REFUSE_NO_NODE_ID_AND_NO_LEADER
+            UNREACHABLE,         ,                    120, LEAVE_BROKEN_NODE
+            MANAGER_NOT_IN_RAFT, ,                    120, LEAVE_BROKEN_NODE
+            REACHABLE,           ,                    120, STAY_REACHED_BY_LEADER
+            WORKER,              ,                    120, STAY_OUT_ON_PURPOSE
+            ,                    ,                    120, REFUSE_NO_NODE_ID_AND_NO_LEADER
             # Damaged Raft files and expired certificates are permanent, so their grace period is only 30 s.
-            UNREACHABLE, RAFT_STATE_DAMAGED,         29, WAIT_FOR_GRACE_PERIOD
-            UNREACHABLE, RAFT_STATE_DAMAGED,         30, LEAVE_BROKEN_NODE
-            UNREACHABLE, CERTIFICATE_EXPIRED,  30, LEAVE_BROKEN_NODE
-            UNREACHABLE, CLOCK_WRONG,         120, REFUSE_CLOCK_WRONG
+            UNREACHABLE,         RAFT_STATE_DAMAGED,  29,  WAIT_FOR_GRACE_PERIOD
+            UNREACHABLE,         RAFT_STATE_DAMAGED,  30,  LEAVE_BROKEN_NODE
+            UNREACHABLE,         CERTIFICATE_EXPIRED, 30,  LEAVE_BROKEN_NODE
+            UNREACHABLE,         CLOCK_WRONG,         120, REFUSE_CLOCK_WRONG
             """)
     void decidesByFaultIfBrokenDockerHasNoNodeId(Kind status, DockerFault fault, int seconds, Decision expected) {
         givenNode(SwarmState.BROKEN, status);
@@ -320,16 +320,16 @@ class RejoinRuleTest {
     @ParameterizedTest
     @CsvSource(textBlock = """
             # state of m1, epoch of m1, epoch of a2, status according to a2, seconds, decision
-            NO_LEADER, 0, 0, UNREACHABLE, 299, WAIT_FOR_GRACE_PERIOD
-            NO_LEADER, 0, 0, UNREACHABLE, 300, LEAVE_FOR_NEW_ADDRESS
-            NO_LEADER, 0, 0, MANAGER_NOT_IN_RAFT,       300, LEAVE_FOR_NEW_ADDRESS
-            NO_LEADER, 0, 0, REACHABLE,   300, STAY_HEALTHY
-            NO_LEADER, 0, 0, WORKER,      300, STAY_DOCKER_NOT_READY
-            NO_LEADER, 1, 0, UNREACHABLE, 300, STAY_DOCKER_NOT_READY
-            NO_LEADER, 0, 1, UNREACHABLE, 300, REFUSE_OBJECTS_UNKNOWN
-            BROKEN,    0, 0, UNREACHABLE, 120, LEAVE_BROKEN_NODE
+            NO_LEADER, 0, 0, UNREACHABLE,         299, WAIT_FOR_GRACE_PERIOD
+            NO_LEADER, 0, 0, UNREACHABLE,         300, LEAVE_FOR_NEW_ADDRESS
+            NO_LEADER, 0, 0, MANAGER_NOT_IN_RAFT, 300, LEAVE_FOR_NEW_ADDRESS
+            NO_LEADER, 0, 0, REACHABLE,           300, STAY_HEALTHY
+            NO_LEADER, 0, 0, WORKER,              300, STAY_DOCKER_NOT_READY
+            NO_LEADER, 1, 0, UNREACHABLE,         300, STAY_DOCKER_NOT_READY
+            NO_LEADER, 0, 1, UNREACHABLE,         300, REFUSE_OBJECTS_UNKNOWN
+            BROKEN,    0, 0, UNREACHABLE,         120, LEAVE_BROKEN_NODE
             """)
-    void rejoinsWithNewAddress(
+    void decidesByStatusAndEpochAfterAddressChange(
             SwarmState state, long ownEpoch, long peerEpoch, Kind status, int seconds, Decision expected) {
         InetAddress newAddress = InetAddress.ofLiteral("10.0.0.98");
         givenNode(state, status, ownEpoch, peerEpoch);
@@ -376,13 +376,13 @@ class RejoinRuleTest {
     @CsvSource(textBlock = """
             # epoch of both forks, leader of the other fork, it has several managers, status of m1 there, m1 leaves
             # A single manager loses against a smaller node id, or against several managers.
-            1, m0, false, MANAGER_NOT_IN_RAFT,       true
-            1, m0, false, ABSENT,      true
-            1, m2, true,  MANAGER_NOT_IN_RAFT,       true
-            1, m2, false, MANAGER_NOT_IN_RAFT,       false
+            1, m0, false, MANAGER_NOT_IN_RAFT, true
+            1, m0, false, ABSENT,              true
+            1, m2, true,  MANAGER_NOT_IN_RAFT, true
+            1, m2, false, MANAGER_NOT_IN_RAFT, false
             # There is no tie if the other Raft group still contains m1, or if nobody has forced.
-            1, m0, true,  UNREACHABLE, false
-            0, m0, true,  MANAGER_NOT_IN_RAFT,       false
+            1, m0, true,  UNREACHABLE,         false
+            0, m0, true,  MANAGER_NOT_IN_RAFT, false
             """)
     void breaksTieBetweenForksWithEqualEpoch(
             long epoch, String otherLeaderId, boolean otherHasSeveralManagers, Kind status, boolean leaves) {
@@ -446,18 +446,7 @@ class RejoinRuleTest {
     private void blockLeave(Reason reason) {
         switch (reason) {
             case REJOIN_OFF -> builder.withRejoinMode(RejoinMode.OFF);
-            case LIMIT_REACHED -> {
-                for (int i = 0; i < MAX_LEAVES_PER_HOUR; i++) {
-                    builder.recordAction(
-                            new Plan.Act(
-                                    new Operation.Leave(OwnNode.INITIAL, NodeSetup.DEFAULTS, 0),
-                                    Reason.MANAGER_NOT_IN_RAFT,
-                                    ""),
-                            Result.SUCCESS);
-                }
-                builder.recordAction(new Plan.Act(new Operation.EndRejoin(), Reason.REJOINING, ""), Result.SUCCESS)
-                        .restartAgent();
-            }
+            case LIMIT_REACHED -> useUpHourlyLeaves();
             case STATE_NOT_SAVED ->
                 builder.stub(new Query.CheckStorage(), new StorageStatus(StorageStatus.State.UNUSABLE, ""));
             case ADVERTISE_ADDRESS_UNKNOWN -> builder.stub(new Query.ListLocalAddresses(), Set.of());
@@ -478,6 +467,15 @@ class RejoinRuleTest {
             case CALL_FAILED -> builder.stub(new Query.GetNodeSetup(), new ApiReply.Refused<>(500, ""));
             default -> throw new IllegalArgumentException(reason.name());
         }
+    }
+
+    private void useUpHourlyLeaves() {
+        Operation leave = new Operation.Leave(OwnNode.INITIAL, NodeSetup.DEFAULTS, /* epoch= */ 0);
+        for (int i = 0; i < MAX_LEAVES_PER_HOUR; i++) {
+            builder.recordAction(new Plan.Act(leave, Reason.MANAGER_NOT_IN_RAFT, ""), Result.SUCCESS);
+        }
+        builder.recordAction(new Plan.Act(new Operation.EndRejoin(), Reason.REJOINING, ""), Result.SUCCESS)
+                .restartAgent();
     }
 
     @Test

@@ -6,8 +6,11 @@ import dev.holdfast.swarm.core.TaskBuilder;
 import dev.holdfast.swarm.core.cluster.SwarmTask;
 import dev.holdfast.swarm.core.cluster.TaskState;
 import dev.holdfast.swarm.core.plan.Action;
+import dev.holdfast.swarm.core.plan.Plan;
 import dev.holdfast.swarm.core.plan.Result;
+import dev.holdfast.swarm.core.reason.Reason;
 import dev.holdfast.swarm.core.services.StoppedTasks;
+import java.time.Duration;
 import org.junit.jupiter.api.Test;
 
 /**
@@ -20,13 +23,24 @@ import org.junit.jupiter.api.Test;
  */
 class StartServiceRuleTest {
 
+    /** Long enough for the four steps of the recovery. */
     private static final int RECOVERY_SECONDS = 5;
+    /** Long enough for the recovery and for the first start of the service after it. */
+    private static final int RECOVERY_AND_START_SECONDS = 7;
+
     private static final int SECONDS_FOR_ALL_RETRIES = 400;
+
+    /** The advice in the status of a service that the force has stopped and that the agent does not start. */
+    private static final String START_MANUALLY =
+            " (healing stopped it, and Swarm does not restart it; docker service update --force web does)";
+
+    /** The status of a service whose task has ended by itself, so that nothing serves its published port. */
+    private static final String ENDED_BY_ITSELF = "web 0/1, done, so its port is dead";
 
     private final RecoveryFixture host = new RecoveryFixture();
 
     /** Lets task t1 exit with 0 now. */
-    private void completeTask() {
+    private void letOriginalTaskExitWithZero() {
         host.tasks.set(
                 0,
                 RecoveryFixture.webTask("t1")
@@ -36,7 +50,7 @@ class StartServiceRuleTest {
                         .build());
     }
 
-    /** Starts building a newer task in the slot of the stopped task. */
+    /** Starts building the task with which Swarm replaces t1. Its timestamp is just after that of t1. */
     private TaskBuilder replacement() {
         return RecoveryFixture.webTask("next").updatedAt(host.now().plusNanos(1));
     }
@@ -47,20 +61,20 @@ class StartServiceRuleTest {
         host.runSeconds(SECONDS_FOR_ALL_RETRIES);
     }
 
-    /** Returns the status text about services that lack tasks. */
-    private String missingTasks() {
+    /** Returns the status of "web", starting with its running and desired replicas, or "" if no task is missing. */
+    private String describeMissingTasks() {
         return String.join("", host.health().describeMissingTasks());
     }
 
     @Test
     void startsStoppedService() {
         host.force();
-        completeTask();
+        letOriginalTaskExitWithZero();
 
         restartAgentAndRun();
 
         assertThat(host.count(Action.START_SERVICE)).isEqualTo(1);
-        assertThat(missingTasks()).isEmpty();
+        assertThat(describeMissingTasks()).isEmpty();
     }
 
     @Test
@@ -71,52 +85,53 @@ class StartServiceRuleTest {
                 .state(TaskState.FAILED)
                 .error(SwarmTask.NO_CONTAINER)
                 .build());
-        completeTask();
+        letOriginalTaskExitWithZero();
 
         restartAgentAndRun();
 
         assertThat(host.count(Action.START_SERVICE)).isEqualTo(1);
-        assertThat(missingTasks()).isEmpty();
+        assertThat(describeMissingTasks()).isEmpty();
     }
 
+    /** A replacement in the state {@code WAITING} does not run until the service's restart delay has passed. */
     @Test
     void startsServiceWithLongRestartDelay() {
         host.force();
         host.tasks.add(
                 replacement().desired(TaskState.READY).state(TaskState.WAITING).build());
-        completeTask();
+        letOriginalTaskExitWithZero();
 
         restartAgentAndRun();
 
         assertThat(host.count(Action.START_SERVICE)).isEqualTo(1);
-        assertThat(missingTasks()).isEmpty();
+        assertThat(describeMissingTasks()).isEmpty();
     }
 
     @Test
     void doesNotStartServiceWithRestartPolicyNone() {
         host.force();
         host.web = RecoveryFixture.webService().withRestartPolicyNone().build();
-        completeTask();
+        letOriginalTaskExitWithZero();
 
         restartAgentAndRun();
 
         assertThat(host.count(Action.START_SERVICE)).isEqualTo(0);
-        assertThat(missingTasks()).containsPattern("web 0/1 .healing stopped.*update --force web");
+        assertThat(describeMissingTasks()).isEqualTo("web 0/1" + START_MANUALLY);
     }
 
     @Test
-    void startsServiceWhoseReplacementWasDrained() {
+    void startsServiceWhoseReplacementWasShutDown() {
         host.force();
         host.tasks.add(replacement()
                 .desired(TaskState.SHUTDOWN)
                 .state(TaskState.SHUTDOWN)
                 .build());
-        completeTask();
+        letOriginalTaskExitWithZero();
 
         restartAgentAndRun();
 
         assertThat(host.count(Action.START_SERVICE)).isEqualTo(1);
-        assertThat(missingTasks()).isEmpty();
+        assertThat(describeMissingTasks()).isEmpty();
     }
 
     @Test
@@ -124,12 +139,12 @@ class StartServiceRuleTest {
         host.force();
         host.tasks.add(RecoveryFixture.webTask("other").slot(2).build());
         host.web = RecoveryFixture.webService().replicas(2).build();
-        completeTask();
+        letOriginalTaskExitWithZero();
 
         restartAgentAndRun();
 
         assertThat(host.count(Action.START_SERVICE)).isEqualTo(1);
-        assertThat(missingTasks()).isEmpty();
+        assertThat(describeMissingTasks()).isEmpty();
     }
 
     /** A start replaces all tasks, so the replica that had finished its work would run a second time. */
@@ -142,12 +157,12 @@ class StartServiceRuleTest {
                 .state(TaskState.COMPLETE)
                 .build());
         host.web = RecoveryFixture.webService().replicas(2).build();
-        completeTask();
+        letOriginalTaskExitWithZero();
 
         restartAgentAndRun();
 
         assertThat(host.count(Action.START_SERVICE)).isEqualTo(0);
-        assertThat(missingTasks()).containsPattern("web 0/2 .healing stopped");
+        assertThat(describeMissingTasks()).isEqualTo("web 0/2" + START_MANUALLY);
     }
 
     @Test
@@ -155,52 +170,62 @@ class StartServiceRuleTest {
         host.force();
         host.runSeconds(RECOVERY_SECONDS);
         host.actionResult = Result.FAILURE;
-        completeTask();
+        letOriginalTaskExitWithZero();
 
         restartAgentAndRun();
 
         assertThat(host.count(Action.START_SERVICE)).isEqualTo(3);
-        assertThat(missingTasks()).containsPattern("web 0/1 .healing stopped");
+        assertThat(describeMissingTasks()).isEqualTo("web 0/1" + START_MANUALLY);
     }
 
     @Test
     void doesNotStartServiceThatCompletesLongAfterForce() {
         host.force();
-        host.runSeconds((int) StoppedTasks.STOP_WINDOW.toSeconds() + 20);
-        completeTask();
+        // Only a task that ends within the stop window counts as stopped by the agent.
+        Duration wellPastStopWindow = StoppedTasks.STOP_WINDOW.plusSeconds(20);
+        host.runSeconds((int) wellPastStopWindow.toSeconds());
+        letOriginalTaskExitWithZero();
 
         restartAgentAndRun();
 
         assertThat(host.count(Action.START_SERVICE)).isEqualTo(0);
-        assertThat(missingTasks()).containsPattern("done");
+        assertThat(describeMissingTasks()).isEqualTo(ENDED_BY_ITSELF);
     }
 
     @Test
     void doesNotStartServiceIfForceWasCancelled() {
         host.force(Result.CANCELLED);
-        completeTask();
+        letOriginalTaskExitWithZero();
 
         restartAgentAndRun();
 
         assertThat(host.count(Action.START_SERVICE)).isEqualTo(0);
-        assertThat(missingTasks()).containsPattern("done");
+        assertThat(describeMissingTasks()).isEqualTo(ENDED_BY_ITSELF);
     }
 
     @Test
     void startsServiceOnlyAfterDockerRestart() {
         host.force();
-        completeTask();
-        assertThat(host.runSeconds(RECOVERY_SECONDS + 2).actionLog())
-                .endsWith("restart-engine; activate host1; start-service web");
+        letOriginalTaskExitWithZero();
+
+        host.runSeconds(RECOVERY_AND_START_SECONDS);
+
+        assertThat(host.actionLog()).endsWith("restart-engine; activate host1; start-service web");
     }
 
+    /** A pin is a temporary placement constraint that keeps a service on the host that has its volume. */
     @Test
     void pinsServiceWithLocalDataToItsHostFirst() {
         host.web = RecoveryFixture.webService().withLocalData().build();
-        host.runSeconds(1).force();
+        host.runSeconds(1); // The agent records where the service runs.
+        host.force();
         // No recovery step is left, and a second node is back, on which the service could start without its data.
         host.restartDaemon().withReachableManagers(2);
-        completeTask();
-        assertThat(host.plan(Rules.START_SERVICE)).isEqualTo("pin keep-with-data");
+        letOriginalTaskExitWithZero();
+
+        Plan plan = host.builder.plan(Rules.START_SERVICE);
+
+        assertThat(plan.kind()).isEqualTo(Action.PIN.label());
+        assertThat(plan.reason()).isEqualTo(Reason.KEEP_WITH_DATA);
     }
 }
