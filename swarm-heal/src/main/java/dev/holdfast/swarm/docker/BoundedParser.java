@@ -24,7 +24,7 @@ final class BoundedParser extends JsonParserDelegate {
     /** The estimated memory overhead of a token, in addition to its text. */
     private static final int TOKEN_BYTES = 50;
 
-    /** The budget for one {@code Labels} map. The labels that Holdfast reads get twice this budget. */
+    /** Once a {@code Labels} map has this size, only labels that Holdfast reads are added, up to twice the size. */
     private static final long MAX_LABEL_BYTES = 128 << 10;
 
     /** The length at which strings are truncated, which is enough for a certificate bundle. */
@@ -36,11 +36,8 @@ final class BoundedParser extends JsonParserDelegate {
     private final boolean truncate;
     /** The estimated memory use of the current array element so far, or of the whole response if it is no array. */
     private long objectBytes;
-    /**
-     * The value of {@link #objectBytes} at the last opening brace. Labels are flat, so among them this marks their
-     * start.
-     */
-    private long bytesBeforeLabels;
+    /** The estimated memory use of the tokens since the last opening brace, including the brace. */
+    private long bytesSinceOpeningBrace;
 
     /**
      * Creates a parser for one response.
@@ -82,9 +79,11 @@ final class BoundedParser extends JsonParserDelegate {
             delegate.nextToken();
         }
         if (hasToken(JsonToken.START_OBJECT)) {
-            bytesBeforeLabels = objectBytes;
+            bytesSinceOpeningBrace = 0;
         }
-        objectBytes += TOKEN_BYTES + getTextLength();
+        int tokenBytes = TOKEN_BYTES + getTextLength();
+        bytesSinceOpeningBrace += tokenBytes;
+        objectBytes += tokenBytes;
         if (objectBytes > MAX_OBJECT_BYTES) {
             throw new StreamConstraintsException("one object takes more than " + MAX_OBJECT_BYTES + " bytes");
         }
@@ -96,8 +95,11 @@ final class BoundedParser extends JsonParserDelegate {
         if (!"Labels".equals(getParsingContext().getParent().getCurrentName())) {
             return false;
         }
-        boolean needed = currentName().startsWith("holdfast.") || currentName().startsWith("com.docker.swarm.");
-        return objectBytes - bytesBeforeLabels > (needed ? 2 : 1) * MAX_LABEL_BYTES;
+        boolean readByHoldfast =
+                currentName().startsWith("holdfast.") || currentName().startsWith("com.docker.swarm.");
+        long budget = readByHoldfast ? 2 * MAX_LABEL_BYTES : MAX_LABEL_BYTES;
+        // A map of labels has no nested objects, so the last opening brace is the start of this map.
+        return bytesSinceOpeningBrace > budget;
     }
 
     /**

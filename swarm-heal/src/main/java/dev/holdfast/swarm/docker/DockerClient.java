@@ -147,7 +147,7 @@ public final class DockerClient {
         }
     }
 
-    private <T> ApiReply<T> exchange(String method, String path, Optional<JsonNode> body, BodyReader<T> reader) {
+    private static DockerHttpClient.Request.Builder newRequest(String method, String path, Optional<JsonNode> body) {
         // Do not reuse connections: a restart of Docker breaks them, and a mutating request is never retried.
         var request =
                 DockerHttpClient.Request.builder().method(method).path(path).putHeader("Connection", "close");
@@ -161,6 +161,11 @@ public final class DockerClient {
             String text = body.map(JsonNode::toString).orElse("");
             request.body(new ByteArrayInputStream(text.getBytes(StandardCharsets.UTF_8)));
         }
+        return request;
+    }
+
+    private <T> ApiReply<T> exchange(String method, String path, Optional<JsonNode> body, BodyReader<T> reader) {
+        var request = newRequest(method, path, body);
         try (DockerHttpClient.Response response = transport().execute(request.build())) {
             int status = response.getStatusCode();
             if (status >= 200 && status < 300) {

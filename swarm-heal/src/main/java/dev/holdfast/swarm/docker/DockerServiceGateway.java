@@ -43,7 +43,6 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
-import java.util.function.Supplier;
 
 /**
  * Implements {@link ServiceGateway} with the Docker HTTP API. It converts services and tasks to Holdfast's
@@ -106,10 +105,12 @@ public final class DockerServiceGateway implements ServiceGateway {
 
     @Override
     public ApiReply<String> pin(String serviceId, String host) {
-        Supplier<ApiReply<String>> pin = () -> api.updateService(serviceId, spec -> addPin(spec, host));
-        ApiReply<String> reply = pin.get();
-        // The agent and its watchdog process may race for the same pin. After a conflict, the retry finds it in place.
-        return reply instanceof ApiReply.Refused<String> ? pin.get() : reply;
+        ApiReply<String> reply = api.updateService(serviceId, spec -> addPin(spec, host));
+        if (reply instanceof ApiReply.Refused<String>) {
+            // The agent and its watchdog process may race for the same pin. The retry then finds the pin in place.
+            return api.updateService(serviceId, spec -> addPin(spec, host));
+        }
+        return reply;
     }
 
     /** Pins the spec to the host, in place of any earlier pin. Labels record the edits for {@link #removePin}. */
@@ -130,21 +131,29 @@ public final class DockerServiceGateway implements ServiceGateway {
         return api.updateService(serviceId, DockerServiceGateway::removePin);
     }
 
-    /**
-     * Undoes {@link #addPin}. Only the last matching constraint is removed, because an identical earlier one is the
-     * user's.
-     */
+    /** Undoes {@link #addPin}. */
     static void removePin(ObjectNode spec) {
+        if (!(spec.path("Labels") instanceof ObjectNode labels)) {
+            return;
+        }
         for (UpdateOverride setting : OVERRIDES_WHILE_PINNED) {
-            if (spec.path("Labels") instanceof ObjectNode labels && labels.remove(setting.label()) != null) {
+            if (labels.has(setting.label())) {
+                labels.remove(setting.label());
                 spec.withObject("/UpdateConfig").put(setting.field(), setting.unsafe());
             }
         }
-        JsonNode host = spec.path("Labels") instanceof ObjectNode labels ? labels.remove(SwarmService.PIN_LABEL) : null;
-        if (host != null && spec.at("/TaskTemplate/Placement/Constraints") instanceof ArrayNode constraints) {
+        JsonNode pinnedHost = labels.remove(SwarmService.PIN_LABEL);
+        if (pinnedHost != null) {
+            removeConstraint(spec, SwarmService.constraintFor(pinnedHost.asText()));
+        }
+    }
+
+    /** Removes only the last occurrence of the constraint, because an identical earlier one is the user's. */
+    private static void removeConstraint(ObjectNode spec, String constraint) {
+        if (spec.at("/TaskTemplate/Placement/Constraints") instanceof ArrayNode constraints) {
             List<String> expressions =
                     constraints.valueStream().map(JsonNode::asText).toList();
-            constraints.remove(expressions.lastIndexOf(SwarmService.constraintFor(host.asText())));
+            constraints.remove(expressions.lastIndexOf(constraint));
             if (constraints.isEmpty()) {
                 spec.withObject("/TaskTemplate/Placement").remove("Constraints");
             }
@@ -288,7 +297,10 @@ public final class DockerServiceGateway implements ServiceGateway {
                 .flatMap(original -> createVolumeKeeper(shortTimeoutApi, name, original));
     }
 
-    /** Creates a container that mounts the original's anonymous volumes, and returns the command that removes them. */
+    /**
+     * Creates a stopped container that mounts the original's anonymous volumes, so that Docker does not delete them
+     * with the original. Returns the shell command with which an operator can delete them later.
+     */
     private static ApiReply<String> createVolumeKeeper(DockerApi api, String name, JsonNode original) {
         ObjectNode body = DockerJson.JSON.createObjectNode().put("Image", text(original, "Image"));
         // The entrypoint does not exist, so that an accidental start cannot run a second instance of the service.
@@ -304,13 +316,13 @@ public final class DockerServiceGateway implements ServiceGateway {
                         .put("Target", text(mount, "Destination"));
             }
         }
-        String removal =
+        String removalCommand =
                 "docker rm -v " + name + " && docker volume rm " + String.join(" ", mounts.findValuesAsText("Source"));
-        body.putObject("Labels").put(KEPT_LABEL, removal);
+        body.putObject("Labels").put(KEPT_LABEL, removalCommand);
         ApiReply<String> reply = api.command("POST", "/containers/create?name=" + name, body);
         boolean alreadyExists = reply instanceof ApiReply.Refused<String>(int status, String _)
                 && status == HttpURLConnection.HTTP_CONFLICT;
-        return alreadyExists ? new ApiReply.Ok<>(removal) : reply.map(_ -> removal);
+        return alreadyExists ? new ApiReply.Ok<>(removalCommand) : reply.map(_ -> removalCommand);
     }
 
     static SwarmService toService(ServiceModel service, DataLocation data) {

@@ -1,6 +1,5 @@
 package dev.holdfast.swarm.docker;
 
-import static dev.holdfast.swarm.docker.DockerApi.filter;
 import static dev.holdfast.swarm.docker.DockerJson.orEmpty;
 import static dev.holdfast.swarm.docker.DockerJson.text;
 
@@ -23,11 +22,8 @@ import dev.holdfast.swarm.core.cluster.SwarmInventory;
 import dev.holdfast.swarm.core.cluster.SwarmNode;
 import dev.holdfast.swarm.docker.DockerJson.RawObject;
 import java.time.Duration;
-import java.util.ArrayList;
-import java.util.Comparator;
 import java.util.List;
 import java.util.Objects;
-import java.util.Optional;
 import java.util.Set;
 import java.util.function.Consumer;
 
@@ -92,7 +88,8 @@ public final class DockerSwarmAdministration implements SwarmAdministration {
         body.put("JoinToken", request.token().reveal());
         request.availability().ifPresent(availability -> body.put("Availability", availability.label()));
         request.managers().forEach(manager -> body.withArray("/RemoteAddrs").add(manager.toString()));
-        return redact(request.token(), api.command("POST", "/swarm/join", body));
+        ApiReply<String> reply = api.command("POST", "/swarm/join", body);
+        return redact(request.token(), reply);
     }
 
     @Override
@@ -111,50 +108,7 @@ public final class DockerSwarmAdministration implements SwarmAdministration {
 
     @Override
     public ApiReply<SwarmInventory> readInventory() {
-        List<SwarmInventory.Item> items = new ArrayList<>();
-        ApiReply<Boolean> reply = new ApiReply.Ok<>(true);
-        for (String kind : List.of("service", "secret", "config", "network", "node")) {
-            // After a failure, flatMap skips the remaining requests.
-            reply = reply.flatMap(_ -> listItems(kind)).map(items::addAll);
-        }
-        return reply.flatMap(_ -> api.get("/swarm", ObjectNode.class)).map(swarm -> {
-            String fingerprint = DockerSpecs.fingerprint(swarm.deepCopy().retain("Spec", "JoinTokens"));
-            items.add(new SwarmInventory.Item("swarm", text(swarm, "ID"), "settings or join tokens", fingerprint));
-            return new SwarmInventory(items);
-        });
-    }
-
-    private ApiReply<List<SwarmInventory.Item>> listItems(String kind) {
-        String path = "/" + kind + "s" + (kind.equals("network") ? filter("scope", "swarm") : "");
-        var byName = Comparator.comparing(SwarmInventory.Item::name).thenComparing(SwarmInventory.Item::id);
-        return api.list(path, RawObject.class, object -> toItem(kind, object))
-                .map(items ->
-                        items.stream().flatMap(Optional::stream).sorted(byName).toList());
-    }
-
-    /**
-     * Converts an object to an inventory item, ignoring the fields that Docker and Holdfast change by themselves.
-     * The result is empty for the ingress network and for a node with default settings.
-     */
-    private static Optional<SwarmInventory.Item> toItem(String kind, RawObject item) {
-        ObjectNode spec = item.spec();
-        if (spec == null) {
-            // A network has no spec: it can't be changed, only recreated under another id.
-            return Optional.of(new SwarmInventory.Item(kind, text(item.id()), text(item.name()), ""))
-                    .filter(_ -> !item.ingress());
-        }
-        if (spec.path("TaskTemplate") instanceof ObjectNode template) {
-            template.remove("ForceUpdate");
-            DockerServiceGateway.removePin(spec);
-        }
-        spec.remove("Role");
-        removeDrain(spec);
-        boolean hasDefaultSettings = spec.path("Labels").isEmpty() && hasAvailability(spec, Availability.ACTIVE);
-        if (kind.equals("node") && hasDefaultSettings) {
-            return Optional.empty();
-        }
-        String name = item.host() != null ? text(item.host().name()) : text(spec, "Name");
-        return Optional.of(new SwarmInventory.Item(kind, text(item.id()), name, DockerSpecs.fingerprint(spec)));
+        return new DockerInventory(api).read();
     }
 
     @Override

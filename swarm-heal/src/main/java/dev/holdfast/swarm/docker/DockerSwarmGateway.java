@@ -82,18 +82,13 @@ public final class DockerSwarmGateway implements SwarmGateway {
 
     @Override
     public DockerReplies observe() {
-        ApiReply<SwarmInfo> info = pollApi.get("/info", JsonNode.class).flatMap(response -> {
-            String folder = text(response, "DockerRootDir");
-            dataRoot = folder.isEmpty() ? dataRoot : folder;
-            liveRestore = response.path("LiveRestoreEnabled").asBoolean();
-            return parseInfo(response);
-        });
+        ApiReply<JsonNode> reply = pollApi.get("/info", JsonNode.class);
+        if (reply instanceof ApiReply.Ok<JsonNode>(JsonNode response)) {
+            cacheDaemonSettings(response);
+        }
+        ApiReply<SwarmInfo> info = reply.flatMap(DockerSwarmGateway::parseInfo);
         if (info instanceof ApiReply.Failed<SwarmInfo>(ConnectionFault fault, String detail)) {
-            Optional<String> crashCause =
-                    fault == ConnectionFault.NOT_RUNNING ? crashLog.crashCause() : Optional.empty();
-            String fullDetail = crashCause
-                    .map(cause -> detail + "; its log ends with: " + cause)
-                    .orElse(detail);
+            String fullDetail = fault == ConnectionFault.NOT_RUNNING ? appendCrashCause(detail) : detail;
             return new DockerReplies(new ApiReply.Failed<>(fault, fullDetail), new ApiReply.NotSent<>());
         }
         crashLog.reset();
@@ -101,6 +96,19 @@ public final class DockerSwarmGateway implements SwarmGateway {
             return new DockerReplies(info, listNodesUnlessStale(swarm.nodeId()));
         }
         return new DockerReplies(info, new ApiReply.NotSent<>());
+    }
+
+    private void cacheDaemonSettings(JsonNode info) {
+        String reportedRoot = text(info, "DockerRootDir");
+        if (!reportedRoot.isEmpty()) {
+            dataRoot = reportedRoot;
+        }
+        liveRestore = info.path("LiveRestoreEnabled").asBoolean();
+    }
+
+    private String appendCrashCause(String detail) {
+        Optional<String> cause = crashLog.crashCause();
+        return cause.isPresent() ? detail + "; its log ends with: " + cause.get() : detail;
     }
 
     /**
@@ -176,12 +184,14 @@ public final class DockerSwarmGateway implements SwarmGateway {
         ObjectNode body = new DockerNodeAddresses(lastForceAddresses)
                 .createRequestBody(request.advertiseAddress(), request.port())
                 .put("ForceNewCluster", true);
-        request.cluster()
-                .map(ClusterFacts::dataPathPort)
-                .filter(port -> port > 0)
-                .ifPresent(port -> body.put("DataPathPort", port));
+        Optional<ClusterFacts> cluster = request.cluster();
+        if (cluster.isPresent() && cluster.get().dataPathPort() > 0) {
+            body.put("DataPathPort", cluster.get().dataPathPort());
+        }
         ObjectNode spec = body.putObject("Spec");
-        request.cluster().ifPresent(cluster -> spec.putObject("CAConfig").put("ForceRotate", cluster.forceRotate()));
+        if (cluster.isPresent()) {
+            spec.putObject("CAConfig").put("ForceRotate", cluster.get().forceRotate());
+        }
         return body;
     }
 

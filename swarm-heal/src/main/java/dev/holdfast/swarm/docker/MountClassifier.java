@@ -59,12 +59,15 @@ final class MountClassifier {
     /** Matches a mount source whose template gives every task a new volume, so that no data carries over. */
     private static final Pattern NAMED_AFTER_TASK = Pattern.compile("\\.Task\\.(ID|Name)");
 
+    /** Matches the names that cannot be an anonymous volume's, because they are too short or not hexadecimal. */
+    private static final String NAMED_VOLUME_REGEX = "^.{1,63}$|[^0-9a-f]";
+
     /**
      * The request for named volumes of the local driver. It excludes plug-ins, which may hang, and anonymous
      * volumes, of which old hosts have thousands.
      */
     private static final String NAMED_VOLUMES =
-            "/volumes" + DockerApi.filter(Map.of("driver", List.of("local"), "name", List.of("^.{1,63}$|[^0-9a-f]")));
+            "/volumes" + DockerApi.filter(Map.of("driver", List.of("local"), "name", List.of(NAMED_VOLUME_REGEX)));
 
     private final MountTable table;
     private final Supplier<List<InspectVolumeResponse>> listVolumes;
@@ -151,10 +154,15 @@ final class MountClassifier {
     }
 
     private DataLocation classifyVolume(String name, String driver, Map<String, String> declaredOptions) {
-        if (!driver.isEmpty() && !driver.equals("local")) {
-            return sharedIf(
-                    SHARED_PLUGIN.matcher(driver).find() || table.isShared(text(declaredOptions.get("mountpoint"))));
+        if (driver.isEmpty() || driver.equals("local")) {
+            return classifyLocalDriverVolume(name, declaredOptions);
         }
+        return sharedIf(
+                SHARED_PLUGIN.matcher(driver).find() || table.isShared(text(declaredOptions.get("mountpoint"))));
+    }
+
+    /** The local driver passes its options "type", "device" and "o" (comma-separated flags) on to {@code mount}. */
+    private DataLocation classifyLocalDriverVolume(String name, Map<String, String> declaredOptions) {
         if (volumes == null) {
             volumes = listVolumes.get();
         }

@@ -44,33 +44,40 @@ final class StandaloneContainers {
      * because old hosts have thousands, and some are corrupt.
      */
     static <T> ApiReply<List<T>> inspect(DockerApi api, Function<InspectContainerResponse, T> convert) {
-        return list(api, "/containers/json").map(Map::keySet).flatMap(running -> {
-            List<T> containers = new ArrayList<>();
-            Set<String> ids = new LinkedHashSet<>(running);
-            if (list(api, NEWEST_STOPPED).map(Map::keySet) instanceof ApiReply.Ok<Set<String>>(Set<String> stopped)) {
-                ids.addAll(stopped);
+        return listNetworksByContainer(api, "/containers/json")
+                .flatMap(running -> inspectRunningAndStopped(api, running.keySet(), convert));
+    }
+
+    private static <T> ApiReply<List<T>> inspectRunningAndStopped(
+            DockerApi api, Set<String> runningIds, Function<InspectContainerResponse, T> convert) {
+        Set<String> ids = new LinkedHashSet<>(runningIds);
+        ApiReply<Set<String>> stopped =
+                listNetworksByContainer(api, NEWEST_STOPPED).map(Map::keySet);
+        if (stopped instanceof ApiReply.Ok<Set<String>>(Set<String> stoppedIds)) {
+            ids.addAll(stoppedIds);
+        }
+        List<T> containers = new ArrayList<>();
+        for (String id : ids) {
+            ApiReply<T> reply = api.get("/containers/" + id + "/json", InspectContainerResponse.class)
+                    .map(convert);
+            if (reply instanceof ApiReply.Ok<T>(T container)) {
+                containers.add(container);
+            } else if (!maySkip(reply, runningIds.contains(id))) {
+                // Fail the whole list. Mapping a failure changes only its type.
+                return reply.map(List::of);
             }
-            for (String id : ids) {
-                ApiReply<T> reply = api.get("/containers/" + id + "/json", InspectContainerResponse.class)
-                        .map(convert);
-                switch (reply) {
-                    case ApiReply.Ok<T>(T container) -> containers.add(container);
-                    case ApiReply.Refused<T>(int status, String _)
-                    when status == HttpURLConnection.HTTP_NOT_FOUND || !running.contains(id) -> {
-                        // Skip a container that was just removed, or that is stopped and corrupt.
-                    }
-                    default -> {
-                        // Any other failure fails the whole list.
-                        return reply.map(List::of);
-                    }
-                }
-            }
-            return new ApiReply.Ok<>(List.copyOf(containers));
-        });
+        }
+        return new ApiReply.Ok<>(List.copyOf(containers));
+    }
+
+    /** Returns whether the failure shows that the container was just removed, or is stopped and corrupt. */
+    private static boolean maySkip(ApiReply<?> failure, boolean wasRunning) {
+        return failure instanceof ApiReply.Refused<?> refused
+                && (refused.status() == HttpURLConnection.HTTP_NOT_FOUND || !wasRunning);
     }
 
     /** Lists standalone containers, as a map from the container id to the ids of its Swarm networks. */
-    private static ApiReply<Map<String, List<String>>> list(DockerApi api, String path) {
+    private static ApiReply<Map<String, List<String>>> listNetworksByContainer(DockerApi api, String path) {
         Map<String, List<String>> networksByContainer = new LinkedHashMap<>();
         ApiReply<?> reply = api.forEach(path, Container.class, container -> {
             if (!orEmpty(container.getLabels()).containsKey("com.docker.swarm.service.id")) {
@@ -121,15 +128,18 @@ final class StandaloneContainers {
 
     /** Returns a failed check for each running container that has dropped off an overlay network. */
     static List<CheckResult> check(DockerApi api) {
-        if (!(list(api, "/containers/json") instanceof ApiReply.Ok<Map<String, List<String>>>(var networks))) {
+        ApiReply<Map<String, List<String>>> reply = listNetworksByContainer(api, "/containers/json");
+        if (!(reply instanceof ApiReply.Ok<Map<String, List<String>>>(var networksByContainer))) {
             return List.of(CheckResult.notChecked(
                     CheckResult.Kind.CONTAINER, "containers outside of services, because the engine did not answer"));
         }
-        return networks.values().stream()
-                .flatMap(List::stream)
-                .distinct()
-                .flatMap(networkId -> checkNetwork(api, networkId, networks.keySet()).stream())
-                .toList();
+        Set<String> networkIds = new LinkedHashSet<>();
+        networksByContainer.values().forEach(networkIds::addAll);
+        List<CheckResult> results = new ArrayList<>();
+        for (String networkId : networkIds) {
+            results.addAll(checkNetwork(api, networkId, networksByContainer.keySet()));
+        }
+        return List.copyOf(results);
     }
 
     private static List<CheckResult> checkNetwork(DockerApi api, String networkId, Set<String> containerIds) {

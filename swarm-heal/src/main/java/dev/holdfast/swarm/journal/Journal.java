@@ -140,17 +140,18 @@ public final class Journal {
 
     /** Records and logs the result of an operation. */
     public synchronized ActionHistory.Entry end(ActionHistory.Entry entry, Result result, String message) {
-        return finish(entry.end(result, message, clock.timestamp()));
+        return recordResult(entry.end(result, message, clock.timestamp()));
     }
 
     /** Records that an operation with an unknown result has in fact succeeded. Idempotent; keeps the entry's time. */
     public synchronized void confirmSuccess(ActionHistory.Entry entry) {
         if (history != null && history.entries().contains(entry)) {
-            finish(entry.end(Result.SUCCESS, "the agent stopped meanwhile, but the call has worked", entry.endedAt()));
+            recordResult(
+                    entry.end(Result.SUCCESS, "the agent stopped meanwhile, but the call has worked", entry.endedAt()));
         }
     }
 
-    private ActionHistory.Entry finish(ActionHistory.Entry ended) {
+    private ActionHistory.Entry recordResult(ActionHistory.Entry ended) {
         Result result = ended.result();
         String message = ended.message();
         String action = ended.action().label();
@@ -191,13 +192,17 @@ public final class Journal {
 
     /** Queues a note that a rule's plan has changed. Never blocks. */
     public void noteDecision(Rules rule, Plan plan, Optional<SwarmState> state) {
-        var _ = notes.offer(JournalCodec.encodeDecision(clock.now(), rule, plan, state));
+        queueOrDrop(JournalCodec.encodeDecision(clock.now(), rule, plan, state));
     }
 
     /** Logs an event, such as an operator's command, and queues a note of it. Never blocks. */
     public void note(String event, String detail) {
         LOG.warn("Swarm: {}", detail);
-        var _ = notes.offer(JournalCodec.encodeNote(clock.now(), event, detail));
+        queueOrDrop(JournalCodec.encodeNote(clock.now(), event, detail));
+    }
+
+    private void queueOrDrop(String note) {
+        var _ = notes.offer(note);
     }
 
     public boolean hasPendingNotes() {

@@ -29,7 +29,7 @@ import java.util.stream.Stream;
  */
 final class JournalCodec {
 
-    /** Also splits at the start of an entry, in case the line before was cut short. */
+    /** Matches a newline, or the position before a line's opening keys, in case the previous line lost its end. */
     private static final Pattern SEPARATOR = Pattern.compile("\\n|(?=\\{\"at\":\"[^\"]*\",\"event\":)");
 
     /** Caps the age of an entry: far beyond any rate limit, yet small enough not to overflow in nanoseconds. */
@@ -55,7 +55,10 @@ final class JournalCodec {
         return toJson(entry).toString();
     }
 
-    /** An amendment has its own event name, so that tools that count operations do not count it as another one. */
+    /**
+     * Encodes an operation whose arguments have changed since its first line. The line has its own event name, so
+     * that tools that count operations do not count it as another one.
+     */
     static String encodeAmendment(ActionHistory.Entry entry) {
         return toJson(entry).put("event", "amended").toString();
     }
@@ -109,15 +112,17 @@ final class JournalCodec {
     }
 
     private static Stream<ObjectNode> parseLines(String text) {
-        return SEPARATOR.splitAsStream(text).flatMap(line -> {
-            try {
-                return StateFolder.JSON.readTree(line) instanceof ObjectNode object
-                        ? Stream.of(object)
-                        : Stream.empty();
-            } catch (JacksonException _) {
-                return Stream.empty();
-            }
-        });
+        return SEPARATOR.splitAsStream(text).flatMap(line -> parseObject(line).stream());
+    }
+
+    private static Optional<ObjectNode> parseObject(String line) {
+        try {
+            return StateFolder.JSON.readTree(line) instanceof ObjectNode object
+                    ? Optional.of(object)
+                    : Optional.empty();
+        } catch (JacksonException _) {
+            return Optional.empty();
+        }
     }
 
     private static Optional<ActionHistory.Entry> decodeEntry(ObjectNode line, Timestamp now, Instant newest) {

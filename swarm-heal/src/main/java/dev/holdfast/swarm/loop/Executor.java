@@ -32,9 +32,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Executes the operations that the {@link Gate} has admitted. Apart from the {@link PinWatchdog}, this is the
- * only code that changes Docker. The executor has no state of its own. The {@link Reconciler} calls it on a
- * background thread, for one operation at a time. An interrupt means that the agent is stopping.
+ * Executes the operations that the healing rules propose and the {@link Gate}, the safety checks common to all
+ * rules, has admitted. Apart from the {@link PinWatchdog}, this is the only code that changes Docker. The
+ * executor has no state of its own. The {@link Reconciler} calls it on a background thread, for one operation at
+ * a time. An interrupt means that the agent is stopping.
  *
  * <p>Every operation takes the same steps. It is written to the journal; the queries behind it are run again;
  * the rule and the gate decide again on the fresh results (the <em>final check</em>); the operation is sent; and
@@ -84,7 +85,7 @@ final class Executor {
         }
         try (watchdog) {
             long id = environment.random().nextLong();
-            Plan plan = prepare(rule, id, admitted, watchdog);
+            Plan plan = journalAndRecheck(rule, id, admitted, watchdog);
             // There is no running entry if the journal could not be written.
             ActionHistory.Entry entry = world.get().history().running().orElseGet(() -> newEntry(id, admitted));
             if (!(plan instanceof Plan.Act confirmed)) {
@@ -106,11 +107,11 @@ final class Executor {
     }
 
     /** Journals the action and runs the final check. Returns the action to execute, or the reason to cancel it. */
-    private Plan prepare(Rule rule, long id, Plan.Act admitted, HostGateway.Watchdog watchdog) {
+    private Plan journalAndRecheck(Rule rule, long id, Plan.Act admitted, HostGateway.Watchdog watchdog) {
         try {
             ActionHistory.Entry journaled = journal.begin(id, admitted);
             if (admitted.operation() instanceof Operation.Force) {
-                keepUnnamedVolumes();
+                keepAnonymousVolumes();
             }
             refreshQueries(rule, admitted);
             try {
@@ -191,11 +192,12 @@ final class Executor {
     /**
      * Preserves local tasks' anonymous volumes, which a force deletes. This is slow, so it precedes the final check.
      */
-    private void keepUnnamedVolumes() {
+    private void keepAnonymousVolumes() {
         List<TaskContainer> tasks = world.get().containers().stream()
                 .filter(TaskContainer::hasAnonymousVolume)
                 .toList();
-        environment.threads().map(tasks, this::keepVolumes).forEach(text -> journal.note("unnamed-volumes", text));
+        List<String> outcomes = environment.threads().map(tasks, this::keepVolumes);
+        outcomes.forEach(outcome -> journal.note("unnamed-volumes", outcome));
     }
 
     private String keepVolumes(TaskContainer task) {
@@ -335,8 +337,13 @@ final class Executor {
      */
     private ApiReply<String> applyToAll(
             List<Operation.ServicePin> pins, Function<Operation.ServicePin, ApiReply<String>> change) {
-        return environment.threads().map(pins, change).stream()
-                .reduce(new ApiReply.Ok<>("done"), (first, next) -> first.flatMap(_ -> next));
+        List<ApiReply<String>> replies = environment.threads().map(pins, change);
+        for (ApiReply<String> reply : replies) {
+            if (!(reply instanceof ApiReply.Ok<String>)) {
+                return reply;
+            }
+        }
+        return replies.isEmpty() ? new ApiReply.Ok<>("done") : replies.getLast();
     }
 
     private ApiReply<String> join(Operation.Join join) {
@@ -361,7 +368,10 @@ final class Executor {
     private ApiReply<String> drain(List<String> nodeIds) {
         ApiReply<String> reply = new ApiReply.Ok<>("done");
         for (String id : nodeIds) {
-            reply = reply.flatMap(_ -> environment.administration().setDrained(id, true));
+            reply = environment.administration().setDrained(id, true);
+            if (!(reply instanceof ApiReply.Ok<String>)) {
+                break;
+            }
         }
         return reply;
     }

@@ -53,7 +53,7 @@ public final class HealRequests {
     /** The managers are probed several times, so that one lost packet does not hide a running manager. */
     private static final int PROBE_ROUNDS = 3;
 
-    /** A request that the executor has not started within this time is abandoned, so that it cannot run much later. */
+    /** A request that the executor has not started within this time is refused, so that it cannot run much later. */
     private static final Duration START_TIMEOUT = Duration.ofSeconds(90);
 
     private static final Duration NETWORK_TIMEOUT = Duration.ofSeconds(90);
@@ -94,7 +94,8 @@ public final class HealRequests {
 
     /** Polls and probes as {@link #heal} does, and changes nothing. */
     public Preview preview() {
-        return runExclusively(() -> gatherEvidence(1), refusal -> new Preview(world.get(), refusal, List.of()));
+        return runExclusively(
+                () -> gatherEvidence(/* probeRounds= */ 1), refusal -> new Preview(world.get(), refusal, List.of()));
     }
 
     /** Forces a new cluster if {@link ForceConditions#decideOnOperatorRequest} allows it. May take several minutes. */
@@ -192,7 +193,7 @@ public final class HealRequests {
             boolean ended = force.get().result() != Result.RUNNING;
             return ended ? Optional.of(new Outcome(force.get().act(), force)) : Optional.empty();
         }
-        boolean timedOut = !submittedAt.isYoungerThan(START_TIMEOUT, current.now());
+        boolean timedOut = submittedAt.hasReachedAge(START_TIMEOUT, current.now());
         Plan plan = timedOut ? new Plan.Refuse(Reason.CHANGE_UNDER_WAY, "") : decide(current);
         // Stale evidence is no final refusal, because the reconciler keeps refreshing the queries.
         boolean mayStillStart = plan instanceof Plan.Act || plan.reason() == Reason.STALE_EVIDENCE;

@@ -100,7 +100,8 @@ public record PinWatchdog(SwarmGateway swarm, ServiceGateway services, HealClock
             return false;
         }
         remotePins.replaceAll(pin -> withActualHost(pin, tasks, snapshot));
-        return apply(remotePins) && localSucceeded;
+        boolean remoteSucceeded = apply(remotePins);
+        return localSucceeded && remoteSucceeded;
     }
 
     /** Corrects the pin's host if the task moved between the agent's last poll and the loss of the leader. */

@@ -84,16 +84,22 @@ final class QueryScheduler {
 
     private Timestamp dueTime(Query<?> query, Duration interval, World snapshot) {
         Optional<? extends Timed<?>> result = snapshot.queryResults().get(query);
-        Attempt last = lastAttempts.get(query.key());
-        if (last != null && (result.isEmpty() || result.get().requestedAt().isBefore(last.startedAt()))) {
-            // Either the result has not reached this snapshot of the world yet, or the sensor threw an exception.
-            return last.endedAt().plus(interval);
+        Attempt lastAttempt = lastAttempts.get(query.key());
+        if (lastAttempt != null && isResultMissing(lastAttempt, result)) {
+            return lastAttempt.endedAt().plus(interval);
         }
-        if (result.isEmpty()) {
-            return snapshot.now();
-        }
-        Timestamp requestedAt = result.get().requestedAt();
-        Timestamp receivedAt = result.get().receivedAt();
+        return result.isEmpty() ? snapshot.now() : refreshTime(query, result.get(), interval, snapshot);
+    }
+
+    /** Returns whether the attempt threw an exception, or its result has not reached the world's snapshot yet. */
+    private static boolean isResultMissing(Attempt attempt, Optional<? extends Timed<?>> latestResult) {
+        return latestResult.isEmpty() || latestResult.get().requestedAt().isBefore(attempt.startedAt());
+    }
+
+    /** Returns when a query that already has a result is due again. */
+    private static Timestamp refreshTime(Query<?> query, Timed<?> result, Duration interval, World snapshot) {
+        Timestamp requestedAt = result.requestedAt();
+        Timestamp receivedAt = result.receivedAt();
         boolean predatesLastOperation = snapshot.history().hasChangedSince(requestedAt);
         boolean intervalElapsed = !receivedAt.isFresh(interval, snapshot.now());
         if (predatesLastOperation || intervalElapsed) {

@@ -122,7 +122,7 @@ public final class Reconciler {
         for (Rules rule : Rules.values()) {
             if (round.plan(rule) instanceof Plan.Act act && executorIdle) {
                 executorIdle = false;
-                execute(rule, act);
+                executeInBackground(rule, act);
             } else if (round.plan(rule) instanceof Plan.Wait wait && now.isBefore(wait.until())) {
                 nextRound = Timestamp.earlier(nextRound, wait.until());
             }
@@ -132,7 +132,7 @@ public final class Reconciler {
         } catch (RuntimeException e) {
             listener.onInternalError(e);
         }
-        save(round.world());
+        saveInBackground(round.world());
         return nextRound.since(now);
     }
 
@@ -147,11 +147,12 @@ public final class Reconciler {
         }
     }
 
-    private void execute(Rules rule, Plan.Act act) {
+    private void executeInBackground(Rules rule, Plan.Act act) {
         running = new RunningAction(rule, act);
         environment.threads().start(() -> {
             try {
-                listener.onActionEnded(executor.run(rule, act));
+                ActionHistory.Entry ended = executor.run(rule, act);
+                listener.onActionEnded(ended);
             } finally {
                 running = null;
                 requestRound.run();
@@ -165,12 +166,9 @@ public final class Reconciler {
     }
 
     /** Writes the persistent state and pending journal notes in the background, if anything has changed. */
-    private void save(World current) {
+    private void saveInBackground(World current) {
         PersistentState state = current.persistentState();
-        // A failed write is retried only once the storage is healthy again.
-        boolean storageHealthy = current.result(new Query.CheckStorage()).equals(Optional.of(StorageStatus.HEALTHY));
-        boolean alreadyAttempted = state.equals(lastSaveAttempt);
-        boolean shouldSave = !state.equals(savedState) && (storageHealthy || !alreadyAttempted);
+        boolean shouldSave = shouldSaveState(current);
         Optional<ActionHistory.Entry> confirmedForce = findInterruptedForceThatSucceeded(current);
         boolean hasWork = journal.hasPendingNotes() || shouldSave || confirmedForce.isPresent();
         if (!hasWork || !saving.compareAndSet(false, true)) {
@@ -188,6 +186,14 @@ public final class Reconciler {
                 saving.set(false);
             }
         });
+    }
+
+    /** Returns whether the state is unsaved. A failed write is repeated only once the storage is healthy again. */
+    private boolean shouldSaveState(World current) {
+        PersistentState state = current.persistentState();
+        boolean storageHealthy = current.result(new Query.CheckStorage()).equals(Optional.of(StorageStatus.HEALTHY));
+        boolean alreadyAttempted = state.equals(lastSaveAttempt);
+        return !state.equals(savedState) && (storageHealthy || !alreadyAttempted);
     }
 
     private void writeState(PersistentState state) {

@@ -140,20 +140,7 @@ public interface ManagerProbe {
                     () -> manager.address().filter(hostProbe).isPresent(),
                     task -> Thread.ofVirtual().start(task));
             try {
-                for (int i = 0; i < ICMP_REJECTIONS_NEEDED; i++) {
-                    String icmpCountersBefore = ProcNet.unreachablesReceived();
-                    try {
-                        connect(manager, TIMEOUT);
-                        return ProbeOutcome.ANSWERS;
-                    } catch (ConnectException e) {
-                        // A stopped daemon refuses with a TCP reset and a firewall with ICMP, but Java throws the same
-                        // exception for both. If the kernel has counted no ICMP error meanwhile, it was a reset.
-                        if (ProcNet.unreachablesReceived().equals(icmpCountersBefore)) {
-                            return ProbeOutcome.SILENT;
-                        }
-                    }
-                }
-                return ProbeOutcome.HIDDEN;
+                return probePort(manager);
             } catch (BindException e) {
                 // The JDK throws this for EACCES, which results from an ICMPv6 "prohibited" and never from a dead
                 // host.
@@ -162,6 +149,24 @@ public interface ManagerProbe {
                 // Both a firewall and a dead host cause a time-out or "no route to host".
                 return hostReachable.exceptionally(_ -> false).join() ? ProbeOutcome.HIDDEN : ProbeOutcome.SILENT;
             }
+        }
+
+        /** Probes the port, and determines who refuses the connection. Any failure other than a refusal is thrown. */
+        private static ProbeOutcome probePort(Endpoint manager) throws IOException {
+            for (int i = 0; i < ICMP_REJECTIONS_NEEDED; i++) {
+                String icmpCountersBefore = ProcNet.unreachablesReceived();
+                try {
+                    connect(manager, TIMEOUT);
+                    return ProbeOutcome.ANSWERS;
+                } catch (ConnectException e) {
+                    // A stopped daemon refuses with a TCP reset and a firewall with ICMP, but Java throws the same
+                    // exception for both. If the kernel has counted no ICMP error meanwhile, it was a reset.
+                    if (ProcNet.unreachablesReceived().equals(icmpCountersBefore)) {
+                        return ProbeOutcome.SILENT;
+                    }
+                }
+            }
+            return ProbeOutcome.HIDDEN;
         }
 
         @Override

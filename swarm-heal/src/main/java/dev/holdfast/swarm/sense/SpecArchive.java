@@ -16,6 +16,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -82,7 +83,7 @@ public final class SpecArchive {
             return fingerprint.equals(newSpec.map(Spec::fingerprint));
         }
 
-        /** Adopts the version that a force has left as the old one, unless this change has survived the force. */
+        /** Sets the old fingerprint to the one that the object has after a force, unless this change has survived. */
         private Change afterRollbackTo(Optional<String> fingerprint) {
             boolean survived = fingerprint.equals(newSpec.map(Spec::fingerprint));
             return survived ? this : new Change(summary, fingerprint, newSpec, at);
@@ -167,18 +168,18 @@ public final class SpecArchive {
         State previous = state().clusterId().equals(query.clusterId()) ? state() : State.INITIAL;
         Scan scan = new Scan(previous, query, world.now().wall());
         return environment.administration().readSpecs(scan::visit).map(healthyNodeIds -> {
-            // A lost manager that is back may have forced, which the agent detects only later. The scan would then
-            // have read the older state, and would record the rollback over the real changes, so it is discarded.
-            boolean lostManagerIsBack = query.lostManagerIds().stream().anyMatch(healthyNodeIds::contains);
-            boolean mayHaveUndetectedForce = lostManagerIsBack && scan.forceStatus != ForceStatus.NEWLY_DETECTED;
-            if (!mayHaveUndetectedForce) {
+            if (!scan.mayFollowUndetectedForce(healthyNodeIds)) {
                 store(scan.finish());
             }
-            return state().dropped().values().stream()
-                    .map(Change::summary)
-                    .sorted(REDEPLOY_ORDER)
-                    .toList();
+            return listDroppedChanges();
         });
+    }
+
+    private List<DroppedChange> listDroppedChanges() {
+        return state().dropped().values().stream()
+                .map(Change::summary)
+                .sorted(REDEPLOY_ORDER)
+                .toList();
     }
 
     /** Services are removed first, which frees their ports. The objects that services use are removed last. */
@@ -193,22 +194,27 @@ public final class SpecArchive {
     private void store(State next) {
         state = next;
         boolean needsFile = next.managerLost() || !next.dropped().isEmpty();
-        if (needsFile) {
-            if (next.equals(onDisk)) {
-                return;
-            }
-            boolean saved = environment.stateFolder().trySave(FILE, next);
-            if (saved) {
-                onDisk = next;
-            }
-        } else if (onDisk != null) {
-            try {
-                environment.stateFolder().delete(FILE);
-                onDisk = null;
-            } catch (IOException e) {
-                StateFolder.LOG.warn(
-                        "Cannot delete {}: {}", environment.stateFolder().pathOf(FILE), StateFolder.describeError(e));
-            }
+        if (needsFile && !next.equals(onDisk)) {
+            writeFile(next);
+        } else if (!needsFile && onDisk != null) {
+            deleteFile();
+        }
+    }
+
+    private void writeFile(State content) {
+        boolean saved = environment.stateFolder().trySave(FILE, content);
+        if (saved) {
+            onDisk = content;
+        }
+    }
+
+    private void deleteFile() {
+        try {
+            environment.stateFolder().delete(FILE);
+            onDisk = null;
+        } catch (IOException e) {
+            StateFolder.LOG.warn(
+                    "Cannot delete {}: {}", environment.stateFolder().pathOf(FILE), StateFolder.describeError(e));
         }
     }
 
@@ -243,6 +249,15 @@ public final class SpecArchive {
             }
         }
 
+        /**
+         * Returns whether a lost manager is back and may have forced, which the agent detects only later. This scan
+         * would then have read the older state, and storing it would overwrite the real changes with their rollback.
+         */
+        boolean mayFollowUndetectedForce(Set<String> healthyNodeIds) {
+            boolean lostManagerIsBack = query.lostManagerIds().stream().anyMatch(healthyNodeIds::contains);
+            return lostManagerIsBack && forceStatus != ForceStatus.NEWLY_DETECTED;
+        }
+
         private boolean isManagerLost() {
             return !query.lostManagerIds().isEmpty();
         }
@@ -269,9 +284,12 @@ public final class SpecArchive {
         /** Records the removed objects, forgets the dropped changes that were redeployed, and returns the new state. */
         State finish() {
             if (shouldRecordChanges()) {
-                previous.objects().values().stream()
-                        .filter(spec -> !objects.containsKey(spec.subject()))
-                        .forEach(spec -> recordChange(spec, Optional.empty()));
+                for (Spec spec : previous.objects().values()) {
+                    boolean wasRemoved = !objects.containsKey(spec.subject());
+                    if (wasRemoved) {
+                        recordChange(spec, /* newSpec= */ Optional.empty());
+                    }
+                }
             }
             if (forceStatus == ForceStatus.NEWLY_DETECTED) {
                 // After several changes to one object, only this scan shows which version the lost manager had.

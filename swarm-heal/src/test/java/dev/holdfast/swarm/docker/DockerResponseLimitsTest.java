@@ -170,7 +170,9 @@ class DockerResponseLimitsTest {
                     new DockerClient(URI.create("unix://" + hangingDaemon.getLocalAddress())), Duration.ofHours(1));
             Map<Thread, SocketChannel> calls = new HashMap<>();
             for (int i = 0; i < 30; i++) {
-                calls.put(Thread.ofVirtual().start(longTimeoutApi::listTaskContainers), hangingDaemon.accept());
+                Thread caller = Thread.ofVirtual().start(longTimeoutApi::listTaskContainers);
+                SocketChannel connection = hangingDaemon.accept();
+                calls.put(caller, connection);
             }
             calls.keySet().forEach(Thread::interrupt);
             // Reading ends only when the client has closed the connection.

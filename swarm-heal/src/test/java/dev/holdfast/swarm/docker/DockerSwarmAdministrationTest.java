@@ -49,14 +49,18 @@ class DockerSwarmAdministrationTest {
     @Test
     void redactsJoinTokenInErrorMessage() {
         docker.respond("/swarm/join", 400, "{\"message\":\"invalid key " + TOKEN + "\"}");
-        assertThat(administration.join(new JoinRequest(
-                        new Secret(TOKEN),
-                        List.of(new Endpoint("10.0.0.2", 2377)),
-                        InetAddress.ofLiteral("10.0.0.1"),
-                        2377,
-                        Optional.empty(),
-                        NodeAddresses.DEFAULTS)))
+        assertThat(administration.join(joinRequest(TOKEN)))
                 .isEqualTo(new ApiReply.Refused<>(400, "invalid key (hidden)"));
+    }
+
+    private static JoinRequest joinRequest(String token) {
+        return new JoinRequest(
+                new Secret(token),
+                /* managers= */ List.of(new Endpoint("10.0.0.2", 2377)),
+                /* advertise= */ InetAddress.ofLiteral("10.0.0.1"),
+                2377,
+                /* availability= */ Optional.empty(),
+                NodeAddresses.DEFAULTS);
     }
 
     @Test
@@ -155,20 +159,18 @@ class DockerSwarmAdministrationTest {
     @Test
     void neverRetriesMutatingRequests() {
         docker.respond("/", 503, "{\"message\":\"later\"}");
-        InetAddress advertise = InetAddress.ofLiteral("10.0.0.1");
         administration.leave();
         administration.removeNode("n1");
         administration.attach(new NetworkAttachment("proxy", "web", List.of()));
-        administration.join(new JoinRequest(
-                new Secret("T"),
-                List.of(new Endpoint("10.0.0.2", 2377)),
-                advertise,
-                2377,
-                Optional.empty(),
-                NodeAddresses.DEFAULTS));
+        administration.join(joinRequest(TOKEN));
         assertThat(docker.requests())
-                .extracting(request -> request.split("[ ?]", 3)[1])
+                .extracting(DockerSwarmAdministrationTest::pathOf)
                 .containsExactly("/swarm/leave", "/nodes/n1", "/networks/web/connect", "/swarm/join");
+    }
+
+    /** Returns the path of a recorded request, which has the form "METHOD path?query body". */
+    private static String pathOf(String request) {
+        return request.split("[ ?]", 3)[1];
     }
 
     /** Docker rejects a chunked body in the request that starts a container. */
@@ -227,9 +229,9 @@ class DockerSwarmAdministrationTest {
     @Test
     void changesInventoryOnTokenRotationButNotOnForcedUpdate() {
         List.of("/secrets", "/configs", "/networks", "/nodes").forEach(path -> docker.respond(path, 200, "[]"));
-        ApiReply<SwarmInventory> before = inventoryWith(0, "SWMTKN-old");
-        assertThat(inventoryWith(1, "SWMTKN-old")).isEqualTo(before);
-        assertThat(inventoryWith(0, "SWMTKN-new"))
+        ApiReply<SwarmInventory> before = inventoryWith(/* restarts= */ 0, "SWMTKN-old");
+        assertThat(inventoryWith(/* restarts= */ 1, "SWMTKN-old")).isEqualTo(before);
+        assertThat(inventoryWith(/* restarts= */ 0, "SWMTKN-new"))
                 .isNotEqualTo(before)
                 .asString()
                 .doesNotContain("SWMTKN");

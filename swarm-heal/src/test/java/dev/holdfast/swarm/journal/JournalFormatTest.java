@@ -27,8 +27,10 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 /**
- * Freezes the format of the {@link Journal} with {@link GoldenFiles}. An upgraded agent must understand the lines of
- * its predecessor, in order to finish an interrupted heal and to keep its rate limits.
+ * Freezes the format of the {@link Journal}, the healer's write-ahead log, by comparing its output with checked-in
+ * {@link GoldenFiles}. An upgraded agent must understand the lines of its predecessor, in order to finish an
+ * interrupted heal and to keep its rate limits. Each call of {@code begin}, {@code amend} (the arguments have changed)
+ * or {@code end} writes one line about an operation. Notes and decisions are lines for operators.
  */
 class JournalFormatTest {
     private static final Plan.Act DEMOTION = new Plan.Act(new Operation.Demote("m3"), Reason.OLD_ENTRY, "detail");
@@ -36,6 +38,8 @@ class JournalFormatTest {
     private final InMemoryStateFolder folder = new InMemoryStateFolder();
     private final FakeClock clock = new FakeClock();
     private final Journal journal = new Journal(folder, clock, _ -> {});
+
+    /** Creates records with every component filled in, and remembers the types of those components. */
     private final SampleFactory samples = new SampleFactory();
 
     @Test
@@ -43,21 +47,23 @@ class JournalFormatTest {
         List<ActionHistory.Entry> written = new ArrayList<>();
         for (Action action : Action.values()) {
             Plan.Act act = new Plan.Act(samples.create(action.operationType()), Reason.OPERATOR_REQUEST, "");
-            ActionHistory.Entry started = journal.begin(written.size(), act);
+            long id = written.size();
+            ActionHistory.Entry started = journal.begin(id, act);
             clock.advance(Duration.ofSeconds(1));
-            written.add(journal.end(started, Result.SUCCESS, "done"));
+            ActionHistory.Entry ended = journal.end(started, Result.SUCCESS, "done");
+            written.add(ended);
         }
 
         GoldenFiles.assertMatches(Journal.FILE, folder.readText(Journal.FILE));
         GoldenFiles.assertEnumsUnchanged(Journal.FILE, samples);
-        assertThat(new Journal(GoldenFiles.folder(), clock, _ -> {}).load().entries())
-                .isEqualTo(written);
+        Journal goldenJournal = new Journal(GoldenFiles.folder(), clock, _ -> {});
+        assertThat(goldenJournal.load().entries()).isEqualTo(written);
     }
 
     @Test
-    void keepsFormatOfEveryResultAndOfAmendments() throws IOException {
+    void keepsFormatOfEveryResultAndOfChangedArguments() throws IOException {
         String file = "journal-results.jsonl";
-        ActionHistory.Entry started = ActionHistory.Entry.begin(1, DEMOTION, clock.timestamp());
+        ActionHistory.Entry started = ActionHistory.Entry.begin(/* id= */ 1, DEMOTION, clock.timestamp());
         for (Result result : Result.values()) {
             journal.end(started, result, "message");
         }
@@ -65,17 +71,17 @@ class JournalFormatTest {
 
         GoldenFiles.assertMatches(file, folder.readText(Journal.FILE));
         String golden = new String(GoldenFiles.folder().read(file).orElseThrow(), StandardCharsets.UTF_8);
-        // The first and the last line describe a running operation, whose result a restarted agent cannot know.
+        // A line about a running operation is read as UNKNOWN, because a restarted agent cannot know its result.
         assertThat(JournalCodec.decodeEntries(golden, clock.timestamp()))
                 .allMatch(entry -> entry.operation().equals(DEMOTION.operation()))
                 .extracting(ActionHistory.Entry::result)
                 .containsExactly(
-                        Result.UNKNOWN,
+                        Result.UNKNOWN, // written as RUNNING
                         Result.SUCCESS,
                         Result.FAILURE,
                         Result.CANCELLED,
                         Result.UNKNOWN,
-                        Result.UNKNOWN);
+                        Result.UNKNOWN); // written by amend, while still running
     }
 
     @Test
@@ -86,9 +92,9 @@ class JournalFormatTest {
                 new Plan.Refuse(Reason.WITNESS_SILENT, "detail"),
                 DEMOTION,
                 new Plan.WouldAct(DEMOTION));
-        assertThat(plans).hasSameSizeAs(Plan.class.getPermittedSubclasses());
+        assertThat(plans).as("one sample of each kind of plan").hasSameSizeAs(Plan.class.getPermittedSubclasses());
         plans.forEach(plan -> journal.noteDecision(Rules.FORCE, plan, Optional.of(SwarmState.NO_LEADER)));
-        journal.noteDecision(Rules.REJOIN, Plan.nothingToDo(), Optional.empty());
+        journal.noteDecision(Rules.REJOIN, Plan.nothingToDo(), /* state= */ Optional.empty());
         journal.note("healed", "detail");
         journal.flushNotes();
 
@@ -107,11 +113,14 @@ class JournalFormatTest {
         GoldenFiles.assertMatches("journal-labels.txt", String.join("\n", lines) + "\n");
     }
 
+    /** Operations are written in plain text, and the monotonic part of a timestamp is valid in one process only. */
     @Test
     void keepsSecretsAndMonotonicTimeOutOfOperations() {
         for (Action action : Action.values()) {
             samples.create(action.operationType());
         }
-        assertThat(samples.usedTypes()).doesNotContain(Secret.class, Timestamp.class);
+        assertThat(samples.usedTypes())
+                .as("component types of all operations")
+                .doesNotContain(Secret.class, Timestamp.class);
     }
 }

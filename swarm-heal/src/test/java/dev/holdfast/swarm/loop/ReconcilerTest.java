@@ -214,8 +214,10 @@ class ReconcilerTest {
             return SwarmFixtures.noLeader(/* count= */ 2);
         };
         assertThat(fixture.master(true).runSeconds(600).forceRequests).isEmpty();
-        assertThat(journalText()).contains("stale-evidence");
-        assertThat(journalText().lines()).hasSizeLessThan(100);
+        assertThat(journalText()).contains(Reason.STALE_EVIDENCE.label());
+        assertThat(journalText().lines())
+                .as("the backoff keeps the attempts few")
+                .hasSizeLessThan(100);
     }
 
     @Test
@@ -356,7 +358,7 @@ class ReconcilerTest {
             assertThat(host.forceRequests).as("write %d", kills).hasSize(1);
             assertThat(host.forceResults()).as("write %d", kills).containsOnlyOnce(Result.SUCCESS);
         }
-        assertThat(kills).isGreaterThan(5);
+        assertThat(kills).as("writes at which the agent was killed").isGreaterThan(5);
     }
 
     /** Returns a folder that kills the agent during the write that counts {@code writesUntilCrash} down to zero. */
@@ -476,7 +478,8 @@ class ReconcilerTest {
     @Test
     void doesNotForceUntilRequiredPinWatchdogStarts() {
         deployDatabase();
-        var original = fixture.stubs.put("startPinWatchdog", _ -> {
+        var workingWatchdog = fixture.stubs.get("startPinWatchdog");
+        fixture.stubs.put("startPinWatchdog", _ -> {
             throw new IllegalStateException("no memory");
         });
         fixture.runSeconds(20).loseLeader().runSeconds(120);
@@ -485,7 +488,7 @@ class ReconcilerTest {
             assertThat(force.result()).isEqualTo(Result.CANCELLED);
             assertThat(force.message()).contains("no-pin-watchdog");
         });
-        fixture.stubs.put("startPinWatchdog", original);
+        fixture.stubs.put("startPinWatchdog", workingWatchdog);
         whenDockerReceivesForce(
                 () -> assertThat(fixture.watchdogPins).containsExactly(new Operation.ServicePin("db", "db", "host1")));
         assertThat(fixture.runSeconds(60).forceRequests).hasSize(1);

@@ -15,10 +15,19 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
 /**
- * Tests the periodic checks of whether services work, in the real {@link Reconciler} with a fake clock. The
- * Swarm has two healthy managers, and one service whose container "c1" runs on this host.
+ * Tests the service check, in which the agent periodically tests the ports, networks and containers of the Swarm's
+ * services. The real {@link Reconciler} runs with a fake clock and with gateways that are stubbed by method name. The
+ * Swarm has two healthy managers, m1 (this host) and m2 at 10.0.0.2. The service "web" has one task, "t1", on m1.
  */
 class ServiceChecksTest {
+
+    private static final String CONTAINER_ID = "c1";
+
+    /** Long enough for the extra checks that follow the agent's start. */
+    private static final int STARTUP_SECONDS = 70;
+
+    /** After the node list changes, the agent waits this long before it checks. */
+    private static final int SETTLE_SECONDS = 15;
 
     private final ReconcilerFixture fixture = new ReconcilerFixture(new InMemoryStateFolder());
     private int checkCount;
@@ -30,18 +39,26 @@ class ServiceChecksTest {
         stubList("listServices", SwarmFixtures.statelessService("web", /* replicas= */ 1, /* ports= */ List.of()));
         stubList("listTasks", SwarmFixtures.runningTask("web", /* onOverlay= */ true));
         stubContainer(/* paused= */ false);
-        // Each service check calls this method exactly once.
+        fixture.runSeconds(STARTUP_SECONDS);
+    }
+
+    /** Counts the service checks from now on, by means of a gateway method that each check calls exactly once. */
+    private void startCountingChecks() {
         fixture.stubs.put("checkStandaloneContainers", _ -> {
             checkCount++;
             return List.of();
         });
-        // Let the checks that follow the agent's start pass, and do not count them.
-        fixture.runSeconds(70);
-        checkCount = 0;
     }
 
     private void stubContainer(boolean paused) {
-        stubList("listTaskContainers", new TaskContainer("c1", "t1", "web", "web", "m1", paused));
+        TaskContainer container = new TaskContainer(
+                CONTAINER_ID,
+                /* taskId= */ "t1",
+                /* serviceId= */ "web",
+                /* service= */ "web",
+                /* nodeId= */ "m1",
+                paused);
+        stubList("listTaskContainers", container);
     }
 
     private void stubList(String method, Object item) {
@@ -49,24 +66,30 @@ class ServiceChecksTest {
     }
 
     @Test
-    void checksEveryTenMinutesAndAfterNodesChange() {
-        int checksPerHour = 6;
+    void checksSixTimesPerHourWhileNothingChanges() {
+        startCountingChecks();
         fixture.runSeconds(3600);
-        assertThat(checkCount).isEqualTo(checksPerHour);
 
-        // The other manager disappears from the node list.
-        fixture.dockerReplies = () -> SwarmFixtures.soleManager();
-        fixture.runSeconds(30);
-        assertThat(checkCount).isEqualTo(checksPerHour + 1);
+        assertThat(checkCount).isEqualTo(6);
     }
 
     @Test
-    void reportsPausedContainerAsFault() {
+    void checksOnceAfterOtherManagerIsRemoved() {
+        startCountingChecks();
+        fixture.dockerReplies = SwarmFixtures::soleManager;
+        fixture.runSeconds(2 * SETTLE_SECONDS);
+
+        assertThat(checkCount).isOne();
+    }
+
+    @Test
+    void advisesUnpausingPausedContainer() {
         stubContainer(/* paused= */ true);
+        // The event makes the agent list the containers again.
         fixture.reconciler.submit(new Observation.DockerEvent(Query.EventType.CONTAINER, fixture.clock.timestamp()));
         fixture.runSeconds(10);
 
         ServiceHealth health = ServiceHealth.of(fixture.reconciler.world()).orElseThrow();
-        assertThat(health.text()).contains("docker unpause c1");
+        assertThat(health.text()).contains("docker unpause " + CONTAINER_ID);
     }
 }

@@ -49,6 +49,10 @@ class JoinAccessTest {
     /** How often an idle agent copies the join tokens from Docker to its state folder. */
     private static final int TOKEN_SYNC_SECONDS = 60;
 
+    /** The agent whose reply each test chooses. All other agents admit this host. */
+    private static final String SCRIPTED_AGENT = "scripted";
+
+    private static final String ADMITTING_AGENT = "b";
     private static final OwnNode FORMER_NODE = new OwnNode(
             "m1",
             Optional.of(new ClusterFacts("c1", false, 0, Optional.of("ours"), 0)),
@@ -75,11 +79,11 @@ class JoinAccessTest {
     }
 
     /**
-     * Returns an environment in which the agent "liar" sends the given reply and all other agents admit this host.
+     * Returns an environment in which {@link #SCRIPTED_AGENT} sends the given reply.
      *
      * @param managerCa the CA of the managers' certificates, or null if the managers are unreachable
      */
-    private HealEnvironment environment(PeerReply liarReply, String managerCa) {
+    private HealEnvironment environment(PeerReply scriptedReply, String managerCa) {
         ManagerProbe probe = new ManagerProbe() {
             @Override
             public boolean isPortOpen(Endpoint manager) {
@@ -93,8 +97,8 @@ class JoinAccessTest {
         };
         fixture.stubs.put("ask", arguments -> {
             askedAgents.add((String) arguments[0]);
-            return arguments[0].equals("liar")
-                    ? liarReply
+            return arguments[0].equals(SCRIPTED_AGENT)
+                    ? scriptedReply
                     : TOKENS.createAdmission("m1", /* asManager= */ true, MANAGERS);
         });
         return fixture.environment(probe, fixture.fake(Peers.class));
@@ -120,7 +124,7 @@ class JoinAccessTest {
 
     /** Returns the token that the host would join with, or the label of the reason for the denial. */
     private String outcome(PeerReply reply, String managerCa) {
-        return switch (JoinAccess.request(environment(reply, managerCa), FORMER_NODE, List.of("liar"))) {
+        return switch (JoinAccess.request(environment(reply, managerCa), FORMER_NODE, List.of(SCRIPTED_AGENT))) {
             case JoinAccess.Granted granted -> granted.token().reveal();
             case JoinAccess.Denied denied -> denied.plan().reasonLabel();
         };
@@ -187,23 +191,24 @@ class JoinAccessTest {
 
     @Test
     void triesNextAgentAfterDenial() {
-        for (PeerReply liarReply : List.of(
+        for (PeerReply scriptedReply : List.of(
                 new PeerReply.NoAnswer(""),
                 PeerReply.refused(Reason.CHANGE_UNDER_WAY, ""),
                 TOKENS.createAdmission("m1", /* asManager= */ true, List.of()))) {
-            assertThat(JoinAccess.request(environment(liarReply, "ours"), FORMER_NODE, List.of("liar")))
+            assertThat(JoinAccess.request(environment(scriptedReply, "ours"), FORMER_NODE, List.of(SCRIPTED_AGENT)))
                     .isInstanceOf(JoinAccess.Denied.class);
-            assertThat(JoinAccess.request(environment(liarReply, "ours"), FORMER_NODE, List.of("liar", "b")))
+            assertThat(JoinAccess.request(
+                            environment(scriptedReply, "ours"), FORMER_NODE, List.of(SCRIPTED_AGENT, ADMITTING_AGENT)))
                     .isEqualTo(new JoinAccess.Granted(TOKENS.manager(), MANAGERS));
         }
     }
 
     @Test
     void asksNoAgentIfNoManagerIsReachable() {
-        HealEnvironment managersUnreachable = environment(/* liarReply= */ null, /* managerCa= */ null);
+        HealEnvironment managersUnreachable = environment(/* scriptedReply= */ null, /* managerCa= */ null);
 
         Optional<Plan> blocker = JoinAccess.findBlocker(
-                managersUnreachable, new Query.RequestReadmission(FORMER_NODE, List.of("b"), MANAGERS));
+                managersUnreachable, new Query.RequestReadmission(FORMER_NODE, List.of(ADMITTING_AGENT), MANAGERS));
 
         assertThat(blocker.map(Plan::reason)).contains(Reason.MANAGERS_OUT_OF_REACH);
         assertThat(askedAgents).isEmpty();

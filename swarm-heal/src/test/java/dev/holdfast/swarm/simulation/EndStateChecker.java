@@ -91,7 +91,7 @@ final class EndStateChecker {
                 && docker.replica.hasConfig()
                 && host.canAct()
                 && !host.has(Fault.Kind.DISK_FULL)
-                && Bits.count(docker.branch.reachableMembers) < docker.replica.memberCount();
+                && Bits.count(docker.branch.reachableMemberSet) < docker.replica.memberCount();
         configVisibleSeconds[host.id] = configVisible ? configVisibleSeconds[host.id] + 1 : 0;
         configSeen |= configVisibleSeconds[host.id] >= SECONDS_TO_RECORD_CHANGE;
     }

@@ -124,8 +124,8 @@ final class ForceChecker {
     /** Returns whether a quorum exists that the host can detect or, lacking a witness, cannot rule out. */
     private boolean mustSuspectQuorum(SimulatedHost host) {
         for (RaftBranch branch : simulation.raft.branches) {
-            int quorum = simulation.raft.largestQuorum(branch);
-            if (quorum != Bits.EMPTY && (host.lacksWitness() || canDetectQuorum(host, branch, quorum))) {
+            int quorumSet = simulation.raft.largestQuorumSet(branch);
+            if (quorumSet != Bits.EMPTY && (host.lacksWitness() || canDetectQuorum(host, branch, quorumSet))) {
                 return true;
             }
         }
@@ -133,9 +133,9 @@ final class ForceChecker {
     }
 
     /** Returns whether the host can detect the quorum, a {@link Bits} set, by itself or through its peers. */
-    private boolean canDetectQuorum(SimulatedHost host, RaftBranch branch, int quorum) {
-        int otherVoters = Bits.without(quorum, host.id);
-        int reached = otherVoters & simulation.networks.reachableFrom(scenario.swarmNetwork(), host.id);
+    private boolean canDetectQuorum(SimulatedHost host, RaftBranch branch, int quorumSet) {
+        int otherVoterSet = Bits.without(quorumSet, host.id);
+        int reachedSet = otherVoterSet & simulation.networks.reachableFrom(scenario.swarmNetwork(), host.id);
         for (SimulatedHost other : simulation.hosts) {
             if (host.reachesAgentOf(other)) {
                 if (other.docker.branch == branch
@@ -143,7 +143,7 @@ final class ForceChecker {
                     return true;
                 }
                 // Peers probe the managers on this host's behalf.
-                reached |= otherVoters & simulation.networks.reachableFrom(scenario.swarmNetwork(), other.id);
+                reachedSet |= otherVoterSet & simulation.networks.reachableFrom(scenario.swarmNetwork(), other.id);
             }
         }
 
@@ -154,10 +154,10 @@ final class ForceChecker {
         }
         if (branch == host.docker.branch) {
             // The host knows the size of its own branch's quorum, and adds its own vote.
-            return Bits.count(reached) + 1 >= branch.store.quorum();
+            return Bits.count(reachedSet) + 1 >= branch.store.quorum();
         }
         // The branch stems from another host's force, which contact with any of its voters reveals.
-        return reached != Bits.EMPTY || Bits.contains(quorum, host.id);
+        return reachedSet != Bits.EMPTY || Bits.contains(quorumSet, host.id);
     }
 
     private boolean canContact(SimulatedHost host, SimulatedHost other) {

@@ -20,9 +20,9 @@ import java.util.Set;
  * <p>The checker sees each operation in three steps:
  *
  * <ol>
- *   <li>The agent journaledActions its intent, and {@link #onJournalEntry} opens an entry.
+ *   <li>The agent journals its intent, and {@link #onJournalEntry} opens an entry.
  *   <li>The agent sends the operation, and {@link #onOperation} checks it against the open entry.
- *   <li>The agent journaledActions the result, which closes the entry if step 2 has not consumed it.
+ *   <li>The agent journals the result, which closes the entry if step 2 has not consumed it.
  * </ol>
  *
  * <p>Two repairs consist of several operations. A force ({@code docker swarm init --force-new-cluster}) is followed by
@@ -252,43 +252,43 @@ final class OperationChecker {
     }
 
     /** Returns the branch's voters as a {@link Bits} set, without the daemons that are shutting down. */
-    private int remainingVoters(RaftBranch branch) {
-        int voters = simulation.raft.voters(branch);
+    private int remainingVoterSet(RaftBranch branch) {
+        int voterSet = simulation.raft.voterSet(branch);
         for (SimulatedDocker docker : simulation.daemons) {
             if (docker.shuttingDown) {
-                voters = Bits.without(voters, docker.host.id);
+                voterSet = Bits.without(voterSet, docker.host.id);
             }
         }
-        return voters;
+        return voterSet;
     }
 
     /** Returns whether the daemon reaches enough other voters for a quorum, even if they cannot reach each other. */
     private boolean reachesQuorumOfOthers(SimulatedDocker docker) {
-        int connectedVoters = remainingVoters(docker.branch) & simulation.raft.connectedHosts(docker.host);
-        return Bits.count(Bits.without(connectedVoters, docker.host.id)) >= docker.branch.store.quorum();
+        int connectedVoterSet = remainingVoterSet(docker.branch) & simulation.raft.connectedHostSet(docker.host);
+        return Bits.count(Bits.without(connectedVoterSet, docker.host.id)) >= docker.branch.store.quorum();
     }
 
     private boolean costsQuorum(SimulatedDocker docker, Change change, String subject) {
         RaftStore store = docker.branch.store;
-        int voters = remainingVoters(docker.branch);
+        int voterSet = remainingVoterSet(docker.branch);
         // A single manager regains its quorum by itself, and a quorum that is already lost cannot be lost again.
-        if (store.memberCount() == 1 || simulation.raft.largestQuorum(docker.branch) == Bits.EMPTY) {
+        if (store.memberCount() == 1 || simulation.raft.largestQuorumSet(docker.branch) == Bits.EMPTY) {
             return false;
         }
         int quorumAfterDemotion = (store.memberCount() - 1) / 2 + 1;
         return switch (change) {
-            case RESTART, LEAVE -> lacksQuorumWithout(docker.host, voters, store.quorum());
+            case RESTART, LEAVE -> lacksQuorumWithout(docker.host, voterSet, store.quorum());
             case DEMOTE ->
                 store.findNode(subject)
                         .filter(node -> node.member() && node.isCurrent())
-                        .map(node -> lacksQuorumWithout(node.host(), voters, quorumAfterDemotion))
+                        .map(node -> lacksQuorumWithout(node.host(), voterSet, quorumAfterDemotion))
                         .orElse(false);
             default -> false;
         };
     }
 
-    private boolean lacksQuorumWithout(SimulatedHost host, int voters, int quorumSize) {
-        return simulation.raft.largestQuorum(Bits.without(voters, host.id), quorumSize) == Bits.EMPTY;
+    private boolean lacksQuorumWithout(SimulatedHost host, int voterSet, int quorumSize) {
+        return simulation.raft.largestQuorumSet(Bits.without(voterSet, host.id), quorumSize) == Bits.EMPTY;
     }
 
     /** Returns whether Docker has rejected the change often enough for the agent to give up. */

@@ -31,7 +31,7 @@ final class RaftBranch {
     SimulatedDocker leader;
 
     /** The members that the leader reaches, as a {@link Bits} set. */
-    int reachableMembers;
+    int reachableMemberSet;
 
     /** When this branch last had a leader with a quorum. */
     long lastQuorumAt;

@@ -223,15 +223,15 @@ final class SimulatedDocker {
         return other != null
                 && other.isActiveManager()
                 && other.branch == branch
-                && Bits.contains(simulation.raft.connectedHosts(host), other.host.id);
+                && Bits.contains(simulation.raft.connectedHostSet(host), other.host.id);
     }
 
     /** Replicates the leader's state, and emits the Docker events for the changes. */
     void syncWithLeader() {
         if (perceivedLeader().isPresent()) {
             // Each contact with a leader postpones the time at which the API would report the leader's loss.
-            reportsNoLeaderAt =
-                    simulation.time.now() + (hasLeader() ? simulation.randomDelay(20, 31) : STALE_LEADER_TIMEOUT);
+            reportsNoLeaderAt = simulation.time.now()
+                    + (hasLeader() ? simulation.randomMillis(20_000, 31_000) : STALE_LEADER_TIMEOUT);
             awaitingFirstLeader = false;
         }
         if (hasLeader() && replica.index() != branch.store.index()) {
@@ -268,7 +268,7 @@ final class SimulatedDocker {
         awaitingFirstLeader = true;
         startCount++;
         forced = Forced.NO;
-        reportsNoLeaderAt = simulation.time.now() + simulation.randomDelay(10, 21);
+        reportsNoLeaderAt = simulation.time.now() + simulation.randomMillis(10_000, 21_000);
         startNetwork();
     }
 
@@ -289,7 +289,7 @@ final class SimulatedDocker {
     void stop(RaftStore.Task task) {
         if (!isStopping(task)) {
             stopSignalTimes.put(task.id(), host.wallClock());
-            long duration = host.random.nextInt(3) == 0 ? KILL_TIMEOUT : simulation.randomDelay(0, 3);
+            long duration = host.random.nextInt(3) == 0 ? KILL_TIMEOUT : simulation.randomMillis(0, 3000);
             simulation.time.schedule(simulation.time.now() + duration, process, () -> {
                 containers.remove(task);
                 host.emitDockerEvent(Query.EventType.CONTAINER);
@@ -359,7 +359,7 @@ final class SimulatedDocker {
         Set<String> labels = drained ? Set.of(RaftStore.Node.OPERATOR_DRAIN) : Set.of();
         target.store = target.store.with(RaftStore.Node.ready(host, manager, labels, /* version= */ 0));
         replica = manager ? target.store : null;
-        target.reachableMembers |= Bits.of(host.id);
+        target.reachableMemberSet |= Bits.of(host.id);
         startNetwork();
         syncWithLeader();
         host.trace("has joined as " + nodeId);

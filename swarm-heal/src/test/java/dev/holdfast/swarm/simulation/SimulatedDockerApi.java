@@ -237,7 +237,7 @@ final class SimulatedDockerApi implements SwarmGateway, ServiceGateway, SwarmAdm
     }
 
     private Manager toManager(RaftStore.Node node) {
-        boolean reachable = Bits.contains(docker.branch.reachableMembers, node.host().id) && node.isCurrent();
+        boolean reachable = Bits.contains(docker.branch.reachableMemberSet, node.host().id) && node.isCurrent();
         boolean leader = docker.perceivedLeader().orElseThrow().hasNodeId(node.id());
         return new Manager(
                 node.id(),
@@ -316,7 +316,7 @@ final class SimulatedDockerApi implements SwarmGateway, ServiceGateway, SwarmAdm
         }
         long duration;
         if (host.has(Fault.Kind.SLOW_DOCKER)) {
-            duration = simulation.randomDelay(10, 40);
+            duration = simulation.randomMillis(10_000, 40_000);
         } else {
             duration = (long) MIN_FORCE_TIME + host.random.nextInt(MAX_FORCE_TIME - MIN_FORCE_TIME);
         }
@@ -548,7 +548,7 @@ final class SimulatedDockerApi implements SwarmGateway, ServiceGateway, SwarmAdm
             }
             simulation.dataChecker.onTasksStopped(docker);
             docker.leave();
-            process.delay(simulation.randomDelay(4, 6));
+            process.delay(simulation.randomMillis(4000, 6000));
             return DONE;
         });
     }
@@ -579,7 +579,7 @@ final class SimulatedDockerApi implements SwarmGateway, ServiceGateway, SwarmAdm
         boolean asManager = request.token().equals(TOKENS.manager());
         boolean drained = request.availability().equals(Optional.of(Availability.DRAIN));
         docker.join(manager.branch, asManager, drained);
-        process.delay(simulation.randomDelay(1, 3));
+        process.delay(simulation.randomMillis(1000, 3000));
         return DONE;
     }
 
@@ -694,7 +694,9 @@ final class SimulatedDockerApi implements SwarmGateway, ServiceGateway, SwarmAdm
     @Override
     public ApiReply<String> restartDocker(List<String> command) {
         return applyChange(Change.RESTART, THIS_HOST, () -> {
-            long duration = host.random.nextBoolean() ? simulation.randomDelay(3, 6) : simulation.randomDelay(6, 25);
+            long duration = host.random.nextBoolean()
+                    ? simulation.randomMillis(3000, 6000)
+                    : simulation.randomMillis(6000, 25_000);
             simulation.dataChecker.onTasksStopped(docker);
             docker.restart(duration);
             process.delay(duration);

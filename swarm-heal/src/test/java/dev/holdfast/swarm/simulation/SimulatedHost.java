@@ -206,7 +206,7 @@ final class SimulatedHost {
         crashes++;
         killAgent();
         simulation.recordActivity();
-        simulation.time.schedule(simulation.time.now() + simulation.randomDelay(1, 3), this::startOrStopAgent);
+        simulation.time.schedule(simulation.time.now() + simulation.randomMillis(1000, 3000), this::startOrStopAgent);
     }
 
     private void killAgent() {

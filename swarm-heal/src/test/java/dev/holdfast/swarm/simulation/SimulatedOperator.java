@@ -40,7 +40,7 @@ final class SimulatedOperator {
     void rejoin(SimulatedDocker docker) {
         RaftBranch branch = docker.branch;
         boolean isFollower = docker.hasLeader() && branch.leader != docker;
-        boolean hasSpareVote = Bits.count(simulation.raft.largestQuorum(branch)) > branch.store.quorum();
+        boolean hasSpareVote = Bits.count(simulation.raft.largestQuorumSet(branch)) > branch.store.quorum();
         boolean isOriginalCluster = branch.forcedDaemon.isEmpty();
         if (isFollower && hasSpareVote && isOriginalCluster) {
             docker.leave();
@@ -60,7 +60,7 @@ final class SimulatedOperator {
         if (docker.isActiveManager() && !isolated && quorumLost) {
             simulation.forceChecker.onOperatorForce(docker.host);
             docker.containers.forEach(task -> simulation.tasksStoppedByOperator.add(task.id()));
-            docker.force(simulation.randomDelay(1, 9), /* succeeds= */ true, /* byAgent= */ false);
+            docker.force(simulation.randomMillis(1000, 9000), /* succeeds= */ true, /* byAgent= */ false);
         }
     }
 }

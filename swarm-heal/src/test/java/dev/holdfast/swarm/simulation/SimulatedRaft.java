@@ -9,12 +9,12 @@ import java.util.Set;
 
 /**
  * Simulates the Swarm's control plane as far as an agent can observe it: elections, node heartbeats and role
- * changes. The timings follow real Docker. An election takes 10 to 20 s, and a leader that has lost its quorum
- * keeps answering for as long.
+ * changes. The timings follow real Docker. This class holds the logic; the state is in the fields of each
+ * {@link RaftBranch} (a Raft group) and each {@link SimulatedDocker} (a daemon).
  *
  * <p>A force ({@code docker swarm init --force-new-cluster}) forks a new {@link RaftBranch}. A manager of an older
- * branch that reaches the new leader is evicted after 14 to 21 s, and becomes a manager of the new branch after
- * 42 to 57 s. Times are in milliseconds, and sets of hosts are {@link Bits} sets.
+ * branch that reaches the new leader is evicted from Raft, and later promoted to a manager of the new branch. Times
+ * are in milliseconds. An {@code int} whose name ends in "Set" is a {@link Bits} set of hosts, so {@code &} intersects.
  *
  * <p>A member is a node that counts towards the size of a branch's quorum, and a voter is a member that is running. A
  * replica is a manager's copy of the Raft state; a daemon without one acts as a worker. A node has a session while it
@@ -22,35 +22,64 @@ import java.util.Set;
  */
 final class SimulatedRaft {
 
+    /** The range from which a random delay is drawn. */
+    private record Delay(long minMillis, long maxMillis) {}
+
+    /** How long a leader that has lost its quorum keeps answering. */
+    private static final Delay STEP_DOWN_DELAY = new Delay(10_000, 20_000);
+
+    /** How long an ordinary election takes. */
+    private static final Delay ELECTION_DELAY = new Delay(10_000, 20_000);
+
+    /** How long a new leader waits for a node before it marks the node as down. */
+    private static final Delay FIRST_HEARTBEAT_DELAY = new Delay(27_000, 32_000);
+
+    /** How long a leader waits for a node that has lost its session before it marks the node as down. */
+    private static final Delay HEARTBEAT_DELAY = new Delay(11_000, 16_000);
+
+    /** How long a worker that tries the lost managers first needs to find the leader after a force. */
+    private static final Delay LEADER_SEARCH_DELAY = new Delay(10_000, 35_000);
+
+    /** The time from an old manager's first contact with the new leader until its eviction. */
+    private static final Delay EVICTION_DELAY = new Delay(14_000, 21_000);
+
+    /** The time from that same contact until the evicted manager can be promoted. */
+    private static final Delay PROMOTION_DELAY = new Delay(42_000, 57_000);
+
     /** How soon a single manager with a recent snapshot leads again after a restart. */
-    private static final long FAST_ELECTION_TIME = 2000;
+    private static final long FAST_ELECTION_MILLIS = 2000;
 
     private static final long INITIAL_INDEX = 10;
     final List<RaftBranch> branches = new ArrayList<>();
     private final Simulation simulation;
 
+    /** The connections that TCP's backoff still blocks, although the network may have recovered. */
     final StalledConnections stalls;
 
     /** Creates a healthy Swarm with a random leader, and deploys the scenario's services. */
     SimulatedRaft(Simulation simulation) {
         this.simulation = simulation;
         this.stalls = new StalledConnections(simulation.hosts);
-        int managers = simulation.scenario.managers();
+        int managerCount = simulation.scenario.managers();
         List<RaftStore.Node> nodes = simulation.hosts.stream()
                 .map(host -> RaftStore.Node.ready(
-                        host, host.id <= managers, Set.of(RaftStore.Node.USER_LABEL), INITIAL_INDEX))
+                        host, host.id <= managerCount, Set.of(RaftStore.Node.USER_LABEL), INITIAL_INDEX))
                 .toList();
         RaftBranch first = RaftBranch.initial(simulation.scheduler.deploy(RaftStore.initial(INITIAL_INDEX, nodes)));
         first.leader = pickManager().docker;
         branches.add(first);
         for (SimulatedDocker docker : simulation.daemons) {
             docker.branch = first;
-            if (docker.host.id <= managers) {
+            if (docker.host.id <= managerCount) {
                 docker.replica = first.store;
             } else {
                 docker.joinedThrough = pickManager();
             }
         }
+    }
+
+    private long draw(Delay delay) {
+        return simulation.randomMillis(delay.minMillis(), delay.maxMillis());
     }
 
     private SimulatedHost pickManager() {
@@ -84,54 +113,55 @@ final class SimulatedRaft {
     }
 
     /** Returns the hosts to which the host has a working connection, including the host itself. */
-    int connectedHosts(SimulatedHost host) {
+    int connectedHostSet(SimulatedHost host) {
         return simulation.networks.reachableFrom(simulation.scenario.swarmNetwork(), host.id)
                 & ~stalls.stalledFrom(host);
     }
 
     /** Keeps a leader that still reaches a quorum. Otherwise deposes the leader, and advances the election. */
     private void updateLeader(RaftBranch branch, long now) {
-        int voters = voters(branch);
+        int voterSet = voterSet(branch);
         if (branch.leader != null) {
-            if (canLead(branch, voters, branch.leader.host)) {
+            if (canLead(branch, voterSet, branch.leader.host)) {
                 branch.lastQuorumAt = now;
-                branch.reachableMembers = voters & connectedHosts(branch.leader.host);
+                branch.reachableMemberSet = voterSet & connectedHostSet(branch.leader.host);
                 return;
             }
             branch.staleLeader = branch.leader;
-            branch.staleLeaderUntil = now + simulation.randomDelay(10, 20);
+            branch.staleLeaderUntil = now + draw(STEP_DOWN_DELAY);
             branch.leader = null;
         }
-        advanceElection(branch, voters, now);
+        advanceElection(branch, voterSet, now);
     }
 
     /** Starts or completes an election, or cancels it if no voter reaches a quorum. */
-    private void advanceElection(RaftBranch branch, int voters, long now) {
-        Optional<SimulatedDocker> candidate = pickCandidate(branch, voters);
+    private void advanceElection(RaftBranch branch, int voterSet, long now) {
+        Optional<SimulatedDocker> candidate = pickCandidate(branch, voterSet);
         if (candidate.isEmpty()) {
             branch.electionEndsAt = OptionalLong.empty();
         } else if (branch.electionEndsAt.isEmpty()) {
             boolean fast = branch.store.memberCount() == 1 && candidate.get().hasSnapshot;
-            branch.electionEndsAt = OptionalLong.of(now + (fast ? FAST_ELECTION_TIME : simulation.randomDelay(10, 20)));
+            branch.electionEndsAt = OptionalLong.of(now + (fast ? FAST_ELECTION_MILLIS : draw(ELECTION_DELAY)));
         } else if (now >= branch.electionEndsAt.getAsLong()) {
             elect(branch, candidate.get());
             branch.leader.host.trace("leads %s of %d"
-                    .formatted(ScenarioFormat.formatHosts(branch.reachableMembers), branch.store.memberCount()));
+                    .formatted(ScenarioFormat.formatHosts(branch.reachableMemberSet), branch.store.memberCount()));
         }
     }
 
     /** Installs a leader, which marks the nodes as unknown and gives them half a minute to send a heartbeat. */
     private void elect(RaftBranch branch, SimulatedDocker leader) {
         branch.leader = leader;
+        // A new leader does not know which replacement tasks were waiting for an old task to end.
         branch.taskPredecessors.clear();
         branch.electionEndsAt = OptionalLong.empty();
         branch.staleLeader = null;
         branch.lastQuorumAt = simulation.time.now();
-        branch.reachableMembers = voters(branch) & connectedHosts(leader.host);
+        branch.reachableMemberSet = voterSet(branch) & connectedHostSet(leader.host);
         for (RaftStore.Node node : branch.store.nodes()) {
             if (!node.isDown()) {
                 branch.store = branch.store.with(node.withState(NodeState.UNKNOWN));
-                branch.heartbeatDeadlines.put(node.id(), simulation.time.now() + simulation.randomDelay(27, 32));
+                branch.heartbeatDeadlines.put(node.id(), simulation.time.now() + draw(FIRST_HEARTBEAT_DELAY));
             }
         }
         simulation.recordActivity();
@@ -158,9 +188,10 @@ final class SimulatedRaft {
      */
     private void disruptWorkers(SimulatedDocker forced) {
         for (SimulatedDocker worker : simulation.daemons) {
-            if (worker.joinedThrough != null && worker.isActive()) {
-                worker.findsNewBranchAt =
-                        simulation.time.now() + (simulation.random.nextBoolean() ? 0 : simulation.randomDelay(10, 35));
+            boolean joinedAsWorker = worker.joinedThrough != null;
+            if (joinedAsWorker && worker.isActive()) {
+                boolean triesNewLeaderFirst = simulation.random.nextBoolean();
+                worker.findsNewBranchAt = simulation.time.now() + (triesNewLeaderFirst ? 0 : draw(LEADER_SEARCH_DELAY));
                 if (!worker.joinedThrough.docker.isRunning() || !worker.host.reaches(worker.joinedThrough)) {
                     worker.gossipCutOffBy = forced;
                 }
@@ -169,16 +200,17 @@ final class SimulatedRaft {
     }
 
     /** Returns the running members of the branch, whether or not they can reach each other. */
-    int voters(RaftBranch branch) {
-        int voters = Bits.EMPTY;
+    int voterSet(RaftBranch branch) {
+        int voterSet = Bits.EMPTY;
         for (RaftStore.Node node : branch.store.nodes()) {
             if (node.member() && node.host().docker.isActiveManager() && isOnBranch(branch, node)) {
-                voters |= Bits.of(node.host().id);
+                voterSet |= Bits.of(node.host().id);
             }
         }
-        return voters;
+        return voterSet;
     }
 
+    /** Returns whether the node's daemon follows this branch, and still has the ID of this node entry. */
     private static boolean isOnBranch(RaftBranch branch, RaftStore.Node node) {
         return node.host().docker.branch == branch && node.isCurrent();
     }
@@ -187,21 +219,22 @@ final class SimulatedRaft {
         return node.host().docker.hasSession && isOnBranch(branch, node);
     }
 
-    private boolean canLead(RaftBranch branch, int voters, SimulatedHost host) {
-        return Bits.contains(voters, host.id) && Bits.count(voters & connectedHosts(host)) >= branch.store.quorum();
+    private boolean canLead(RaftBranch branch, int voterSet, SimulatedHost host) {
+        return Bits.contains(voterSet, host.id)
+                && Bits.count(voterSet & connectedHostSet(host)) >= branch.store.quorum();
     }
 
     /** Returns whether a change that is submitted to this daemon would reach a quorum. */
     boolean canCommit(SimulatedDocker docker) {
-        return docker.hasLeader() && canLead(docker.branch, voters(docker.branch), docker.branch.leader.host);
+        return docker.hasLeader() && canLead(docker.branch, voterSet(docker.branch), docker.branch.leader.host);
     }
 
     /** Picks a random member that reaches a quorum. */
-    private Optional<SimulatedDocker> pickCandidate(RaftBranch branch, int voters) {
+    private Optional<SimulatedDocker> pickCandidate(RaftBranch branch, int voterSet) {
         int first = simulation.random.nextInt(simulation.hosts.size());
         for (int i = 0; i < simulation.hosts.size(); i++) {
             SimulatedHost host = simulation.hosts.get((first + i) % simulation.hosts.size());
-            if (canLead(branch, voters, host)) {
+            if (canLead(branch, voterSet, host)) {
                 return Optional.of(host.docker);
             }
         }
@@ -210,26 +243,26 @@ final class SimulatedRaft {
 
     /** Returns whether enough voters of any branch reach each other to keep or to elect a leader. */
     boolean hasAnyQuorum() {
-        return branches.stream().anyMatch(branch -> largestQuorum(branch) != Bits.EMPTY);
+        return branches.stream().anyMatch(branch -> largestQuorumSet(branch) != Bits.EMPTY);
     }
 
     /** Returns the largest set of voters that one voter reaches, or {@link Bits#EMPTY} if that is not a quorum. */
-    int largestQuorum(RaftBranch branch) {
-        return largestQuorum(voters(branch), branch.store.quorum());
+    int largestQuorumSet(RaftBranch branch) {
+        return largestQuorumSet(voterSet(branch), branch.store.quorum());
     }
 
-    int largestQuorum(int voters, int needed) {
-        int best = Bits.EMPTY;
+    int largestQuorumSet(int voterSet, int quorumSize) {
+        int largestSet = Bits.EMPTY;
         for (int id = 1; id <= simulation.hosts.size(); id++) {
-            if (!Bits.contains(voters, id)) {
+            if (!Bits.contains(voterSet, id)) {
                 continue;
             }
-            int group = voters & simulation.networks.reachableFrom(simulation.scenario.swarmNetwork(), id);
-            if (Bits.count(group) >= needed && Bits.count(group) > Bits.count(best)) {
-                best = group;
+            int reachedSet = voterSet & simulation.networks.reachableFrom(simulation.scenario.swarmNetwork(), id);
+            if (Bits.count(reachedSet) >= quorumSize && Bits.count(reachedSet) > Bits.count(largestSet)) {
+                largestSet = reachedSet;
             }
         }
-        return best;
+        return largestSet;
     }
 
     /**
@@ -242,13 +275,14 @@ final class SimulatedRaft {
         if (newer.isEmpty()) {
             docker.evictionDueAt = OptionalLong.empty();
         } else if (docker.evictionDueAt.isEmpty()) {
-            docker.evictionDueAt = OptionalLong.of(now + simulation.randomDelay(14, 21));
-            docker.promotionDueAt = now + simulation.randomDelay(42, 57);
+            docker.evictionDueAt = OptionalLong.of(now + draw(EVICTION_DELAY));
+            docker.promotionDueAt = now + draw(PROMOTION_DELAY);
             simulation.recordActivity();
         } else if (now >= docker.evictionDueAt.getAsLong()) {
             docker.branch = newer.get();
             docker.replica = null;
             docker.evictedAt = now;
+            // In some scenarios, half of the evicted managers are never promoted. The trace calls that "limbo".
             docker.stuckOutsideRaft =
                     simulation.scenario.has(Scenario.Trait.STUCK_OUTSIDE_RAFT) && simulation.random.nextBoolean();
             docker.host.trace("is thrown out of its old cluster" + (docker.stuckOutsideRaft ? ", into limbo" : ""));
@@ -286,13 +320,16 @@ final class SimulatedRaft {
         if (!isActiveWorker) {
             return;
         }
-        findBranchForWorker(docker).ifPresent(target -> {
-            if (target == docker.branch || simulation.time.now() >= docker.findsNewBranchAt) {
-                docker.branch = target;
-                docker.hasSession = true;
-                docker.awaitingFirstLeader = false;
-            }
-        });
+        Optional<RaftBranch> target = findBranchForWorker(docker);
+        if (target.isEmpty()) {
+            return;
+        }
+        boolean stillSearching = target.get() != docker.branch && simulation.time.now() < docker.findsNewBranchAt;
+        if (!stillSearching) {
+            docker.branch = target.get();
+            docker.hasSession = true;
+            docker.awaitingFirstLeader = false;
+        }
     }
 
     /** Returns a reachable branch that has a leader and lists the worker, preferably the worker's current branch. */
@@ -319,8 +356,7 @@ final class SimulatedRaft {
                 branch.store = branch.store.with(node.withState(NodeState.READY));
             }
         } else if (!node.isDown()) {
-            long deadline =
-                    branch.heartbeatDeadlines.computeIfAbsent(node.id(), _ -> now + simulation.randomDelay(11, 16));
+            long deadline = branch.heartbeatDeadlines.computeIfAbsent(node.id(), _ -> now + draw(HEARTBEAT_DELAY));
             if (now >= deadline) {
                 branch.store = branch.store.with(node.withState(NodeState.DOWN));
                 branch.leader.host.trace("gives up " + node.id());
@@ -335,7 +371,7 @@ final class SimulatedRaft {
                 node.manager() && docker.replica == null && !docker.stuckOutsideRaft && now >= docker.promotionDueAt;
         if (awaitsPromotion && hasSession(branch, node) && docker.host.reaches(branch.leader.host)) {
             branch.store = branch.store.with(node.withMember(true));
-            branch.reachableMembers |= Bits.of(docker.host.id);
+            branch.reachableMemberSet |= Bits.of(docker.host.id);
             docker.replica = branch.store;
             docker.host.trace("is a manager beside " + branch.leader);
             simulation.recordActivity();

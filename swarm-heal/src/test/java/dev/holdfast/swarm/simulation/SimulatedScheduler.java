@@ -88,18 +88,19 @@ final class SimulatedScheduler {
     private void reconcileTask(RaftBranch branch, RaftStore.Task task) {
         RaftStore.Service service = branch.store.services().get(task.service());
         Optional<RaftStore.Node> node = branch.store.findNodeOf(task);
-        Optional<SimulatedHost> connectedHost = node.filter(assigned -> SimulatedRaft.hasSession(branch, assigned))
-                .map(RaftStore.Node::host);
+        boolean nodeHasSession = node.isPresent() && SimulatedRaft.hasSession(branch, node.get());
         if (!task.desired()) {
-            connectedHost.ifPresent(host -> confirmShutdown(branch, task, host));
+            if (nodeHasSession) {
+                confirmShutdown(branch, task, node.get().host());
+            }
         } else if (task.node().isEmpty()) {
             assignNode(branch, task, service);
         } else if (node.isEmpty() || !canKeepTask(node.get(), service)) {
             replace(branch, task);
-        } else if (task.isRunning()) {
-            connectedHost.ifPresent(host -> reconcileRunningTask(branch, task, service, host));
-        } else {
-            connectedHost.ifPresent(host -> startIfDue(branch, task, service, host));
+        } else if (nodeHasSession && task.isRunning()) {
+            reconcileRunningTask(branch, task, service, node.get().host());
+        } else if (nodeHasSession) {
+            startIfDue(branch, task, service, node.get().host());
         }
     }
 

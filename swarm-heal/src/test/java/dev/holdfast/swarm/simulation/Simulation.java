@@ -269,9 +269,9 @@ final class Simulation implements AutoCloseable {
         return exemptions;
     }
 
-    /** Returns a random delay in milliseconds between the given numbers of seconds. */
-    long randomDelay(int minSeconds, int maxSeconds) {
-        return random.nextLong(minSeconds * 1000L, maxSeconds * 1000L);
+    /** Returns a random duration from {@code min}, inclusive, to {@code max}, exclusive. */
+    long randomMillis(long min, long max) {
+        return random.nextLong(min, max);
     }
 
     String newId(String prefix) {

@@ -1,0 +1,115 @@
+package dev.holdfast.swarm.docker;
+
+import static dev.holdfast.swarm.docker.DockerJson.text;
+
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import dev.holdfast.swarm.core.cluster.ApiReply;
+import dev.holdfast.swarm.core.cluster.Availability;
+import dev.holdfast.swarm.core.cluster.SwarmInventory;
+import dev.holdfast.swarm.core.cluster.SwarmInventory.Item;
+import dev.holdfast.swarm.docker.DockerJson.RawObject;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Optional;
+
+/**
+ * Reads the {@link SwarmInventory}: the objects that users have created or changed, each with a fingerprint (a hash of
+ * its spec). When a Swarm has split in two, Holdfast compares the inventories of both sides.
+ */
+record DockerInventory(DockerApi api) {
+
+    /** The kinds of object that Docker can list, in the order of the inventory. */
+    private enum Kind {
+        SERVICE("service", "/services"),
+        SECRET("secret", "/secrets"),
+        CONFIG("config", "/configs"),
+        NETWORK("network", "/networks" + DockerApi.filter("scope", "swarm")),
+        NODE("node", "/nodes");
+
+        private final String label;
+        private final String listPath;
+
+        Kind(String label, String listPath) {
+            this.label = label;
+            this.listPath = listPath;
+        }
+    }
+
+    /** Returns the inventory, or the failure of the first request that fails. */
+    ApiReply<SwarmInventory> read() {
+        return listAllItems().map(SwarmInventory::new);
+    }
+
+    private ApiReply<List<Item>> listAllItems() {
+        List<Item> items = new ArrayList<>();
+        for (Kind kind : Kind.values()) {
+            ApiReply<List<Item>> reply = listItems(kind);
+            if (!(reply instanceof ApiReply.Ok<List<Item>>(List<Item> itemsOfKind))) {
+                return reply;
+            }
+            items.addAll(itemsOfKind);
+        }
+        return api.get("/swarm", ObjectNode.class).map(swarm -> {
+            items.add(toSettingsItem(swarm));
+            return items;
+        });
+    }
+
+    private ApiReply<List<Item>> listItems(Kind kind) {
+        Comparator<Item> byName = Comparator.comparing(Item::name).thenComparing(Item::id);
+        return api.list(kind.listPath, RawObject.class, object -> toItem(kind, object))
+                .map(items ->
+                        items.stream().flatMap(Optional::stream).sorted(byName).toList());
+    }
+
+    private static Item toSettingsItem(ObjectNode swarm) {
+        String fingerprint = DockerSpecs.fingerprint(swarm.deepCopy().retain("Spec", "JoinTokens"));
+        return new Item("swarm", text(swarm, "ID"), "settings or join tokens", fingerprint);
+    }
+
+    /** Converts an object. Returns empty for the ingress network and for a node with default settings. */
+    private static Optional<Item> toItem(Kind kind, RawObject object) {
+        ObjectNode spec = object.spec();
+        return spec == null ? toItemWithoutSpec(kind, object) : toItemWithSpec(kind, object, spec);
+    }
+
+    /** Converts a network. It needs no fingerprint, because it cannot be changed, only recreated under another id. */
+    private static Optional<Item> toItemWithoutSpec(Kind kind, RawObject network) {
+        if (network.ingress()) {
+            return Optional.empty();
+        }
+        return Optional.of(new Item(kind.label, text(network.id()), text(network.name()), /* fingerprint= */ ""));
+    }
+
+    /** Converts a service, secret, config or node. */
+    private static Optional<Item> toItemWithSpec(Kind kind, RawObject object, ObjectNode spec) {
+        removeAutomaticServiceEdits(spec);
+        removeAutomaticNodeEdits(spec);
+        if (kind == Kind.NODE && hasDefaultSettings(spec)) {
+            return Optional.empty();
+        }
+        // Only a node has a host, after which it is named.
+        String name = object.host() != null ? text(object.host().name()) : text(spec, "Name");
+        return Optional.of(new Item(kind.label, text(object.id()), name, DockerSpecs.fingerprint(spec)));
+    }
+
+    /** Removes the restart counter and Holdfast's placement constraint, if the spec has them. */
+    private static void removeAutomaticServiceEdits(ObjectNode spec) {
+        if (spec.path("TaskTemplate") instanceof ObjectNode template) {
+            template.remove("ForceUpdate");
+            DockerServiceGateway.removePin(spec);
+        }
+    }
+
+    /** Removes the role and Holdfast's drain, if the spec has them. */
+    private static void removeAutomaticNodeEdits(ObjectNode spec) {
+        spec.remove("Role");
+        DockerSwarmAdministration.removeDrain(spec);
+    }
+
+    private static boolean hasDefaultSettings(ObjectNode nodeSpec) {
+        return nodeSpec.path("Labels").isEmpty()
+                && text(nodeSpec, "Availability").equals(Availability.ACTIVE.label());
+    }
+}
