@@ -33,7 +33,7 @@ import dev.holdfast.agent.monitoring.alerts.Alerts;
 import dev.holdfast.agent.monitoring.alerts.ChangeNotices;
 import dev.holdfast.agent.monitoring.firewall.FirewallProbes;
 import dev.holdfast.agent.monitoring.history.HistoryRecorder;
-import dev.holdfast.agent.monitoring.history.TransitionLog;
+import dev.holdfast.agent.monitoring.history.VrrpEventDispatcher;
 import dev.holdfast.agent.monitoring.metrics.AgentTimers;
 import dev.holdfast.agent.monitoring.status.AgentStatus;
 import dev.holdfast.agent.monitoring.status.HoldfastVersion;
@@ -145,7 +145,7 @@ public final class Agent {
     private final EventPublisher notifyFifo = new EventPublisher();
     private final HistoryRecorder history;
     private final MasterStateTracker mastership = new MasterStateTracker();
-    private final TransitionLog transitions;
+    private final VrrpEventDispatcher transitions;
     private final PriorityLog priorityChanges;
     private final Trackers trackers;
     /** Manages the virtual addresses that follow a Swarm service from host to host. */
@@ -209,8 +209,8 @@ public final class Agent {
         this.eventStreams = new ServerSentEvents(statusFeed);
         this.pages = new HttpPages(statusService, statusFeed, timers, () -> this.config, this::isAlive, () -> running);
         this.trackers = new Trackers(this::onPriorityChanged, swarmPolls, timers::recordCheck);
-        this.transitions =
-                new TransitionLog(history::recordMove, mastership, trackers, this::onTransition, hooks::onRivalGone);
+        this.transitions = new VrrpEventDispatcher(
+                history::recordMove, mastership, trackers, this::onTransition, hooks::onRivalGone);
         this.priorityChanges = new PriorityLog(transitions::state, notifyFifo::publish);
         this.engine = engineFactory.apply(transitions);
         this.serviceAddresses = new AddressFollower(trackers, transitions::state, engine);

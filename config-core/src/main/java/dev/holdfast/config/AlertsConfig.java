@@ -24,13 +24,21 @@ public record AlertsConfig(Optional<Webhook> webhook, Optional<Program> program)
      * A destination for alerts. URLs and command lines may contain secrets, so {@code toString()} returns only the
      * name of the configuration key.
      */
-    public sealed interface Receiver {}
+    public sealed interface Receiver {
+        /** Returns the configuration key, such as {@code alerts.url}, which identifies the receiver on all hosts. */
+        default String configKey() {
+            return switch (this) {
+                case Webhook _ -> "alerts.url";
+                case Program _ -> "alerts.command";
+            };
+        }
+    }
 
     /** A receiver that gets one HTTP POST for each alert. */
     public record Webhook(URI url, Format format) implements Receiver {
         @Override
         public String toString() {
-            return "alerts.url";
+            return configKey();
         }
     }
 
@@ -42,7 +50,7 @@ public record AlertsConfig(Optional<Webhook> webhook, Optional<Program> program)
     public record Program(Command command, ScriptWritePolicy writers) implements Receiver {
         @Override
         public String toString() {
-            return "alerts.command";
+            return configKey();
         }
     }
 

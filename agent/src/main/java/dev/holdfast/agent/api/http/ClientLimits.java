@@ -21,9 +21,9 @@ import java.util.function.Consumer;
  * for {@link #write}, its methods must be called on the event loop.
  */
 final class ClientLimits {
-    /** Above this many connections, the source network with the most connections loses its oldest one. */
     private static final int IPV6_PREFIX_BYTES = 8;
 
+    /** Above this many connections, the source network with the most connections loses its oldest one. */
     static final int MAX_CLIENTS = 128;
 
     /**

@@ -176,11 +176,9 @@ public final class StatusPageFeed implements Feed, AutoCloseable {
             answers = peerReports;
             isComplete = peersPolled;
         }
-        List<String> currentPeerAddresses =
-                answers.stream().flatMap(agent -> agent.address().stream()).toList();
-        lastAnswers.keySet().retainAll(currentPeerAddresses);
+        recordLastAnswers(answers);
         List<Agent> agents = Stream.concat(
-                        Stream.of(Agent.local(localReport)), answers.stream().map(this::recordOrRestoreLastAnswer))
+                        Stream.of(Agent.local(localReport)), answers.stream().map(this::withLastAnswer))
                 .toList();
         ClusterReport report =
                 isComplete ? ClusterReport.of(agents, Instant.now()) : partialReport(agents, localReport);
@@ -188,7 +186,8 @@ public final class StatusPageFeed implements Feed, AutoCloseable {
         synchronized (this) {
             if (!page.checksum().equals(latestChecksum)) {
                 latestChecksum = page.checksum();
-                latest = new Version(++lastVersionNumber, page.json());
+                lastVersionNumber++;
+                latest = new Version(lastVersionNumber, page.json());
                 latestIsComplete = isComplete;
                 notifyAll();
             }
@@ -201,17 +200,24 @@ public final class StatusPageFeed implements Feed, AutoCloseable {
         return new ClusterReport(agents, problems, /* addresses= */ List.of(), /* complete= */ false, Instant.now());
     }
 
-    /** Remembers when an agent responds, and fills in that name and time once it stops responding. */
-    private Agent recordOrRestoreLastAnswer(Agent agent) {
-        if (agent.address().isEmpty()) {
+    /** Remembers the name and time for each responding peer, and forgets the peers that are no longer listed. */
+    private void recordLastAnswers(List<Agent> peers) {
+        List<String> addresses =
+                peers.stream().flatMap(peer -> peer.address().stream()).toList();
+        lastAnswers.keySet().retainAll(addresses);
+        for (Agent peer : peers) {
+            if (peer.isResponding() && peer.address().isPresent()) {
+                lastAnswers.put(peer.address().get(), new LastAnswer(peer.name(), Instant.now()));
+            }
+        }
+    }
+
+    /** Fills in the name and time of the last answer for an agent that has stopped responding. */
+    private Agent withLastAnswer(Agent agent) {
+        if (agent.isResponding() || agent.address().isEmpty()) {
             return agent;
         }
-        String address = agent.address().get();
-        if (agent.isResponding()) {
-            lastAnswers.put(address, new LastAnswer(agent.name(), Instant.now()));
-            return agent;
-        }
-        LastAnswer last = lastAnswers.get(address);
+        LastAnswer last = lastAnswers.get(agent.address().get());
         return last == null ? agent : agent.withLastAnswer(Optional.of(last.node()), last.at());
     }
 }

@@ -72,10 +72,10 @@ final class HookQueue {
     /**
      * Queues the hooks and returns at once.
      *
-     * @param arguments appended to each hook's own arguments
+     * @param eventArguments appended to each hook's own arguments
      * @param maxWait how long from now a hook waits for the previous one at most
      */
-    synchronized void add(NotifyEvent event, List<Hook> hooks, List<String> arguments, Duration maxWait) {
+    synchronized void add(NotifyEvent event, List<Hook> hooks, List<String> eventArguments, Duration maxWait) {
         if (closed) {
             return;
         }
@@ -93,7 +93,8 @@ final class HookQueue {
             last = progress;
             Thread thread = Thread.ofVirtual()
                     .name("notify-" + subject)
-                    .unstarted(() -> awaitPreviousAndRun(progress, previous, startDeadline, event, hook, arguments));
+                    .unstarted(
+                            () -> awaitPreviousAndRun(progress, previous, startDeadline, event, hook, eventArguments));
             threads.add(thread);
             thread.start();
         }
@@ -105,7 +106,7 @@ final class HookQueue {
             long startDeadline,
             NotifyEvent event,
             Hook hook,
-            List<String> arguments) {
+            List<String> eventArguments) {
         try {
             previous.begun().await();
             boolean previousEnded = previous.ended().await(startDeadline - System.nanoTime(), TimeUnit.NANOSECONDS);
@@ -117,7 +118,7 @@ final class HookQueue {
                         event.state());
             }
             progress.begun().countDown();
-            run(event, hook, arguments);
+            run(event, hook, eventArguments);
         } catch (InterruptedException e) {
             // The agent is stopping, or the queue is full and this hook is the oldest.
         } catch (RuntimeException | Error e) {
@@ -147,16 +148,16 @@ final class HookQueue {
         synchronized (this) {
             unfinished = List.copyOf(threads);
         }
-        unfinished = join(unfinished, nanos);
+        unfinished = awaitAll(unfinished, nanos);
         if (!unfinished.isEmpty()) {
             LOG.warn("({}) hooks still running at shutdown: {}; killing them", subject, unfinished.size());
             unfinished.forEach(Thread::interrupt);
-            join(unfinished, TimeUnit.SECONDS.toNanos(1));
+            awaitAll(unfinished, TimeUnit.SECONDS.toNanos(1));
         }
     }
 
     /** Waits for all threads with one deadline, and returns those that are still running. */
-    private static List<Thread> join(List<Thread> threads, long nanos) throws InterruptedException {
+    private static List<Thread> awaitAll(List<Thread> threads, long nanos) throws InterruptedException {
         long deadline = System.nanoTime() + nanos;
         for (Thread thread : threads) {
             thread.join(Duration.ofNanos(Math.max(0, deadline - System.nanoTime())));
@@ -165,20 +166,18 @@ final class HookQueue {
     }
 
     /** Runs a hook. If the hook is a directory, runs each program in it. */
-    private void run(NotifyEvent event, Hook hook, List<String> arguments) throws InterruptedException {
+    private void run(NotifyEvent event, Hook hook, List<String> eventArguments) throws InterruptedException {
         Command command = hook.command();
         if (!Files.isDirectory(command.program())) {
-            runOne(event, hook, command, arguments);
+            runProgram(event, hook, command, eventArguments);
             return;
         }
-        List<String> hookArguments = command.argv().subList(1, command.argv().size());
+        List<String> configuredArguments =
+                command.argv().subList(1, command.argv().size());
         for (Path program : listPrograms(command)) {
-            runOne(
-                    event,
-                    hook,
-                    new Command(Stream.concat(Stream.of(program.toString()), hookArguments.stream())
-                            .toList()),
-                    arguments);
+            List<String> argv = Stream.concat(Stream.of(program.toString()), configuredArguments.stream())
+                    .toList();
+            runProgram(event, hook, new Command(argv), eventArguments);
         }
     }
 
@@ -195,10 +194,10 @@ final class HookQueue {
         }
     }
 
-    private void runOne(NotifyEvent event, Hook hook, Command command, List<String> arguments)
+    private void runProgram(NotifyEvent event, Hook hook, Command command, List<String> eventArguments)
             throws InterruptedException {
         List<String> argv =
-                Stream.concat(command.argv().stream(), arguments.stream()).toList();
+                Stream.concat(command.argv().stream(), eventArguments.stream()).toList();
         ScriptRunner.run(
                 new Command(argv),
                 hook.user(),

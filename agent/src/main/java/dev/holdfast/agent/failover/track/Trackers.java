@@ -34,6 +34,8 @@ import java.util.stream.Stream;
  * So an instance does not preempt until all its trackers have a result, or {@link #FIRST_RESULTS_TIMEOUT} has
  * passed.
  *
+ * <p>A {@link Probe} defines what a tracker checks, and a {@link TrackerReference} gives its weight for one instance.
+ *
  * <p>Each tracker has its own {@link TrackerThread}, which calls {@link #publish()} when its result changes. That
  * recomputes all priorities and passes the changed ones to the listener. Two other inputs act like failed trackers:
  * maintenance causes a fault, and another host that serves better ({@link #setFitness}) lowers the priority. All of
@@ -53,17 +55,17 @@ public final class Trackers implements AutoCloseable {
     private final CheckListener checkListener;
 
     /** The priorities that the listener received last, by instance. The map is also read without the lock. */
-    private final Map<String, EffectivePriority> published = new ConcurrentHashMap<>();
+    private final Map<String, EffectivePriority> publishedPriorities = new ConcurrentHashMap<>();
 
     /** The trackers in use. Probes with the same settings are equal, so a newly built probe finds its tracker. */
-    private Map<Probe, TrackerThread> running = Map.of();
+    private Map<Probe, TrackerThread> trackersByProbe = Map.of();
 
     private List<InstanceConfig> instances = List.of();
     /** New instances that still wait for the first result of a tracker. */
     private final Set<String> awaitingFirstResults = new HashSet<>();
 
     /** The script, check, file and process probes that the configuration defines, whether used or not. */
-    private Map<TrackerId, Probe> configured = Map.of();
+    private Map<TrackerId, Probe> configuredProbes = Map.of();
 
     private Map<String, AddressTracking.Fitness> fitness = Map.of();
     private boolean maintenance;
@@ -130,14 +132,16 @@ public final class Trackers implements AutoCloseable {
             return;
         }
         Set<String> previousNames = instances.stream().map(InstanceConfig::name).collect(Collectors.toSet());
-        configured = config.trackers().stream().map(Probe::of).collect(Collectors.toMap(TrackerId::of, probe -> probe));
+        configuredProbes =
+                config.trackers().stream().map(Probe::of).collect(Collectors.toMap(TrackerId::of, probe -> probe));
         instances = config.effectiveInstances();
-        instances.stream()
-                .map(InstanceConfig::name)
-                .filter(name -> !previousNames.contains(name))
-                .forEach(this::startFirstResultsTimer);
+        for (InstanceConfig instance : instances) {
+            if (!previousNames.contains(instance.name())) {
+                startFirstResultsTimer(instance.name());
+            }
+        }
         List<TrackerThread> created = replaceTrackers();
-        published
+        publishedPriorities
                 .keySet()
                 .retainAll(instances.stream().map(InstanceConfig::name).toList());
         // Publish every priority, because an instance that the reload has recreated has lost its own.
@@ -150,30 +154,29 @@ public final class Trackers implements AutoCloseable {
      * whose settings have changed inherits the status of its predecessor.
      */
     private List<TrackerThread> replaceTrackers() {
-        Map<Probe, TrackerThread> obsolete = new HashMap<>(running);
+        Map<Probe, TrackerThread> obsolete = new HashMap<>(trackersByProbe);
         Map<TrackerId, TrackerStatus> previousStatuses = statusById(obsolete.values());
         Map<Probe, TrackerThread> updated = new HashMap<>();
         List<TrackerThread> created = new ArrayList<>();
-        instances.stream().flatMap(this::probes).distinct().forEach(probe -> {
+        List<Probe> probesInUse =
+                instances.stream().flatMap(this::probes).distinct().toList();
+        for (Probe probe : probesInUse) {
             TrackerThread tracker = obsolete.remove(probe);
             if (tracker == null) {
-                tracker = new TrackerThread(
-                        probe,
-                        Optional.ofNullable(previousStatuses.get(TrackerId.of(probe))),
-                        this::publish,
-                        checkListener);
+                Optional<TrackerStatus> inherited = Optional.ofNullable(previousStatuses.get(TrackerId.of(probe)));
+                tracker = new TrackerThread(probe, inherited, this::publish, checkListener);
                 created.add(tracker);
             }
             updated.put(probe, tracker);
-        });
-        running = updated;
+        }
+        trackersByProbe = updated;
         obsolete.values().forEach(TrackerThread::close);
         return created;
     }
 
     /** Returns the effective priority of an instance, or the base priority if the instance is unknown. Never blocks. */
     public EffectivePriority effectivePriority(String instance, int base) {
-        return published.getOrDefault(instance, new EffectivePriority(base, List.of()));
+        return publishedPriorities.getOrDefault(instance, new EffectivePriority(base, List.of()));
     }
 
     /**
@@ -214,7 +217,7 @@ public final class Trackers implements AutoCloseable {
 
     /** Returns the status of every running tracker. */
     public synchronized List<TrackerStatus> statuses() {
-        return List.copyOf(statusById(running.values()).values());
+        return List.copyOf(statusById(trackersByProbe.values()).values());
     }
 
     /**
@@ -235,9 +238,9 @@ public final class Trackers implements AutoCloseable {
         List<TrackerThread> stopped;
         synchronized (this) {
             closed = true;
-            stopped = List.copyOf(running.values());
+            stopped = List.copyOf(trackersByProbe.values());
             stopped.forEach(TrackerThread::close);
-            running = Map.of();
+            trackersByProbe = Map.of();
             instances = List.of();
         }
         // Wait outside the lock, because a tracker may need it.
@@ -257,7 +260,7 @@ public final class Trackers implements AutoCloseable {
                 awaitingFirstResults.remove(instance.name());
             }
             EffectivePriority priority = computePriority(instance, readings);
-            EffectivePriority previous = published.put(instance.name(), priority);
+            EffectivePriority previous = publishedPriorities.put(instance.name(), priority);
             if (includeUnchanged || !priority.equals(previous)) {
                 listener.accept(instance.name(), priority);
             }
@@ -320,7 +323,7 @@ public final class Trackers implements AutoCloseable {
         if (kind == TrackerKind.INTERFACE) {
             return new InterfaceProbe(tracked.name(), interfaces);
         }
-        Probe probe = configured.get(new TrackerId(kind, tracked.name()));
+        Probe probe = configuredProbes.get(new TrackerId(kind, tracked.name()));
         if (probe == null) {
             throw new IllegalArgumentException("there is no " + kind.label() + " " + tracked.name());
         }
@@ -328,7 +331,7 @@ public final class Trackers implements AutoCloseable {
     }
 
     private TrackerThread tracker(Probe probe) {
-        TrackerThread tracker = running.get(probe);
+        TrackerThread tracker = trackersByProbe.get(probe);
         if (tracker == null) {
             throw new IllegalStateException("no tracker runs for " + probe.name());
         }

@@ -80,7 +80,7 @@ final class AlertPolicy {
      * different problems and each compared its view with the other's receipt, they would send corrections in turn
      * forever. Therefore these ids take precedence over the latest receipt.
      */
-    private @Nullable Set<Integer> lastSentIds;
+    private @Nullable Set<Integer> idsSentByThisHost;
 
     /** A message, and the receipt to record once it is delivered. */
     record Draft(AlertMessage message, DeliveryReceipt receipt) {}
@@ -98,18 +98,20 @@ final class AlertPolicy {
         problems.update(cluster, history, now);
         List<Finding> firing = problems.firing();
         Set<Integer> firingIds = ids(firing);
-        if (!firingIds.equals(lastSentIds) || wasReportedDown(cluster, history)) {
-            lastSentIds = null;
+        if (!firingIds.equals(idsSentByThisHost) || wasReportedDown(cluster, history)) {
+            idsSentByThisHost = null;
         }
-        Set<Integer> notifiedIds = lastSentIds == null ? history.lastReceipt().problems() : lastSentIds;
-        List<Finding> open = firing.stream().filter(problems::isOpen).toList();
-        List<Finding> openErrors = open.stream().filter(OpenProblems::isError).toList();
+        Set<Integer> idsKnownToReceiver =
+                idsSentByThisHost == null ? history.lastReceipt().problems() : idsSentByThisHost;
+        List<Finding> ongoing = firing.stream().filter(problems::isOngoing).toList();
+        List<Finding> ongoingErrors =
+                ongoing.stream().filter(OpenProblems::isError).toList();
 
-        boolean hasNewError = !notifiedIds.containsAll(ids(openErrors));
+        boolean hasNewError = !idsKnownToReceiver.containsAll(ids(ongoingErrors));
         boolean urgent = hasNewError || !history.notices().isEmpty();
         // A failover can be over before any problem fires. Clients noticed it, so it still gets a message.
         boolean briefOutageEnded = history.unreportedOutage() && lostHosts.isEmpty();
-        boolean changed = !firingIds.equals(notifiedIds) || briefOutageEnded;
+        boolean changed = !firingIds.equals(idsKnownToReceiver) || briefOutageEnded;
         urgentSince = urgent ? Optional.of(urgentSince.orElse(now)) : Optional.empty();
         changedSince = changed ? Optional.of(changedSince.orElse(now)) : Optional.empty();
 
@@ -117,21 +119,33 @@ final class AlertPolicy {
             return Optional.empty();
         }
 
-        Set<Integer> notices = history.notices().stream()
+        boolean onlyNotices = urgent && idsKnownToReceiver.containsAll(ids(ongoing));
+        DeliveryReceipt receipt =
+                onlyNotices ? noticeReceipt(idsKnownToReceiver, history) : problemReceipt(ongoing, history);
+        List<Finding> listed =
+                ongoing.stream().filter(problems::isInLatestReport).toList();
+        AlertMessage message = new MessageComposer(cluster, history, listed, now.wall()).compose();
+        return Optional.of(new Draft(message, receipt));
+    }
+
+    private static DeliveryReceipt problemReceipt(List<Finding> ongoing, AlertHistory history) {
+        boolean hasErrors = ongoing.stream().anyMatch(OpenProblems::isError);
+        return new DeliveryReceipt(ids(ongoing), noticeIds(history), hasErrors);
+    }
+
+    /**
+     * Returns the receipt for a message with only notices. It repeats the problems of the previous message, so that a
+     * problem that has just ended still gets its resolution later.
+     */
+    private static DeliveryReceipt noticeReceipt(Set<Integer> idsKnownToReceiver, AlertHistory history) {
+        return new DeliveryReceipt(
+                idsKnownToReceiver, noticeIds(history), history.lastReceipt().hasErrors());
+    }
+
+    private static Set<Integer> noticeIds(AlertHistory history) {
+        return history.notices().stream()
                 .map(notice -> DeliveryReceipt.id(notice.key()))
                 .collect(Collectors.toSet());
-        // If a message with only notices recorded the open problems, a problem that has just ended would count as
-        // reported, and would get no resolution. Therefore its receipt repeats the previous problems.
-        boolean onlyNotices = urgent && notifiedIds.containsAll(ids(open));
-        DeliveryReceipt receipt;
-        if (onlyNotices) {
-            receipt = new DeliveryReceipt(
-                    notifiedIds, notices, history.lastReceipt().hasErrors());
-        } else {
-            receipt = new DeliveryReceipt(ids(open), notices, !openErrors.isEmpty());
-        }
-        List<Finding> listed = open.stream().filter(problems::isReported).toList();
-        return Optional.of(new Draft(new MessageComposer(cluster, history, listed, now.wall()).compose(), receipt));
     }
 
     private boolean isDue(List<Finding> firing, AlertHistory history, Timestamp now) {
@@ -203,7 +217,7 @@ final class AlertPolicy {
     }
 
     private static boolean hasLasted(Optional<Timestamp> since, Duration time, Timestamp now) {
-        return since.isPresent() && !since.get().isYoungerThan(time, now);
+        return since.isPresent() && since.get().hasReachedAge(time, now);
     }
 
     /** Returns whether the current state has been sent and is not about to change. */
@@ -223,7 +237,7 @@ final class AlertPolicy {
     }
 
     void onDelivered(Draft draft) {
-        lastSentIds = draft.receipt().problems();
+        idsSentByThisHost = draft.receipt().problems();
         urgentSince = Optional.empty();
         changedSince = Optional.empty();
     }

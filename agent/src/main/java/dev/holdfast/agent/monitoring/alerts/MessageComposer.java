@@ -176,11 +176,7 @@ record MessageComposer(ClusterView cluster, AlertHistory history, List<Finding> 
      */
     private String describeNextStep(Finding mainProblem) {
         // For an error, the advice addresses its root cause, such as the lost host behind a missing service.
-        Finding cause = cluster.report().problems().stream()
-                .filter(root ->
-                        OpenProblems.isError(mainProblem) && root.flatten().anyMatch(mainProblem::equals))
-                .findFirst()
-                .orElse(mainProblem);
+        Finding cause = OpenProblems.isError(mainProblem) ? findRootCause(mainProblem) : mainProblem;
         // A finding without a host comes from the comparison of all hosts' reports.
         boolean betweenHosts = cause.host().isEmpty()
                 || cause.effects().stream().anyMatch(effect -> effect.code() == FindingCode.HOST_UNREACHABLE);
@@ -188,6 +184,13 @@ record MessageComposer(ClusterView cluster, AlertHistory history, List<Finding> 
             return "To do: " + cause.remedy().getFirst();
         }
         return "To do: " + Advice.remedy(cause.code(), cause.host().orElse(cluster.self()));
+    }
+
+    private Finding findRootCause(Finding problem) {
+        return cluster.report().problems().stream()
+                .filter(root -> root.flatten().anyMatch(problem::equals))
+                .findFirst()
+                .orElse(problem);
     }
 
     private String title(Finding mainProblem) {

@@ -58,8 +58,12 @@ final class OpenProblems {
             this.since = since;
         }
 
+        boolean isAbsent() {
+            return absentSince != null;
+        }
+
         boolean isResolved(Timestamp now) {
-            return absentSince != null && now.since(absentSince).compareTo(RESOLVE_DELAY) >= 0;
+            return absentSince != null && absentSince.hasReachedAge(RESOLVE_DELAY, now);
         }
     }
 
@@ -101,8 +105,10 @@ final class OpenProblems {
                 problem.silenced = isSilenced(finding, cause, lostHosts, history);
                 // After a restart, a problem in the last message fires at once. Otherwise it would look resolved.
                 boolean alreadySent = history.lastReceipt().problems().contains(id(finding));
-                boolean delayElapsed = !problem.since.isYoungerThan(firingDelay(finding, cluster, history), now);
-                problem.firing |= alreadySent || (delayElapsed && !problem.silenced);
+                boolean delayElapsed = problem.since.hasReachedAge(firingDelay(finding, cluster, history), now);
+                if (alreadySent || (delayElapsed && !problem.silenced)) {
+                    problem.firing = true;
+                }
             }
         }
     }
@@ -111,7 +117,7 @@ final class OpenProblems {
         problems.forEach((id, problem) -> {
             // While hosts are lost, a warning may be missing only because no host can detect it, so keep it open.
             boolean undetectable = problem.firing && !isError(problem.finding) && !lostHosts.isEmpty();
-            if (!idsInLatestReport.contains(id) && !undetectable && problem.absentSince == null) {
+            if (!idsInLatestReport.contains(id) && !undetectable && !problem.isAbsent()) {
                 problem.absentSince = now;
             }
         });
@@ -121,11 +127,9 @@ final class OpenProblems {
     /** Fires all services that a repair has not restored together, so that they share one early message. */
     private void fireMissingServices(Timestamp now) {
         List<Problem> missing = problems.values().stream()
-                .filter(problem ->
-                        isMissingService(problem.finding) && !problem.silenced && problem.absentSince == null)
+                .filter(problem -> isMissingService(problem.finding) && !problem.silenced && !problem.isAbsent())
                 .toList();
-        boolean allOutlastedDelay =
-                missing.stream().noneMatch(problem -> problem.since.isYoungerThan(ERROR_DELAY, now));
+        boolean allOutlastedDelay = missing.stream().allMatch(problem -> problem.since.hasReachedAge(ERROR_DELAY, now));
         if (allOutlastedDelay) {
             missing.forEach(problem -> problem.firing = true);
         }
@@ -195,20 +199,19 @@ final class OpenProblems {
                 .toList();
     }
 
-    /** Returns whether the latest report had this problem. */
-    boolean isReported(Finding finding) {
+    boolean isInLatestReport(Finding finding) {
         return idsInLatestReport.contains(id(finding));
     }
 
-    /** Returns whether nothing suggests that this problem has ended. */
-    boolean isOpen(Finding finding) {
+    /** Returns whether the problem is in the latest report, or is assumed to persist while hosts are lost. */
+    boolean isOngoing(Finding finding) {
         Problem problem = problems.get(id(finding));
-        return problem != null && problem.absentSince == null;
+        return problem != null && !problem.isAbsent();
     }
 
     /** Returns whether no problem is about to fire or to be resolved. */
     boolean isSettled() {
         return problems.values().stream()
-                .allMatch(problem -> problem.absentSince == null && (problem.firing || problem.silenced));
+                .allMatch(problem -> !problem.isAbsent() && (problem.firing || problem.silenced));
     }
 }

@@ -21,6 +21,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashSet;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -46,7 +47,7 @@ import java.util.concurrent.ThreadLocalRandom;
 final class FirewallMeasurement {
     private static final Duration REQUEST_TIMEOUT = Duration.ofSeconds(2);
     private static final int MAX_ADDRESSES = 16;
-    private static final int TOKEN_BOUND = 1_000_000_000;
+    private static final int SESSION_ID_BOUND = 1_000_000_000;
     private static final long FIRST_WAIT_MILLIS = 50;
     /** Later rounds wait longer, because Wi-Fi delays multicast by a few beacon intervals. */
     private static final long WAIT_INCREMENT_MILLIS = 300;
@@ -134,9 +135,14 @@ final class FirewallMeasurement {
         for (InetAddress remote : addresses) {
             try {
                 InetAddress local = plan.sourceAddressFor(remote);
-                Map<RequiredTraffic, ProbePacket> packets = plan.packets(local, remote);
                 // A host may have several addresses. Keep only the traffic that no earlier address has covered.
-                packets.entrySet().removeIf(entry -> !tried.add(deduplicationKey(entry.getKey(), entry.getValue())));
+                Map<RequiredTraffic, ProbePacket> packets = new LinkedHashMap<>();
+                plan.packets(local, remote).forEach((traffic, packet) -> {
+                    boolean isNew = tried.add(deduplicationKey(traffic, packet));
+                    if (isNew) {
+                        packets.put(traffic, packet);
+                    }
+                });
                 if (!packets.isEmpty()) {
                     exchange(name, local, remote, packets);
                 }
@@ -154,13 +160,13 @@ final class FirewallMeasurement {
     /** Runs rounds with one host until every packet has arrived in both directions or the attempts are used up. */
     private void exchange(String name, InetAddress local, InetAddress remote, Map<RequiredTraffic, ProbePacket> packets)
             throws IOException, InterruptedException {
-        int token = ThreadLocalRandom.current().nextInt(TOKEN_BOUND);
+        int sessionId = ThreadLocalRandom.current().nextInt(SESSION_ID_BOUND);
         List<String> pendingIds = new ArrayList<>(
                 packets.keySet().stream().map(RequiredTraffic::id).toList());
-        try (ProbeSession session = new ProbeSession(token, packets)) {
+        try (ProbeSession session = new ProbeSession(sessionId, packets)) {
             for (int round = 0; ; round++) {
                 Probed localReport = session.report();
-                List<String> wanted = pendingIds.stream()
+                List<String> missingHere = pendingIds.stream()
                         .filter(id -> !hasArrived(localReport, id))
                         .toList();
                 PeerReply reply = peers.ask(
@@ -168,9 +174,9 @@ final class FirewallMeasurement {
                         new PeerRequest.Probe(
                                 toIpAddress(local).toString(),
                                 toIpAddress(remote).toString(),
-                                token,
+                                sessionId,
                                 round,
-                                wanted),
+                                missingHere),
                         REQUEST_TIMEOUT);
                 if (reply.equals(FirewallProbes.OTHER_HOST) && remote.isLinkLocalAddress()) {
                     // Every agent is tried for a link-local address, and this agent does not have it.
@@ -205,27 +211,34 @@ final class FirewallMeasurement {
                 return;
             }
             testedKeys.add(deduplicationKey(traffic, packet));
-            for (boolean inbound : List.of(true, false)) {
-                String from = inbound ? remoteName : plan.config().node();
-                String to = inbound ? plan.config().node() : remoteName;
-                Probed receiver = inbound ? localReport : remoteReport;
-                // The loss of a large packet is worth reporting only if the small one arrived.
-                boolean smallPacketLost = traffic.large()
-                        && !hasArrived(receiver, traffic.withLarge(false).id());
-                if (hasArrived(receiver, traffic.id()) || smallPacketLost) {
-                    continue;
-                }
-                int errno = find(inbound ? remoteReport : localReport, traffic.id())
-                        .map(Probed.Packet::error)
-                        .orElse(0);
-                // Linux fails a send with EPERM if the local firewall drops the packet.
-                if (errno == 0 || Errno.EPERM.is(errno) || Errno.ENOBUFS.is(errno)) {
-                    lost.add(new LostPacket(traffic, from, to, address, inbound, Errno.EPERM.is(errno)));
-                } else {
-                    untestedNotes.add(traffic.describe() + ": " + from + " can't send them: " + Errno.describe(errno));
-                }
-            }
+            HostResult local = new HostResult(plan.config().node(), localReport);
+            HostResult remote = new HostResult(remoteName, remoteReport);
+            recordDirection(traffic, remote, local, address, /* inbound= */ true);
+            recordDirection(traffic, local, remote, address, /* inbound= */ false);
         });
+    }
+
+    /** A host, and its report of the packets that it has received or has failed to send. */
+    private record HostResult(String name, Probed report) {}
+
+    private void recordDirection(
+            RequiredTraffic traffic, HostResult sender, HostResult receiver, String remoteAddress, boolean inbound) {
+        // The loss of a large packet is worth reporting only if the small one arrived.
+        boolean smallPacketLost = traffic.large()
+                && !hasArrived(receiver.report(), traffic.withLarge(false).id());
+        if (hasArrived(receiver.report(), traffic.id()) || smallPacketLost) {
+            return;
+        }
+        int errno =
+                find(sender.report(), traffic.id()).map(Probed.Packet::error).orElse(0);
+        boolean wasSent = errno == 0;
+        // Linux fails a send with EPERM if the local firewall drops the packet.
+        boolean droppedBySender = Errno.EPERM.is(errno);
+        if (wasSent || droppedBySender || Errno.ENOBUFS.is(errno)) {
+            lost.add(new LostPacket(traffic, sender.name(), receiver.name(), remoteAddress, inbound, droppedBySender));
+        } else {
+            untestedNotes.add(traffic.describe() + ": " + sender.name() + " can't send them: " + Errno.describe(errno));
+        }
     }
 
     private static boolean hasArrived(Probed report, String id) {

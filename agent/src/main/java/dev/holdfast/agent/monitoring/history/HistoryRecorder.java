@@ -1,58 +1,58 @@
 package dev.holdfast.agent.monitoring.history;
 
 import dev.holdfast.agent.runtime.schedule.Scheduler;
-import dev.holdfast.agent.runtime.text.JsonCodec;
-import dev.holdfast.peer.PeerRefusal;
 import dev.holdfast.swarm.api.Peers;
 import dev.holdfast.swarm.core.finding.Finding;
 import dev.holdfast.swarm.core.gate.Round;
-import dev.holdfast.swarm.core.peer.AgentReport;
 import dev.holdfast.swarm.core.peer.PeerReply;
 import dev.holdfast.swarm.core.peer.PeerRequest;
 import dev.holdfast.swarm.core.time.Timestamp;
-import dev.holdfast.swarm.core.world.KnownPeers;
 import dev.holdfast.swarm.host.HealClock;
 import dev.holdfast.vrrp.engine.ffi.BootClock;
-import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.Queue;
-import java.util.Set;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Supplier;
-import java.util.stream.Gatherers;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Records the cluster's history, which {@code holdfast history}, the status page and the alerts read.
  *
- * <p>Each host writes its own address moves ({@link AddressMove}) and observations ({@link EventDetector}) to
- * its {@link EventLog}, and replicates the log, so that all hosts derive the same {@link Timeline}. A background
- * job does this work in three phases:
- * <ol>
- * <li>After {@link #start}, it loads the log from disk and <em>catches up</em> with another host. This host's
- * clock may be wrong after a boot, and the other host's logical clock puts the new entries in order.
- * <li>It records the agent's start. Then, whenever it is woken, it records the queued moves and the latest
- * snapshot, and saves and replicates the log if that has changed.
- * <li>After {@link #stop}, it records the remaining moves and the agent's stop, and ends.
- * </ol>
+ * <p>Each host writes its own address moves ({@link AddressMove}), and the changes that {@link EventDetector}
+ * finds in its snapshots of the cluster, to its {@link EventLog}. The log is saved and replicated, so that all
+ * hosts derive the same {@link Timeline}. A background job does this work, and passes through the {@link State}s
+ * in order.
  *
- * <p>All public methods may be called on any thread. Only the job uses the file, the detector and the plain
- * mutable fields.
+ * <p>All public methods may be called on any thread.
  */
 public final class HistoryRecorder implements AutoCloseable {
 
-    private static final Duration TIMEOUT = Duration.ofSeconds(2);
+    private enum State {
+        NEW,
+        /** {@link #start} has been called, and the job is about to read the log from disk. */
+        LOADING,
+        /**
+         * The job waits for another host's log before it records events. This host's clock may be wrong after a boot,
+         * and the other host's logical clock puts the new entries in order.
+         */
+        CATCHING_UP,
+        /** The agent's start is recorded. Each run of the job records the queued moves and the latest snapshot. */
+        RECORDING,
+        /** After {@link #stop}, the job has recorded the remaining moves and the agent's stop. */
+        STOPPED
+    }
+
+    private static final Duration POLL_INTERVAL = Duration.ofSeconds(1);
+    private static final Duration CLOSE_TIMEOUT = Duration.ofSeconds(2);
 
     /** Short, because the hand-over of the virtual addresses waits for {@link #stop}. */
     private static final Duration STOP_TIMEOUT = Duration.ofMillis(250);
@@ -65,11 +65,11 @@ public final class HistoryRecorder implements AutoCloseable {
 
     private static final Duration RECENT_BOOT = Duration.ofMinutes(5);
     private static final int MAX_QUEUED_MOVES = 1_024;
-    private static final int MAX_MESSAGE_CHARACTERS = 128 << 10;
 
     private final Supplier<String> hostName;
     private final Supplier<Peers> peers;
     private final EventLogFile file;
+    private final EventLogReplicator replicator;
     private final Timestamp started = HealClock.system().timestamp();
     private final EventDetector detector = new EventDetector(started);
 
@@ -81,26 +81,27 @@ public final class HistoryRecorder implements AutoCloseable {
     private final Queue<AddressMove> moves = new LinkedBlockingQueue<>(MAX_QUEUED_MOVES);
     private final AtomicReference<@Nullable HostSnapshot> pendingSnapshot = new AtomicReference<>();
     private final Scheduler.Job job;
-    private final CountDownLatch finished = new CountDownLatch(1);
+    private final CountDownLatch stopped = new CountDownLatch(1);
 
-    /** The hosts that have all entries of {@code savedTimeline}. */
-    private final Set<String> syncedHosts = new HashSet<>();
-
+    /** Used only by the job. */
     private Timeline savedTimeline = log.timeline();
-    private boolean loaded;
-    private boolean startRecorded;
-    private volatile boolean running;
-    private volatile @Nullable Timestamp stoppedAt;
+
+    /** After {@link #start}, only the job changes the state. */
+    private volatile State state = State.NEW;
+
+    private volatile @Nullable Timestamp stopRequestedAt;
 
     public HistoryRecorder(Path stateDir, Supplier<String> hostName, Supplier<Peers> peers, Scheduler scheduler) {
         this.file = new EventLogFile(stateDir);
         this.hostName = hostName;
         this.peers = peers;
+        this.replicator = new EventLogReplicator(log, peers);
         this.job = scheduler.every("history", this::nextDelay, this::run);
     }
 
+    /** Starts the job. Must be called only once. */
     public void start() {
-        running = true;
+        state = State.LOADING;
         job.wake();
     }
 
@@ -162,161 +163,127 @@ public final class HistoryRecorder implements AutoCloseable {
         return log.timeline().hasAgentRun(host);
     }
 
+    /** Handles another agent's request to synchronize the logs. The job's next run saves and forwards new entries. */
+    public PeerReply handleSync(PeerRequest.Notes request) {
+        return replicator.handleSync(request);
+    }
+
     private Duration nextDelay() {
-        return startRecorded && moves.isEmpty() ? Scheduler.UNTIL_WOKEN : Duration.ofSeconds(1);
+        return switch (state) {
+            case NEW, LOADING, CATCHING_UP -> POLL_INTERVAL;
+            case RECORDING, STOPPED -> moves.isEmpty() ? Scheduler.UNTIL_WOKEN : POLL_INTERVAL;
+        };
+    }
+
+    private boolean isRunning() {
+        return state != State.NEW && state != State.STOPPED;
     }
 
     private void run() {
-        if (!running) {
+        if (!isRunning()) {
             return;
         }
-        if (!loaded) {
-            loaded = true;
+        if (state == State.LOADING) {
+            state = State.CATCHING_UP;
             log.merge(file.load());
         }
-        boolean stopping = stoppedAt != null;
-        boolean mayWrite = startRecorded || stopping;
-        if (!mayWrite) {
+        Optional<Timestamp> stopTime = Optional.ofNullable(stopRequestedAt);
+        boolean stopping = stopTime.isPresent();
+        if (state == State.CATCHING_UP && !stopping) {
             // Replication works in both directions, so this fetches the other hosts' entries.
             saveAndReplicate();
-            mayWrite = isCatchUpOver();
+            if (!isCatchUpOver()) {
+                return;
+            }
         }
-        if (mayWrite) {
-            log.write(hostName.get(), drainEvents(stopping));
-            saveAndReplicate();
-        }
+        recordPendingEvents(stopTime);
+        saveAndReplicate();
         if (stopping) {
-            running = false;
-            finished.countDown();
+            state = State.STOPPED;
+            stopped.countDown();
         }
     }
 
     private boolean isCatchUpOver() {
         boolean timedOut =
-                !started.isYoungerThan(CATCH_UP_TIMEOUT, HealClock.system().timestamp());
-        return !syncedHosts.isEmpty() || peers.get().hosts().channelDisabled() || timedOut;
+                started.hasReachedAge(CATCH_UP_TIMEOUT, HealClock.system().timestamp());
+        return replicator.isSyncedWithAnyHost() || peers.get().hosts().channelDisabled() || timedOut;
     }
 
-    /** Removes the due moves and the pending snapshot from their queues, and converts them to events. */
-    private List<LocalEvent> drainEvents(boolean stopping) {
+    /** Records the agent's start (the first time), the queued moves, and either the stop or the latest snapshot. */
+    private void recordPendingEvents(Optional<Timestamp> stopTime) {
         String host = hostName.get();
         HostSnapshot snapshot = pendingSnapshot.getAndSet(null);
         Timestamp now = HealClock.system().timestamp();
         List<LocalEvent> events = new ArrayList<>();
-        if (!startRecorded) {
-            startRecorded = true;
-            String boot = BootClock.nanos() < RECENT_BOOT.toNanos() ? ", which has just booted" : "";
-            events.add(new LocalEvent(
-                    LocalEvent.Phase.ONE_OFF,
-                    Event.Kind.AGENT_STARTED,
-                    "agent/" + host,
-                    "Holdfast starts on " + host + boot,
-                    now.since(started)));
+        if (state == State.CATCHING_UP) {
+            state = State.RECORDING;
+            events.add(startEvent(host, now.since(started)));
         }
-        while (!moves.isEmpty() && (stopping || moves.element().isDue(now.nanos()))) {
-            AddressMove first = moves.element();
-            List<AddressMove> batch =
-                    moves.stream().filter(move -> move.isInBatchOf(first)).toList();
-            moves.removeAll(batch);
+        while (!moves.isEmpty() && (stopTime.isPresent() || moves.element().isDue(now.nanos()))) {
+            List<AddressMove> batch = removeOldestBatchOfMoves();
             events.addAll(AddressMove.toEvents(batch, host, peers.get().hosts().byAddress(), now.nanos()));
         }
-        Timestamp stopTime = stoppedAt;
-        if (stopping && stopTime != null) {
-            events.add(new LocalEvent(
-                    LocalEvent.Phase.ONE_OFF,
-                    Event.Kind.AGENT_STOPPED,
-                    "agent/" + host,
-                    "Holdfast is stopped on " + host,
-                    now.since(stopTime)));
+        if (stopTime.isPresent()) {
+            events.add(stopEvent(host, now.since(stopTime.get())));
         } else if (snapshot != null) {
-            detector.detect(snapshot, log.timeline())
-                    .forEach(event -> events.add(event.backdatedBy(now.since(snapshot.now()))));
+            Duration snapshotAge = now.since(snapshot.now());
+            for (LocalEvent event : detector.detect(snapshot, log.timeline())) {
+                events.add(event.backdatedBy(snapshotAge));
+            }
         }
-        return events;
+        log.write(host, events);
     }
 
-    /** Brings the disk and the other hosts up to date. */
+    /** Removes the oldest move from the queue, along with the moves of the addresses that have moved with it. */
+    private List<AddressMove> removeOldestBatchOfMoves() {
+        AddressMove oldest = moves.element();
+        List<AddressMove> batch =
+                moves.stream().filter(move -> move.isInBatchOf(oldest)).toList();
+        moves.removeAll(batch);
+        return batch;
+    }
+
+    private static LocalEvent startEvent(String host, Duration age) {
+        boolean justBooted = BootClock.nanos() < RECENT_BOOT.toNanos();
+        String text = "Holdfast starts on " + host + (justBooted ? ", which has just booted" : "");
+        return new LocalEvent(LocalEvent.Phase.ONE_OFF, Event.Kind.AGENT_STARTED, "agent/" + host, text, age);
+    }
+
+    private static LocalEvent stopEvent(String host, Duration age) {
+        String text = "Holdfast is stopped on " + host;
+        return new LocalEvent(LocalEvent.Phase.ONE_OFF, Event.Kind.AGENT_STOPPED, "agent/" + host, text, age);
+    }
+
     private void saveAndReplicate() {
         Timeline timeline = log.timeline();
         if (!timeline.equals(savedTimeline)) {
             savedTimeline = timeline;
-            syncedHosts.clear();
+            replicator.onLogChanged();
             file.save(timeline.entries());
         }
-        List<String> unsyncedHosts =
-                reachableHosts().filter(host -> !syncedHosts.contains(host)).toList();
-        if (!unsyncedHosts.isEmpty()) {
-            // Synchronize with all hosts concurrently, and remember those with which it succeeded.
-            unsyncedHosts.stream()
-                    .gather(Gatherers.mapConcurrent(
-                            unsyncedHosts.size(), host -> Optional.of(host).filter(this::syncWith)))
-                    .forEach(synced -> synced.ifPresent(syncedHosts::add));
-        }
-    }
-
-    private Stream<String> reachableHosts() {
-        return peers
-                .get()
-                .hosts()
-                .reportsWithin(KnownPeers.PRESENCE_TIMEOUT, HealClock.system().timestamp())
-                .stream()
-                .map(AgentReport::agent);
-    }
-
-    private boolean syncWith(String host) {
-        return log.syncWith(message -> send(host, message));
-    }
-
-    private Optional<EventLog.SyncMessage> send(String host, EventLog.SyncMessage message) {
-        PeerReply reply = peers.get().ask(host, new PeerRequest.Notes(encode(message)), TIMEOUT);
-        if (reply instanceof PeerReply.Notes(PeerReply.Document document)) {
-            return decode(document);
-        }
-        return Optional.empty();
-    }
-
-    /** Handles another agent's synchronization request. The next run of the job saves and forwards the new entries. */
-    public PeerReply handleSync(PeerRequest.Notes request) {
-        return decode(request.events())
-                .<PeerReply>map(message -> new PeerReply.Notes(encode(log.handleSync(message))))
-                .orElseGet(() -> new PeerReply.Refused(PeerRefusal.MALFORMED.label(), "the notes can't be read"));
-    }
-
-    private static PeerReply.Document encode(Record content) {
-        return new PeerReply.Document(JsonCodec.writeVerbatim(content));
-    }
-
-    /** Parses a peer's message. Synchronized to bound memory: malicious JSON can take many times its length. */
-    private synchronized Optional<EventLog.SyncMessage> decode(PeerReply.Document document) {
-        if (document.json().length() > MAX_MESSAGE_CHARACTERS) {
-            return Optional.empty();
-        }
-        try {
-            return Optional.of(JsonCodec.read(document.json(), EventLog.SyncMessage.class));
-        } catch (IOException e) {
-            return Optional.empty();
-        }
+        replicator.replicate();
     }
 
     /** Records that the agent is stopping. Must be called while the peer channel is still open. */
     public void stop() {
-        stoppedAt = HealClock.system().timestamp();
+        stopRequestedAt = HealClock.system().timestamp();
         job.wake();
-        await(STOP_TIMEOUT);
+        awaitStopped(STOP_TIMEOUT);
     }
 
     /** Waits for the last entry to be saved. */
     @Override
     public void close() {
-        await(TIMEOUT);
+        awaitStopped(CLOSE_TIMEOUT);
     }
 
-    private void await(Duration limit) {
-        if (!running) {
+    private void awaitStopped(Duration limit) {
+        if (!isRunning()) {
             return;
         }
         try {
-            boolean _ = finished.await(limit.toMillis(), TimeUnit.MILLISECONDS);
+            boolean _ = stopped.await(limit.toMillis(), TimeUnit.MILLISECONDS);
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         }

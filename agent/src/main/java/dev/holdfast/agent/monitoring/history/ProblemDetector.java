@@ -43,9 +43,9 @@ import java.util.stream.Stream;
  * started or ended: lost hosts, a lost quorum, stopped services, and {@link Finding}s. An instance serves one
  * call of {@link #findChanges}:
  * <ol>
- * <li>The {@code detect} and {@code add} methods collect the current problems, by key.
- * <li>A current problem that is not open has started.
- * <li>An open problem that is not current may have ended, or may just be undetectable now: without a leader,
+ * <li>The {@code detect} and {@code add} methods collect the problems that the snapshot shows, by key.
+ * <li>A detected problem that is not recorded as open has started.
+ * <li>A recorded problem that is not detected may have ended, or may be undetectable now: without a leader,
  * Docker lists neither nodes nor services. The {@code end} methods return empty to keep it open.
  * </ol>
  *
@@ -55,7 +55,7 @@ import java.util.stream.Stream;
  */
 final class ProblemDetector {
     private static final String QUORUM_KEY = "quorum";
-    private static final String MANAGERS_KEY = "managers";
+    private static final String MANAGERS_REMOVED_KEY = "managers";
 
     /** Snapshots are five seconds apart, so this debounce requires one confirming snapshot. */
     private static final Duration SHORT_DEBOUNCE = Duration.ofSeconds(4);
@@ -94,37 +94,39 @@ final class ProblemDetector {
 
     private final HostSnapshot snapshot;
     private final String self;
-    private final Map<String, LogEntry> openProblems;
+    private final Map<String, LogEntry> recordedProblems;
     private final List<String> unreachableHosts;
-    private final Map<String, Change> currentProblems = new LinkedHashMap<>();
+    private final Map<String, Change> detectedProblems = new LinkedHashMap<>();
 
-    private ProblemDetector(HostSnapshot snapshot, Map<String, LogEntry> openProblems) {
+    private ProblemDetector(HostSnapshot snapshot, Map<String, LogEntry> recordedProblems) {
         this.snapshot = snapshot;
         this.self = snapshot.self();
-        this.openProblems = openProblems;
+        this.recordedProblems = recordedProblems;
         this.unreachableHosts = snapshot.unreachableHosts();
     }
 
     /** Returns the problems that have started or ended, given the problems that are open in the history, by key. */
-    static List<Change> findChanges(HostSnapshot snapshot, Map<String, LogEntry> openProblems) {
-        ProblemDetector detector = new ProblemDetector(snapshot, openProblems);
+    static List<Change> findChanges(HostSnapshot snapshot, Map<String, LogEntry> recordedProblems) {
+        ProblemDetector detector = new ProblemDetector(snapshot, recordedProblems);
         detector.detectLostHosts();
         snapshot.round().ifPresent(detector::detectSwarmProblems);
         snapshot.findings().forEach(detector::addFinding);
         List<Change> changes = new ArrayList<>(detector.findStarts());
-        openProblems.values().stream()
-                .map(LogEntry::event)
-                .filter(start -> !detector.currentProblems.containsKey(start.key()))
-                .forEach(start -> detector.findEnd(start).ifPresent(changes::add));
+        for (LogEntry recorded : recordedProblems.values()) {
+            LocalEvent start = recorded.event();
+            if (!detector.detectedProblems.containsKey(start.key())) {
+                detector.findEnd(start).ifPresent(changes::add);
+            }
+        }
         return changes;
     }
 
     private List<Change> findStarts() {
         Map<Kind, Integer> counts = new EnumMap<>(Kind.class);
-        openProblems.values().forEach(entry -> counts.merge(entry.event().kind(), 1, Integer::sum));
+        recordedProblems.values().forEach(entry -> counts.merge(entry.event().kind(), 1, Integer::sum));
         List<Change> starts = new ArrayList<>();
-        for (Change change : currentProblems.values()) {
-            if (openProblems.containsKey(change.event().key())) {
+        for (Change change : detectedProblems.values()) {
+            if (recordedProblems.containsKey(change.event().key())) {
                 continue;
             }
             Kind kind = change.event().kind();
@@ -138,7 +140,7 @@ final class ProblemDetector {
 
     private void addProblem(Kind kind, String key, String text, Duration age, Duration debounce) {
         LocalEvent event = new LocalEvent(LocalEvent.Phase.START, kind, key, text, age);
-        currentProblems.putIfAbsent(event.key(), new Change(event, debounce));
+        detectedProblems.putIfAbsent(event.key(), new Change(event, debounce));
     }
 
     private void detectLostHosts() {
@@ -161,7 +163,8 @@ final class ProblemDetector {
         boolean mayBeIsolated = unreachableHosts.size() > 1 || (snapshot.linkDown() && !unreachableHosts.isEmpty());
         return mayBeIsolated
                 && unreachableHosts.equals(snapshot.members())
-                && unreachableHosts.stream().noneMatch(host -> openProblems.containsKey(LocalEvent.hostLostKey(host)));
+                && unreachableHosts.stream()
+                        .noneMatch(host -> recordedProblems.containsKey(LocalEvent.hostLostKey(host)));
     }
 
     private void addLostHost(String key, String host, String text) {
@@ -234,7 +237,7 @@ final class ProblemDetector {
                 "the Swarm has lost its quorum, as far as " + self + " can see",
                 age,
                 debounce);
-        addHealRefusal(round.plan(Rules.FORCE));
+        detectHealRefusal(round.plan(Rules.FORCE));
 
         // An isolated host would report all remote tasks as lost. Witnesses, such as the gateway, rule isolation out.
         boolean connected =
@@ -257,7 +260,7 @@ final class ProblemDetector {
     /** Opens hidden problems for the managers and tasks that a force removes, so that their return gets an event. */
     private void addEffectsOfForce(ActionHistory.Entry force) {
         Duration age = snapshot.now().since(force.startedAt());
-        addProblem(Kind.FORCED, MANAGERS_KEY, HIDDEN, age, Duration.ZERO);
+        addProblem(Kind.FORCED, MANAGERS_REMOVED_KEY, HIDDEN, age, Duration.ZERO);
         if (!force.operation().tasks().isEmpty()) {
             addProblem(Kind.SERVICES_DOWN, LocalEvent.SERVICE_OUTAGE_KEY, HIDDEN, age, Duration.ZERO);
         }
@@ -301,7 +304,8 @@ final class ProblemDetector {
     /** Returns whether the service is reported as a separate problem, and so is left out of the general outage. */
     private boolean hasOwnError(String service) {
         return hasFinding(FindingCode.WAITS_FOR_HOST, service)
-                || LEADER_ONLY_CODES.stream().anyMatch(code -> openProblems.containsKey(code.label() + "/" + service));
+                || LEADER_ONLY_CODES.stream()
+                        .anyMatch(code -> recordedProblems.containsKey(code.label() + "/" + service));
     }
 
     private boolean hasFinding(FindingCode code, String service) {
@@ -310,33 +314,25 @@ final class ProblemDetector {
     }
 
     /** Adds why the healer does not force. Its routine waits, for the hold time or for fresh data, are no problem. */
-    private void addHealRefusal(Plan plan) {
-        String key = "heal/" + plan.reasonLabel() + "@" + self;
+    private void detectHealRefusal(Plan plan) {
         switch (plan) {
             case Plan.Refuse _ ->
-                addProblem(
-                        Kind.REFUSED,
-                        key,
-                        self + " does not heal the Swarm: " + plan.labelledExplanation(),
-                        Duration.ZERO,
-                        SHORT_DEBOUNCE);
-            case Plan.WouldAct _ ->
-                addProblem(
-                        Kind.REFUSED,
-                        key,
-                        self + " would heal the Swarm, but its policy is observe",
-                        Duration.ZERO,
-                        SHORT_DEBOUNCE);
+                addRefusal(plan, "does not heal the Swarm: " + plan.labelledExplanation(), SHORT_DEBOUNCE);
+            case Plan.WouldAct _ -> addRefusal(plan, "would heal the Swarm, but its policy is observe", SHORT_DEBOUNCE);
             case Plan.Wait _
-            when plan.reason() != Reason.HOLD && plan.reason() != Reason.STALE_EVIDENCE ->
-                addProblem(
-                        Kind.REFUSED,
-                        key,
-                        self + " does not heal the Swarm yet: " + plan.labelledExplanation(),
-                        Duration.ZERO,
-                        MEDIUM_DEBOUNCE);
+            when !isRoutineWait(plan) ->
+                addRefusal(plan, "does not heal the Swarm yet: " + plan.labelledExplanation(), MEDIUM_DEBOUNCE);
             default -> {}
         }
+    }
+
+    private static boolean isRoutineWait(Plan plan) {
+        return plan.reason() == Reason.HOLD || plan.reason() == Reason.STALE_EVIDENCE;
+    }
+
+    private void addRefusal(Plan plan, String verbPhrase, Duration debounce) {
+        String key = "heal/" + plan.reasonLabel() + "@" + self;
+        addProblem(Kind.REFUSED, key, self + " " + verbPhrase, Duration.ZERO, debounce);
     }
 
     private void addFinding(Finding finding) {
@@ -346,28 +342,29 @@ final class ProblemDetector {
             case REPAIR_REFUSED -> Kind.REFUSED;
             default -> code.severity() == FindingCode.Severity.ERROR ? Kind.ERROR : Kind.TO_DO;
         };
+        boolean isWarning = kind == Kind.TO_DO;
         // The hosts share their settings and so tend to have the same warnings. Their key therefore omits the host.
-        String key = kind == Kind.TO_DO ? code.label() + "/" + finding.subject() : finding.key();
-        // An outage causes many warnings that end with it, so no new warning (TO_DO) is opened meanwhile.
-        boolean warningDuringOutage =
-                kind == Kind.TO_DO && (!unreachableHosts.isEmpty() || snapshot.isSwarmLeaderless());
-        if ((isCoveredByOtherEvent(finding) || warningDuringOutage) && !openProblems.containsKey(key)) {
+        String key = isWarning ? code.label() + "/" + finding.subject() : finding.key();
+        // An outage causes many warnings that end with it, so no new warning is opened meanwhile.
+        boolean warningDuringOutage = isWarning && (!unreachableHosts.isEmpty() || snapshot.isSwarmLeaderless());
+        if ((isCoveredByOtherEvent(finding) || warningDuringOutage) && !recordedProblems.containsKey(key)) {
             return;
         }
         String text = code == FindingCode.SWARM_NO_LEADER
                 ? self + " has no contact with a leader of the Swarm"
                 : TextFormat.textWithHost(finding);
+        Duration debounce = isWarning ? LONG_DEBOUNCE : debounceFor(finding);
+        addProblem(kind, key, text + " [" + code.label() + "]", ageOf(finding), debounce);
+    }
+
+    private Duration ageOf(Finding finding) {
         // Swarm is slow to mark a node as down, so a service's wait for its data node is detected late. Backdate the
         // wait to the loss of the host, unless an open outage already covers that time.
-        Duration age = code == FindingCode.WAITS_FOR_HOST && !openProblems.containsKey(LocalEvent.SERVICE_OUTAGE_KEY)
-                ? timeSinceFirstLoss().orElse(Duration.ZERO)
-                : Duration.ZERO;
-        addProblem(
-                kind,
-                key,
-                text + " [" + code.label() + "]",
-                age,
-                kind == Kind.TO_DO ? LONG_DEBOUNCE : debounceFor(finding));
+        if (finding.code() == FindingCode.WAITS_FOR_HOST
+                && !recordedProblems.containsKey(LocalEvent.SERVICE_OUTAGE_KEY)) {
+            return timeSinceFirstLoss().orElse(Duration.ZERO);
+        }
+        return Duration.ZERO;
     }
 
     private static Duration debounceFor(Finding finding) {
@@ -386,7 +383,7 @@ final class ProblemDetector {
     private boolean isCoveredByOtherEvent(Finding finding) {
         return switch (finding.code()) {
             case HOST_UNREACHABLE -> true;
-            case SWARM_NO_LEADER -> openProblems.containsKey(QUORUM_KEY);
+            case SWARM_NO_LEADER -> recordedProblems.containsKey(QUORUM_KEY);
             case NODE_DOWN -> !unreachableHosts.isEmpty() || snapshot.anyPeerReports(SwarmState.DOCKER_DOWN);
             case SERVICES_DEGRADED -> hasFinding(FindingCode.WAITS_FOR_HOST, finding.subject());
             default -> false;
@@ -401,7 +398,7 @@ final class ProblemDetector {
             case QUORUM_LOST -> endQuorumLoss(key);
             case SERVICES_DOWN -> snapshot.isSwarmLeaderless() ? Optional.empty() : endServiceOutage();
             case FORCED ->
-                key.equals(MANAGERS_KEY) ? endManagerRemoval() : ended(Kind.FORCED, key, HIDDEN, LONG_DEBOUNCE);
+                key.equals(MANAGERS_REMOVED_KEY) ? endManagerRemoval() : ended(Kind.FORCED, key, HIDDEN, LONG_DEBOUNCE);
             case TO_DO -> endWarning(start);
             case ERROR -> endError(start);
             default -> ended(start.kind(), key, HIDDEN, LONG_DEBOUNCE);
@@ -475,7 +472,7 @@ final class ProblemDetector {
         String names = Excerpt.join(
                 ", ", managers.stream().map(SwarmNode::name).sorted().toList());
         String text = managers.size() < 2 ? HIDDEN : "all managers are back (" + names + ")";
-        return ended(Kind.MANAGERS_BACK, MANAGERS_KEY, text, MEDIUM_DEBOUNCE);
+        return ended(Kind.MANAGERS_BACK, MANAGERS_REMOVED_KEY, text, MEDIUM_DEBOUNCE);
     }
 
     /** Ends the outage once the services run again, apart from those that are reported as separate problems. */

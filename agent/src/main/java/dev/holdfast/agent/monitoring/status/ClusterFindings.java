@@ -5,6 +5,7 @@ import dev.holdfast.agent.monitoring.status.ClusterReport.Agent;
 import dev.holdfast.agent.monitoring.status.ClusterReport.UnreachableReason;
 import dev.holdfast.agent.runtime.text.Printable;
 import dev.holdfast.agent.runtime.text.TextFormat;
+import dev.holdfast.swarm.core.address.ServiceAddress;
 import dev.holdfast.swarm.core.finding.Finding;
 import dev.holdfast.swarm.core.finding.FindingCode;
 import dev.holdfast.swarm.core.finding.RootCauses;
@@ -12,12 +13,12 @@ import dev.holdfast.swarm.core.peer.SettingKey;
 import dev.holdfast.vrrp.fsm.VrrpState;
 import java.time.Instant;
 import java.util.ArrayList;
-import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
+import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
@@ -94,14 +95,16 @@ public final class ClusterFindings {
     /** Turns "the Swarm has no leader" into a problem of the reporting host, if another host has a leader. */
     private Finding narrowToHostIfLeaderExists(Finding noLeader) {
         String host = noLeader.host().orElse("");
-        String text = host + " has no contact with the Swarm's leader, which ";
-        return agents.stream()
-                .filter(agent -> agent.freshSwarm(now)
-                        .flatMap(swarm -> swarm.membership().leader())
-                        .isPresent())
-                .map(agent -> noLeader.withSubjectAndText(host, text + agent.name() + " sees"))
-                .findFirst()
-                .orElse(noLeader);
+        for (Agent agent : agents) {
+            boolean seesLeader = agent.freshSwarm(now)
+                    .flatMap(swarm -> swarm.membership().leader())
+                    .isPresent();
+            if (seesLeader) {
+                String text = host + " has no contact with the Swarm's leader, which " + agent.name() + " sees";
+                return noLeader.withSubjectAndText(host, text);
+            }
+        }
+        return noLeader;
     }
 
     /**
@@ -220,43 +223,48 @@ public final class ClusterFindings {
     }
 
     private void checkAlerts() {
-        Map<Boolean, String> hostsBySendsAlerts = agents.stream()
-                .flatMap(agent -> agent.status().stream())
-                .sorted(Comparator.comparing(HostReport::node))
-                .collect(Collectors.groupingBy(
-                        HostReport::sendsAlerts, Collectors.mapping(HostReport::node, Collectors.joining(" and "))));
-        String withAlerts = hostsBySendsAlerts.get(true);
-        String withoutAlerts = hostsBySendsAlerts.get(false);
-        if (withAlerts != null && withoutAlerts != null) {
+        List<String> withAlerts = findRespondingHosts(HostReport::sendsAlerts);
+        List<String> withoutAlerts = findRespondingHosts(report -> !report.sendsAlerts());
+        if (!withAlerts.isEmpty() && !withoutAlerts.isEmpty()) {
             add(
                     FindingCode.ALERTS_MISSING,
                     "alerts",
-                    "alerts are not set on " + withoutAlerts + ", so no message would tell you of the loss of "
-                            + withAlerts,
+                    "alerts are not set on " + String.join(" and ", withoutAlerts)
+                            + ", so no message would tell you of the loss of " + String.join(" and ", withAlerts),
                     "Give all hosts a URL with sudo holdfast set alerts URL, or copy alerts.command into the file of each.");
         }
     }
 
+    private List<String> findRespondingHosts(Predicate<HostReport> condition) {
+        return agents.stream()
+                .flatMap(agent -> agent.status().stream())
+                .filter(condition)
+                .map(HostReport::node)
+                .sorted()
+                .toList();
+    }
+
     /** Reports hosts whose configuration file overrides a cluster-wide setting. Other differences are transient. */
     private void checkSetting(SettingKey key) {
-        Map<String, SettingStatus> byHost = new TreeMap<>();
+        Map<String, SettingStatus> settingByHost = new TreeMap<>();
         for (Agent agent : agents) {
             agent.status().stream()
                     .flatMap(status -> status.settings().stream())
                     .filter(setting -> setting.key() == key)
-                    .forEach(setting -> byHost.put(agent.name(), setting));
+                    .forEach(setting -> settingByHost.put(agent.name(), setting));
         }
-        Map<String, List<String>> byValue = new TreeMap<>();
-        byHost.forEach((host, setting) ->
-                byValue.computeIfAbsent(setting.value(), _ -> new ArrayList<>()).add(host));
-        boolean hostsDisagree = byValue.size() > 1;
-        List<String> overridingHosts = byHost.entrySet().stream()
+        Map<String, List<String>> hostsByValue = new TreeMap<>();
+        settingByHost.forEach((host, setting) -> hostsByValue
+                .computeIfAbsent(setting.value(), _ -> new ArrayList<>())
+                .add(host));
+        boolean hostsDisagree = hostsByValue.size() > 1;
+        List<String> overridingHosts = settingByHost.entrySet().stream()
                 .filter(host -> host.getValue().inFile()
                         && (hostsDisagree || host.getValue().overridesCluster()))
                 .map(Map.Entry::getKey)
                 .toList();
         if (!overridingHosts.isEmpty()) {
-            String values = byValue.entrySet().stream()
+            String values = hostsByValue.entrySet().stream()
                     .map(entry -> entry.getKey() + " on " + TextFormat.joinWithAnd(entry.getValue()))
                     .collect(Collectors.joining("; "));
             add(
@@ -277,17 +285,19 @@ public final class ClusterFindings {
     private void checkServicesInMaintenance() {
         List<String> hostsInMaintenance =
                 agents.stream().filter(Agent::isInMaintenance).map(Agent::name).toList();
-        agents.getFirst().status().stream()
-                .flatMap(local -> local.vrrp().serviceAddresses().stream())
-                .filter(address -> address.holders().isEmpty()
-                        && !address.ready().isEmpty()
-                        && hostsInMaintenance.containsAll(address.ready()))
-                .forEach(address -> add(
-                        FindingCode.NO_MASTER,
-                        address.address(),
-                        "no host holds " + address.address() + ", because it has a container only on "
-                                + TextFormat.joinWithAnd(address.ready()),
-                        END_MAINTENANCE));
+        List<ServiceAddress> addresses = agents.getFirst()
+                .status()
+                .map(local -> local.vrrp().serviceAddresses())
+                .orElse(List.of());
+        for (ServiceAddress address : addresses) {
+            boolean readyOnlyInMaintenance =
+                    !address.ready().isEmpty() && hostsInMaintenance.containsAll(address.ready());
+            if (address.holders().isEmpty() && readyOnlyInMaintenance) {
+                String text = "no host holds " + address.address() + ", because it has a container only on "
+                        + TextFormat.joinWithAnd(address.ready());
+                add(FindingCode.NO_MASTER, address.address(), text, END_MAINTENANCE);
+            }
+        }
     }
 
     /** Reports a split Swarm, in which several nodes each consider themselves the leader. */
@@ -295,12 +305,12 @@ public final class ClusterFindings {
         // Maps each cluster id to the nodes that claim to lead it, as node id and agent name.
         Map<String, Map<String, String>> byCluster = new TreeMap<>();
         for (Agent agent : agents) {
-            agent.freshSwarm(now)
-                    .map(SwarmReport::membership)
-                    .filter(SwarmMembership::isOwnNodeLeader)
-                    .ifPresent(swarm -> byCluster
-                            .computeIfAbsent(swarm.clusterId().orElse(""), _ -> new LinkedHashMap<>())
-                            .put(swarm.nodeId().orElseThrow(), agent.name()));
+            Optional<SwarmMembership> swarm = agent.freshSwarm(now).map(SwarmReport::membership);
+            if (swarm.isPresent() && swarm.get().isOwnNodeLeader()) {
+                String clusterId = swarm.get().clusterId().orElse("");
+                String nodeId = swarm.get().nodeId().orElseThrow();
+                byCluster.computeIfAbsent(clusterId, _ -> new LinkedHashMap<>()).put(nodeId, agent.name());
+            }
         }
         for (Map<String, String> leaders : byCluster.values()) {
             if (leaders.size() > 1) {

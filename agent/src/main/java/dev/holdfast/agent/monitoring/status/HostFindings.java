@@ -17,6 +17,7 @@ import dev.holdfast.vrrp.engine.spec.InstanceSpec;
 import dev.holdfast.vrrp.engine.spec.VipAddress;
 import dev.holdfast.vrrp.engine.status.InstanceStatus;
 import dev.holdfast.vrrp.engine.status.InstanceStatus.RefusedSender;
+import dev.holdfast.vrrp.engine.status.VipConflict;
 import dev.holdfast.vrrp.fsm.VrrpState;
 import dev.holdfast.vrrp.net.IpAddress;
 import dev.holdfast.vrrp.net.IpFamily;
@@ -143,17 +144,21 @@ public final class HostFindings {
         }
     }
 
+    private void checkAddressConflicts(InstanceStatus vrrp) {
+        Set<IpAddress> reported = new HashSet<>();
+        for (VipConflict conflict : vrrp.conflicts()) {
+            boolean isFirstForAddress = reported.add(conflict.address());
+            if (isFirstForAddress) {
+                String address = conflict.address().toString();
+                String text = address + " is also held by another host, with the MAC " + conflict.mac()
+                        + ": the two don't hear each other";
+                add(FindingCode.ADDRESS_CONFLICT, address, text, Advice.remedy(FindingCode.ADDRESS_CONFLICT));
+            }
+        }
+    }
+
     private void checkInstance(InstanceStatus vrrp, List<TrackerEffect> trackers) {
-        String name = vrrp.spec().name();
-        Set<IpAddress> contested = new HashSet<>();
-        vrrp.conflicts().stream()
-                .filter(conflict -> contested.add(conflict.address()))
-                .forEach(conflict -> add(
-                        FindingCode.ADDRESS_CONFLICT,
-                        conflict.address().toString(),
-                        conflict.address() + " is also held by another host, with the MAC " + conflict.mac()
-                                + ": the two don't hear each other",
-                        Advice.remedy(FindingCode.ADDRESS_CONFLICT)));
+        checkAddressConflicts(vrrp);
         if (vrrp.state() == VrrpState.FAULT) {
             addFault(vrrp, trackers);
         }
@@ -167,12 +172,10 @@ public final class HostFindings {
                 .filter(sender -> !isRewrittenByNat(sender) && sender.reason() != RejectReason.HMAC_STALE)
                 .findFirst()
                 .ifPresent(sender -> addRefusedAdverts(vrrp.spec(), sender));
-        vrrp.clock()
-                .ifPresent(clock -> add(
-                        FindingCode.CLOCK_SKEW,
-                        name,
-                        clock.toString(),
-                        "sudo timedatectl set-ntp true   # on both hosts"));
+        if (vrrp.clock().isPresent()) {
+            String text = vrrp.clock().get().toString();
+            add(FindingCode.CLOCK_SKEW, vrrp.spec().name(), text, "sudo timedatectl set-ntp true   # on both hosts");
+        }
     }
 
     private void addFault(InstanceStatus vrrp, List<TrackerEffect> trackers) {
@@ -261,14 +264,12 @@ public final class HostFindings {
     }
 
     private void checkConfiguration(AgentStatus.Configuration configuration) {
-        configuration
-                .reloadError()
-                .ifPresent(fault -> add(
-                        FindingCode.CONFIGURATION_REFUSED,
-                        configuration.file(),
-                        "the configuration on disk is not used, and the next start would fail, because it is wrong: "
-                                + fault,
-                        "sudoedit " + configuration.file() + " && sudo holdfast reload"));
+        if (configuration.reloadError().isPresent()) {
+            String text = "the configuration on disk is not used, and the next start would fail, because it is wrong: "
+                    + configuration.reloadError().get();
+            String remedy = "sudoedit " + configuration.file() + " && sudo holdfast reload";
+            add(FindingCode.CONFIGURATION_REFUSED, configuration.file(), text, remedy);
+        }
         problems.addAll(ofWarnings(configuration.warnings(), configuration.file()));
     }
 
@@ -277,16 +278,20 @@ public final class HostFindings {
         return warnings.stream()
                 .filter(warning -> PROBLEM_WARNINGS.contains(warning.reason()))
                 .map(warning -> new Finding(
-                        switch (warning.reason()) {
-                            case SCRIPT_FORCES_SWARM -> FindingCode.SCRIPT_FORCES_SWARM;
-                            case SCRIPT_NOT_RUN -> FindingCode.SCRIPT_NOT_RUN;
-                            case SCRIPT_ADDRESSES_KEEPALIVED -> FindingCode.SCRIPT_ADDRESSES_KEEPALIVED;
-                            default -> FindingCode.CONFIGURATION;
-                        },
+                        codeFor(warning.reason()),
                         warning.position().toString(),
                         warning.message(),
                         "sudoedit " + file + " && sudo holdfast reload"))
                 .toList();
+    }
+
+    private static FindingCode codeFor(WarningReason reason) {
+        return switch (reason) {
+            case SCRIPT_FORCES_SWARM -> FindingCode.SCRIPT_FORCES_SWARM;
+            case SCRIPT_NOT_RUN -> FindingCode.SCRIPT_NOT_RUN;
+            case SCRIPT_ADDRESSES_KEEPALIVED -> FindingCode.SCRIPT_ADDRESSES_KEEPALIVED;
+            default -> FindingCode.CONFIGURATION;
+        };
     }
 
     /** Returns whether this host's agent created the finding with {@link #ofWarnings}. */

@@ -5,7 +5,6 @@ import dev.holdfast.agent.failover.notify.NotifyEvent;
 import dev.holdfast.swarm.core.address.ServiceAddress;
 import dev.holdfast.vrrp.engine.status.EngineStatus.GroupStatus;
 import dev.holdfast.vrrp.fsm.VrrpState;
-import dev.holdfast.vrrp.policy.SyncGroup;
 import dev.holdfast.vrrp.wire.RejectReason;
 import java.time.Instant;
 import java.util.HashMap;

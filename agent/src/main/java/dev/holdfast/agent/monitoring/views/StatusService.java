@@ -107,12 +107,15 @@ public final class StatusService implements StatusSource {
     }
 
     private Optional<ClusterReport> collect() {
-        return snapshot().map(status -> {
-            ClusterReport.Agent local = ClusterReport.Agent.local(Optional.of(toReport(status)));
-            List<ClusterReport.Agent> agents =
-                    Stream.concat(Stream.of(local), pollPeers(status).stream()).toList();
-            return ClusterReport.of(agents, Instant.now());
-        });
+        Optional<AgentStatus> status = snapshot();
+        if (status.isEmpty()) {
+            return Optional.empty();
+        }
+        ClusterReport.Agent local = ClusterReport.Agent.local(Optional.of(toReport(status.get())));
+        List<ClusterReport.Agent> peers = pollPeers(status.get());
+        List<ClusterReport.Agent> agents =
+                Stream.concat(Stream.of(local), peers.stream()).toList();
+        return Optional.of(ClusterReport.of(agents, Instant.now()));
     }
 
     private List<ClusterReport.Agent> pollPeers(AgentStatus status) {
@@ -151,11 +154,12 @@ public final class StatusService implements StatusSource {
 
     /** Handles another agent's status request. */
     public PeerReply handleStatusRequest(PeerRequest.Status request) {
-        return localReport()
-                .map(status -> request.brief() ? ReportCodec.writeBrief(status) : JsonCodec.write(status))
-                .<PeerReply>map(status -> new PeerReply.Status(
-                        new PeerReply.Document(status), Instant.now().getEpochSecond()))
-                .orElseGet(() -> new PeerReply.NoAnswer("its event loop does not answer"));
+        Optional<HostReport> report = localReport();
+        if (report.isEmpty()) {
+            return new PeerReply.NoAnswer("its event loop does not answer");
+        }
+        String json = request.brief() ? ReportCodec.writeBrief(report.get()) : JsonCodec.write(report.get());
+        return new PeerReply.Status(new PeerReply.Document(json), Instant.now().getEpochSecond());
     }
 
     private HostReport toReport(AgentStatus status) {

@@ -41,28 +41,28 @@ public record AddressForecast(List<String> addresses, List<String> holders, long
         }
         List<Member> eligible =
                 group.members().stream().filter(member -> canHold(member, loss)).toList();
-        return predictSplitBrain(group, eligible, loss)
-                .or(() -> predictExternalMaster(group, loss))
-                .or(() -> losesQuorum && eligible.isEmpty() ? predictRecoveryFromFault(group, loss) : Optional.empty())
-                .orElseGet(() -> predictElection(group, eligible, loss));
-    }
-
-    /** Covers the case that several hosts would be MASTER at once. */
-    private static Optional<AddressForecast> predictSplitBrain(
-            AddressGroup group, List<Member> eligible, SimulatedLoss loss) {
         List<String> masters = findMastersWithoutElection(eligible, loss);
-        if (masters.size() < 2) {
-            return Optional.empty();
+        if (masters.size() > 1) {
+            String outcome = String.join(" and ", masters) + " hold it at once, because they can't hear each other.";
+            return heldBy(group, masters, outcome);
         }
-        String outcome = String.join(" and ", masters) + " hold it at once, because they can't hear each other.";
-        return Optional.of(heldBy(group, masters, outcome));
+        Optional<String> externalMaster = findExternalMaster(group, loss);
+        if (externalMaster.isPresent()) {
+            return heldBy(group, List.of(externalMaster.get()), "stays on " + externalMaster.get() + ".");
+        }
+        if (losesQuorum && eligible.isEmpty()) {
+            Optional<AddressForecast> recovery = predictRecoveryFromFault(group, loss);
+            if (recovery.isPresent()) {
+                return recovery.get();
+            }
+        }
+        return predictElection(group, eligible, loss);
     }
 
-    /** Covers a surviving MASTER that is known only from its adverts, such as a host that still runs keepalived. */
-    private static Optional<AddressForecast> predictExternalMaster(AddressGroup group, SimulatedLoss loss) {
+    /** Returns a surviving MASTER that is known only from its adverts, such as a host that still runs keepalived. */
+    private static Optional<String> findExternalMaster(AddressGroup group, SimulatedLoss loss) {
         return group.advertisingMaster()
-                .filter(master -> group.membersIn(VrrpState.MASTER).isEmpty() && !loss.isLost(master))
-                .map(master -> heldBy(group, List.of(master), "stays on " + master + "."));
+                .filter(master -> group.membersIn(VrrpState.MASTER).isEmpty() && !loss.isLost(master));
     }
 
     /**

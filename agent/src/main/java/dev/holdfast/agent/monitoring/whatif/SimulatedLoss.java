@@ -27,9 +27,9 @@ import java.util.stream.Stream;
 final class SimulatedLoss {
 
     /** All names, addresses and Swarm node ids of the lost hosts and witnesses, in lower case. */
-    private final Set<String> names = new HashSet<>();
+    private final Set<String> lostAliases = new HashSet<>();
 
-    private final Set<IpPrefix> networks = new HashSet<>();
+    private final Set<IpPrefix> lostNetworks = new HashSet<>();
 
     /**
      * Resolves each name to a host, witness or network.
@@ -37,51 +37,52 @@ final class SimulatedLoss {
      * @throws IllegalArgumentException if a name is unknown; the message lists what is accepted
      */
     SimulatedLoss(List<String> lostNames, ClusterReport cluster, List<Manager> managers, List<Placements.Node> nodes) {
-        List<List<String>> hosts = findAliases(cluster, managers, nodes);
+        List<List<String>> aliasesOfEachHost = findAliases(cluster, managers, nodes);
         Map<String, Set<IpPrefix>> knownNetworks = networksByName(cluster);
         for (String lostName : lostNames) {
             if (knownNetworks.containsKey(lostName)) {
-                networks.addAll(knownNetworks.get(lostName));
-            } else if (hosts.stream().flatMap(List::stream).anyMatch(lostName::equalsIgnoreCase)) {
-                names.add(lower(lostName));
+                lostNetworks.addAll(knownNetworks.get(lostName));
+            } else if (aliasesOfEachHost.stream().flatMap(List::stream).anyMatch(lostName::equalsIgnoreCase)) {
+                lostAliases.add(lower(lostName));
             } else {
-                String accepted = Stream.concat(hosts.stream().map(List::getFirst), knownNetworks.keySet().stream())
+                String accepted = Stream.concat(
+                                aliasesOfEachHost.stream().map(List::getFirst), knownNetworks.keySet().stream())
                         .distinct()
                         .collect(Collectors.joining(", "));
                 throw new IllegalArgumentException(
                         "no host, witness or network is called '" + lostName + "'. These are known: " + accepted);
             }
         }
-        addAliases(hosts);
+        addAliases(aliasesOfEachHost);
     }
 
     /** Adds all aliases of the lost hosts, transitively: a shared id or address links an agent to its Swarm node. */
-    private void addAliases(List<List<String>> hosts) {
+    private void addAliases(List<List<String>> aliasesOfEachHost) {
         int previousSize;
         do {
-            previousSize = names.size();
-            for (List<String> aliases : hosts) {
+            previousSize = lostAliases.size();
+            for (List<String> aliases : aliasesOfEachHost) {
                 if (aliases.stream().anyMatch(this::isLost)) {
-                    aliases.forEach(name -> names.add(lower(name)));
+                    aliases.forEach(name -> lostAliases.add(lower(name)));
                 }
             }
-        } while (names.size() > previousSize);
+        } while (lostAliases.size() > previousSize);
     }
 
     /** Marks a further node as lost, because the leader could no longer reach it. */
     void addNode(String id) {
-        names.add(lower(id));
+        lostAliases.add(lower(id));
     }
 
     /** Returns whether the host or witness with this name, address or node id is lost. */
     boolean isLost(String name) {
-        return names.contains(lower(name));
+        return lostAliases.contains(lower(name));
     }
 
     /** Returns whether this address, with or without a prefix length, is on a lost network. */
     boolean isOnLostNetwork(String address) {
         return tryParse(address)
-                .anyMatch(parsed -> networks.stream().anyMatch(network -> network.contains(parsed.address())));
+                .anyMatch(parsed -> lostNetworks.stream().anyMatch(network -> network.contains(parsed.address())));
     }
 
     /** Returns whether the named interface of the agent's host is on a lost network. */
@@ -151,21 +152,26 @@ final class SimulatedLoss {
         witnesses(cluster)
                 .forEach(witness ->
                         hosts.add(Stream.of(witness.name(), witness.address().orElse(""))));
-        // Newly installed hosts often share a default host name, which then identifies none of them.
-        Set<String> ambiguous = new HashSet<>(Set.of("", "0.0.0.0", "127.0.0.1"));
-        ambiguous.addAll(findDuplicates(
-                nodes.stream().filter(Placements.Node::takesTasks).map(Placements.Node::hostname)));
-        ambiguous.addAll(
-                findDuplicates(managers.stream().filter(Manager::isReachable).map(Manager::hostname)));
+        Set<String> ambiguous = findAmbiguousAliases(managers, nodes);
         return hosts.stream()
                 .map(host -> host.filter(name -> !ambiguous.contains(name)).toList())
                 .filter(host -> !host.isEmpty())
                 .toList();
     }
 
+    /** Returns the values that identify no single host. Newly installed hosts often share a default host name. */
+    private static Set<String> findAmbiguousAliases(List<Manager> managers, List<Placements.Node> nodes) {
+        Set<String> ambiguous = new HashSet<>(Set.of("", "0.0.0.0", "127.0.0.1"));
+        ambiguous.addAll(findDuplicates(
+                nodes.stream().filter(Placements.Node::takesTasks).map(Placements.Node::hostname)));
+        ambiguous.addAll(
+                findDuplicates(managers.stream().filter(Manager::isReachable).map(Manager::hostname)));
+        return ambiguous;
+    }
+
     private static List<String> findDuplicates(Stream<String> names) {
-        Set<String> unique = new HashSet<>();
-        return names.filter(name -> !unique.add(name)).toList();
+        Map<String, Long> counts = names.collect(Collectors.groupingBy(name -> name, Collectors.counting()));
+        return counts.keySet().stream().filter(name -> counts.get(name) > 1).toList();
     }
 
     /** Returns the hosts' networks, keyed both by CIDR prefix and by the name of each interface on them. */

@@ -133,7 +133,8 @@ public record WhatIf(
         Set<String> hosts = new HashSet<>();
         for (ClusterReport.Agent agent : cluster.agents()) {
             String host = agent.name();
-            if (!hosts.add(host)) {
+            boolean isFirstOfThatName = hosts.add(host);
+            if (!isFirstOfThatName) {
                 notes.add("Several hosts are called " + host
                         + ", so this forecast may be wrong. Give each its own holdfast.node.");
             }

@@ -385,18 +385,22 @@ class EventDetectorTest {
                 .contains("a starts the container solo", "a stops the container solo");
     }
 
-    /** A pin is a placement constraint. The agent pins "own", its watchdog process pins "db", and nothing pins "never". */
+    /** A pin is a placement constraint. The agent journals the pins that it adds, but its watchdog process does not. */
     @Test
     void recordsEachPinOnceWhetherAgentOrWatchdogAddedIt() {
-        world = worldWithServices(pinnedService("own"), pinnedService("db"));
-        List<Operation.ServicePin> pins = List.of(
-                new Operation.ServicePin("own", "own", "b"),
-                new Operation.ServicePin("db", "db", "b"),
-                new Operation.ServicePin("never", "never", "b"));
+        Operation.ServicePin addedByAgent = pinToNodeB("web");
+        Operation.ServicePin addedByWatchdog = pinToNodeB("db");
+        Operation.ServicePin neverAdded = pinToNodeB("cache");
+        world = worldWithServices(pinnedService("web"), pinnedService("db"));
+        Operation force = force(List.of(addedByAgent, addedByWatchdog, neverAdded), /* unnamedVolumes= */ false);
 
-        assertThat(eventTextsFor(force(pins, /* unnamedVolumes= */ false), new Operation.Pin(pins.subList(0, 1))))
+        assertThat(eventTextsFor(force, new Operation.Pin(List.of(addedByAgent))))
                 .filteredOn(line -> line.startsWith("a pins"))
-                .containsExactlyInAnyOrder("a pins own on b", "a pins db on b");
+                .containsExactlyInAnyOrder("a pins web on b", "a pins db on b");
+    }
+
+    private static Operation.ServicePin pinToNodeB(String service) {
+        return new Operation.ServicePin(service, service, "b");
     }
 
     private World worldWithServices(TaskMap.Service... services) {

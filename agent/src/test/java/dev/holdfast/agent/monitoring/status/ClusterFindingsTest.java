@@ -32,6 +32,8 @@ import org.junit.jupiter.params.provider.MethodSource;
 class ClusterFindingsTest {
     private static final ObjectMapper JSON = new ObjectMapper();
     private static final Instant NOW = Instant.parse("2026-12-23T20:00:00Z");
+    private static final Instant STALE = NOW.minusSeconds(23);
+    private static final int MEBIBYTE = 1 << 20;
 
     private static final String NO_FINDINGS = "";
 
@@ -79,7 +81,7 @@ class ClusterFindingsTest {
         return agent;
     }
 
-    private static ObjectNode sinceOneSecond(ObjectNode agent) {
+    private static ObjectNode justTransitioned(ObjectNode agent) {
         instanceOf(agent).put("since", NOW.minusSeconds(1).toString());
         return agent;
     }
@@ -105,7 +107,7 @@ class ClusterFindingsTest {
                         "two-masters"),
                 argumentSet(
                         "two masters during a take-over",
-                        cluster(master("a", 100), sinceOneSecond(master("b", 90))),
+                        cluster(master("a", 100), justTransitioned(master("b", 90))),
                         NO_FINDINGS),
                 argumentSet("no master", cluster(backup("a", 100), faulty("b", 90)), "no-master"),
                 argumentSet(
@@ -255,10 +257,10 @@ class ClusterFindingsTest {
             addresses.add("fe80::" + i % differentAddresses);
         }
 
-        assertThat(JsonCodec.write(Reports.cluster(cluster, NOW)).length()).isLessThan(1 << 20);
+        assertThat(JsonCodec.write(Reports.cluster(cluster, NOW)).length()).isLessThan(MEBIBYTE);
         assertThat(ClusterStatusText.format(Reports.cluster(cluster, NOW), Clock.systemUTC())
                         .length())
-                .isLessThan(2 << 20);
+                .isLessThan(2 * MEBIBYTE);
     }
 
     @Test
@@ -303,8 +305,8 @@ class ClusterFindingsTest {
 
     @Test
     void reportsMissingLeaderIfOnlyAStaleViewHasOne() throws Exception {
-        ClusterReport cluster = twoHosts(
-                "{\"enabled\": true, \"leader\": \"a\", \"observedAt\": \"" + NOW.minusSeconds(23) + "\"}", """
+        ClusterReport cluster =
+                twoHosts("{\"enabled\": true, \"leader\": \"a\", \"observedAt\": \"" + STALE + "\"}", """
                 {"status": {"node": "b", "swarm": {"enabled": true, "state": "NO_LEADER"},
                  "problems": [{"code": "swarm-no-leader", "severity": "error", "subject": "swarm", "text": "the Swarm has no leader"}]}}""");
         assertThat(ClusterStatusText.format(cluster, Clock.fixed(NOW, ZoneOffset.UTC)))
@@ -326,14 +328,23 @@ class ClusterFindingsTest {
                 .doesNotContain("managers that may fail");
     }
 
+    /** Returns the JSON of a Swarm as seen by a node that considers itself the leader. */
+    private static String viewOfLeader(String nodeId, boolean vrrpMaster, Instant observedAt) {
+        ObjectNode view = JSON.createObjectNode()
+                .put("enabled", true)
+                .put("master", vrrpMaster)
+                .put("nodeId", nodeId)
+                .put("leader", nodeId)
+                .put("observedAt", observedAt.toString());
+        view.putArray("managers").addObject().put("id", nodeId).put("leader", true);
+        return view.toString();
+    }
+
     @Test
     void ignoresLeadershipClaimFromStaleView() throws Exception {
-        String view = """
-                {"enabled": true, "master": %s, "nodeId": "%2$s", "leader": "%2$s", "observedAt": "%3$s",
-                 "managers": [{"id": "%2$s", "leader": true}]}""";
-        ClusterReport cluster = twoHosts(
-                view.formatted(true, "a", NOW.minusSeconds(24)),
-                "{\"status\": {\"node\": \"b\", \"swarm\": " + view.formatted(false, "b", NOW) + "}}");
+        String staleView = viewOfLeader("a", /* vrrpMaster= */ true, STALE);
+        String freshView = viewOfLeader("b", /* vrrpMaster= */ false, NOW);
+        ClusterReport cluster = twoHosts(staleView, "{\"status\": {\"node\": \"b\", \"swarm\": " + freshView + "}}");
         assertThat(ClusterStatusText.format(cluster, Clock.fixed(NOW, ZoneOffset.UTC)))
                 .contains("Swarm: leader b")
                 .doesNotContain("two-leaders");

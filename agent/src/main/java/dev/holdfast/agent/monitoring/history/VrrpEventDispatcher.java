@@ -30,8 +30,8 @@ import org.slf4j.LoggerFactory;
  * forwards transitions to the hooks, the history and healing. It runs on the VRRP event loop, so nothing here
  * may block.
  */
-public final class TransitionLog implements EngineListener {
-    private static final Logger LOG = LoggerFactory.getLogger(TransitionLog.class);
+public final class VrrpEventDispatcher implements EngineListener {
+    private static final Logger LOG = LoggerFactory.getLogger(VrrpEventDispatcher.class);
 
     private final Map<RouterId, VrrpState> states = new ConcurrentHashMap<>();
     private final Map<String, VrrpState> groups = new ConcurrentHashMap<>();
@@ -48,7 +48,7 @@ public final class TransitionLog implements EngineListener {
      * @param onTransition receives each transition of an instance or a sync group
      * @param onRivalGone is called when a competing MASTER has stepped down and this host remains MASTER
      */
-    public TransitionLog(
+    public VrrpEventDispatcher(
             Consumer<AddressMove> history,
             MasterStateTracker mastership,
             Trackers trackers,
@@ -111,7 +111,7 @@ public final class TransitionLog implements EngineListener {
             return "its service is not ready there";
         }
         return trackers.effectsOn(instance).stream()
-                .filter(TransitionLog::isFailing)
+                .filter(VrrpEventDispatcher::isFailing)
                 .map(TrackerEffect::tracker)
                 .map(tracker -> "the check " + tracker.name() + " fails"
                         + TextFormat.parenthesized(tracker.detail().orElse("")))
