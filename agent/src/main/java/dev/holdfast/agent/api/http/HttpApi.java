@@ -34,7 +34,7 @@ public final class HttpApi implements AutoCloseable {
     private static final Duration RETRY_INTERVAL = Duration.ofSeconds(5);
 
     private final InetSocketAddress listenAddress;
-    private final List<String> names;
+    private final List<String> extraHostNames;
     private final Map<String, PageCache> pages;
     private final ServerSentEvents streams;
     private final Duration retryInterval;
@@ -52,21 +52,22 @@ public final class HttpApi implements AutoCloseable {
     /**
      * Starts serving as soon as the address can be bound.
      *
-     * @param names DNS names to answer under, besides this host's own
+     * @param extraHostNames DNS names to answer under, besides this host's own
      */
-    public HttpApi(InetSocketAddress listenAddress, List<String> names, Pages pages, ServerSentEvents streams) {
-        this(listenAddress, names, pages, streams, RETRY_INTERVAL, OpenFileLimit::hasSpareDescriptors);
+    public HttpApi(
+            InetSocketAddress listenAddress, List<String> extraHostNames, Pages pages, ServerSentEvents streams) {
+        this(listenAddress, extraHostNames, pages, streams, RETRY_INTERVAL, OpenFileLimit::hasSpareDescriptors);
     }
 
     HttpApi(
             InetSocketAddress listenAddress,
-            List<String> names,
+            List<String> extraHostNames,
             Pages pages,
             ServerSentEvents streams,
             Duration retryInterval,
             BooleanSupplier hasSpareDescriptors) {
         this.listenAddress = listenAddress;
-        this.names = List.copyOf(names);
+        this.extraHostNames = List.copyOf(extraHostNames);
         this.streams = streams;
         this.retryInterval = retryInterval;
         this.hasSpareDescriptors = hasSpareDescriptors;
@@ -100,7 +101,7 @@ public final class HttpApi implements AutoCloseable {
         var _ = StatusPage.get();
         while (true) {
             // DHCP may name the host after the agent has started.
-            allowedHosts = AllowedHosts.ofThisHost(names);
+            allowedHosts = AllowedHosts.ofThisHost(extraHostNames);
             if (server == null) {
                 tryStartServing();
             } else if (!hasSpareDescriptors.getAsBoolean()) {
@@ -157,8 +158,9 @@ public final class HttpApi implements AutoCloseable {
     private void route(HttpRequest request, HttpExchange exchange) {
         Optional<String> path = parsePath(request);
         if (path.isEmpty()) {
+            boolean tooLarge = request.decoderResult().cause() instanceof TooLongFrameException;
             exchange.refuse(
-                    request.decoderResult().cause() instanceof TooLongFrameException ? 431 : 400,
+                    tooLarge ? 431 : 400,
                     "bad request: expected HTTP/1.1 and at most " + HttpExchange.MAX_REQUEST_BYTES + " bytes");
         } else if (!request.method().equals(HttpMethod.GET) && !request.method().equals(HttpMethod.HEAD)) {
             exchange.setHeader("Allow", "GET, HEAD");

@@ -76,7 +76,7 @@ record ProcessProbe(ProcessConfig config) implements Probe.Configured {
         String stat = read(process.resolve("stat")).orElse("");
         int open = stat.indexOf('(');
         int close = stat.lastIndexOf(')');
-        int stateIndex = close + 2;
+        int stateIndex = close + ") ".length();
         boolean wellFormed = open >= 0 && close > open && stateIndex < stat.length();
         if (!wellFormed || DEAD_STATES.indexOf(stat.charAt(stateIndex)) >= 0) {
             return Optional.empty();
@@ -93,24 +93,32 @@ record ProcessProbe(ProcessConfig config) implements Probe.Configured {
         if (name.isEmpty()) {
             return false;
         }
-        String expected = toLatin1(config.process().getFirst());
-        String truncatedName = expected.substring(0, Math.min(NAME_BYTES, expected.length()));
-        if (!config.fullCommand() && !name.get().equals(truncatedName)) {
+        String program = toLatin1(config.process().getFirst());
+        if (config.fullCommand()) {
+            List<String> argv = readCommandLine(process);
+            return argv.getFirst().equals(program) && argumentsMatch(argv);
+        }
+        String truncatedProgram = program.substring(0, Math.min(NAME_BYTES, program.length()));
+        if (!name.get().equals(truncatedProgram)) {
             return false;
         }
-        if (!config.fullCommand() && config.paramMatch() == ProcessConfig.ParamMatch.ANY) {
+        if (config.paramMatch() == ProcessConfig.ParamMatch.ANY) {
             return true;
         }
-        List<String> words = read(process.resolve("cmdline"))
-                .map(line -> List.of(line.split("\0", -1)))
-                .orElse(List.of(""));
-        // The line ends with a NUL, so the last part is not an argument.
-        List<String> actual = words.subList(0, Math.max(1, words.size() - 1));
-        return (!config.fullCommand() || actual.getFirst().equals(expected))
-                && paramsMatch(actual.subList(1, actual.size()));
+        List<String> argv = readCommandLine(process);
+        return argumentsMatch(argv);
     }
 
-    private boolean paramsMatch(List<String> actual) {
+    /** Returns the program and its arguments. The list has at least one word, which may be empty. */
+    private static List<String> readCommandLine(Path process) {
+        String line = read(process.resolve("cmdline")).orElse("");
+        List<String> words = List.of(line.split("\0", -1));
+        // The line ends with a NUL, so the last part is not an argument.
+        return words.subList(0, Math.max(1, words.size() - 1));
+    }
+
+    private boolean argumentsMatch(List<String> argv) {
+        List<String> actual = argv.subList(1, argv.size());
         List<String> expected =
                 config.process().stream().skip(1).map(ProcessProbe::toLatin1).toList();
         return switch (config.paramMatch()) {

@@ -110,11 +110,7 @@ final class AlertSender {
         http.setRequestProperty("Content-Type", "application/json");
         String body = switch (webhook.format()) {
             case JSON -> JsonCodec.writeVerbatim(message);
-            case SLACK ->
-                JsonCodec.writeVerbatim(new SlackPayload(message.titleAndText()
-                        .replace("&", "&amp;")
-                        .replace("<", "&lt;")
-                        .replace(">", "&gt;")));
+            case SLACK -> JsonCodec.writeVerbatim(new SlackPayload(escapeForSlack(message.titleAndText())));
             case NTFY -> {
                 http.setRequestProperty("Content-Type", "text/plain; charset=utf-8");
                 http.setRequestProperty("X-Title", message.title());
@@ -141,6 +137,10 @@ final class AlertSender {
         }
     }
 
+    private static String escapeForSlack(String text) {
+        return text.replace("&", "&amp;").replace("<", "&lt;").replace(">", "&gt;");
+    }
+
     private static HttpURLConnection open(URI url) throws IOException, GeneralSecurityException {
         HttpURLConnection http = (HttpURLConnection) url.toURL().openConnection(Proxy.NO_PROXY);
         http.setRequestMethod("POST");
@@ -164,23 +164,17 @@ final class AlertSender {
     private static Optional<DeliveryFailure> run(Program program, AlertMessage message, Duration timeout)
             throws InterruptedException {
         // mail(1) executes input lines that begin with a tilde, so such lines are indented.
-        ScriptRunner.Input input = new ScriptRunner.Input(
-                message.titleAndText().replace("\n~", "\n ~") + "\n",
-                Map.of(
-                        "HOLDFAST_KIND",
-                        message.kind().label(),
-                        "HOLDFAST_LEVEL",
-                        message.level().label(),
-                        "HOLDFAST_TITLE",
-                        message.title(),
-                        "HOLDFAST_TEXT",
-                        message.text(),
-                        "HOLDFAST_JSON",
-                        JsonCodec.writeVerbatim(message)));
+        String stdin = message.titleAndText().replace("\n~", "\n ~") + "\n";
+        Map<String, String> environment = Map.ofEntries(
+                Map.entry("HOLDFAST_KIND", message.kind().label()),
+                Map.entry("HOLDFAST_LEVEL", message.level().label()),
+                Map.entry("HOLDFAST_TITLE", message.title()),
+                Map.entry("HOLDFAST_TEXT", message.text()),
+                Map.entry("HOLDFAST_JSON", JsonCodec.writeVerbatim(message)));
         List<ScriptResult> results = new ArrayList<>();
         ScriptRunner.run(
                 program.command(),
-                input,
+                new ScriptRunner.Input(stdin, environment),
                 /* user= */ Optional.empty(),
                 program.writers(),
                 /* mayForce= */ false,

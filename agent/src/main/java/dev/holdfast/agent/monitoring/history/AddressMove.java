@@ -81,11 +81,7 @@ public record AddressMove(
                 : String.join(", ", vips);
         String key = "address/" + vips.getFirst();
         Duration age = Duration.ofNanos(now - first.nanos);
-        // IPv6 routers advertise from link-local addresses, so only another instance may reveal the host name.
-        Optional<String> peer = moves.stream()
-                .flatMap(move -> move.peerAddress.map(ip -> names.get(ip.toInetAddress())).stream())
-                .findFirst()
-                .or(() -> first.peerAddress.map(IpAddress::toString));
+        Optional<String> peer = findPeerName(moves, names).or(() -> first.peerAddress.map(IpAddress::toString));
         if (first.taken) {
             // Clients wait only if a known MASTER has stopped advertising. A planned hand-over leaves no gap.
             boolean failover = first.reason == TransitionReason.MASTER_DOWN && peer.isPresent();
@@ -95,6 +91,13 @@ public record AddressMove(
                     LocalEvent.Phase.ONE_OFF, Event.Kind.ADDRESS_MOVED, key, text, age, clientWait, Optional.empty()));
         }
         return first.toReleaseEvents(self, peer, vipText, key, age);
+    }
+
+    /** Searches all moves, because an IPv6 instance knows only its peer's link-local address, which has no name. */
+    private static Optional<String> findPeerName(List<AddressMove> moves, Map<InetAddress, String> names) {
+        return moves.stream()
+                .flatMap(move -> move.peerAddress.map(ip -> names.get(ip.toInetAddress())).stream())
+                .findFirst();
     }
 
     /** Returns up to two events: why this host gave up the addresses, and which host has them now. */

@@ -133,17 +133,17 @@ public final class ClusterStatusText {
                 .filter(agent -> agent.swarm()
                         .filter(swarm -> !swarm.is(SwarmState.INACTIVE))
                         .isPresent())
-                // False sorts before true.
-                .min(Comparator.comparing((Agent agent) -> hasUnreliableView(agent, now))
-                        .thenComparing(agent -> !agent.swarm().orElseThrow().master()));
+                // True sorts after false.
+                .max(Comparator.comparing((Agent agent) -> hasReliableView(agent, now))
+                        .thenComparing(agent -> agent.swarm().orElseThrow().master()));
     }
 
-    /** Returns whether the agent is on a worker, which knows no leader, or names a leader based on stale data. */
-    private static boolean hasUnreliableView(Agent agent, Instant now) {
+    private static boolean hasReliableView(Agent agent, Instant now) {
         SwarmReport swarm = agent.swarm().orElseThrow();
-        return swarm.is(SwarmState.WORKER)
-                || (swarm.membership().leader().isPresent()
-                        && agent.freshSwarm(now).isEmpty());
+        boolean namesStaleLeader =
+                swarm.membership().leader().isPresent() && agent.freshSwarm(now).isEmpty();
+        // A worker does not know the leader.
+        return !swarm.is(SwarmState.WORKER) && !namesStaleLeader;
     }
 
     private static String formatSwarm(Agent source, List<Agent> agents) {

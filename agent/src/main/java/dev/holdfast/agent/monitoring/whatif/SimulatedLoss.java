@@ -171,7 +171,9 @@ final class SimulatedLoss {
 
     private static List<String> findDuplicates(Stream<String> names) {
         Map<String, Long> counts = names.collect(Collectors.groupingBy(name -> name, Collectors.counting()));
-        return counts.keySet().stream().filter(name -> counts.get(name) > 1).toList();
+        return counts.keySet().stream()
+                .filter(name -> counts.getOrDefault(name, 0L) > 1)
+                .toList();
     }
 
     /** Returns the hosts' networks, keyed both by CIDR prefix and by the name of each interface on them. */

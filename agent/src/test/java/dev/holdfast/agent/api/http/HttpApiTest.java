@@ -118,17 +118,22 @@ class HttpApiTest {
         assertThat(page).contains("/api/v1/cluster", "/api/v1/status", "/metrics", "<main", "lang=\"en\"");
         assertThat(page)
                 .doesNotContain("innerHTML =", "insertAdjacentHTML", "document.write", "eval(", "style=", "onclick=\"");
-        assertThat(Pattern.compile("(?:src|href)=\"([^\"]*)\"")
-                        .matcher(page)
-                        .results()
-                        .map(found -> found.group(1)))
-                .allMatch(target -> target.startsWith("/"));
+        assertThat(linkTargets(page)).allMatch(target -> target.startsWith("/"));
         String policy = response.headers().firstValue("Content-Security-Policy").orElseThrow();
         assertThat(policy)
                 .contains("default-src 'none'", "connect-src 'self'", "frame-ancestors 'none'")
                 .contains("script-src '" + sha256(between(page, "<script>", "</script>")) + "'")
                 .contains("style-src '" + sha256(between(page, "<style>", "</style>")) + "'")
                 .doesNotContain("unsafe");
+    }
+
+    /** Returns the values of all src and href attributes. */
+    private static List<String> linkTargets(String html) {
+        return Pattern.compile("(?:src|href)=\"([^\"]*)\"")
+                .matcher(html)
+                .results()
+                .map(found -> found.group(1))
+                .toList();
     }
 
     private static String between(String text, String start, String end) {

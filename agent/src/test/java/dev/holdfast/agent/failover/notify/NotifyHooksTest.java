@@ -11,6 +11,7 @@ import dev.holdfast.agent.failover.notify.NotifyEvent.State;
 import dev.holdfast.config.NotifyConfig;
 import dev.holdfast.config.NotifyConfig.Hook;
 import dev.holdfast.config.script.UnsafeScriptPath.ScriptWritePolicy;
+import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
@@ -160,13 +161,15 @@ class NotifyHooksTest {
     @Test
     void runsProgramsOfHookDirectoryInNameOrder() throws Exception {
         Path directory = Files.createDirectory(folder.resolve("notify.d"));
-        // Only the first three may run. The others are hidden, backups, or not executable.
-        for (String name :
-                List.of("20-b.sh", "10-a", "30-c", ".hidden", "40-d~", "50-e.bak", "60-f.dpkg-old", "data")) {
-            Path program =
-                    Files.writeString(directory.resolve(name), "#!/bin/sh\necho \"" + name + " $*\" >>" + log + "\n");
-            program.toFile().setExecutable(!name.equals("data"));
+        for (String name : List.of("20-b.sh", "10-a", "30-c")) {
+            writeLoggingProgram(directory, name);
         }
+        // Hidden files, backups, files that are not executable, and subdirectories must be skipped.
+        for (String name : List.of(".hidden", "40-d~", "50-e.bak", "60-f.dpkg-old")) {
+            writeLoggingProgram(directory, name);
+        }
+        Path notExecutable = writeLoggingProgram(directory, "data");
+        Files.setPosixFilePermissions(notExecutable, PosixFilePermissions.fromString("rw-r--r--"));
         Files.createDirectory(directory.resolve("00-folder"));
         notifier.replaceHooks(
                 Map.of("VI_1", forEveryState(ConfigFixtures.hook(directory.toString(), "mine"), loggingHook("after"))));
@@ -184,9 +187,9 @@ class NotifyHooksTest {
     /** A FAULT hook must not be delayed by long work that the MASTER hook has started. */
     @Test
     void startsNextHookAfterMaxWaitWithoutKillingSlowOne() throws Exception {
-        Path gate = folder.resolve("gate");
+        Path finishMarker = folder.resolve("gate");
         Hook slow = ConfigFixtures.hook(shellCommand(
-                "while [ ! -e $1 ]; do sleep 0.02; done; echo late >>$2", gate.toString(), log.toString()));
+                "while [ ! -e $1 ]; do sleep 0.02; done; echo late >>$2", finishMarker.toString(), log.toString()));
         List<Hook> masterHooks = List.of(slow);
         List<Hook> faultHooks = List.of(loggingHook("now"));
         notifier.replaceHooks(
@@ -194,7 +197,7 @@ class NotifyHooksTest {
         notifier.onTransition(new NotifyEvent("VI_1", State.MASTER, 1));
         notifier.onTransition(new NotifyEvent("VI_1", State.FAULT, 2));
         await().until(() -> readOrEmpty(log).equals("now: \n"));
-        Files.createFile(gate);
+        Files.createFile(finishMarker);
         await().until(() -> readOrEmpty(log).endsWith("late\n"));
         assertThat(notifier.totals().failed()).isEmpty();
     }
@@ -222,15 +225,13 @@ class NotifyHooksTest {
         assumeTrue("root".equals(System.getProperty("user.name")), "the permission check applies only to root");
         Path directory = Files.createDirectory(folder.resolve("notify.d"));
         Files.setPosixFilePermissions(folder, PosixFilePermissions.fromString("rwxr-xr-x"));
-        for (String name : List.of("10-open", "20-safe")) {
-            Path program = Files.writeString(directory.resolve(name), "#!/bin/sh\necho " + name + " >>" + log + "\n");
-            Files.setPosixFilePermissions(
-                    program, PosixFilePermissions.fromString(name.equals("10-open") ? "rwxrwxrwx" : "rwxr-xr-x"));
-        }
+        writeLoggingProgram(directory, "20-safe");
+        Path worldWritable = writeLoggingProgram(directory, "10-open");
+        Files.setPosixFilePermissions(worldWritable, PosixFilePermissions.fromString("rwxrwxrwx"));
         notifier.replaceHooks(Map.of("VI_1", forEveryState(ConfigFixtures.hook(directory.toString()))));
         notifier.onTransition(new NotifyEvent("VI_1", State.MASTER, 1));
         notifier.close(TIMEOUT);
-        assertThat(readOrEmpty(log)).isEqualTo("20-safe\n");
+        assertThat(readOrEmpty(log)).isEqualTo("20-safe INSTANCE VI_1 MASTER 1\n");
         assertThat(notifier.totals().failed()).containsEntry("VI_1", 1L);
     }
 
@@ -326,6 +327,13 @@ class NotifyHooksTest {
 
     private static NotifyConfig forEveryState(Hook... hooks) {
         return ConfigFixtures.hooks(List.of(hooks), List.of(), List.of(), List.of(), List.of());
+    }
+
+    /** Creates an executable script that appends its name and its arguments to the log. */
+    private Path writeLoggingProgram(Path directory, String name) throws IOException {
+        Path program =
+                Files.writeString(directory.resolve(name), "#!/bin/sh\necho \"" + name + " $*\" >>" + log + "\n");
+        return Files.setPosixFilePermissions(program, PosixFilePermissions.fromString("rwxr-xr-x"));
     }
 
     /** Returns a hook that appends the mark and its arguments to the log. */

@@ -19,6 +19,7 @@ import dev.holdfast.config.TrackerConfig.ScriptConfig;
 import dev.holdfast.config.TrackerKind;
 import dev.holdfast.config.VrrpConfig;
 import dev.holdfast.config.script.Command;
+import dev.holdfast.vrrp.engine.spec.InstanceSpec;
 import dev.holdfast.vrrp.engine.status.LinkState;
 import dev.holdfast.vrrp.policy.EffectivePriority;
 import dev.holdfast.vrrp.policy.RiseFall;
@@ -44,6 +45,9 @@ import org.junit.jupiter.params.provider.CsvSource;
  * single result.
  */
 class TrackersTest {
+    private static final InstanceSpec VI_1 = spec("VI_1", /* virtualRouterId= */ 51, /* priority= */ 100);
+    private static final InstanceSpec VI_2 = spec("VI_2", /* virtualRouterId= */ 52, /* priority= */ 100);
+
     @TempDir
     private Path folder;
 
@@ -96,10 +100,7 @@ class TrackersTest {
 
     @Test
     void ignoresTrackerAddedByReloadUntilFirstResult() {
-        trackers.apply(ConfigFixtures.vrrp(
-                List.of(new InstanceConfig(
-                        spec("VI_1", 51, 100), ConfigFixtures.track(List.of(), List.of()), NotifyConfig.EMPTY)),
-                List.of()));
+        trackers.apply(ConfigFixtures.vrrp(List.of(trackingInterfaces(VI_1, List.of())), List.of()));
         awaitPriority(priority(100));
         trackers.apply(config(script("slow", "/bin/sleep", "600"), unweighted("slow")));
         assertThat(priorities).containsEntry("VI_1", priority(100));
@@ -171,14 +172,8 @@ class TrackersTest {
     @Test
     void faultsWhileInterfaceIsMissingOrWithoutCarrier() {
         trackers.linkChanged("eth1", LinkState.UP);
-        InstanceConfig missing = new InstanceConfig(
-                spec("VI_1", 51, 100),
-                ConfigFixtures.track(List.of(), List.of(unweighted("nowhere0"))),
-                NotifyConfig.EMPTY);
-        InstanceConfig present = new InstanceConfig(
-                spec("VI_2", 52, 100),
-                ConfigFixtures.track(List.of(), List.of(unweighted("eth1"))),
-                NotifyConfig.EMPTY);
+        InstanceConfig missing = trackingInterfaces(VI_1, List.of(unweighted("nowhere0")));
+        InstanceConfig present = trackingInterfaces(VI_2, List.of(unweighted("eth1")));
         trackers.apply(ConfigFixtures.vrrp(List.of(missing, present), List.of()));
         awaitPriority(faultFrom("interface nowhere0"));
         await().until(() -> trackers.effectsOn("VI_2").getFirst().tracker().state() == RiseFall.State.UP);
@@ -256,19 +251,23 @@ class TrackersTest {
 
     @Test
     void doesNotRunUnreferencedScript() {
-        Path starts = folder.resolve("starts");
-        Path other = folder.resolve("other");
+        Path unusedRuns = folder.resolve("starts");
+        Path trackedRuns = folder.resolve("other");
         trackers.apply(ConfigFixtures.vrrp(
-                List.of(instance(spec("VI_1", 51, 100), unweighted("tracked"))),
+                List.of(instance(VI_1, unweighted("tracked"))),
                 List.of(
-                        script("tracked", "/bin/sh", "-c", "echo run >>" + other),
-                        script("unused", "/bin/sh", "-c", "echo run >>" + starts))));
-        await().until(() -> readOrEmpty(other).lines().count() >= 3);
-        assertThat(starts).doesNotExist();
+                        script("tracked", "/bin/sh", "-c", "echo run >>" + trackedRuns),
+                        script("unused", "/bin/sh", "-c", "echo run >>" + unusedRuns))));
+        await().until(() -> readOrEmpty(trackedRuns).lines().count() >= 3);
+        assertThat(unusedRuns).doesNotExist();
     }
 
     private static VrrpConfig config(ScriptConfig script, TrackerReference tracked) {
-        return ConfigFixtures.vrrp(List.of(instance(spec("VI_1", 51, 100), tracked)), List.of(script));
+        return ConfigFixtures.vrrp(List.of(instance(VI_1, tracked)), List.of(script));
+    }
+
+    private static InstanceConfig trackingInterfaces(InstanceSpec spec, List<TrackerReference> interfaces) {
+        return new InstanceConfig(spec, ConfigFixtures.track(List.of(), interfaces), NotifyConfig.EMPTY);
     }
 
     private static ScriptConfig fileCheck(String name, Path file) {

@@ -47,8 +47,14 @@ class WhatIfTest {
 
     @BeforeEach
     void createCluster() throws Exception {
-        for (int i = 1; i <= 3; i++) {
-            cluster.withArrayProperty("agents").add(new ObjectMapper().readTree("""
+        addAgent("a", /* lastOctet= */ 1, "MASTER", /* priority= */ 100);
+        addAgent("b", /* lastOctet= */ 2, "BACKUP", /* priority= */ 90);
+        addAgent("c", /* lastOctet= */ 3, "BACKUP", /* priority= */ 80);
+        addService("web", /* constraints= */ List.of(), NO_RESOURCES, "id-a", "id-c");
+    }
+
+    private void addAgent(String name, int lastOctet, String vrrpState, int priority) throws Exception {
+        String json = """
                     {"address": "10.0.0.%1$d", "status": {"node": "%2$s",
                      "interfaces": {"eth0": ["10.0.0.%1$d/24"], "eth1": ["10.0.1.%1$d/24"]},
                      "instances": [{"name": "VI_1", "state": "%3$s", "interface": "eth0", "version": 2, "preempt": true, "trackInterface": true, "downTimerAdverts": 3,
@@ -59,10 +65,8 @@ class WhatIfTest {
                        {"id": "id-a", "hostname": "pi", "endpoint": "10.0.1.1:2377", "reachability": "reachable", "leader": true},
                        {"id": "id-b", "hostname": "pi", "endpoint": "10.0.1.2:2377", "reachability": "reachable"},
                        {"id": "id-c", "hostname": "pi", "endpoint": "10.0.1.3:2377", "reachability": "reachable"}]}}}
-                    """.formatted(
-                                    i, HOSTS.get(i - 1), i == 1 ? "MASTER" : "BACKUP", 110 - 10 * i)));
-        }
-        addService("web", List.of(), NO_RESOURCES, "id-a", "id-c");
+                    """.formatted(lastOctet, name, vrrpState, priority);
+        cluster.withArrayProperty("agents").add(new ObjectMapper().readTree(json));
     }
 
     private void addService(String name, List<String> constraints, Placements.Resources reserved, String... nodes) {
@@ -190,7 +194,7 @@ class WhatIfTest {
     }
 
     @Test
-    void warnsThatForecastMayBeWrongDuringSplitBrain() {
+    void warnsThatForecastMayBeWrongWhileAdvertsAreRefused() {
         assertThat(text(lose("a"))).doesNotContain("may be wrong");
         cluster.withArray("/agents/0/status/problems").addObject().put("code", "adverts-refused");
 
