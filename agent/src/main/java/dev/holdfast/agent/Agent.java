@@ -57,7 +57,7 @@ import dev.holdfast.config.report.ConfigException;
 import dev.holdfast.config.report.ConfigFault;
 import dev.holdfast.config.report.ConfigWarning;
 import dev.holdfast.swarm.api.Peers;
-import dev.holdfast.swarm.core.force.HealerSelection;
+import dev.holdfast.swarm.core.force.MastershipAdvice;
 import dev.holdfast.swarm.core.gate.Gate;
 import dev.holdfast.swarm.core.peer.Member;
 import dev.holdfast.swarm.core.peer.MemberList;
@@ -561,7 +561,7 @@ public final class Agent {
         return swarm.healer()
                 .map(Reconciler::world)
                 .filter(world ->
-                        HealerSelection.canLeaveHealingToOthers(world, Gate.isObserveOnly(Action.FORCE, world)))
+                        MastershipAdvice.canLeaveHealingToOthers(world, Gate.isObserveOnly(Action.FORCE, world)))
                 .isPresent();
     }
 
@@ -574,7 +574,7 @@ public final class Agent {
     private boolean shouldNotPreempt() {
         return swarm.healer()
                 .map(Reconciler::world)
-                .filter(HealerSelection::shouldNotPreempt)
+                .filter(MastershipAdvice::shouldNotPreempt)
                 .isPresent();
     }
 

@@ -2,7 +2,7 @@ package dev.holdfast.agent.api.commands;
 
 import dev.holdfast.swarm.core.cluster.SwarmSnapshot;
 import dev.holdfast.swarm.core.cluster.SwarmState;
-import dev.holdfast.swarm.core.force.ForceEvidence;
+import dev.holdfast.swarm.core.force.ManagerProbes;
 import dev.holdfast.swarm.core.plan.Operation;
 import dev.holdfast.swarm.core.plan.Plan;
 import dev.holdfast.swarm.core.plan.Result;
@@ -20,7 +20,7 @@ public final class HealNow {
     private HealNow() {}
 
     /** Another Swarm manager, and whether it is reachable. */
-    public record OtherManager(String name, ForceEvidence.Liveness liveness) {}
+    public record OtherManager(String name, ManagerProbes.Liveness liveness) {}
 
     /** A condition that blocks automatic healing, but that the operator's request overrides. */
     public record OverriddenCondition(String reason, String text) {}
@@ -60,7 +60,7 @@ public final class HealNow {
                     plan.explanation(),
                     world.membership().others().stream()
                             .map(manager ->
-                                    new OtherManager(manager.displayName(), ForceEvidence.livenessOf(manager, world)))
+                                    new OtherManager(manager.displayName(), ManagerProbes.livenessOf(manager, world)))
                             .toList(),
                     preview.overridden().stream()
                             .map(condition -> new OverriddenCondition(condition.reasonLabel(), condition.explanation()))

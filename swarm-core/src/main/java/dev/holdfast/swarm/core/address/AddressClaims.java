@@ -9,13 +9,10 @@ import dev.holdfast.swarm.core.peer.AddressReport.Claim;
 import dev.holdfast.swarm.core.peer.AddressReport.ElectionRole;
 import dev.holdfast.swarm.core.peer.AddressReport.Kind;
 import dev.holdfast.swarm.core.peer.AddressReport.Router;
-import dev.holdfast.swarm.core.peer.AgentReport;
 import dev.holdfast.swarm.core.peer.PeerRequest;
 import dev.holdfast.swarm.core.time.Timed;
 import dev.holdfast.swarm.core.time.Timestamp;
-import dev.holdfast.swarm.core.world.KnownPeers;
 import dev.holdfast.swarm.core.world.Observation;
-import dev.holdfast.swarm.core.world.PollRequest;
 import dev.holdfast.swarm.core.world.Query;
 import dev.holdfast.swarm.core.world.World;
 import java.net.InetAddress;
@@ -34,6 +31,9 @@ import java.util.stream.Stream;
  * Works out, for one round of {@link AddressPolicy}, which local containers claim a virtual address and how
  * ready they are. A container claims an address with the label {@code holdfast.address}. If several services
  * claim the same address, one of them is chosen as the owner, and only the owner's containers count.
+ *
+ * <p>A {@link Router} is this host's VRRP instance for one address; its role is {@code HOLDER} while it is MASTER. An
+ * owner is a {@code Timed<String>}: the service's name, and the time at which it last had a container.
  */
 final class AddressClaims {
     /** The owner name that all containers outside a Swarm share; see {@link Claim#competitorKey}. */
@@ -45,25 +45,8 @@ final class AddressClaims {
      */
     private static final Duration OWNER_GRACE_PERIOD = Duration.ofSeconds(30);
 
-    /** Docker's events trigger a poll on every change, so this interval only covers missed events. */
-    private static final Duration IDLE_POLL_INTERVAL = Duration.ofSeconds(40);
-
     /** How long after the end of the event stream an unanswered request counts as a restart of Docker. */
     private static final Duration RESPONSE_TIMEOUT = Duration.ofMillis(1500);
-
-    private static final Duration RETRY_INTERVAL = Duration.ofSeconds(5);
-
-    /**
-     * Poll interval while tasks are changing. A task on an overlay network gets its stop signal two seconds after
-     * the leader has decided to stop it, and Docker emits no event for that decision.
-     */
-    private static final Duration FAST_POLL_INTERVAL = Duration.ofMillis(400);
-
-    /** How long fast polling lasts after an event, which may arrive before the API shows the change. */
-    private static final Duration FAST_POLL_WINDOW = Duration.ofSeconds(3);
-
-    /** Limits fast polling during a service update, because an update that is stuck never ends. */
-    private static final Duration MAX_UPDATE_DURATION = Duration.ofMinutes(15);
 
     private final World world;
     /** The reports of the other reachable agents, by name. */
@@ -73,7 +56,7 @@ final class AddressClaims {
 
     private final boolean dockerResponds;
     /** The ids of the tasks that are about to stop, according to the leader's task list or a peer's warning. */
-    private final Set<String> stoppingTasks = new HashSet<>();
+    private final Set<String> stoppingTaskIds = new HashSet<>();
 
     AddressClaims(World world, Map<String, AddressReport> peers) {
         this.world = world;
@@ -81,11 +64,11 @@ final class AddressClaims {
         Optional<List<Claimant>> listed = world.successfulResult(new Query.ListClaimants());
         this.containers = listed.orElse(world.addressTracking().containers());
         this.dockerResponds = listed.isPresent() && !isRestarting(world);
-        findStoppingTasks(world).forEach(task -> stoppingTasks.add(task.id()));
+        findStoppingTasks(world).forEach(task -> stoppingTaskIds.add(task.id()));
         for (Timed<Observation.PeerRequested> received :
                 world.responsibilities().peerRequests()) {
             if (received.value().request() instanceof PeerRequest.TasksEnd(List<String> tasks)) {
-                stoppingTasks.addAll(tasks);
+                stoppingTaskIds.addAll(tasks);
             }
         }
     }
@@ -106,74 +89,13 @@ final class AddressClaims {
         return noResponseSince && eventStreamEnd.hasReachedAge(RESPONSE_TIMEOUT, world.now());
     }
 
-    /** Returns the queries that keep the claims current, and the messages that warn peers of stopping tasks. */
-    static List<PollRequest> pollRequests(World world) {
-        boolean nothingClaimable =
-                world.addressTracking().routers().stream().allMatch(router -> router.kind() == Kind.CONFIGURED);
-        if (nothingClaimable) {
-            return List.of(new PollRequest(new Query.ListClaimants(), IDLE_POLL_INTERVAL));
-        }
-        List<PollRequest> requests = new ArrayList<>();
-        requests.add(new PollRequest(new Query.ListClaimants(), containerPollInterval(world)));
-        if (mayBeStoppingTasks(world)) {
-            world.queryResults().get(new Query.ListServices()).ifPresent(lastResult -> {
-                // Listing a large Swarm is slow, so the interval grows with the duration of the last request.
-                Duration latency = lastResult.receivedAt().since(lastResult.requestedAt());
-                requests.add(new PollRequest(new Query.ListServices(), FAST_POLL_INTERVAL.plus(latency)));
-            });
-        }
-        requests.addAll(stopNotifications(world));
-        return List.copyOf(requests);
-    }
-
-    private static Duration containerPollInterval(World world) {
-        if (hasRecentEvent(world, Query.EventType.CONTAINER, FAST_POLL_WINDOW)) {
-            return FAST_POLL_INTERVAL;
-        }
-        return world.successfulResult(new Query.ListClaimants()).isEmpty() ? RETRY_INTERVAL : IDLE_POLL_INTERVAL;
-    }
-
-    /** Returns whether the leader may be about to stop tasks of a service that claims an address. */
-    private static boolean mayBeStoppingTasks(World world) {
-        boolean recentEvent = hasRecentEvent(world, Query.EventType.SERVICE, FAST_POLL_WINDOW)
-                || hasRecentEvent(world, Query.EventType.NODE, FAST_POLL_WINDOW);
-        boolean recentUpdate = hasRecentEvent(world, Query.EventType.SERVICE, MAX_UPDATE_DURATION);
-        return services(world)
-                .filter(service -> service.addressLabel().isPresent())
-                .anyMatch(service -> recentEvent || (service.updating() && recentUpdate));
-    }
-
-    /** Returns a message for each peer whose tasks are about to stop, because a worker cannot list tasks itself. */
-    private static List<PollRequest> stopNotifications(World world) {
-        List<PollRequest> requests = new ArrayList<>();
-        List<SwarmTask> stoppingTasks = findStoppingTasks(world);
-        for (AgentReport agent : world.peerReports(KnownPeers.PRESENCE_TIMEOUT)) {
-            List<String> taskIds = stoppingTasks.stream()
-                    .filter(task -> task.nodeId().equals(agent.nodeId()))
-                    .map(SwarmTask::id)
-                    .sorted()
-                    .limit(AddressReport.MAX_ADDRESSES)
-                    .toList();
-            if (!taskIds.isEmpty()) {
-                requests.add(new PollRequest(
-                        new Query.AskPeer(agent.agent(), new PeerRequest.TasksEnd(taskIds)), RETRY_INTERVAL));
-            }
-        }
-        return requests;
-    }
-
-    static boolean hasRecentEvent(World world, Query.EventType type, Duration within) {
-        Timestamp eventTime = world.queryResults().lastEvents().get(type);
-        return eventTime != null && eventTime.isYoungerThan(within, world.now());
-    }
-
     /** Returns the Swarm's services. The stream is empty unless this node is a manager with a leader. */
     static Stream<SwarmService> services(World world) {
         return world.workload().stream().flatMap(workload -> workload.services().stream());
     }
 
     /** Returns the running tasks that claim an address and that the leader has decided to stop. */
-    private static List<SwarmTask> findStoppingTasks(World world) {
+    static List<SwarmTask> findStoppingTasks(World world) {
         Set<String> claimingServiceIds = services(world)
                 .filter(service -> service.addressLabel().isPresent())
                 .map(SwarmService::id)
@@ -215,7 +137,7 @@ final class AddressClaims {
             return Claimant.State.MISBOUND;
         }
         boolean stopping = !dockerResponds
-                || container.taskId().filter(stoppingTasks::contains).isPresent();
+                || container.taskId().filter(stoppingTaskIds::contains).isPresent();
         return stopping ? container.state().cappedAt(Claimant.State.STOPPING) : container.state();
     }
 
@@ -224,6 +146,7 @@ final class AddressClaims {
             // Containers may not claim an address that only comes from the configuration file.
             return Stream.empty();
         }
+        // A label that a container inherits from its image is not a claim.
         return containers.stream()
                 .filter(container -> Claimant.parseAddresses(container.label()).contains(router.address()))
                 .filter(container -> !container.inherited() && container.state() != Claimant.State.DOWN)
@@ -256,7 +179,8 @@ final class AddressClaims {
             if (claims.stream().anyMatch(claim -> claim.competitorKey().equals(owner.value()))) {
                 return Optional.of(Timed.at(world.now(), owner.value()));
             }
-            if (owner.receivedAt().isYoungerThan(OWNER_GRACE_PERIOD, world.now())) {
+            Timestamp lastHadContainer = owner.receivedAt();
+            if (lastHadContainer.isYoungerThan(OWNER_GRACE_PERIOD, world.now())) {
                 return previousOwner;
             }
         }

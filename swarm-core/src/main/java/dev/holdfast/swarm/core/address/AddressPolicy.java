@@ -47,7 +47,8 @@ import java.util.stream.Collectors;
  * </ul>
  *
  * <p>A {@code CONFIGURED} address comes from the configuration file, a {@code SERVICE} address exists only for
- * containers to claim, and a {@code SHARED} address is both.
+ * containers to claim, and a {@code SHARED} address is both. A {@link Router} is this host's VRRP instance for one
+ * address. Its role is {@code HOLDER} while it is MASTER, and {@code OUT} while it takes no part in the election.
  */
 public final class AddressPolicy {
     /**
@@ -78,23 +79,23 @@ public final class AddressPolicy {
 
     /** Returns this host's rating for each address, and the report to send to its peers. */
     public static AddressTracking evaluate(World world) {
-        return areRoutersKnown(world) ? new AddressPolicy(world).evaluate() : world.addressTracking();
+        return isAgentRegistered(world) ? new AddressPolicy(world).evaluate() : world.addressTracking();
     }
 
     /** Returns whether the agent has registered its name and its VRRP routers, which it does shortly after it starts. */
-    private static boolean areRoutersKnown(World world) {
+    private static boolean isAgentRegistered(World world) {
         return !world.addressTracking().agentName().isEmpty();
     }
 
     /** Returns the queries whose results {@link #evaluate} depends on. */
     public static List<PollRequest> pollRequests(World world) {
-        if (!areRoutersKnown(world)) {
+        if (!isAgentRegistered(world)) {
             return List.of();
         }
-        List<PollRequest> requests = new ArrayList<>(AddressClaims.pollRequests(world));
+        List<PollRequest> requests = new ArrayList<>(ClaimPolling.pollRequests(world));
         PortRanking.pollRequest(world, peerReports(world)).ifPresent(requests::add);
         // The track.swarm check changes state after a number of polls, so faster polling detects a drain sooner.
-        if (AddressClaims.hasRecentEvent(world, Query.EventType.NODE, FAST_POLL_WINDOW)) {
+        if (ClaimPolling.hasRecentEvent(world, Query.EventType.NODE, FAST_POLL_WINDOW)) {
             requests.add(new PollRequest(new Query.PollDocker(), FAST_POLL_INTERVAL));
         }
         return List.copyOf(requests);
@@ -114,20 +115,20 @@ public final class AddressPolicy {
 
     private AddressTracking evaluate() {
         AddressTracking previous = world.addressTracking();
-        Map<String, Assessment> ratings = new HashMap<>();
+        Map<String, Assessment> assessments = new HashMap<>();
         List<Claim> localClaims = new ArrayList<>();
         for (Router router : previous.routers()) {
-            Assessment previousRating = previous.assessments().getOrDefault(router.address(), initialRating());
-            Optional<Timed<String>> owner = claims.chooseOwner(router, previousRating.owner());
+            Assessment previousAssessment = previous.assessments().getOrDefault(router.address(), initialAssessment());
+            Optional<Timed<String>> owner = claims.chooseOwner(router, previousAssessment.owner());
             localClaims.addAll(claims.localClaims(router, owner));
-            ratings.put(router.address(), rate(router, owner, previousRating));
+            assessments.put(router.address(), assess(router, owner, previousAssessment));
         }
         return new AddressTracking(
                 previous.agentName(),
                 previous.routers(),
                 claims.containers(),
                 ports.clusterPorts(),
-                Map.copyOf(ratings),
+                Map.copyOf(assessments),
                 new AddressReport(
                         previous.routers(),
                         localClaims,
@@ -135,7 +136,7 @@ public final class AddressPolicy {
                         ports.localProbeResults()));
     }
 
-    private Assessment initialRating() {
+    private Assessment initialAssessment() {
         return new Assessment(
                 Fitness.UNPROVEN,
                 /* explanation= */ "",
@@ -152,30 +153,34 @@ public final class AddressPolicy {
      */
     private record Verdict(Fitness fitness, String explanation, boolean handOver) {}
 
-    private Assessment rate(Router router, Optional<Timed<String>> owner, Assessment previousRating) {
+    /** Rates this host, and adds the state that the next round needs. The owner is the service that has the address. */
+    private Assessment assess(Router router, Optional<Timed<String>> owner, Assessment previousAssessment) {
         List<Claim> ownerClaims =
                 claims.localClaims(router, owner).stream().filter(Claim::owns).toList();
         State state = AddressReport.bestState(ownerClaims.stream());
         List<Integer> claimedPorts =
                 AddressReport.limitPorts(ownerClaims.stream().flatMap(claim -> claim.ports().stream()));
         Optional<List<Integer>> relevantPorts = owner.isPresent() ? Optional.of(claimedPorts) : ports.clusterPorts();
-        PortStatus portStatus = ports.compareWithPeers(router, relevantPorts, state, previousRating.portStatus());
-        Verdict verdict = rateByContainers(router, state, claimedPorts, owner, previousRating)
+        PortStatus portStatus = ports.compareWithPeers(router, relevantPorts, state, previousAssessment.portStatus());
+        Verdict verdict = rateByContainers(router, state, claimedPorts, owner, previousAssessment)
                 .or(() -> rateByOverlay(router))
                 .orElseGet(() -> rateByPorts(router, portStatus));
-        Timestamp now = world.now();
-        boolean fitnessChanged = verdict.fitness() != previousRating.fitness();
-        boolean handedOverRecently = previousRating.lastHandOver().isPresent()
-                && previousRating.lastHandOver().get().isYoungerThan(HAND_OVER_INTERVAL, now);
         // The agent starts a hand-over whenever lastHandOver changes.
-        boolean handsOver =
-                verdict.handOver() && router.role() == ElectionRole.HOLDER && (fitnessChanged || !handedOverRecently);
-        return new Assessment(
-                verdict.fitness(),
-                verdict.explanation(),
-                handsOver ? Optional.of(now) : previousRating.lastHandOver(),
-                owner,
-                portStatus);
+        Optional<Timestamp> lastHandOver = previousAssessment.lastHandOver();
+        if (isHandOverDue(router, verdict, previousAssessment)) {
+            lastHandOver = Optional.of(world.now());
+        }
+        return new Assessment(verdict.fitness(), verdict.explanation(), lastHandOver, owner, portStatus);
+    }
+
+    private boolean isHandOverDue(Router router, Verdict verdict, Assessment previous) {
+        if (!verdict.handOver() || router.role() != ElectionRole.HOLDER) {
+            return false;
+        }
+        boolean fitnessChanged = verdict.fitness() != previous.fitness();
+        boolean handedOverRecently = previous.lastHandOver().isPresent()
+                && previous.lastHandOver().get().isYoungerThan(HAND_OVER_INTERVAL, world.now());
+        return fitnessChanged || !handedOverRecently;
     }
 
     /**
@@ -187,36 +192,35 @@ public final class AddressPolicy {
             State state,
             List<Integer> claimedPorts,
             Optional<Timed<String>> owner,
-            Assessment previousRating) {
+            Assessment previousAssessment) {
         if (router.kind() == Kind.CONFIGURED || state == State.READY) {
             return Optional.empty();
         }
         // A SHARED address is also configured, so it must keep a MASTER even if no container runs.
-        if (router.kind() != Kind.SHARED) {
-            // Missing reports do not prove that no successor exists. So the host offers the address once, when
-            // it stops being fit, and leaves it to VRRP to find one.
-            boolean wasFit = previousRating.fitness() == Fitness.FIT;
-            Verdict lastResort = new Verdict(Fitness.OUTDONE, describe(state), /* handOver= */ wasFit);
-            if (state == State.DOWN) {
-                if (awaitsReplacement(router, owner)) {
-                    return Optional.of(lastResort);
-                }
-                return Optional.of(new Verdict(Fitness.UNFIT, describe(state), /* handOver= */ false));
-            }
-            if (peers.isEmpty()) {
-                return Optional.of(lastResort);
-            }
+        boolean needsContainer = router.kind() != Kind.SHARED;
+        if (needsContainer && state == State.DOWN && !awaitsReplacement(router, owner)) {
+            return Optional.of(new Verdict(Fitness.UNFIT, describe(state), /* handOver= */ false));
         }
-        boolean betterElsewhere = peers.values().stream()
-                .anyMatch(peer -> peer.claimStateFor(router.address()).isBetterThan(state)
-                        && peer.roleFor(router.address()).isCandidate()
-                        && !ports.hasBetterPortsThan(peer, router, claimedPorts));
+        if (needsContainer && (state == State.DOWN || peers.isEmpty())) {
+            // No successor is known, but a host whose reports are missing may be one. So this host offers the address
+            // once, when it stops being fit, and leaves it to VRRP to find a successor.
+            boolean wasFit = previousAssessment.fitness() == Fitness.FIT;
+            return Optional.of(new Verdict(Fitness.OUTDONE, describe(state), /* handOver= */ wasFit));
+        }
         // Right after the agent starts, the state is DOWN only because Docker has not been asked yet.
         boolean containersQueried = world.result(new Query.ListClaimants()).isPresent();
-        if (betterElsewhere && containersQueried) {
+        if (hasBetterPeer(router, state, claimedPorts) && containersQueried) {
             return Optional.of(new Verdict(Fitness.OUTDONE, describe(state), /* handOver= */ true));
         }
         return Optional.empty();
+    }
+
+    /** Returns whether a peer that could take the address has a better container, and ports that are no worse. */
+    private boolean hasBetterPeer(Router router, State localState, List<Integer> claimedPorts) {
+        return peers.values().stream()
+                .anyMatch(peer -> peer.claimStateFor(router.address()).isBetterThan(localState)
+                        && peer.roleFor(router.address()).isCandidate()
+                        && !ports.hasBetterPortsThan(peer, router, claimedPorts));
     }
 
     /**
@@ -227,13 +231,17 @@ public final class AddressPolicy {
      */
     private Optional<Verdict> rateByOverlay(Router router) {
         List<Integer> clusterPorts = ports.clusterPorts().orElse(List.of());
-        return RejoinGossipRule.findHealerMissingFromGossip(world)
-                .map(AgentReport::serving)
-                .filter(_ -> router.kind() == Kind.CONFIGURED && !clusterPorts.isEmpty())
-                .filter(healer -> healer.roleFor(router.address()) != ElectionRole.OUT
-                        && !ports.hasBetterPortsThan(healer, router, clusterPorts))
-                .map(_ -> new Verdict(
-                        Fitness.OUTDONE, "a heal has cut it off from the overlay networks", /* handOver= */ true));
+        Optional<AgentReport> healer = RejoinGossipRule.findHealerMissingFromGossip(world);
+        if (healer.isEmpty() || router.kind() != Kind.CONFIGURED || clusterPorts.isEmpty()) {
+            return Optional.empty();
+        }
+        AddressReport healerReport = healer.get().serving();
+        if (healerReport.roleFor(router.address()) == ElectionRole.OUT
+                || ports.hasBetterPortsThan(healerReport, router, clusterPorts)) {
+            return Optional.empty();
+        }
+        return Optional.of(
+                new Verdict(Fitness.OUTDONE, "a heal has cut it off from the overlay networks", /* handOver= */ true));
     }
 
     /** Returns whether this MASTER has just lost its container, and no other host could take the address. */
@@ -261,7 +269,8 @@ public final class AddressPolicy {
                     .map(port -> "port " + port)
                     .collect(Collectors.joining(", "));
             boolean stillWorse = portStatus.comparison() == PortComparison.BEHIND;
-            return new Verdict(Fitness.OUTDONE, "the other hosts get no answer at " + portList, stillWorse);
+            return new Verdict(
+                    Fitness.OUTDONE, "the other hosts get no answer at " + portList, /* handOver= */ stillWorse);
         }
         if (portStatus.proven() || router.kind() == Kind.SERVICE) {
             return new Verdict(Fitness.FIT, "it can serve", /* handOver= */ false);

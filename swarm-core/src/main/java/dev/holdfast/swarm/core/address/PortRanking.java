@@ -46,13 +46,13 @@ final class PortRanking {
      * How long this host must be worse than a peer before its rating drops. The delay exceeds the time for which
      * probes can disagree about a service that has stopped on all hosts.
      */
-    private static final Duration FALL_DELAY = Duration.ofMillis(1500);
+    private static final Duration DOWNGRADE_DELAY = Duration.ofMillis(1500);
 
     /**
      * How long the ports must answer before the rating recovers, so that a crash loop does not make the address
      * flap.
      */
-    private static final Duration RISE_DELAY = Duration.ofSeconds(30);
+    private static final Duration RECOVERY_DELAY = Duration.ofSeconds(30);
 
     /** How long this host waits for probe results before it assumes that no peer probes it. */
     private static final Duration PROBE_RESULT_TIMEOUT = Duration.ofSeconds(15);
@@ -100,9 +100,11 @@ final class PortRanking {
                 .map(AddressTracking.Assessment::portStatus)
                 .anyMatch(status -> status.comparison() == PortComparison.BEHIND
                         && status.missingPorts().isEmpty());
-        return Optional.of(probeQuery(world, peers))
-                .filter(query -> !query.hosts().isEmpty())
-                .map(query -> new PollRequest(query, aboutToBeDowngraded ? FAST_PROBE_INTERVAL : PROBE_INTERVAL));
+        Query.ProbePublishedPorts query = probeQuery(world, peers);
+        if (query.hosts().isEmpty()) {
+            return Optional.empty();
+        }
+        return Optional.of(new PollRequest(query, aboutToBeDowngraded ? FAST_PROBE_INTERVAL : PROBE_INTERVAL));
     }
 
     /** Builds the probe of the peers that follow this host in alphabetical order, wrapping around at the end. */
@@ -160,33 +162,53 @@ final class PortRanking {
             return initialState(now);
         }
         List<Integer> relevantPorts = ports.orElse(List.of());
-        ProbedPorts local = probedPortsAt(router.hostAddress());
-        SortedSet<Integer> missingPorts = new TreeSet<>();
-        boolean fullyProbed = ports.isPresent() && local.covers(relevantPorts);
-        boolean betterThanMaster = false;
-        for (AddressReport peer : peers.values()) {
-            ElectionRole role = peer.roleFor(router.address());
-            ProbedPorts remote = probedPortsAt(peer.hostAddress(router.address()));
-            if (role.isCandidate() && remote.isBetterThan(local, relevantPorts)) {
-                missingPorts.addAll(remote.advantagesOver(local, relevantPorts));
-            }
-            if (role == ElectionRole.HOLDER) {
-                fullyProbed &= remote.covers(relevantPorts);
-                betterThanMaster |= local.isBetterThan(remote, relevantPorts)
-                        || state.isBetterThan(peer.claimStateFor(router.address()));
-            }
-        }
-        // Without peers or without a Swarm, no probe result will ever arrive, so there is no point in waiting.
-        boolean neverInSwarm = world.docker().lastPoll().isPresent()
-                && !world.persistentState().everInSwarm();
-        boolean nothingToCompare = world.peers().channelDisabled() || (ports.isEmpty() && neverInSwarm);
+        List<Integer> missingPorts = findMissingPorts(router, relevantPorts);
+        boolean fullyProbed = ports.isPresent() && areThisHostAndMastersProbed(router, relevantPorts);
         PortComparison latest = PortComparison.UNKNOWN;
         if (!missingPorts.isEmpty()) {
             latest = PortComparison.BEHIND;
-        } else if (fullyProbed || nothingToCompare) {
+        } else if (fullyProbed || expectsNoProbes(ports)) {
             latest = PortComparison.LEVEL;
         }
-        return debounce(latest, List.copyOf(missingPorts), betterThanMaster, previous);
+        return debounce(latest, missingPorts, isBetterThanMaster(router, relevantPorts, state), previous);
+    }
+
+    /** Returns the ports that are closed on this host, but open on a better peer that could take the address. */
+    private List<Integer> findMissingPorts(Router router, List<Integer> ports) {
+        ProbedPorts local = probedPortsAt(router.hostAddress());
+        SortedSet<Integer> missingPorts = new TreeSet<>();
+        for (AddressReport peer : peers.values()) {
+            ProbedPorts remote = probedPortsAt(peer.hostAddress(router.address()));
+            if (peer.roleFor(router.address()).isCandidate() && remote.isBetterThan(local, ports)) {
+                missingPorts.addAll(remote.advantagesOver(local, ports));
+            }
+        }
+        return List.copyOf(missingPorts);
+    }
+
+    private boolean areThisHostAndMastersProbed(Router router, List<Integer> ports) {
+        return probedPortsAt(router.hostAddress()).covers(ports)
+                && otherMasters(router)
+                        .map(master -> probedPortsAt(master.hostAddress(router.address())))
+                        .allMatch(probed -> probed.covers(ports));
+    }
+
+    private boolean isBetterThanMaster(Router router, List<Integer> ports, Claimant.State containerState) {
+        return otherMasters(router)
+                .anyMatch(master -> hasBetterPortsThan(master, router, ports)
+                        || containerState.isBetterThan(master.claimStateFor(router.address())));
+    }
+
+    /** Returns the peers that are VRRP MASTER for the router's address; normally at most one. */
+    private Stream<AddressReport> otherMasters(Router router) {
+        return peers.values().stream().filter(peer -> peer.roleFor(router.address()) == ElectionRole.HOLDER);
+    }
+
+    /** Returns whether no probe result will ever arrive, because this host has no peers, or no ports and no Swarm. */
+    private boolean expectsNoProbes(Optional<List<Integer>> ports) {
+        boolean neverInSwarm = world.docker().lastPoll().isPresent()
+                && !world.persistentState().everInSwarm();
+        return world.peers().channelDisabled() || (ports.isEmpty() && neverInSwarm);
     }
 
     /** Keeps the previous outcome until the latest comparison has been stable for long enough. */
@@ -195,9 +217,9 @@ final class PortRanking {
         Timestamp now = world.now();
         Timestamp since = latest == previous.comparison() ? previous.since() : now;
         Duration delay = switch (latest) {
-            case BEHIND -> FALL_DELAY;
+            case BEHIND -> DOWNGRADE_DELAY;
             // There is no delay after a start, or if waiting would leave the address with a worse MASTER.
-            case LEVEL -> previous.proven() && !betterThanMaster ? RISE_DELAY : Duration.ZERO;
+            case LEVEL -> previous.proven() && !betterThanMaster ? RECOVERY_DELAY : Duration.ZERO;
             case UNKNOWN -> PROBE_RESULT_TIMEOUT;
         };
         boolean stable = since.hasReachedAge(delay, now);

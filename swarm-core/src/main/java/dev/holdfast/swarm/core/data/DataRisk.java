@@ -24,6 +24,7 @@ public record DataRisk(TaskMap.Service service, List<String> dataHosts, Kind kin
         PINNABLE("is not tied to its data"),
         SEVERAL_DATA_HOSTS("has replicas with their own data on several hosts"),
         HOST_NAME_UNUSABLE("runs on a host whose name is not unique, or unfit for a constraint"),
+        /** Assigned only by {@link DataSafety#checkForce}, which also knows where the service runs now. */
         MOVING("was just being moved, so it is not known where its newest data is");
 
         private final String text;
@@ -53,12 +54,7 @@ public record DataRisk(TaskMap.Service service, List<String> dataHosts, Kind kin
         if (!spec.localData() || !hasMovableReplicas || spec.isPinned() || hasNeverRun) {
             return false;
         }
-        // If the data hosts are down, the operator can choose to run the service without its data, by removing the pin
-        // or by labelling the data as abandoned. A new pin would undo that choice.
-        boolean releasedByOperator = spec.isPinReleased() || dataHosts.stream().allMatch(spec::isDataAbandonedOn);
-        boolean dataHostsLost = taskMap.nodes().values().stream()
-                .noneMatch(node -> node.downSince().isEmpty() && dataHosts.contains(node.host()));
-        if (releasedByOperator && dataHostsLost) {
+        if (hasOperatorGivenUpData(spec, dataHosts, taskMap)) {
             return false;
         }
         // A pin that contradicts the user's own constraints would leave the service no node to run on.
@@ -67,6 +63,17 @@ public record DataRisk(TaskMap.Service service, List<String> dataHosts, Kind kin
         }
         return taskMap.nodes().keySet().stream()
                 .anyMatch(node -> service.isAllowedOn(node) && lacksData(service, node, taskMap));
+    }
+
+    /**
+     * Returns whether the data hosts are down and the operator has chosen to run the service without its data, by
+     * removing the pin or with the label {@code holdfast.abandon}. A new pin would undo that choice.
+     */
+    private static boolean hasOperatorGivenUpData(SwarmService spec, List<String> dataHosts, TaskMap taskMap) {
+        boolean releasedByOperator = spec.isPinReleased() || dataHosts.stream().allMatch(spec::isDataAbandonedOn);
+        boolean dataHostsLost = taskMap.nodes().values().stream()
+                .noneMatch(node -> node.downSince().isEmpty() && dataHosts.contains(node.host()));
+        return releasedByOperator && dataHostsLost;
     }
 
     /** Returns whether a task that Swarm moves to the node would not find its own data there. */
@@ -99,7 +106,8 @@ public record DataRisk(TaskMap.Service service, List<String> dataHosts, Kind kin
             return Kind.SEVERAL_DATA_HOSTS;
         }
         // The task map uses the node ID in place of a host name that is ambiguous or unsafe.
-        return taskMap.nodes().containsKey(dataHosts.getFirst()) ? Kind.HOST_NAME_UNUSABLE : Kind.PINNABLE;
+        boolean isNodeId = taskMap.nodes().containsKey(dataHosts.getFirst());
+        return isNodeId ? Kind.HOST_NAME_UNUSABLE : Kind.PINNABLE;
     }
 
     /** Returns whether the service's own constraints are known to rule out the host. */

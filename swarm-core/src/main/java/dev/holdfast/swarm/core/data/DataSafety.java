@@ -23,9 +23,9 @@ import java.util.stream.Stream;
  * task that an action stops may be restarted on another host with an empty volume. A pin, which is a temporary
  * placement constraint, prevents that.
  *
- * <p>The gate and the rules call these checks before they act. Each check returns empty if the action is safe,
- * a {@link Plan.Act} with the pins that must be added first, or a {@link Plan.Refuse} if no pin can protect the
- * data.
+ * <p>The agent runs these checks before it acts. Each check returns empty if the action is safe, a {@link Plan.Act}
+ * with the pins that must be added first, or a {@link Plan.Refuse} if no pin can protect the data. A force is {@code
+ * docker swarm init --force-new-cluster}; its pins can only be added afterwards, when there is a leader again.
  *
  * <p>One-shot services (restart policy {@code none}) need a pin only when Holdfast starts them, because Swarm never
  * replaces their tasks.
@@ -70,15 +70,17 @@ public final class DataSafety {
         TaskMap taskMap = world.persistentState().taskMap();
         List<DataRisk> risks = DataRisk.findAll(taskMap);
         if (proposed.action().risks().contains(Action.Risk.STARTS_TASKS)) {
-            Predicate<DataRisk> isBeingStarted = risk -> risk.spec().id().equals(proposed.subject());
-            return refuseOrPin(risks, /* mustBePinnable= */ isBeingStarted, /* toPin= */ isBeingStarted, taskMap);
+            List<DataRisk> beingStarted = risks.stream()
+                    .filter(risk -> risk.spec().id().equals(proposed.subject()))
+                    .toList();
+            return refuseOrPin(/* mustBePinnable= */ beingStarted, /* toPin= */ beingStarted, taskMap);
         }
         return pinBeforeStoppingTasks(proposed, risks, world);
     }
 
     /**
      * Pins the services that may move when the action stops the tasks of the drained nodes, or else of this node. It
-     * never refuses: that would block the recovery after a force, which has already stopped or abandoned these tasks.
+     * never refuses: that would block the recovery after a force, which has already stopped or lost these tasks.
      */
     private static Optional<Plan> pinBeforeStoppingTasks(Plan.Act proposed, List<DataRisk> risks, World world) {
         TaskMap taskMap = world.persistentState().taskMap();
@@ -102,11 +104,15 @@ public final class DataSafety {
         TaskMap taskMap = world.persistentState().taskMap();
         TaskMap.Node node = taskMap.nodes().get(nodeId);
         // The tasks of a lost node are replaced whether it leaves or not.
-        boolean keepsTasks = node != null && node.downSince().isEmpty();
-        Predicate<DataRisk> isStoppedByLeave =
-                risk -> keepsTasks && risk.service().runningOn().contains(nodeId);
-        Predicate<DataRisk> needsPin = risk -> !risk.spec().oneShot() && hasDataOn(risk, nodeId, taskMap);
-        return refuseOrPin(DataRisk.findAll(taskMap), isStoppedByLeave, needsPin, taskMap);
+        boolean nodeIsUp = node != null && node.downSince().isEmpty();
+        List<DataRisk> risks = DataRisk.findAll(taskMap);
+        List<DataRisk> stoppedByLeave = risks.stream()
+                .filter(risk -> nodeIsUp && risk.service().runningOn().contains(nodeId))
+                .toList();
+        List<DataRisk> withDataOnNode = risks.stream()
+                .filter(risk -> !risk.spec().oneShot() && hasDataOn(risk, nodeId, taskMap))
+                .toList();
+        return refuseOrPin(/* mustBePinnable= */ stoppedByLeave, /* toPin= */ withDataOnNode, taskMap);
     }
 
     private static boolean hasDataOn(DataRisk risk, String nodeId, TaskMap taskMap) {
@@ -114,13 +120,15 @@ public final class DataSafety {
     }
 
     /**
-     * Refuses if no pin can protect a service that {@code mustBePinnable}. Otherwise pins the services in
+     * Refuses if no pin can protect a service in {@code mustBePinnable}. Otherwise pins the services in
      * {@code toPin}.
      */
-    private static Optional<Plan> refuseOrPin(
-            List<DataRisk> risks, Predicate<DataRisk> mustBePinnable, Predicate<DataRisk> toPin, TaskMap taskMap) {
-        return refuseIfUnpinnable(risks.stream().filter(mustBePinnable), ". To allow it: ")
-                .or(() -> planPins(pinsFor(risks.stream().filter(toPin), taskMap)));
+    private static Optional<Plan> refuseOrPin(List<DataRisk> mustBePinnable, List<DataRisk> toPin, TaskMap taskMap) {
+        Optional<Plan> refusal = refuseIfUnpinnable(mustBePinnable.stream(), ". To allow it: ");
+        if (refusal.isPresent()) {
+            return refusal;
+        }
+        return planPins(pinsFor(toPin.stream(), taskMap));
     }
 
     /** Returns the plan that adds the given pins, unless the list is empty. */
@@ -163,9 +171,9 @@ public final class DataSafety {
         Stream<String> running = survivors.runningServicesByNode().entrySet().stream()
                 .filter(node -> node.getValue().contains(risk.spec().id()))
                 .map(Map.Entry::getKey);
-        return !Stream.concat(running, risk.service().startingOn().stream())
+        return Stream.concat(running, risk.service().startingOn().stream())
                 .map(taskMap::hostOf)
-                .allMatch(risk.dataHosts()::contains);
+                .anyMatch(host -> !risk.dataHosts().contains(host));
     }
 
     /** Returns the pins to add right after a force. Services that cannot be pinned are skipped. */

@@ -55,11 +55,12 @@ public record Outage(
 
     /** Returns the IDs of the unreachable nodes, or an empty set if this agent does not know the nodes. */
     public static Set<String> lostNodes(World world) {
+        Optional<SurvivingNodes> survivors = SurvivingNodes.of(world);
         Set<String> lost = new TreeSet<>();
-        SurvivingNodes.of(world).ifPresent(survivors -> {
+        if (survivors.isPresent()) {
             lost.addAll(world.persistentState().taskMap().nodes().keySet());
-            lost.removeAll(survivors.nodeIds());
-        });
+            lost.removeAll(survivors.get().nodeIds());
+        }
         return lost;
     }
 
@@ -121,8 +122,8 @@ public record Outage(
 
     /**
      * Returns a test for whether a service has a running task. That is so if an agent reports the service now, or
-     * did so within the hold time (so that one lost report triggers no force), or if the service last ran on a node
-     * that is alive but reports no services.
+     * did so within {@code swarm.heal.hold} (so that one lost report triggers no force), or if the service last ran on
+     * a node that is alive but reports no services.
      */
     private static Predicate<TaskMap.Service> stillRuns(World world, SurvivingNodes survivors) {
         String localNodeId = world.persistentState().taskMap().nodeId();
@@ -132,9 +133,12 @@ public record Outage(
         Set<String> nodesWithoutReport = new HashSet<>(survivors.reachableNodeIds());
         nodesWithoutReport.removeAll(survivors.runningServicesByNode().keySet());
         for (AgentReport report : world.peerReports(KnownPeers.PRESENCE_TIMEOUT)) {
-            report.containers()
-                    .runningServices()
-                    .ifPresentOrElse(reportedServices::addAll, () -> nodesWithoutReport.add(report.nodeId()));
+            Optional<Set<String>> services = report.containers().runningServices();
+            if (services.isPresent()) {
+                reportedServices.addAll(services.get());
+            } else {
+                nodesWithoutReport.add(report.nodeId());
+            }
         }
         return service -> reportedServices.contains(service.spec().id())
                 || world.transientState().signsOfLife().isAlive(service.spec().id(), world)
@@ -160,14 +164,18 @@ public record Outage(
             }
             Optional<TaskMap.Node> node = Optional.ofNullable(
                     world.persistentState().taskMap().nodes().get(manager.id()));
-            Optional<String> recentDrain = node.flatMap(TaskMap.Node::drainedSince)
+            boolean recentlyDrained = node.flatMap(TaskMap.Node::drainedSince)
                     .filter(drainedAt -> world.now().wall().isBefore(drainedAt.plus(RECENT_DRAIN)))
-                    .map(_ -> "was drained");
+                    .isPresent();
             Optional<String> announcedOutage = world.peers()
                     .findByManager(manager)
                     .flatMap(peer -> peer.describePlannedOutage(leaderLostAt, world.now()));
             String name = node.map(TaskMap.Node::address).orElse(manager.id());
-            recentDrain.or(() -> announcedOutage).ifPresent(reason -> expected.add(name + " " + reason));
+            if (recentlyDrained) {
+                expected.add(name + " was drained");
+            } else if (announcedOutage.isPresent()) {
+                expected.add(name + " " + announcedOutage.get());
+            }
         }
         return expected.stream().sorted().toList();
     }

@@ -26,7 +26,8 @@ import java.util.stream.Stream;
 /**
  * Produces the {@link Finding}s about virtual addresses that follow services: addresses that no container
  * serves, published ports that do not answer, and mistakes in the {@code holdfast.address} label with which a
- * container claims an address.
+ * container claims an address. Only addresses that the operator has allowed ({@code holdfast address allow}) can be
+ * claimed.
  */
 public final class AddressFindings {
     /** How long a port must be unreachable before it is reported. Every replacement of a task causes a short gap. */
@@ -78,6 +79,7 @@ public final class AddressFindings {
         // A newly started agent has not yet received the claims of the other hosts.
         boolean agentJustStarted =
                 world.transientState().startedAt().isYoungerThan(KnownPeers.PRESENCE_TIMEOUT, world.now());
+        // The states below UNHEALTHY: stopping, published on another address, or down.
         boolean noContainerCanServe = State.UNHEALTHY.isBetterThan(bestState);
         if (bestState == State.UNHEALTHY) {
             findings.add(new Finding(
@@ -113,16 +115,19 @@ public final class AddressFindings {
                             "sudo holdfast address remove " + router.address(),
                             "sudo holdfast address allow " + router.address() + "   # on " + host)));
         }
-        return Stream.ofNullable(local.assessments().get(router.address()))
-                .filter(assessment -> hasLastingPortFailure(assessment.portStatus(), world))
-                .filter(assessment -> isExpectedToServe(router, assessment, world))
-                .map(assessment -> new Finding(
-                        FindingCode.PORTS_UNREACHABLE,
-                        host,
-                        host + " leaves " + router.address() + " to another host: " + assessment.explanation() + ".",
-                        List.of(
-                                "docker ps   # on " + host + ": does the task run?",
-                                "sysctl net.ipv4.ip_forward   # must be 1; also check the firewall")));
+        AddressTracking.Assessment assessment = local.assessments().get(router.address());
+        if (assessment == null
+                || !hasLastingPortFailure(assessment.portStatus(), world)
+                || !isExpectedToServe(router, assessment, world)) {
+            return Stream.empty();
+        }
+        return Stream.of(new Finding(
+                FindingCode.PORTS_UNREACHABLE,
+                host,
+                host + " leaves " + router.address() + " to another host: " + assessment.explanation() + ".",
+                List.of(
+                        "docker ps   # on " + host + ": does the task run?",
+                        "sysctl net.ipv4.ip_forward   # must be 1; also check the firewall")));
     }
 
     private static boolean hasLastingPortFailure(AddressTracking.PortStatus ports, World world) {
@@ -139,9 +144,10 @@ public final class AddressFindings {
             return world.addressTracking().report().claimStateFor(router.address()) == State.READY;
         }
         // Constraints may keep a global service off this node on purpose. Only a manager can read them.
-        return !world.docker().is(SwarmState.WORKER)
-                && !assessment.portStatus().missingPorts().stream()
-                        .allMatch(port -> isExcludedByConstraints(port, world));
+        if (world.docker().is(SwarmState.WORKER)) {
+            return false;
+        }
+        return assessment.portStatus().missingPorts().stream().anyMatch(port -> !isExcludedByConstraints(port, world));
     }
 
     /** Returns whether services publish the port in host mode, but none of them may run on this node. */
@@ -182,6 +188,7 @@ public final class AddressFindings {
             return Optional.empty();
         }
         String port = missingPort.map(String::valueOf).orElse("PORT");
+        String problem = missingPort.isPresent() ? "port " + port + " is not" : "no port is";
         String remedy = "Under ports, write { target: TARGET, published: " + port + ", mode: host }";
         boolean isStandaloneContainer = container.taskId().isEmpty();
         if (isStandaloneContainer) {
@@ -191,9 +198,7 @@ public final class AddressFindings {
                 FindingCode.ADDRESS_NOT_PUBLISHED,
                 container.service(),
                 "Clients can't reach " + container.service() + " on " + host + " at " + address + ": "
-                        + missingPort
-                                .map(number -> "port " + number + " is not")
-                                .orElse("no port is")
+                        + problem
                         + " published there.",
                 List.of(remedy)));
     }
@@ -223,14 +228,14 @@ public final class AddressFindings {
         String name = service.name();
         if (service.addressLabel().isEmpty()) {
             // The containers have no address label. Check whether it was put on the service by mistake.
-            return Stream.ofNullable(service.labels().get(Claimant.LABEL))
-                    .map(
-                            _ -> new Finding(
-                                    FindingCode.ADDRESS_LABEL_MISPLACED,
-                                    name,
-                                    name + " has holdfast.address under deploy.labels, where workers can't see it.",
-                                    List.of(
-                                            "Move it to labels, beside image. With docker service create, use --container-label.")));
+            if (service.labels().get(Claimant.LABEL) == null) {
+                return Stream.empty();
+            }
+            return Stream.of(new Finding(
+                    FindingCode.ADDRESS_LABEL_MISPLACED,
+                    name,
+                    name + " has holdfast.address under deploy.labels, where workers can't see it.",
+                    List.of("Move it to labels, beside image. With docker service create, use --container-label.")));
         }
         List<String> ingressPortRemedies = service.ports().stream()
                 .filter(SwarmService.PublishedPort::ingress)

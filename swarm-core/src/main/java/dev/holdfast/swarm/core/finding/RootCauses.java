@@ -124,12 +124,11 @@ public final class RootCauses {
             // A manual --force-new-cluster is listed under the damage that it has done.
             new Link(Set.of(CHANGES_DROPPED, QUORUM_OVERRULED), Match.ALWAYS, FORCED_BY_OTHERS),
             new Link(Set.of(FORCED_BY_OTHERS), Match.ALWAYS, NO_MANAGER_MAY_FAIL),
-            // Services. NOT_WHOLE means that tasks are missing; UNREACHED, that clients cannot reach running tasks.
+            // Services.
             new Link(Set.of(NETWORK_BROKEN), Match.ALWAYS, SERVICE_UNREACHED, REPAIR_REFUSED),
             new Link(Set.of(SERVICES_DEGRADED), Match.SAME_SUBJECT, SERVICE_UNREACHED),
             new Link(Set.of(SERVICE_UNREACHED), Match.ALWAYS, REPAIR_REFUSED),
-            // Addresses. PORTS_UNREACHABLE means that a host gives up an address because its published ports do not
-            // answer.
+            // Addresses.
             new Link(Set.of(SERVICES_DEGRADED), Match.ALWAYS, PORTS_UNREACHABLE),
             new Link(Set.of(SERVICE_UNREACHED), Match.ALWAYS, PORTS_UNREACHABLE),
             new Link(Set.of(ADDRESS_NOT_SERVED), Match.ALWAYS, ADDRESS_LABEL_MISPLACED),
@@ -169,14 +168,20 @@ public final class RootCauses {
     private static Map<Finding, Finding> findDirectCauses(List<Finding> findings) {
         Map<Finding, Finding> causeByEffect = new HashMap<>();
         for (Finding effect : findings) {
-            possibleCauses(effect, findings)
-                    // Skip a cause that would close a cycle.
-                    .filter(cause -> !findRoot(cause, causeByEffect).equals(effect))
-                    .findFirst()
-                    .ifPresent(cause -> causeByEffect.put(effect, cause));
+            Optional<Finding> cause = possibleCauses(effect, findings)
+                    .filter(candidate -> !wouldCloseCycle(candidate, effect, causeByEffect))
+                    .findFirst();
+            if (cause.isPresent()) {
+                causeByEffect.put(effect, cause.get());
+            }
         }
         return causeByEffect;
     }
+
+    private static boolean wouldCloseCycle(Finding cause, Finding effect, Map<Finding, Finding> causeByEffect) {
+        return findRoot(cause, causeByEffect).equals(effect);
+    }
+
     /** Attaches the effects to their cause, and removes the remedies that would mislead the operator. */
     private static Finding attachEffects(Finding cause, List<Finding> effects) {
         if (cause.code() == TWO_LEADERS) {
@@ -184,15 +189,16 @@ public final class RootCauses {
             return cause.withEffects(
                     effects.stream().map(effect -> effect.withRemedy(List.of())).toList());
         }
-        // Bringing the lost hosts back resolves all effects, so that remedy replaces the others.
-        return Stream.concat(Stream.of(cause), effects.stream())
+        Optional<Finding> lostHost = Stream.concat(Stream.of(cause), effects.stream())
                 .filter(finding -> finding.code() == HOST_UNREACHABLE)
-                .findFirst()
-                .map(lostHost -> cause.withRemedy(lostHost.remedy())
-                        .withEffects(effects.stream()
-                                .map(RootCauses::dropRedundantRemedy)
-                                .toList()))
-                .orElseGet(() -> cause.withEffects(effects));
+                .findFirst();
+        if (lostHost.isEmpty()) {
+            return cause.withEffects(effects);
+        }
+        // Bringing the lost hosts back resolves all effects, so that remedy replaces the others.
+        List<Finding> trimmedEffects =
+                effects.stream().map(RootCauses::dropRedundantRemedy).toList();
+        return cause.withRemedy(lostHost.get().remedy()).withEffects(trimmedEffects);
     }
 
     /** Removes the remedy of an effect, unless the operator needs it when the lost hosts cannot be brought back. */

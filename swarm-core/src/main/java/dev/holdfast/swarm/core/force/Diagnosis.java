@@ -16,8 +16,7 @@ import java.util.Optional;
 /**
  * A problem of this Swarm node that needs a manual repair, with the shell commands for the operator. Neither
  * waiting nor {@code docker swarm init --force-new-cluster} alone fixes such a problem. A diagnosis appears in
- * the status and the log, and keeps this host from healing. In the names of the reasons, COPY is the Raft state on
- * disk, and ENGINE is Docker.
+ * the status and the log, and keeps this host from healing.
  *
  * @param reason the kind of problem
  * @param detail text to append to the reason; may be empty
@@ -130,10 +129,10 @@ public record Diagnosis(Reason reason, String detail, List<String> steps) {
      * a newer state, and only as the last resort force here.
      */
     private static List<String> renewCertificateSteps(NodeFacts facts) {
-        String folder = facts.dataFolder() + "/swarm";
+        String swarmFolder = facts.dataFolder() + "/swarm";
         List<String> steps = new ArrayList<>();
         // Without a valid certificate Docker does not report the node's role, and the saved role may be stale.
-        steps.add("ls " + folder
+        steps.add("ls " + swarmFolder
                 + "/raft   # if it is missing or empty, this is a worker: skip the other steps; run docker swarm leave --force,"
                 + " and the command that docker swarm join-token worker prints on a manager");
         if (facts.agentWithLeader().isPresent()) {
@@ -146,11 +145,12 @@ public record Diagnosis(Reason reason, String detail, List<String> steps) {
                             + ": that manager runs, and its copy may be newer. Heal there, then run holdfast heal status here again");
             return steps;
         }
-        steps.addAll(forceWithNewCertificateSteps(facts, folder));
+        steps.addAll(forceWithNewCertificateSteps(facts, swarmFolder));
         return steps;
     }
 
-    private static List<String> forceWithNewCertificateSteps(NodeFacts facts, String folder) {
+    /** Returns the steps that back up the Swarm folder, force a new cluster here, and rejoin the other managers. */
+    private static List<String> forceWithNewCertificateSteps(NodeFacts facts, String swarmFolder) {
         List<String> steps = new ArrayList<>();
         boolean alone = isOnlyManager(facts);
         String others = facts.otherManagers().isEmpty()
@@ -163,8 +163,8 @@ public record Diagnosis(Reason reason, String detail, List<String> steps) {
         }
         steps.addAll(List.of(
                 STOP_DOCKER + (alone ? "" : "   # from here on only on one manager, the one that ran last"),
-                "cp -a " + folder + " " + folder + ".before",
-                "rm " + folder + "/docker-state.json",
+                "cp -a " + swarmFolder + " " + swarmFolder + ".before",
+                "rm " + swarmFolder + "/docker-state.json",
                 START_DOCKER,
                 "docker swarm init --force-new-cluster --advertise-addr " + addressOrPlaceholder(facts)
                         + "   # add --listen-addr, --data-path-addr and --data-path-port if this node had them"));
@@ -185,17 +185,18 @@ public record Diagnosis(Reason reason, String detail, List<String> steps) {
     }
 
     private static List<String> replaceRaftStateSteps(NodeFacts facts) {
-        String folder = facts.dataFolder() + "/swarm";
+        String swarmFolder = facts.dataFolder() + "/swarm";
         if (isOnlyManager(facts)) {
             return List.of(
                     STOP_DOCKER,
-                    "mv " + folder + " " + folder + ".damaged-$(date +%s)",
-                    "cp -a BACKUP/swarm " + folder + "   # the newest that you have",
+                    "mv " + swarmFolder + " " + swarmFolder + ".damaged-$(date +%s)",
+                    "cp -a BACKUP/swarm " + swarmFolder + "   # the newest that you have",
                     START_DOCKER);
         }
         // The host must join as a new node. With its old certificate and an empty Raft log, Docker panics.
         return rejoinSteps(
-                facts, List.of(STOP_DOCKER, "mv " + folder + " " + folder + ".damaged-$(date +%s)", START_DOCKER));
+                facts,
+                List.of(STOP_DOCKER, "mv " + swarmFolder + " " + swarmFolder + ".damaged-$(date +%s)", START_DOCKER));
     }
 
     private static Diagnosis raftStateOutdated(NodeFacts facts) {
@@ -232,8 +233,8 @@ public record Diagnosis(Reason reason, String detail, List<String> steps) {
     private static List<String> rejoinSteps(NodeFacts facts, List<String> leaveSteps) {
         String onManager = "   # on " + facts.agentWithLeader().orElse("a manager where docker node ls answers");
         List<String> steps = new ArrayList<>();
-        String ifAlone =
-                facts.self().isEmpty() ? ". If there is no other manager, skip all steps and restore a backup" : "";
+        boolean mayBeOnlyManager = facts.self().isEmpty();
+        String ifAlone = mayBeOnlyManager ? ". If there is no other manager, skip all steps and restore a backup" : "";
         steps.add("docker node demote " + idOrPlaceholder(facts) + onManager + "; if this fails after a force, continue"
                 + ifAlone);
         steps.addAll(leaveSteps);

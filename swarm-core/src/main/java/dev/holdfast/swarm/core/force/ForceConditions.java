@@ -1,30 +1,17 @@
 package dev.holdfast.swarm.core.force;
 
-import dev.holdfast.swarm.core.cluster.AdvertiseAddress;
-import dev.holdfast.swarm.core.cluster.DaemonInfo;
-import dev.holdfast.swarm.core.cluster.Endpoint;
-import dev.holdfast.swarm.core.cluster.ForceRequest;
-import dev.holdfast.swarm.core.cluster.Manager;
-import dev.holdfast.swarm.core.cluster.TaskContainer;
 import dev.holdfast.swarm.core.config.Witness;
-import dev.holdfast.swarm.core.data.DataSafety;
 import dev.holdfast.swarm.core.data.Outage;
-import dev.holdfast.swarm.core.peer.StateVersion;
-import dev.holdfast.swarm.core.plan.Operation;
 import dev.holdfast.swarm.core.plan.Plan;
 import dev.holdfast.swarm.core.reason.Reason;
-import dev.holdfast.swarm.core.services.StoppedTasks;
 import dev.holdfast.swarm.core.world.Observation;
 import dev.holdfast.swarm.core.world.OperatorRequest;
 import dev.holdfast.swarm.core.world.Query;
 import dev.holdfast.swarm.core.world.World;
-import java.net.InetAddress;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
-import java.util.function.Predicate;
 import java.util.stream.Collectors;
-import java.util.stream.Stream;
 
 /**
  * Decides whether this host may force, that is, run {@code docker swarm init --force-new-cluster}. A force is
@@ -74,7 +61,7 @@ public final class ForceConditions {
                 return objection.get();
             }
         }
-        return planForce(world, Reason.QUORUM_LOST, describeEvidence(world));
+        return ForcePlanner.plan(world, Reason.QUORUM_LOST, describeEvidence(world));
     }
 
     /**
@@ -86,14 +73,16 @@ public final class ForceConditions {
         String overridden =
                 findOverriddenObjections(world).stream().map(Plan::reasonLabel).collect(Collectors.joining(", "));
         String detail = describeEvidence(world) + (overridden.isEmpty() ? "" : "; overruled: " + overridden);
-        return objections(conditions, world, condition -> !(condition instanceof OverridableCondition))
-                .findFirst()
-                .orElseGet(() -> planForce(world, Reason.OPERATOR_REQUEST, detail));
-    }
-
-    private static Stream<Plan> objections(
-            List<ForceCondition> conditions, World world, Predicate<ForceCondition> selector) {
-        return conditions.stream().filter(selector).flatMap(condition -> condition.findObjection(world).stream());
+        for (ForceCondition condition : conditions) {
+            if (condition instanceof OverridableCondition) {
+                continue;
+            }
+            Optional<Plan> objection = condition.findObjection(world);
+            if (objection.isPresent()) {
+                return objection.get();
+            }
+        }
+        return ForcePlanner.plan(world, Reason.OPERATOR_REQUEST, detail);
     }
 
     /** Returns the current objections that {@code holdfast heal now} overrides. */
@@ -101,12 +90,15 @@ public final class ForceConditions {
         // NobodySeesLeader and NoQuorumAlive are not overridable, but are less strict for an operator's request. They
         // count as overridden if they object only without the request.
         World withoutRequest = world.update(new Observation.OperatorRequested(OperatorRequest.IDLE));
-        return objections(
-                        ALL,
-                        withoutRequest,
-                        condition -> condition instanceof OverridableCondition
-                                || condition.findObjection(world).isEmpty())
-                .toList();
+        List<Plan> overridden = new ArrayList<>();
+        for (ForceCondition condition : ALL) {
+            boolean passesWithRequest = condition instanceof OverridableCondition
+                    || condition.findObjection(world).isEmpty();
+            if (passesWithRequest) {
+                condition.findObjection(withoutRequest).ifPresent(overridden::add);
+            }
+        }
+        return List.copyOf(overridden);
     }
 
     /** Evaluates every condition in order, without stopping at the first objection. */
@@ -114,51 +106,6 @@ public final class ForceConditions {
         return ALL.stream()
                 .map(condition -> new Evaluation(condition.description(), condition.findObjection(world)))
                 .toList();
-    }
-
-    private static Plan planForce(World world, Reason reason, String evidence) {
-        // AdvertiseAddressUsable is one of the conditions and cannot be overridden, so it has accepted the address.
-        if (!(AdvertiseAddressUsable.chooseAddress(world).orElse(null)
-                instanceof AdvertiseAddress.Usable(InetAddress address))) {
-            throw new IllegalStateException("no condition asks for the address");
-        }
-        ForceRequest request = new ForceRequest(address, ownRaftPort(world), world.cluster());
-        Optional<String> daemonRunId =
-                world.successfulResult(new Query.InspectDaemon()).flatMap(DaemonInfo::runId);
-        boolean hasUnnamedVolumes = world.containers().stream().anyMatch(TaskContainer::hasAnonymousVolume);
-        Operation.Force force = new Operation.Force(
-                request,
-                world.nodeId(),
-                nextEpoch(world),
-                daemonRunId,
-                Outage.lostNodes(world),
-                StoppedTasks.localTaskIds(world),
-                DataSafety.pinsForForce(world),
-                hasUnnamedVolumes);
-        return new Plan.Act(force, reason, evidence + "; advertising " + address.getHostAddress());
-    }
-
-    private static int ownRaftPort(World world) {
-        List<Manager> listedByDocker = world.docker().snapshot().orElseThrow().managers();
-        return Stream.concat(world.managers().stream(), listedByDocker.stream())
-                .filter(manager -> manager.id().equals(world.nodeId()))
-                .flatMap(manager -> manager.endpoint().stream())
-                .map(Endpoint::port)
-                .findFirst()
-                .orElse(Endpoint.SWARM_PORT);
-    }
-
-    /**
-     * Returns the epoch (a counter of the cluster's forces) for a new force. It exceeds every epoch that this host
-     * has had, so that the forced Raft state can be told from the state that it replaces.
-     */
-    private static long nextEpoch(World world) {
-        long knownEpoch = Math.max(
-                world.stateVersion().epoch(),
-                world.persistentState().nodeRoles().ownNode().epoch());
-        long lastForcedEpoch =
-                world.history().lastForce().map(Operation.Force::epoch).orElse(0L);
-        return Math.min(1 + Math.max(knownEpoch, lastForcedEpoch), StateVersion.MAX_EPOCH);
     }
 
     private static String describeEvidence(World world) {

@@ -2,10 +2,8 @@ package dev.holdfast.swarm.core.force;
 
 import dev.holdfast.swarm.core.cluster.Endpoint;
 import dev.holdfast.swarm.core.cluster.Manager;
-import dev.holdfast.swarm.core.cluster.ProbeOutcome;
 import dev.holdfast.swarm.core.cluster.SwarmState;
 import dev.holdfast.swarm.core.data.Outage;
-import dev.holdfast.swarm.core.reason.LabelledEnum;
 import dev.holdfast.swarm.core.time.Timed;
 import dev.holdfast.swarm.core.time.Timestamp;
 import dev.holdfast.swarm.core.world.DockerState;
@@ -24,9 +22,8 @@ import java.util.Set;
 import java.util.stream.Stream;
 
 /**
- * Lists the queries that must be polled before {@code docker swarm init --force-new-cluster} (a force), and
- * derives from their results whether each other manager is alive. The {@link ForceCondition}s base their decisions on
- * these results.
+ * Lists the queries that must be polled before {@code docker swarm init --force-new-cluster} (a force). The
+ * {@link ForceCondition}s base their decisions on the results.
  *
  * <p>A probe is a TCP connection to a manager's Raft port. A witness is an outside host, by default the
  * gateway, whose reply shows that this host is not the one that is cut off.
@@ -38,19 +35,6 @@ public final class ForceEvidence {
     private static final Duration FAST_POLL_INTERVAL = Duration.ofSeconds(2);
     private static final Duration ADDRESS_POLL_INTERVAL = Duration.ofSeconds(6);
     private static final Duration IDLE_POLL_INTERVAL = Duration.ofSeconds(30);
-
-    /** How long a sign of a blocked connection stays valid. Over a bad link only one reply in a hundred may arrive. */
-    private static final Duration HIDDEN_TTL = Duration.ofSeconds(30);
-
-    /** Whether another manager is alive, as far as this host can determine. */
-    public enum Liveness implements LabelledEnum {
-        /** The manager's Raft port accepted the latest probe, or any probe within the configured hold time. */
-        ANSWERS,
-        /** The manager was probed and is unreachable. */
-        SILENT,
-        /** The manager's address is unknown, or there is no probe result yet. */
-        NOT_ASKED
-    }
 
     private ForceEvidence() {}
 
@@ -108,9 +92,9 @@ public final class ForceEvidence {
     }
 
     /**
-     * Returns the queries that a host polls while it may have to force. The probes must cover the whole hold time,
-     * so they begin as soon as a loss of the quorum is suspected. They also detect managers that reappear because
-     * this host was the one cut off.
+     * Returns the queries that a host polls while it may have to force. The probes must cover the whole hold time
+     * (how long a loss must last before a force), so they begin as soon as a loss of the quorum is suspected. They also
+     * detect managers that reappear because this host was the one cut off.
      */
     public static List<PollRequest> healerPollRequests(World world) {
         boolean leaderless =
@@ -145,96 +129,5 @@ public final class ForceEvidence {
         return world.config().heal().effectiveWitnesses().stream()
                 .map(Query.ProbeWitness::new)
                 .toList();
-    }
-
-    /**
-     * Returns whether the given node is the manager or has the manager's address. After a rejoin, one Docker daemon
-     * has two entries in the node list.
-     */
-    static boolean isSameHost(Manager manager, String nodeId, World world) {
-        if (manager.id().equals(nodeId)) {
-            return true;
-        }
-        return manager.endpoint().isPresent()
-                && world.managers().stream()
-                        .anyMatch(other ->
-                                other.id().equals(nodeId) && manager.endpoint().equals(other.endpoint()));
-    }
-
-    /** Returns whether another manager counts as alive. */
-    public static Liveness livenessOf(Manager manager, World world) {
-        boolean isFormerEntryOfThisHost =
-                !manager.id().equals(world.nodeId()) && isSameHost(manager, world.nodeId(), world);
-        if (isFormerEntryOfThisHost) {
-            // A probe would reach this host's own daemon, whose vote would then count twice.
-            return Liveness.SILENT;
-        }
-        if (world.transientState().operatorRequest() == OperatorRequest.HEAL && isUnverifiedListener(manager, world)) {
-            return Liveness.SILENT;
-        }
-        ProbeHistory.ManagerHistory probes = findProbeHistory(manager, world).orElse(null);
-        if (probes == null) {
-            return Liveness.NOT_ASKED;
-        }
-        boolean alive = probes.wasReachedWithin(world.config().heal().hold(), world.now())
-                || probes.unreachableSince().isEmpty();
-        return alive ? Liveness.ANSWERS : Liveness.SILENT;
-    }
-
-    /**
-     * Returns whether something listens on the manager's port without proof of being a manager. Such a listener must
-     * not block {@code holdfast heal now}. The proof is a manager's certificate or, if this host cannot connect, a
-     * successful probe by another manager's agent.
-     */
-    private static boolean isUnverifiedListener(Manager manager, World world) {
-        if (manager.endpoint().isEmpty()) {
-            return false;
-        }
-        Endpoint endpoint = manager.endpoint().get();
-        boolean failedVerification =
-                world.result(new Query.VerifyManagerCertificate(endpoint)).equals(Optional.of(false));
-        ProbeHistory.ProbeResult probe =
-                world.result(new Query.ProbeManager(endpoint)).orElse(null);
-        if (!failedVerification || probe == null || !probe.isReachable()) {
-            return false;
-        }
-        boolean reachedDirectly = probe.direct() == ProbeOutcome.ANSWERS;
-        boolean confirmedByManager = probe.reachedBy().stream().anyMatch(world::isManagerAgent);
-        return reachedDirectly || !confirmedByManager;
-    }
-
-    static boolean isAlive(Manager manager, World world) {
-        return livenessOf(manager, world) == Liveness.ANSWERS;
-    }
-
-    /** Returns whether an unreachable manager may be running behind a firewall, a wrong route or a one-way link. */
-    static boolean isHidden(Manager manager, World world) {
-        ProbeHistory.ManagerHistory probes = findProbeHistory(manager, world).orElse(null);
-        if (probes == null || probes.unreachableSince().isEmpty()) {
-            return false;
-        }
-        return isRecent(probes.hiddenAt(), world)
-                || isRecent(world.transientState().probeHistory().oneWayPartitionAt(), world);
-    }
-
-    private static boolean isRecent(Optional<Timestamp> blockedAt, World world) {
-        return blockedAt
-                .filter(time -> time.isYoungerThan(HIDDEN_TTL, world.now()))
-                .isPresent();
-    }
-
-    /**
-     * Returns the manager's display name, followed by the reporting agent if only another agent reaches the manager.
-     */
-    static String describeManager(Manager manager, World world) {
-        return manager.displayName()
-                + findProbeHistory(manager, world)
-                        .flatMap(ProbeHistory.ManagerHistory::reachedBy)
-                        .map(agent -> " as " + agent + " says")
-                        .orElse("");
-    }
-
-    static Optional<ProbeHistory.ManagerHistory> findProbeHistory(Manager manager, World world) {
-        return manager.endpoint().map(world.transientState().probeHistory().managers()::get);
     }
 }

@@ -13,7 +13,6 @@ import dev.holdfast.swarm.core.time.Timestamp;
 import dev.holdfast.swarm.core.world.KnownPeers;
 import dev.holdfast.swarm.core.world.Query;
 import dev.holdfast.swarm.core.world.World;
-import java.time.Duration;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
@@ -30,8 +29,8 @@ import java.util.stream.Stream;
  *   <li>The MASTER shows the delegate's reply as its own plan ({@link #planFromReply}).
  * </ol>
  *
- * <p>{@link #canLeaveHealingToOthers} and {@link #shouldNotPreempt} work in the other direction: they advise VRRP on
- * whether a host without a leader should become MASTER. In observe mode, an agent only reports what it would do.
+ * <p>A survivor is a manager that still runs, but has no leader. A substitute is the delegate of a MASTER that cannot
+ * heal. In observe mode, an agent only reports what it would do.
  */
 public final class HealerSelection {
 
@@ -44,46 +43,7 @@ public final class HealerSelection {
             .thenComparingLong(report -> report.swarm().lastLogIndex())
             .thenComparing(AgentReport::agent);
 
-    /** How long a newly started agent waits for the first report of another agent. */
-    private static final Duration FIRST_REPORT_TIMEOUT = Duration.ofMinutes(1);
-
     private HealerSelection() {}
-
-    /**
-     * Returns whether this host need not become MASTER in order to heal, because another agent reports a leader or
-     * is a MASTER that can heal. A MASTER never relies on another MASTER, or both could step back.
-     *
-     * @param observeOnly whether this host is in observe mode; then the other MASTER need not be able to heal
-     */
-    public static boolean canLeaveHealingToOthers(World world, boolean observeOnly) {
-        if (!world.persistentState().everInSwarm()) {
-            // This host has no cluster id to filter by, so a leader of any cluster counts.
-            return world.peerReports(KnownPeers.PRESENCE_TIMEOUT).stream().anyMatch(AgentReport::seesLeader);
-        }
-        List<AgentReport> others = world.clusterReports(KnownPeers.PRESENCE_TIMEOUT);
-        if (others.stream().anyMatch(AgentReport::seesLeader)) {
-            return true;
-        }
-        return !world.responsibilities().isMaster()
-                && others.stream()
-                        .filter(AgentReport::runsWithoutLeader)
-                        .anyMatch(report -> observeOnly ? report.master() : report.mayHeal());
-    }
-
-    /** Returns whether this host, which has no Swarm leader, should leave the VIPs with their current MASTER. */
-    public static boolean shouldNotPreempt(World world) {
-        if (world.responsibilities().isMaster()) {
-            return false;
-        }
-        // On a busy host, Docker can respond before the channel to the other agents is open.
-        boolean awaitsFirstReport = !world.peers().channelDisabled()
-                && world.peers().all().isEmpty()
-                && world.transientState().startedAt().isYoungerThan(FIRST_REPORT_TIMEOUT, world.now());
-        boolean isCutOff = world.transientState().leaderWait().cutOffSince().isPresent();
-        boolean masterHasLeader = world.clusterReports(KnownPeers.PRESENCE_TIMEOUT).stream()
-                .anyMatch(report -> report.master() && report.seesLeader());
-        return awaitsFirstReport || isCutOff || masterHasLeader;
-    }
 
     /**
      * Returns since when this host has been responsible for healing, as MASTER or as a MASTER's delegate. Returns
@@ -94,6 +54,11 @@ public final class HealerSelection {
                 || world.responsibilities().peerRequests().isEmpty()) {
             return world.responsibilities().masterSince();
         }
+        return delegateSince(world);
+    }
+
+    /** Returns since when a MASTER has been asking this host to heal, or empty if there is no request to follow. */
+    private static Optional<Timestamp> delegateSince(World world) {
         // With several VIPs, one MASTER may ask this host while another heals by itself. Both must not force.
         boolean otherMasterHeals = world.clusterReports(SwarmSnapshot.MAX_AGE).stream()
                 .anyMatch(other -> isHealer(other) && other.stateVersion().compareTo(world.stateVersion()) >= 0);
@@ -148,10 +113,14 @@ public final class HealerSelection {
             return Optional.empty();
         }
         // An agent that is already forcing stays the choice, because a switch would cause a second force.
-        return others.stream()
+        Optional<AgentReport> bestCandidate = others.stream()
                 .filter(other -> isForcing(other) || isAbleToForce(other))
-                .max(Comparator.comparing(HealerSelection::isForcing).thenComparing(BY_RAFT_STATE))
-                .filter(_ -> HealBlockers.findReasonToDelegate(world).isPresent() && !mayHaveLeader(world));
+                .max(Comparator.comparing(HealerSelection::isForcing).thenComparing(BY_RAFT_STATE));
+        if (bestCandidate.isEmpty()) {
+            return Optional.empty();
+        }
+        boolean cannotHealHere = HealBlockers.findReasonToDelegate(world).isPresent();
+        return cannotHealHere && !mayHaveLeader(world) ? bestCandidate : Optional.empty();
     }
 
     private static boolean isForcing(AgentReport report) {

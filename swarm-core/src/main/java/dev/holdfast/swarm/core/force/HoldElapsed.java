@@ -24,9 +24,10 @@ import java.util.Optional;
  *
  * <p>Docker needs up to half a minute to report "no leader", whereas probes (TCP connections to the other managers'
  * Raft ports) fail within seconds. So the start of the hold is computed from both sources, and the earlier one counts.
- * The hold restarts after a force, and when this host becomes responsible for healing, as VRRP MASTER or as its
- * delegate, because that indicates another change in the network.
- * The exception is a takeover that the loss itself has caused, which does not restart the count by the probes.
+ *
+ * <p>The hold restarts after a force. It also restarts when this host becomes responsible for healing, as VRRP MASTER
+ * or at a MASTER's request, because that indicates another change in the network. However, the loss of the old MASTER
+ * causes such a takeover by itself, so the count by the probes ignores a takeover right after the loss.
  *
  * <p>Time counts only up to the latest poll of Docker, since a leader may have returned after it.
  */
@@ -49,7 +50,7 @@ final class HoldElapsed implements OverridableCondition {
     private static Optional<Plan> waitForHold(Timed<DockerState.PollResult> poll, World world) {
         Timestamp start = holdStart(poll, world);
         Duration hold = world.config().heal().hold();
-        boolean holdElapsed = !start.isYoungerThan(hold, poll.receivedAt());
+        boolean holdElapsed = start.hasReachedAge(hold, poll.receivedAt());
         if (holdElapsed) {
             return Optional.empty();
         }
@@ -96,16 +97,21 @@ final class HoldElapsed implements OverridableCondition {
         if (lossTimes.isEmpty()) {
             return Optional.empty();
         }
-        Timestamp quorumLost = Timestamp.later(Collections.max(lossTimes), lastSignOfQuorum(world));
+        Timestamp quorumLostAt = Timestamp.later(Collections.max(lossTimes), lastSignOfQuorum(world));
 
-        // A MASTER's request to heal restarts the hold only if the MASTER could still choose another survivor.
         boolean onlySurvivor = lossTimes.size() == otherManagers.size();
+        return Optional.of(restartOnLateTakeover(quorumLostAt, onlySurvivor, world));
+    }
+
+    /** Returns when this host became responsible if that was well after the loss, or else the time of the loss. */
+    private static Timestamp restartOnLateTakeover(Timestamp quorumLostAt, boolean onlySurvivor, World world) {
+        // A MASTER's request to heal restarts the hold only if the MASTER could still choose another survivor.
         Optional<Timestamp> responsibleSince =
                 onlySurvivor ? world.responsibilities().masterSince() : HealerSelection.responsibleSince(world);
         // The loss itself moves the VIP. Only a later move shows that the network has changed again.
-        boolean movedAgain =
-                responsibleSince.isPresent() && !quorumLost.isYoungerThan(DETECTION_DELAY, responsibleSince.get());
-        return movedAgain ? responsibleSince : Optional.of(quorumLost);
+        boolean isLateTakeover =
+                responsibleSince.isPresent() && quorumLostAt.hasReachedAge(DETECTION_DELAY, responsibleSince.get());
+        return isLateTakeover ? responsibleSince.get() : quorumLostAt;
     }
 
     /**
@@ -113,7 +119,7 @@ final class HoldElapsed implements OverridableCondition {
      * is suspected, so the last report of the manager's agent can date the loss more exactly.
      */
     private static Optional<Timestamp> unreachableSince(Manager manager, World world) {
-        Timestamp firstFailedProbe = ForceEvidence.findProbeHistory(manager, world)
+        Timestamp firstFailedProbe = ManagerProbes.findProbeHistory(manager, world)
                 .flatMap(ProbeHistory.ManagerHistory::unreachableSince)
                 .orElse(null);
         if (firstFailedProbe == null) {

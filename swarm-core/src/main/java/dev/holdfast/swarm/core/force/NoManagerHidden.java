@@ -28,12 +28,12 @@ final class NoManagerHidden implements OverridableCondition {
         // The last leader and the local Docker daemon may list different managers, so check both lists.
         for (List<Manager> otherManagers : world.membership().views()) {
             List<Manager> hidden = otherManagers.stream()
-                    .filter(manager -> ForceEvidence.isHidden(manager, world))
+                    .filter(manager -> ManagerProbes.isHidden(manager, world))
                     .toList();
             Quorum possiblyAlive = Quorum.of(
                     otherManagers,
                     manager -> hidden.contains(manager)
-                            || ForceEvidence.livenessOf(manager, world) != ForceEvidence.Liveness.SILENT);
+                            || ManagerProbes.livenessOf(manager, world) != ManagerProbes.Liveness.SILENT);
             Quorum includingThisNode = possiblyAlive.withExtraMember(/* voting= */ true);
             if (!hidden.isEmpty() && includingThisNode.hasMajority()) {
                 return Optional.of(new Plan.Refuse(Reason.MANAGER_HIDDEN, Manager.displayNames(hidden)));

@@ -56,7 +56,7 @@ final class NoQuorumAlive implements ForceCondition {
             return Optional.of(new Plan.Refuse(Reason.MANAGERS_UNKNOWN, ""));
         }
         List<Manager> unprobed = others.stream()
-                .filter(manager -> ForceEvidence.livenessOf(manager, world) == ForceEvidence.Liveness.NOT_ASKED)
+                .filter(manager -> ManagerProbes.livenessOf(manager, world) == ManagerProbes.Liveness.NOT_ASKED)
                 .toList();
         if (!unprobed.isEmpty()) {
             return Optional.of(new Plan.Refuse(Reason.MANAGER_NOT_PROBED, Manager.displayNames(unprobed)));
@@ -87,7 +87,7 @@ final class NoQuorumAlive implements ForceCondition {
     private static String describeCounts(List<Manager> managers, World world) {
         List<Manager> alive = findAlive(managers, world);
         String names = alive.stream()
-                .map(manager -> ForceEvidence.describeManager(manager, world))
+                .map(manager -> ManagerProbes.describeManager(manager, world))
                 .collect(Collectors.joining(", "));
         Quorum quorum = new Quorum(managers.size(), alive.size()).withExtraMember(/* voting= */ true);
         return "%d of %d other managers answer%s, quorum is %d of %d"
@@ -103,7 +103,7 @@ final class NoQuorumAlive implements ForceCondition {
     private static List<Manager> findAlive(List<Manager> managers, World world) {
         Map<String, Manager> aliveByAddress = new LinkedHashMap<>();
         for (Manager manager : managers) {
-            if (ForceEvidence.livenessOf(manager, world) != ForceEvidence.Liveness.SILENT) {
+            if (ManagerProbes.livenessOf(manager, world) != ManagerProbes.Liveness.SILENT) {
                 String address = manager.endpoint().map(Endpoint::toString).orElse(manager.id());
                 aliveByAddress.putIfAbsent(address, manager);
             }

@@ -32,9 +32,9 @@ final class OnlyOneMasterHeals implements OverridableCondition {
             }
         }
         for (Manager manager : world.membership().others()) {
-            if (ForceEvidence.isAlive(manager, world) && !hasReportingAgent(manager, world)) {
+            if (ManagerProbes.isAlive(manager, world) && !hasReportingAgent(manager, world)) {
                 return Optional.of(
-                        new Plan.Refuse(Reason.AGENT_NOT_ASKED, ForceEvidence.describeManager(manager, world)));
+                        new Plan.Refuse(Reason.AGENT_NOT_ASKED, ManagerProbes.describeManager(manager, world)));
             }
         }
         return Optional.empty();
@@ -44,7 +44,7 @@ final class OnlyOneMasterHeals implements OverridableCondition {
         return world.peers()
                 .findByManager(manager)
                 .filter(host -> host.reportedAt().isYoungerThan(SwarmSnapshot.MAX_AGE, world.now()))
-                .filter(host -> ForceEvidence.isSameHost(manager, host.report().nodeId(), world))
+                .filter(host -> ManagerProbes.isSameHost(manager, host.report().nodeId(), world))
                 .isPresent();
     }
 

@@ -48,11 +48,12 @@ final class RaftStateIsNewest implements OverridableCondition {
      * Returns the host with the newest Raft state, or empty if no host's state is strictly newer than the local one.
      */
     static Optional<KnownPeers.Peer> findHostWithNewerState(World world) {
-        // An agent that has not reported for the hold time counts as lost.
+        // An agent that has not reported for the hold time (swarm.heal.hold) counts as lost.
         return world.peers().all().stream()
                 .filter(host -> host.reportedAt().isYoungerThan(SwarmSnapshot.MAX_AGE, world.now())
                         || host.reportedAt().isYoungerThan(world.config().heal().hold(), world.now()))
-                .filter(host -> isNewer(host.report(), world.stateVersion()) && world.isSameCluster(host.report()))
+                .filter(host ->
+                        takesPrecedence(host.report(), world.stateVersion()) && world.isSameCluster(host.report()))
                 .max(Comparator.comparing(KnownPeers.Peer::report, HealerSelection.BY_RAFT_STATE));
     }
 
@@ -61,16 +62,17 @@ final class RaftStateIsNewest implements OverridableCondition {
      * must not be forked. A greater index does only if that host can heal; otherwise a dead leader could never be
      * replaced.
      */
-    private static boolean isNewer(AgentReport report, StateVersion own) {
+    private static boolean takesPrecedence(AgentReport report, StateVersion own) {
         boolean canHeal =
                 report.runsWithoutLeader() && report.healing().blocker().isEmpty();
         return report.stateVersion().epoch() > own.epoch()
                 || (canHeal && report.stateVersion().compareTo(own) > 0);
     }
 
+    /** Leaves the force to the host with the newer state, and explains what that host is doing. */
     private static Plan deferTo(KnownPeers.Peer newer, World world) {
         AgentReport report = newer.report();
-        boolean reportIsStale = !newer.reportedAt().isYoungerThan(SwarmSnapshot.MAX_AGE, world.now());
+        boolean reportIsStale = newer.reportedAt().hasReachedAge(SwarmSnapshot.MAX_AGE, world.now());
         if (reportIsStale) {
             return refuse(
                     report,
@@ -121,9 +123,11 @@ final class RaftStateIsNewest implements OverridableCondition {
     private static Optional<Plan> waitIfLostHostIsNewer(World world) {
         LeaderWait waiting = world.transientState().leaderWait();
         Timestamp until = waiting.since().plus(world.config().heal().patience());
+        if (!world.now().isBefore(until)) {
+            return Optional.empty();
+        }
         return waiting.newerState()
-                .filter(_ -> world.now().isBefore(until))
-                .map(sign -> new Plan.Wait(Reason.NEWER_STATE_UNREACHABLE, sign.describe(), until));
+                .map(evidence -> new Plan.Wait(Reason.NEWER_STATE_UNREACHABLE, evidence.describe(), until));
     }
 
     private static Plan refuseUntilRepaired(AgentReport newer) {

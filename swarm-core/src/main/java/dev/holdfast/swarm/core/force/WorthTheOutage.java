@@ -57,7 +57,7 @@ final class WorthTheOutage implements OverridableCondition {
 
     private static String describeUnreachableManagers(World world) {
         String names = Manager.displayNames(world.membership().others().stream()
-                .filter(manager -> !ForceEvidence.isAlive(manager, world))
+                .filter(manager -> !ManagerProbes.isAlive(manager, world))
                 .toList());
         return names.isEmpty() ? "" : "; waiting for " + names;
     }

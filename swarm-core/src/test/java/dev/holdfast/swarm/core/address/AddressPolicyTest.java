@@ -82,6 +82,9 @@ class AddressPolicyTest {
     /** Enough rounds for a change to reach all hosts. */
     private static final int PROPAGATION_SECONDS = 3;
 
+    /** Enough rounds for all hosts to learn the ports, probe them, and report the results. */
+    private static final int STARTUP_SECONDS = 5;
+
     /** Longer than all delays, so that a rating is final. */
     private static final int STEADY_STATE_SECONDS = 60;
 
@@ -90,9 +93,9 @@ class AddressPolicyTest {
     private static final Set<Integer> NO_PORTS = Set.of();
     private static final List<Claimant.Binding> PORT_80 = List.of(binding("0.0.0.0", 80));
 
-    private final Node a = new Node("a", 1);
-    private final Node b = new Node("b", 2);
-    private final Node c = new Node("c", 3);
+    private final Node a = new Node("a", 1, ElectionRole.HOLDER);
+    private final Node b = new Node("b", 2, ElectionRole.STANDBY);
+    private final Node c = new Node("c", 3, ElectionRole.STANDBY);
     private final List<Node> nodes = new ArrayList<>(List.of(a, b, c));
     private Kind kind = Kind.CONFIGURED;
     private List<String> constraints = List.of();
@@ -108,10 +111,10 @@ class AddressPolicyTest {
         /** The host's address in the network of the virtual address. The Swarm itself runs over a VPN. */
         final String lanAddress;
 
-        Node(String name, int number) {
+        Node(String name, int number, ElectionRole role) {
             this.name = name;
             lanAddress = "10.0.0.6" + number;
-            role = number == 1 ? ElectionRole.HOLDER : ElectionRole.STANDBY;
+            this.role = role;
             builder.withDocker(new SnapshotBuilder(SwarmState.WORKER)
                     .nodeId("m" + number)
                     .nodeAddress("100.64.0." + number)
@@ -152,6 +155,10 @@ class AddressPolicyTest {
             return builder.world().addressTracking().assessments().get(VIP);
         }
 
+        Fitness fitness() {
+            return assessment().fitness();
+        }
+
         List<FindingCode> findings() {
             return AddressFindings.of(builder.world()).stream()
                     .map(Finding::code)
@@ -178,7 +185,7 @@ class AddressPolicyTest {
                 builder.apply(new Observation.AddressesAssessed(AddressPolicy.evaluate(builder.world())));
             }
         }
-        return nodes.stream().map(node -> node.assessment().fitness()).toList();
+        return nodes.stream().map(Node::fitness).toList();
     }
 
     private void deployWeb(int replicas, boolean ingress, Map<String, String> labels, SwarmTask... tasks) {
@@ -238,7 +245,7 @@ class AddressPolicyTest {
         kind = addressKind;
         deployWeb(SwarmService.GLOBAL, /* ingress= */ false, Map.of(SwarmService.CLAIM_KEY, VIP));
         nodes.forEach(node -> node.setContainers(webContainer(node.name, State.READY)));
-        assertThat(runSeconds(5)).containsExactly(FIT, FIT, FIT);
+        assertThat(runSeconds(STARTUP_SECONDS)).containsExactly(FIT, FIT, FIT);
         assertThat(a.findings()).isEmpty();
     }
 
@@ -250,7 +257,7 @@ class AddressPolicyTest {
     void startHealthyCluster() {
         a.builder.withLeader(NodeBuilder.leader(1), NodeBuilder.worker(2), NodeBuilder.worker(3));
         deployWeb(SwarmService.GLOBAL, /* ingress= */ false, Map.of());
-        assertThat(runSeconds(5)).containsExactly(FIT, FIT, FIT);
+        assertThat(runSeconds(STARTUP_SECONDS)).containsExactly(FIT, FIT, FIT);
     }
 
     static Stream<Arguments> openPortsOfHosts() {
@@ -306,7 +313,8 @@ class AddressPolicyTest {
             int replicas, boolean ingress, String essential, Fitness expected) {
         deployWeb(replicas, ingress, Map.of("holdfast.essential", essential));
         a.openPorts = NO_PORTS;
-        assertThat(runSeconds(WARNING_SECONDS + PROPAGATION_SECONDS)).startsWith(expected);
+        runSeconds(WARNING_SECONDS + PROPAGATION_SECONDS);
+        assertThat(a.fitness()).isEqualTo(expected);
     }
 
     @Test
@@ -326,11 +334,15 @@ class AddressPolicyTest {
 
         // Once a serves, b is downgraded.
         a.openPorts = ALL_PORTS;
-        assertThat(runSeconds(PROPAGATION_SECONDS)).endsWith(OUTDONE, FIT);
+        runSeconds(PROPAGATION_SECONDS);
+        assertThat(b.fitness()).isEqualTo(OUTDONE);
+        assertThat(c.fitness()).isEqualTo(FIT);
 
         // Host b recovers when its gossip includes a again.
         b.builder.stub(new Query.ListGossipPeers(), new ApiReply.Ok<>(Set.of("10.0.0.1", "10.0.0.2")));
-        assertThat(runSeconds(2)).endsWith(FIT, FIT);
+        runSeconds(2);
+        assertThat(b.fitness()).isEqualTo(FIT);
+        assertThat(c.fitness()).isEqualTo(FIT);
     }
 
     @Test
@@ -344,28 +356,33 @@ class AddressPolicyTest {
         a.openPorts = NO_PORTS;
         b.role = ElectionRole.OUT;
         c.role = ElectionRole.LAST_RESORT;
-        assertThat(runSeconds(STEADY_STATE_SECONDS)).startsWith(FIT);
+        runSeconds(STEADY_STATE_SECONDS);
+        assertThat(a.fitness()).isEqualTo(FIT);
     }
 
     @Test
     void handsOverOnPortFailureEvenWithoutQuorum() {
         a.builder.withDocker(SwarmState.NO_LEADER);
         a.openPorts = NO_PORTS;
-        assertThat(runSeconds(DOWNGRADE_SECONDS)).startsWith(OUTDONE);
+        runSeconds(DOWNGRADE_SECONDS);
+        assertThat(a.fitness()).isEqualTo(OUTDONE);
         assertThat(a.assessment().lastHandOver()).isPresent();
     }
 
     @Test
     void keepsHostDowngradedWhileItsTaskKeepsCrashing() {
         moveAddressTo(b);
-        for (int i = 0; i < 3; i++) {
+        int secondsShortOfRecovery = 5;
+        for (int crash = 0; crash < 3; crash++) {
             a.openPorts = NO_PORTS;
             runSeconds(WARNING_SECONDS);
             a.openPorts = ALL_PORTS;
-            assertThat(runSeconds(RECOVERY_SECONDS - 5)).startsWith(OUTDONE);
+            runSeconds(RECOVERY_SECONDS - secondsShortOfRecovery);
+            assertThat(a.fitness()).isEqualTo(OUTDONE);
         }
-        // The task now stays up for the remaining 5 s.
-        assertThat(runSeconds(5 + PROPAGATION_SECONDS)).startsWith(FIT);
+        // The task now stays up.
+        runSeconds(secondsShortOfRecovery + PROPAGATION_SECONDS);
+        assertThat(a.fitness()).isEqualTo(FIT);
     }
 
     @Test
@@ -375,7 +392,8 @@ class AddressPolicyTest {
         runSeconds(WARNING_SECONDS);
         a.openPorts = ALL_PORTS;
         b.openPorts = NO_PORTS;
-        assertThat(runSeconds(PROPAGATION_SECONDS)).startsWith(FIT);
+        runSeconds(PROPAGATION_SECONDS);
+        assertThat(a.fitness()).isEqualTo(FIT);
     }
 
     @Test
@@ -384,33 +402,35 @@ class AddressPolicyTest {
         runSeconds(2);
         c.builder.restartAgent();
         for (int i = 0; i < STEADY_STATE_SECONDS; i++) {
-            assertThat(runSeconds(1).getLast()).isNotIn(FIT, UNFIT);
+            runSeconds(1);
+            assertThat(c.fitness()).isNotIn(FIT, UNFIT);
         }
         c.openPorts = ALL_PORTS;
-        assertThat(runSeconds(2)).endsWith(FIT);
+        runSeconds(2);
+        assertThat(c.fitness()).isEqualTo(FIT);
     }
 
     @ParameterizedTest
-    @CsvSource({
-        // kind of address, container on a, fitness of a
-        "SERVICE, READY, FIT",
-        "SERVICE, DOWN, UNFIT",
-        "SERVICE, STARTING, OUTDONE",
-        "SERVICE, UNHEALTHY, OUTDONE",
-        "SERVICE, STOPPING, OUTDONE",
-        "SHARED, DOWN, OUTDONE",
-        "SHARED, UNHEALTHY, OUTDONE"
-    })
+    @CsvSource(textBlock = """
+            # kind of address, container on a, fitness of a
+            SERVICE,           READY,          FIT
+            SERVICE,           DOWN,           UNFIT
+            SERVICE,           STARTING,       OUTDONE
+            SERVICE,           UNHEALTHY,      OUTDONE
+            SERVICE,           STOPPING,       OUTDONE
+            SHARED,            DOWN,           OUTDONE
+            SHARED,            UNHEALTHY,      OUTDONE
+            """)
     void appliesContainerStateImmediately(Kind addressKind, State state, Fitness expected) {
         claimAddressOnAllHosts(addressKind);
-        a.setContainers(webContainer("a", state));
+        a.setContainers(webContainer(/* taskId= */ "a", state));
         assertThat(runSeconds(1)).containsExactly(expected, FIT, FIT);
         assertThat(a.assessment().lastHandOver().isPresent()).isEqualTo(expected == OUTDONE);
     }
 
     @ParameterizedTest
     @CsvSource({"SERVICE, UNFIT", "SHARED, FIT"})
-    void keepsOnlyConfiguredAddressWhenNoContainerRuns(Kind addressKind, Fitness expected) {
+    void keepsOnlySharedAddressWhenNoContainerRuns(Kind addressKind, Fitness expected) {
         claimAddressOnAllHosts(addressKind);
         nodes.forEach(Node::removeContainers);
         assertThat(runSeconds(PROPAGATION_SECONDS)).containsOnly(expected);
@@ -446,7 +466,7 @@ class AddressPolicyTest {
     void handsOverBeforeWorkerTaskReceivesStopSignal() {
         claimAddressOnAllHosts(Kind.SERVICE);
         moveAddressTo(b);
-        SwarmTask stopping = new TaskBuilder("b", "web")
+        SwarmTask stopping = new TaskBuilder(/* id= */ "b", "web")
                 .nodeId("m2")
                 .slot(0)
                 .desired(TaskState.SHUTDOWN)
@@ -454,8 +474,10 @@ class AddressPolicyTest {
         deployWeb(SwarmService.GLOBAL, /* ingress= */ false, Map.of(SwarmService.CLAIM_KEY, VIP), stopping);
         assertThat(runSeconds(1)).containsExactly(FIT, OUTDONE, FIT);
         assertThat(b.assessment().lastHandOver()).isPresent();
+        List<String> holders = List.of("b");
+        List<String> readyHosts = List.of("a", "c");
         assertThat(ServiceAddress.listAll(c.builder.world()))
-                .containsExactly(new ServiceAddress(VIP, "web", List.of("b"), List.of("a", "c")));
+                .containsExactly(new ServiceAddress(VIP, "web", holders, readyHosts));
     }
 
     @Test
@@ -491,14 +513,14 @@ class AddressPolicyTest {
     void reportsMisconfiguredLabelWithoutMovingAddress(
             String key, String value, boolean ingress, FindingCode expected) {
         claimAddressOnAllHosts(Kind.SERVICE);
-        deployWeb(1, ingress, Map.of(key, value));
+        deployWeb(/* replicas= */ 1, ingress, Map.of(key, value));
         assertThat(runSeconds(WARNING_SECONDS + PROPAGATION_SECONDS)).containsExactly(FIT, FIT, FIT);
         assertThat(a.findings()).containsExactly(expected);
     }
 
     @Test
     void ignoresClaimOnAddressThatIsNotAllowed() {
-        b.setContainers(webContainer("b", State.READY));
+        b.setContainers(webContainer(/* taskId= */ "b", State.READY));
         assertThat(runSeconds(WARNING_SECONDS + PROPAGATION_SECONDS)).containsExactly(FIT, FIT, FIT);
         assertThat(b.findings()).containsExactly(FindingCode.ADDRESS_NOT_ALLOWED);
     }
@@ -522,9 +544,9 @@ class AddressPolicyTest {
     void fallsBackToBestRunningContainer(
             Kind addressKind, State atA, boolean portOpenAtA, State atB, Fitness expectedA, Fitness expectedB) {
         claimAddressOnAllHosts(addressKind);
-        a.setContainers(webContainer("a", atA));
+        a.setContainers(webContainer(/* taskId= */ "a", atA));
         a.openPorts = portOpenAtA ? Set.of(80) : NO_PORTS;
-        b.setContainers(webContainer("b", atB));
+        b.setContainers(webContainer(/* taskId= */ "b", atB));
         c.removeContainers();
         assertThat(runSeconds(DOWNGRADE_SECONDS)).startsWith(expectedA, expectedB);
         assertThat(runSeconds(STEADY_STATE_SECONDS)).startsWith(expectedA, expectedB);

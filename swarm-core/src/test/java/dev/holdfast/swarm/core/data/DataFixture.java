@@ -116,7 +116,7 @@ final class DataFixture {
     }
 
     /** Replaces the host's node entry with a ready worker. */
-    DataFixture readyWorker(int hostNumber, String nodeId, String name) {
+    DataFixture replaceWithWorker(int hostNumber, String nodeId, String name) {
         return replaceNode(hostNumber, node -> node.id(nodeId).hostname(name));
     }
 
@@ -132,11 +132,15 @@ final class DataFixture {
         return this;
     }
 
+    SwarmNode node(int hostNumber) {
+        return nodes.get(hostNumber - 1);
+    }
+
     DataFixture nodeDown(int hostNumber) {
         return replaceNode(hostNumber, node -> node.role(NodeRole.MANAGER).state(NodeState.DOWN));
     }
 
-    DataFixture availability(int hostNumber, Availability availability) {
+    DataFixture setAvailability(int hostNumber, Availability availability) {
         boolean isLeader = hostNumber == 1;
         return replaceNode(
                 hostNumber,
@@ -210,6 +214,10 @@ final class DataFixture {
     DataFixture reachable(String... nodeIds) {
         builder.stub(new Query.FindReachableNodes(), Set.of(nodeIds));
         return this;
+    }
+
+    DataFixture noNodeReachable() {
+        return reachable();
     }
 
     /** Receives a report in which the host's agent claims to be the given node, and lists no services. */

@@ -65,13 +65,13 @@ class DataSafetyTest {
     }
 
     @ParameterizedTest
-    @CsvSource({
-        // db runs on, drained host, reachable node, expected pins
-        "m3, 1, , db on host3",
-        "m1, 2, m2, db on host1"
-    })
+    @CsvSource(textBlock = """
+            # db runs on, drained host, reachable node, expected pins
+            m3,           1,            ,               db on host3
+            m1,           2,            m2,             db on host1
+            """)
     void pinsServiceEvenIfSurvivorIsDrained(String nodeId, int drainedHost, String reachableNode, String expectedPins) {
-        swarm.availability(drainedHost, Availability.DRAIN)
+        swarm.setAvailability(drainedHost, Availability.DRAIN)
                 .runsOn(nodeId)
                 .poll()
                 .loseLeaderButReach(reachableNode);
@@ -101,12 +101,12 @@ class DataSafetyTest {
     }
 
     @ParameterizedTest
-    @CsvSource({
-        // replicas, constraint of db
-        "0, node.id!=none",
-        "1, node.id!=none",
-        "1, node.id==m1"
-    })
+    @CsvSource(textBlock = """
+            # replicas, constraint of db
+            0,          node.id!=none
+            1,          node.id!=none
+            1,          node.id==m1
+            """)
     void doesNotPinServiceWithoutTasks(int replicas, String constraint) {
         swarm.replicas = replicas;
         swarm.constraints.add(constraint);
@@ -115,11 +115,11 @@ class DataSafetyTest {
     }
 
     @ParameterizedTest
-    @CsvSource({
-        // desired state of the task, actual state
-        "READY, READY",
-        "SHUTDOWN, SHUTDOWN"
-    })
+    @CsvSource(textBlock = """
+            # desired state of the task, actual state
+            READY,                       READY
+            SHUTDOWN,                    SHUTDOWN
+            """)
     void pinsToOldHostIfReplacementTaskNeverStarted(TaskState desired, TaskState state) {
         loseLeaderWhileReplacingTask(desired, state);
         assertForceAllowedWithPins("db on host3");
@@ -128,7 +128,7 @@ class DataSafetyTest {
     /** The new task may have written data on host2. The pin applies if the operator overrides the refusal. */
     @Test
     void refusesForceIfReplacementTaskWasStarting() {
-        loseLeaderWhileReplacingTask(TaskState.RUNNING, TaskState.STARTING);
+        loseLeaderWhileReplacingTask(/* desired= */ TaskState.RUNNING, /* state= */ TaskState.STARTING);
         assertThat(forceRefusal()).contains("just being moved");
         assertThat(pinsAfterForce()).isEqualTo("db on host3");
     }
@@ -140,7 +140,7 @@ class DataSafetyTest {
     }
 
     @Test
-    void pinsServiceDuringPausedUpdate() {
+    void pinsServiceDuringUnfinishedUpdate() {
         swarm.updating = true;
         swarm.poll().loseLeader();
         assertForceAllowedWithPins("db on host3");
@@ -150,7 +150,7 @@ class DataSafetyTest {
     @ParameterizedTest
     @ValueSource(strings = {"HOST2", "a;reboot"})
     void refusesForceIfHostNameIsAmbiguousOrUnsafe(String hostName) {
-        swarm.readyWorker(/* hostNumber= */ 3, "m3", hostName).poll().loseLeader();
+        swarm.replaceWithWorker(/* hostNumber= */ 3, "m3", hostName).poll().loseLeader();
         assertThat(forceRefusal()).contains("not unique", "node.id==m3");
     }
 
@@ -163,12 +163,12 @@ class DataSafetyTest {
     }
 
     @ParameterizedTest
-    @CsvSource({
-        // desired state of the task, actual state
-        "RUNNING, PENDING",
-        "SHUTDOWN, REJECTED",
-        "SHUTDOWN, COMPLETE"
-    })
+    @CsvSource(textBlock = """
+            # desired state of the task, actual state
+            RUNNING,                     PENDING
+            SHUTDOWN,                    REJECTED
+            SHUTDOWN,                    COMPLETE
+            """)
     void ignoresServiceThatNeverRanOrHasCompleted(TaskState desired, TaskState state) {
         swarm.removeTasks().addTask("m3", desired, state).poll();
         assertNoWarningAndNoPinsNeeded();
@@ -192,8 +192,8 @@ class DataSafetyTest {
 
     @Test
     void doesNotWarnIfAllOtherNodesAreDrained() {
-        swarm.availability(/* hostNumber= */ 1, Availability.DRAIN)
-                .availability(/* hostNumber= */ 2, Availability.DRAIN)
+        swarm.setAvailability(/* hostNumber= */ 1, Availability.DRAIN)
+                .setAvailability(/* hostNumber= */ 2, Availability.DRAIN)
                 .poll();
         assertThat(swarm.findingText(FindingCode.DATA_NOT_PINNED)).isEmpty();
     }
@@ -235,16 +235,18 @@ class DataSafetyTest {
      * are different hosts, so only the node ID identifies the host with the data.
      */
     @ParameterizedTest
-    @CsvSource({
-        // seconds for which both nodes are ready, suggested constraint
-        "0, node.hostname==host3",
-        "20, node.hostname==host3",
-        "600, node.id==m3"
-    })
+    @CsvSource(textBlock = """
+            # seconds for which both nodes are ready, suggested constraint
+            0,                                        node.hostname==host3
+            20,                                       node.hostname==host3
+            600,                                      node.id==m3
+            """)
     void treatsNodesWithSameNameAsOneHostUnlessBothStayReady(int secondsBothReady, String suggestedConstraint) {
         swarm.poll().advanceSeconds(100);
         swarm.nodes.add(NodeBuilder.worker(4));
-        swarm.readyWorker(/* hostNumber= */ 4, "new", "host3").poll().advanceSeconds(secondsBothReady);
+        swarm.replaceWithWorker(/* hostNumber= */ 4, "new-node-id", "host3")
+                .poll()
+                .advanceSeconds(secondsBothReady);
         swarm.nodeDown(3).poll().advanceSeconds(100).poll();
         assertThat(swarm.findingText(FindingCode.DATA_NOT_PINNED)).contains(suggestedConstraint);
     }
@@ -253,8 +255,8 @@ class DataSafetyTest {
     void ignoresStaleEntryOfHostThatRejoinedAtNewAddress() {
         swarm.nodes.add(NodeBuilder.worker(4));
         swarm.nodeDown(3)
-                .readyWorker(/* hostNumber= */ 4, "new", "host3")
-                .runsOn("new")
+                .replaceWithWorker(/* hostNumber= */ 4, "new-node-id", "host3")
+                .runsOn("new-node-id")
                 .poll()
                 .loseLeader();
         assertThat(pinsAfterForce()).isEqualTo("db on host3");
@@ -282,12 +284,15 @@ class DataSafetyTest {
     }
 
     @Test
-    void pinsLocalServicesBeforeRestartingDocker() {
+    void restartsDockerWithoutPinningRemoteServices() {
         // db runs on host3, which a restart on host1 does not affect.
         swarm.poll();
         assertThat(admit(RESTART)).isEqualTo(RESTART);
+    }
 
-        // On host1, db must be pinned first.
+    @Test
+    void pinsLocalServicesBeforeRestartingDocker() {
+        swarm.poll();
         swarm.runsOn("m1").poll();
         assertThat(DataFixture.describe(admit(RESTART))).isEqualTo("pin db on host1");
 
@@ -298,8 +303,11 @@ class DataSafetyTest {
         swarm.unnamedVolume = true;
         swarm.poll();
         assertThat(admit(RESTART)).isEqualTo(RESTART);
+    }
 
-        // Without a list of the services, the risk cannot be assessed.
+    @Test
+    void refusesRestartIfServicesAreUnknown() {
+        swarm.runsOn("m1").pinnedTo("host1").poll();
         swarm.builder.stub(new Query.ListServices(), new ApiReply.NotSent<>());
         assertThat(admit(RESTART).reason()).isEqualTo(Reason.DATA_UNKNOWN);
     }
@@ -308,7 +316,7 @@ class DataSafetyTest {
     @Test
     void pinsServicesOnWorkersBeforeRestartingOnlyManager() {
         swarm.nodeDown(2);
-        swarm.nodes.set(2, NodeBuilder.worker(3));
+        swarm.replaceWithWorker(/* hostNumber= */ 3, "m3", "host3");
         swarm.poll();
         assertThat(DataFixture.describe(admit(RESTART))).isEqualTo("pin db on host3");
     }
@@ -333,11 +341,11 @@ class DataSafetyTest {
 
     /** After the rejoin, Swarm could start a second task that writes to the same volume. */
     @ParameterizedTest
-    @CsvSource({
-        // db has a volume, expected reason
-        "true, JOIN_AWAITS_OLD_TASKS",
-        "false, REJOINING"
-    })
+    @CsvSource(textBlock = """
+            # db has a volume, expected reason
+            true,              JOIN_AWAITS_OLD_TASKS
+            false,             REJOINING
+            """)
     void delaysRejoinWhileOldTaskStillUsesVolume(boolean hasVolume, Reason reason) {
         swarm.localVolume = hasVolume;
         swarm.runsOn("m1").poll();

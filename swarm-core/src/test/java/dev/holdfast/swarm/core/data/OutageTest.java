@@ -90,17 +90,17 @@ class OutageTest {
 
     /** The evidence is a report that db runs (first row), or a reply from db's node (second row). */
     @ParameterizedTest
-    @CsvSource({
-        // service that host2 reports, reachable node
-        "db,",
-        "web, m3"
-    })
+    @CsvSource(textBlock = """
+            # service that host2 reports, reachable node
+            db,
+            web,                          m3
+            """)
     void countsServiceAsRunningForThirtySecondsAfterLastEvidence(String reportedService, String reachableNode) {
         swarm.poll()
                 .agentReportsRunning(/* hostNumber= */ 2, "m2", reportedService)
                 .loseLeaderButReach(reachableNode);
         swarm.builder.stopReports("a2").advanceClock(Duration.ofSeconds(29));
-        swarm.reachable(/* no nodes */ );
+        swarm.noNodeReachable();
         assertThat(swarm.outage().needsLeader()).isFalse();
 
         swarm.builder.advanceClock(Duration.ofSeconds(1));
@@ -124,18 +124,19 @@ class OutageTest {
         """)
     void needsLeaderOnlyIfSurvivingNodeCanRunService(
             String constraint, int host, Availability availability, String reachableNode, boolean needsLeader) {
+        // The availability applies to the given host. Host1 always survives, as does the reachable node.
         swarm.constraints.add(constraint);
-        swarm.availability(host, availability).poll().loseLeaderButReach(reachableNode);
+        swarm.setAvailability(host, availability).poll().loseLeaderButReach(reachableNode);
         assertThat(swarm.outage().needsLeader()).isEqualTo(needsLeader);
     }
 
     @ParameterizedTest
-    @CsvSource({
-        // restart policy is "none", has a volume on the lost host, essential, expected text
-        "true, false, true, a leader could not start db",
-        "false, true, true, a leader could not start db",
-        "false, false, false, 'not essential: db'"
-    })
+    @CsvSource(textBlock = """
+            # restart policy is "none", has a volume on the lost host, essential, expected text
+            true,                       false,                         true,      a leader could not start db
+            false,                      true,                          true,      a leader could not start db
+            false,                      false,                         false,     'not essential: db'
+            """)
     void needsNoLeaderForUnschedulableOrNonEssentialService(
             boolean oneShot, boolean hasVolume, String essential, String expectedText) {
         swarm.oneShot = oneShot;
@@ -157,7 +158,7 @@ class OutageTest {
     @Test
     void expectsRecentlyDrainedOrShutDownManagerBack() {
         // Polling only the node list is enough for the agent to persist the drain.
-        swarm.poll().availability(/* hostNumber= */ 2, Availability.DRAIN);
+        swarm.poll().setAvailability(/* hostNumber= */ 2, Availability.DRAIN);
         swarm.builder.withLeader(swarm.nodes.toArray(SwarmNode[]::new));
         Timestamp now = swarm.loseLeader().builder.world().now();
         var shutDownPeer = KnownPeers.Peer.of(WorldBuilder.report(3, SwarmState.NO_LEADER), now)
@@ -183,15 +184,17 @@ class OutageTest {
     }
 
     @Test
-    void reportsUnknownWithoutSavedTasksOrContainerList() {
+    void reportsUnknownWithoutSavedTasks() {
         // The agent has never polled the tasks.
         swarm.loseLeader();
         assertThat(swarm.outage().known()).isFalse();
         assertThat(DataSafety.checkForce(swarm.builder.world()))
                 .map(Plan::reason)
                 .hasValue(Reason.DATA_UNKNOWN);
+    }
 
-        // The tasks are known, but the local containers are not.
+    @Test
+    void reportsUnknownWithoutContainerList() {
         swarm.poll().loseLeader();
         swarm.builder.stub(new Query.ListTaskContainers(), new ApiReply.NotSent<>());
         assertThat(swarm.outage().describe()).contains("not known", "would stop the service containers here");
@@ -208,20 +211,20 @@ class OutageTest {
     @Test
     void doesNotCountServiceWhoseNodeWasRemoved() {
         swarm.poll().removeTasks();
-        swarm.nodes.removeLast();
+        swarm.nodes.remove(swarm.node(3));
         swarm.poll().loseLeader();
         assertThat(swarm.outage().stoppedServices()).isEmpty();
     }
 
     /** A surviving node starts its task without a leader, and a leader does not help a service that keeps crashing. */
     @ParameterizedTest
-    @CsvSource({
-        // node of the starting task (only m3 is lost), previous task failed, needs leader
-        "m3, false, true",
-        "m3, true, false",
-        "m2, false, false",
-        "m1, false, false"
-    })
+    @CsvSource(textBlock = """
+            # node of the starting task (only m3 is lost), previous task failed, needs leader
+            m3,                                            false,                true
+            m3,                                            true,                 false
+            m2,                                            false,                false
+            m1,                                            false,                false
+            """)
     void countsTaskStartingOnLostNodeUnlessItFailedRecently(
             String nodeId, boolean previousTaskFailed, boolean needsLeader) {
         swarm.removeTasks()
@@ -235,11 +238,11 @@ class OutageTest {
     }
 
     @ParameterizedTest
-    @CsvSource({
-        // minutes without a task, needs leader
-        "1, true",
-        "11, false"
-    })
+    @CsvSource(textBlock = """
+            # minutes without a task, needs leader
+            1,                        true
+            11,                       false
+            """)
     void needsNoLeaderIfPreviousLeaderFailedToReplaceTaskForTenMinutes(int minutes, boolean needsLeader) {
         swarm.poll().removeTasks().nodeDown(3).poll();
         swarm.builder.advanceClock(Duration.ofMinutes(minutes));

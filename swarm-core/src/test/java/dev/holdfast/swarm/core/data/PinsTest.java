@@ -45,6 +45,9 @@ class PinsTest {
 
     private static final int BEYOND_ALL_TIMEOUTS_SECONDS = 900;
 
+    /** A pin is a service update, so it replaces the spec that a rollback would restore. */
+    private static final String ROLLBACK_WARNING = "costs its docker service rollback";
+
     private final DataFixture swarm = new DataFixture().poll();
 
     /** Forces a new cluster and pins db, whose task then stays pending because host3 is down. */
@@ -63,15 +66,22 @@ class PinsTest {
         assertThat(swarm.describePlan(Rules.PIN)).isEmpty();
         assertThat(swarm.findingText(FindingCode.DATA_NOT_PINNED))
                 .contains("constraints: [node.hostname==host3]", "holdfast.data=movable");
+    }
 
-        // The user's own constraint ends the warning, and is never removed.
+    @Test
+    void acceptsAndNeverRemovesUsersOwnConstraint() {
         swarm.constraints.add("node.hostname == host3");
         assertThat(DataFindings.of(swarm.poll().builder.world())).isEmpty();
 
-        swarm.advanceSeconds(FOREIGN_PIN_GRACE_SECONDS + 100);
+        swarm.advanceSeconds(BEYOND_ALL_TIMEOUTS_SECONDS);
         assertThat(swarm.describePlan(Rules.UNPIN)).isEmpty();
+    }
 
-        // The service waits for its host only once the leader has marked the node as down.
+    @Test
+    void reportsWaitingOnlyOnceDataHostIsMarkedDown() {
+        swarm.constraints.add("node.hostname == host3");
+        swarm.poll();
+
         swarm.replaceNode(3, node -> node.state(NodeState.UNKNOWN)).poll();
         assertThat(swarm.findingText(FindingCode.WAITS_FOR_HOST)).isEmpty();
 
@@ -81,13 +91,13 @@ class PinsTest {
 
     /** Even a failed force may have stopped tasks. Only a cancelled force never reached Docker. */
     @ParameterizedTest
-    @CsvSource({
-        // result of the force, expected plan
-        "SUCCESS, pin db on host3",
-        "UNKNOWN, pin db on host3",
-        "FAILURE, pin db on host3",
-        "CANCELLED, ''"
-    })
+    @CsvSource(textBlock = """
+            # result of the force, expected plan
+            SUCCESS,               pin db on host3
+            UNKNOWN,               pin db on host3
+            FAILURE,               pin db on host3
+            CANCELLED,             ''
+            """)
     void pinsAfterForceEvenAfterAgentRestartAndInObserveMode(Result result, String expectedPlan) {
         swarm.loseLeader().force(result);
         swarm.builder.restartAgent().withHealMode(HealMode.OBSERVE);
@@ -99,11 +109,11 @@ class PinsTest {
      * Within five minutes of the force, a pin moves the service back. Later it keeps the service with its new data.
      */
     @ParameterizedTest
-    @CsvSource({
-        // seconds since the force, expected plan
-        "60, pin db on host3",
-        "600, pin db on host1"
-    })
+    @CsvSource(textBlock = """
+            # seconds since the force, expected plan
+            60,                        pin db on host3
+            600,                       pin db on host1
+            """)
     void pinsMovedServiceToOriginalHostOnlySoonAfterForce(int secondsSinceForce, String expectedPlan) {
         swarm.loseLeader().force(Result.SUCCESS);
         swarm.builder.advanceClock(Duration.ofSeconds(secondsSinceForce)).restartAgent();
@@ -116,7 +126,7 @@ class PinsTest {
     void advisesActivatingDrainedDataHost() {
         swarm.poll()
                 .advanceSeconds(1)
-                .availability(/* hostNumber= */ 3, Availability.DRAIN)
+                .setAvailability(/* hostNumber= */ 3, Availability.DRAIN)
                 .runsOn("m2")
                 .poll();
         assertThat(swarm.findingText(FindingCode.DATA_LEFT_BEHIND))
@@ -143,7 +153,7 @@ class PinsTest {
         assertThat(swarm.findingText(FindingCode.WAITS_FOR_HOST))
                 .contains(
                         "waits for host3",
-                        "rollback",
+                        ROLLBACK_WARNING,
                         "docker service update --constraint-rm node.hostname==host3 --label-add holdfast.abandon=host3 db");
 
         // host3 returns and runs db, but its coming rejoin will stop the task again.
@@ -152,12 +162,14 @@ class PinsTest {
         assertThat(swarm.describePlan(Rules.UNPIN))
                 .as("host3 still has to rejoin")
                 .isEmpty();
-        assertThat(swarm.findingText(FindingCode.DATA_PINNED)).contains("rollback");
+        assertThat(swarm.findingText(FindingCode.DATA_PINNED)).contains(ROLLBACK_WARNING);
 
         // host3 rejoins under a new node ID, and its old entry stays in the list.
-        SwarmNode oldEntry = swarm.nodeDown(3).nodes.get(2);
+        SwarmNode oldEntry = swarm.nodeDown(3).node(3);
         swarm.nodes.add(oldEntry);
-        swarm.readyWorker(/* hostNumber= */ 3, "new", "host3").runsOn("new").poll();
+        swarm.replaceWithWorker(/* hostNumber= */ 3, "m3-rejoined", "host3")
+                .runsOn("m3-rejoined")
+                .poll();
         swarm.advanceSeconds(OWN_PIN_GRACE_SECONDS);
         assertThat(swarm.describePlan(Rules.UNPIN)).isEqualTo("unpin db on host3");
 
@@ -204,6 +216,7 @@ class PinsTest {
         swarm.poll();
         assertThat(swarm.describePlan(Rules.PIN)).isEmpty();
 
+        // With this label, the operator gives up the data on host3.
         swarm.labels.put("holdfast.abandon", "host3");
         swarm.runsOn("m1").poll();
         assertThat(swarm.describePlan(Rules.PIN)).isEmpty();
@@ -256,7 +269,9 @@ class PinsTest {
     @Test
     void remembersDataHostWhenServiceIsRecreated() {
         // The service is removed, and then created with the same name and a new ID.
-        swarm.builder.stub(new Query.ListServices(), new ApiReply.Ok<>(new Workload(List.of(), List.of(), true)));
+        swarm.builder.stub(
+                new Query.ListServices(),
+                new ApiReply.Ok<>(new Workload(List.of(), List.of(), /* includesEndedTasks= */ true)));
         swarm.serviceId = "recreated";
         swarm.runsOn("m2").poll();
         assertThat(swarm.findingText(FindingCode.DATA_LEFT_BEHIND)).contains("on host3");
@@ -269,7 +284,7 @@ class PinsTest {
         swarm.replicas = 1;
         swarm.runsOn("m3")
                 .poll()
-                .readyWorker(/* hostNumber= */ 3, "m3", "renamed")
+                .replaceWithWorker(/* hostNumber= */ 3, "m3", "renamed")
                 .poll();
         assertThat(swarm.findingText(FindingCode.DATA_LEFT_BEHIND)).isEmpty();
     }

@@ -23,7 +23,8 @@ import org.junit.jupiter.params.provider.MethodSource;
 
 /**
  * Tests which problem {@link Diagnosis} recognizes from Docker's state and error message, and which repair
- * commands it recommends. Unless a test states otherwise, this node is m1 of three managers.
+ * commands it recommends. Unless a test states otherwise, this node is m1 of three managers, at 10.0.0.1, and Docker's
+ * data is in /data. A force is {@code docker swarm init --force-new-cluster}.
  */
 class DiagnosisTest {
 
@@ -85,7 +86,7 @@ class DiagnosisTest {
                     forceFailed,
                     /* diskFull= */ false,
                     /* liveRestore= */ false,
-                    "/data");
+                    /* dataFolder= */ "/data");
         }
     }
 
@@ -98,11 +99,11 @@ class DiagnosisTest {
     }
 
     private static SwarmSnapshot broken(String error) {
-        return snapshot(SwarmState.BROKEN, "", error);
+        return snapshot(SwarmState.BROKEN, /* nodeId= */ "", error);
     }
 
     private static SwarmSnapshot dockerDown(String error) {
-        return snapshot(SwarmState.DOCKER_DOWN, "", error);
+        return snapshot(SwarmState.DOCKER_DOWN, /* nodeId= */ "", error);
     }
 
     private static SwarmSnapshot leaderless() {
@@ -237,11 +238,11 @@ class DiagnosisTest {
                         manager().withFailedForce()),
                 argumentSet(
                         "new address, but locked",
-                        snapshot(SwarmState.LOCKED, "", "locked"),
+                        snapshot(SwarmState.LOCKED, /* nodeId= */ "", "locked"),
                         manager().withNewAddress()),
                 argumentSet(
                         "new address, but in no Swarm",
-                        snapshot(SwarmState.INACTIVE, "", "in no swarm"),
+                        snapshot(SwarmState.INACTIVE, /* nodeId= */ "", "in no swarm"),
                         manager().withNewAddress()));
     }
 
@@ -268,6 +269,10 @@ class DiagnosisTest {
                 .contains("docker swarm leave --force", "docker node demote m1")
                 .noneMatch(step -> step.contains("--force-new-cluster"))
                 .anyMatch(step -> step.contains("--advertise-addr 10.0.0.1 "));
+    }
+
+    @Test
+    void recommendsRejoinAtNewAddressIfLeaderExists() {
         assertThat(commands(leaderless(), manager().withLeaderAt("b").withNewAddress()))
                 .anyMatch(step -> step.contains("--advertise-addr 10.0.0.99 "));
     }
@@ -284,6 +289,10 @@ class DiagnosisTest {
         assertThat(commands(runningAsWorker("w1"), worker().withLeaderAt("b").withNewAddress()))
                 .contains("docker swarm join-token worker", "docker node rm w1")
                 .anyMatch(step -> step.contains("--advertise-addr 10.0.0.99 "));
+    }
+
+    @Test
+    void startsWithAdviceForWorkersIfRoleIsUnknown() {
         assertThat(diagnose(broken(EXPIRED_CERTIFICATE), unknownRole()).steps().getFirst())
                 .contains("this is a worker: skip the other steps", "join-token worker");
     }
@@ -305,6 +314,10 @@ class DiagnosisTest {
     void doesNotAssumeSingleManagerIfManagersAreUnknown() {
         assertThat(commands(broken(EXPIRED_CERTIFICATE), unknownRole()))
                 .containsSubsequence("docker node ls", "systemctl stop docker.socket docker");
+    }
+
+    @Test
+    void recommendsBackupOnlyToManagerKnownToBeAlone() {
         assertThat(commands(broken(DAMAGED_LOG), unknownRole())).noneMatch(step -> step.contains("BACKUP"));
         assertThat(commands(broken(DAMAGED_LOG), onlyManager())).anyMatch(step -> step.contains("BACKUP"));
     }

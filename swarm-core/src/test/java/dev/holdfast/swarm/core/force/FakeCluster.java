@@ -284,9 +284,7 @@ final class FakeCluster {
                             .map(host -> "m" + host.number)
                             .collect(Collectors.toSet());
                 case Query.AskPeer(String other, PeerRequest.Heal heal) -> {
-                    host(Integer.parseInt(other.substring(1)))
-                            .builder
-                            .apply(new Observation.PeerRequested(agentName(), heal));
+                    hostOfAgent(other).builder.apply(new Observation.PeerRequested(agentName(), heal));
                     yield new PeerReply.Done("yes");
                 }
                 default -> null;
@@ -353,28 +351,44 @@ final class FakeCluster {
 
         /** Receives the other agents' reports, runs one reconciliation round, and executes a planned force. */
         private void runRound() {
-            others().forEach(host -> {
-                if (host.agentRunning && host.plan != null) {
+            receiveReports();
+            builder.stub(new Query.ListLocalAddresses(), Set.copyOf(addresses));
+            plan = builder.plan(Rules.FORCE);
+            recordCoverage();
+            if (plan instanceof Plan.Act act) {
+                executeForce(act);
+            }
+        }
+
+        private void receiveReports() {
+            for (Host host : others().toList()) {
+                boolean hasReport = host.agentRunning && host.plan != null;
+                if (hasReport) {
                     builder.receiveReports(AgentReportFactory.create(host.agentName(), host.world()));
                 } else {
                     builder.stopReports(host.agentName());
                 }
-            });
-            builder.stub(new Query.ListLocalAddresses(), Set.copyOf(addresses));
-            plan = builder.plan(Rules.FORCE);
-            boolean isNewReason = reasons.add(plan.reason());
-            if (isNewReason) {
-                ForceConditions.ALL.stream()
-                        .filter(condition -> condition.findObjection(world()).isPresent())
-                        .findFirst()
-                        .ifPresent(decidingConditions::add);
             }
-            if (plan instanceof Plan.Act act) {
-                forces.add((Operation.Force) act.operation());
-                builder.recordAction(act, forceResult);
-                if (forceResult == Result.SUCCESS) {
-                    becomeOnlyManager();
+        }
+
+        private void recordCoverage() {
+            boolean isNewReason = reasons.add(plan.reason());
+            if (!isNewReason) {
+                return;
+            }
+            for (ForceCondition condition : ForceConditions.ALL) {
+                if (condition.findObjection(world()).isPresent()) {
+                    decidingConditions.add(condition);
+                    return;
                 }
+            }
+        }
+
+        private void executeForce(Plan.Act act) {
+            forces.add((Operation.Force) act.operation());
+            builder.recordAction(act, forceResult);
+            if (forceResult == Result.SUCCESS) {
+                becomeOnlyManager();
             }
         }
     }
@@ -392,7 +406,7 @@ final class FakeCluster {
 
     /** Returns a healthy cluster whose agents have already seen the leader and each other. */
     static FakeCluster withManagers(int managers) {
-        FakeCluster cluster = new FakeCluster(managers, 0);
+        FakeCluster cluster = new FakeCluster(managers, /* workers= */ 0);
         cluster.letAgentsObserve();
         return cluster;
     }
@@ -406,11 +420,11 @@ final class FakeCluster {
     }
 
     static Manager leader(int number) {
-        return manager(number, true);
+        return manager(number, /* isLeader= */ true);
     }
 
     static Manager follower(int number) {
-        return manager(number, false);
+        return manager(number, /* isLeader= */ false);
     }
 
     /** Returns the entry of a manager whose Raft endpoint is not the usual one, or is unknown. */
@@ -429,7 +443,7 @@ final class FakeCluster {
 
     /** Returns the first {@code count} managers, none of which is the leader. */
     static List<Manager> managers(int count) {
-        return managers(count, 0);
+        return IntStream.rangeClosed(1, count).mapToObj(FakeCluster::follower).toList();
     }
 
     /** Returns the first {@code count} managers. The host with the number {@code leader} leads. */
@@ -455,6 +469,13 @@ final class FakeCluster {
 
     private static ProbeHistory.Route vpnRoute(Endpoint manager) {
         return new ProbeHistory.Route(manager, Optional.of("vpn"), Optional.of(ip(200)));
+    }
+
+    private Host hostOfAgent(String agentName) {
+        return hosts.stream()
+                .filter(host -> host.agentName().equals(agentName))
+                .findFirst()
+                .orElseThrow();
     }
 
     Host host(int number) {
@@ -489,7 +510,7 @@ final class FakeCluster {
                     .toList();
             host(number).builder.stub(new Query.ListTaskContainers(), new ApiReply.Ok<>(containers));
         }
-        runSeconds(2);
+        letAgentsObserve();
     }
 
     private static TaskContainer containerOf(SwarmTask task) {

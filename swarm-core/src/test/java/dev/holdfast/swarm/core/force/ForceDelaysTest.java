@@ -25,6 +25,7 @@ import org.junit.jupiter.params.provider.CsvSource;
  * Tests the long delays before a force ({@code docker swarm init --force-new-cluster}). The {@code BOOT_GRACE} (5 min)
  * lets the other managers boot after a power cut; Docker reports the local state PENDING from its start until it finds
  * a leader. The {@code PATIENCE} (10 min) applies while all services still run, because a force would interrupt them.
+ * No service is deployed unless a test deploys one, so the patience does not apply by default.
  *
  * <p>In the {@link FakeCluster}, host 1 is VRRP MASTER, and the cluster's assertions let time pass and then check the
  * plan of host 1. {@code loseHosts} powers off the hosts with the given numbers and leaves the others without a
@@ -65,7 +66,7 @@ class ForceDelaysTest {
 
     /** The patience for a restarting manager counts from the moment at which this host becomes MASTER. */
     @ClusterTest(managers = 2)
-    void waitsForRestartingMasterEvenLongAfterLoss(FakeCluster cluster) {
+    void waitsForRestartingManagerEvenLongAfterLoss(FakeCluster cluster) {
         cluster.host1.setMaster(false);
         cluster.loseLeader();
         cluster.run(LONGER_THAN_PATIENCE);
@@ -200,12 +201,12 @@ class ForceDelaysTest {
      * count.
      */
     @ParameterizedTest
-    @CsvSource({
-        // MASTER while isolated, Docker's state when the isolation ends
-        "true, NO_LEADER",
-        "true, ELECTING",
-        "false, NO_LEADER"
-    })
+    @CsvSource(textBlock = """
+            # MASTER while isolated, Docker's state when the isolation ends
+            true,                    NO_LEADER
+            true,                    ELECTING
+            false,                   NO_LEADER
+            """)
     void restartsPatienceAfterIsolation(boolean master, SwarmState stateAtEndOfIsolation) {
         FakeCluster cluster = FakeCluster.withManagers(2);
         cluster.deployOn(List.of(1), "web");

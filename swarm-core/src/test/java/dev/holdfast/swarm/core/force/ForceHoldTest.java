@@ -41,7 +41,7 @@ class ForceHoldTest {
         cluster.host1.assertForcesWithin(ROUND);
         cluster.assertIdleAfter(ofSeconds(100), Reason.HAS_LEADER);
         assertThat(cluster.host1.forces.getFirst().request())
-                .isEqualTo(new ForceRequest(FakeCluster.ip(1), 2377, Optional.of(WorldBuilder.CLUSTER)));
+                .isEqualTo(new ForceRequest(FakeCluster.ip(1), /* port= */ 2377, Optional.of(WorldBuilder.CLUSTER)));
         assertThat(cluster.host1.forces.getFirst().lostNodes()).containsExactly("m2");
     }
 
@@ -50,14 +50,16 @@ class ForceHoldTest {
     void countsHoldBeforeDockerNoticesLoss(FakeCluster cluster) {
         cluster.loseHosts(2, 3);
         cluster.host1.state = HAS_LEADER;
-        cluster.runSeconds(12);
-        // Requests to Docker would block until it notices the loss. The last reports of the lost agents date from the
-        // first of these 12 rounds, 11 s ago.
+        Duration timeSinceLoss = ofSeconds(12);
+        cluster.run(timeSinceLoss);
+        // Requests to Docker would block until it notices the loss, so the agent defers them. It dates the loss by the
+        // last reports of the lost agents, which arrived in the first round.
+        Duration ageOfLastReports = timeSinceLoss.minus(ROUND);
         assertThat(SuspectedQuorumLoss.deferRequestsUntil(cluster.host1.world()))
-                .contains(cluster.host1.world().now().plus(DOCKER_DETECTION_TIME.minusSeconds(11)));
+                .contains(cluster.host1.world().now().plus(DOCKER_DETECTION_TIME.minus(ageOfLastReports)));
 
         cluster.host1.state = ELECTING;
-        cluster.assertRefusesAfter(ofSeconds(20), Reason.ELECTION_RUNNING);
+        cluster.assertRefusesAfter(DOCKER_DETECTION_TIME.minus(timeSinceLoss), Reason.ELECTION_RUNNING);
 
         cluster.host1.state = NO_LEADER;
         cluster.host1.assertForcesWithin(ROUND);

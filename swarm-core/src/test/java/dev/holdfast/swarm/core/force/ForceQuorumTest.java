@@ -116,7 +116,7 @@ class ForceQuorumTest {
     void countsManagerAsAliveForHoldAfterSingleReply(FakeCluster cluster) {
         cluster.loseHosts(2);
         cluster.runSeconds(20);
-        cluster.host1.probeOverrides.put(2, ProbeOutcome.ANSWERS);
+        cluster.host1.probeOverrides.put(/* host number */ 2, ProbeOutcome.ANSWERS);
         cluster.run(ROUND);
         cluster.host1.probeOverrides.clear();
         cluster.assertRefusesAfter(HOLD.minus(ROUND), Reason.QUORUM_STILL_POSSIBLE);
@@ -127,7 +127,7 @@ class ForceQuorumTest {
     void refusesWhileFirewallMayHideManager(FakeCluster cluster) {
         cluster.loseHosts(2);
         // Host 2 responds, but its Raft port is blocked.
-        cluster.host1.probeOverrides.put(2, ProbeOutcome.HIDDEN);
+        cluster.host1.probeOverrides.put(/* host number */ 2, ProbeOutcome.HIDDEN);
         cluster.runSeconds(60);
         cluster.host1.probeOverrides.clear();
         cluster.assertRefusesAfter(HIDDEN_TTL.minus(ROUND), Reason.MANAGER_HIDDEN);

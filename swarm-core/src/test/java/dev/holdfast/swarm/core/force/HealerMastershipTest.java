@@ -61,22 +61,22 @@ class HealerMastershipTest {
         // Host 2 has no leader, but the MASTER has one.
         cluster.host2.state = NO_LEADER;
         cluster.letAgentsObserve();
-        assertThat(HealerSelection.shouldNotPreempt(cluster.host2.world())).isTrue();
+        assertThat(MastershipAdvice.shouldNotPreempt(cluster.host2.world())).isTrue();
 
         // A MASTER has nobody to preempt.
         cluster.host2.setMaster(true);
-        assertThat(HealerSelection.shouldNotPreempt(cluster.host2.world())).isFalse();
+        assertThat(MastershipAdvice.shouldNotPreempt(cluster.host2.world())).isFalse();
 
         // The MASTER has no leader either.
         cluster.host2.setMaster(false);
         cluster.host1.state = NO_LEADER;
         cluster.letAgentsObserve();
-        assertThat(HealerSelection.shouldNotPreempt(cluster.host2.world())).isFalse();
+        assertThat(MastershipAdvice.shouldNotPreempt(cluster.host2.world())).isFalse();
 
         // Host 2 is cut off.
         cluster.host2.setGatewayOutcome(Witness.Outcome.SILENT);
         cluster.letAgentsObserve();
-        assertThat(HealerSelection.shouldNotPreempt(cluster.host2.world())).isTrue();
+        assertThat(MastershipAdvice.shouldNotPreempt(cluster.host2.world())).isTrue();
     }
 
     @Test
@@ -95,16 +95,16 @@ class HealerMastershipTest {
         KnownPeers noReportsYet =
                 new KnownPeers(/* channelDisabled= */ false, /* memberCount= */ 0, List.of(), Set.of(), Map.of());
         Timestamp afterTimeout = world.now().plus(ofSeconds(61));
-        assertThat(HealerSelection.shouldNotPreempt(world.update(new Observation.Tick(world.now(), noReportsYet))))
+        assertThat(MastershipAdvice.shouldNotPreempt(world.update(new Observation.Tick(world.now(), noReportsYet))))
                 .isTrue();
-        assertThat(HealerSelection.shouldNotPreempt(
+        assertThat(MastershipAdvice.shouldNotPreempt(
                         world.update(new Observation.Tick(world.now(), KnownPeers.DISABLED))))
                 .isFalse();
-        assertThat(HealerSelection.shouldNotPreempt(world.update(new Observation.Tick(afterTimeout, noReportsYet))))
+        assertThat(MastershipAdvice.shouldNotPreempt(world.update(new Observation.Tick(afterTimeout, noReportsYet))))
                 .isFalse();
     }
 
     private static boolean leavesHealingToOthers(FakeCluster.Host host, boolean observeOnly) {
-        return HealerSelection.canLeaveHealingToOthers(host.world(), observeOnly);
+        return MastershipAdvice.canLeaveHealingToOthers(host.world(), observeOnly);
     }
 }

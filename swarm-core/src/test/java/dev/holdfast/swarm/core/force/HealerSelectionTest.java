@@ -23,6 +23,7 @@ import dev.holdfast.swarm.core.plan.Result;
 import dev.holdfast.swarm.core.reason.Reason;
 import dev.holdfast.swarm.core.world.Observation;
 import dev.holdfast.swarm.core.world.Query;
+import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -44,10 +45,13 @@ class HealerSelectionTest {
     /** A Raft index above 10, the index with which all hosts start. */
     private static final long NEWER_INDEX = 50;
 
+    /** Long enough for the MASTER to delegate, and for the hold of the delegate to pass. */
+    private static final Duration SEVERAL_HOLDS = ofSeconds(100);
+
     @ClusterTest(managers = 5)
     void countsManagerThatOnlyAnotherAgentReaches(FakeCluster cluster) {
         cluster.loseHosts(3, 4, 5);
-        cluster.host2.probeOverrides.put(3, ProbeOutcome.ANSWERS);
+        cluster.host2.probeOverrides.put(/* host number */ 3, ProbeOutcome.ANSWERS);
         cluster.assertRefusesAfter(HOLD.multipliedBy(2), Reason.QUORUM_STILL_POSSIBLE);
         assertThat(cluster.host1.plan.detail()).contains("host3 (10.0.0.3:2377) as a2 says");
     }
@@ -89,21 +93,21 @@ class HealerSelectionTest {
         cluster.host2.assertPlan(Plan.Refuse.class, Reason.OTHER_MASTER);
 
         cluster.host1.witnessOutcomes.clear();
-        cluster.host1.assertForcesWithin(ofSeconds(200));
+        cluster.host1.assertForcesWithin(SEVERAL_HOLDS.multipliedBy(2));
     }
 
     @ClusterTest(managers = 5)
     void prefersMasterWithNewerState(FakeCluster cluster) {
         cluster.host2.setMaster(true);
         loseQuorumWithNewerStateOnHost2(cluster);
-        cluster.host2.assertForcesWithin(ofSeconds(200));
+        cluster.host2.assertForcesWithin(SEVERAL_HOLDS.multipliedBy(2));
     }
 
     @ClusterTest(managers = 5)
     void delegatesToSurvivorWithNewerState(FakeCluster cluster) {
         loseQuorumWithNewerStateOnHost2(cluster);
         cluster.assertWaitsAfter(HOLD.plus(ROUND), Reason.BETTER_CANDIDATE);
-        cluster.host2.assertForcesWithin(ofSeconds(100));
+        cluster.host2.assertForcesWithin(SEVERAL_HOLDS);
     }
 
     @ClusterTest(managers = 5)
@@ -111,7 +115,7 @@ class HealerSelectionTest {
         loseQuorumWithNewerStateOnHost2(cluster);
         cluster.runSeconds(10);
         cluster.host1.setMaster(false);
-        cluster.assertIdleAfter(ofSeconds(100), Reason.NOT_MASTER);
+        cluster.assertIdleAfter(SEVERAL_HOLDS, Reason.NOT_MASTER);
         cluster.host2.assertPlan(Plan.Nothing.class, Reason.NOT_MASTER);
     }
 
@@ -119,7 +123,7 @@ class HealerSelectionTest {
     void ignoresRequestFromMasterInObserveMode(FakeCluster cluster) {
         cluster.host1.setHealMode(HealMode.OBSERVE);
         loseQuorumWithNewerStateOnHost2(cluster);
-        cluster.assertWaitsAfter(ofSeconds(100), Reason.BETTER_CANDIDATE);
+        cluster.assertWaitsAfter(SEVERAL_HOLDS, Reason.BETTER_CANDIDATE);
         cluster.host2.assertPlan(Plan.Nothing.class, Reason.NOT_MASTER);
     }
 
@@ -127,7 +131,7 @@ class HealerSelectionTest {
     void doesNotBypassNewerSurvivorInObserveMode(FakeCluster cluster) {
         cluster.host2.setHealMode(HealMode.OBSERVE);
         loseQuorumWithNewerStateOnHost2(cluster);
-        cluster.assertWaitsAfter(ofSeconds(100), Reason.BETTER_CANDIDATE);
+        cluster.assertWaitsAfter(SEVERAL_HOLDS, Reason.BETTER_CANDIDATE);
         cluster.host2.assertPlan(Plan.WouldAct.class, Reason.QUORUM_LOST);
     }
 
@@ -136,10 +140,10 @@ class HealerSelectionTest {
         loseQuorumWithNewerStateOnHost2(cluster);
         // Over a route that has never worked, failed probes do not prove that the managers are down.
         cluster.host1.routedOverVpn = true;
-        cluster.assertRefusesAfter(ofSeconds(100), Reason.MANAGER_HIDDEN);
+        cluster.assertRefusesAfter(SEVERAL_HOLDS, Reason.MANAGER_HIDDEN);
 
         cluster.host1.routedOverVpn = false;
-        cluster.host2.assertForcesWithin(ofSeconds(100));
+        cluster.host2.assertForcesWithin(SEVERAL_HOLDS);
     }
 
     @ClusterTest(managers = 5)
@@ -148,7 +152,7 @@ class HealerSelectionTest {
         cluster.host2.setMaster(true);
         cluster.loseHosts(3, 4, 5);
         // A third agent keeps asking host 1 to heal, for twice the hold.
-        for (int i = 0; i < 60; i++) {
+        for (int i = 0; i < 2 * HOLD.toSeconds(); i++) {
             cluster.run(ROUND);
             cluster.host1.builder.apply(new Observation.PeerRequested("a3", new PeerRequest.Heal()));
         }
@@ -160,21 +164,21 @@ class HealerSelectionTest {
         cluster.host1.makeStateDirReadOnly();
         cluster.loseHosts(3, 4, 5);
         cluster.assertWaitsAfter(ofSeconds(20), Reason.OTHER_HOST_HEALS);
-        cluster.host2.assertForcesWithin(ofSeconds(100));
+        cluster.host2.assertForcesWithin(SEVERAL_HOLDS);
     }
 
     @ClusterTest(managers = 5)
     void delegatesIfDiskIsFull(FakeCluster cluster) {
         cluster.host1.freeBytes = 0;
         cluster.loseHosts(3, 4, 5);
-        cluster.host2.assertForcesWithin(ofSeconds(100));
+        cluster.host2.assertForcesWithin(SEVERAL_HOLDS);
     }
 
     @ClusterTest(managers = 5)
     void delegatesIfLiveRestoreIsEnabled(FakeCluster cluster) {
         cluster.host1.liveRestore = true;
         cluster.loseHosts(3, 4, 5);
-        cluster.host2.assertForcesWithin(ofSeconds(100));
+        cluster.host2.assertForcesWithin(SEVERAL_HOLDS);
     }
 
     /** Without a gateway as its witness, host 1 cannot check whether it is isolated. Host 2 can. */
@@ -182,14 +186,14 @@ class HealerSelectionTest {
     void delegatesIfMasterHasNoWitness(FakeCluster cluster) {
         cluster.host1.setGatewayOutcome(Witness.Outcome.ABSENT);
         cluster.loseHosts(3, 4, 5);
-        cluster.host2.assertForcesWithin(ofSeconds(100));
+        cluster.host2.assertForcesWithin(SEVERAL_HOLDS);
     }
 
     @ClusterTest(managers = 5)
     void delegatesIfAdvertiseAddressIsUnusable(FakeCluster cluster) {
         cluster.host1.setAdvertiseAddress(FakeCluster.VIP);
         cluster.loseHosts(3, 4, 5);
-        cluster.host2.assertForcesWithin(ofSeconds(100));
+        cluster.host2.assertForcesWithin(SEVERAL_HOLDS);
     }
 
     /** If the gateway exists but is unreachable, every host that the MASTER still reaches may be cut off too. */
@@ -197,7 +201,7 @@ class HealerSelectionTest {
     void doesNotDelegateIfMasterIsCutOff(FakeCluster cluster) {
         cluster.host1.setGatewayOutcome(Witness.Outcome.SILENT);
         cluster.loseHosts(3, 4, 5);
-        cluster.assertRefusesAfter(ofSeconds(100), Reason.WITNESS_SILENT);
+        cluster.assertRefusesAfter(SEVERAL_HOLDS, Reason.WITNESS_SILENT);
     }
 
     /** A node can still come up as leader after a force that seemed to fail. */
@@ -207,6 +211,7 @@ class HealerSelectionTest {
         cluster.loseHosts(3, 4, 5);
         cluster.host1.assertForcesWithin(HOLD.plus(ROUND));
 
+        // Until the cooldown after its force ends, host 1 refuses instead of asking host 2.
         cluster.host1.state = DOCKER_DOWN;
         cluster.assertRefusesAfter(ForceAttempts.COOLDOWN.minusSeconds(100), Reason.DOCKER_UNAVAILABLE);
     }
@@ -216,7 +221,7 @@ class HealerSelectionTest {
         cluster.host1.makeStateDirReadOnly();
         cluster.host2.setMaster(true);
         cluster.loseHosts(3, 4, 5);
-        cluster.host2.assertForcesWithin(ofSeconds(100));
+        cluster.host2.assertForcesWithin(SEVERAL_HOLDS);
     }
 
     @ParameterizedTest
@@ -230,11 +235,11 @@ class HealerSelectionTest {
     }
 
     @ParameterizedTest
-    @CsvSource({
-        // mode of the worker (host 3), expected forces
-        "GUARDED, 1",
-        "OBSERVE, 0"
-    })
+    @CsvSource(textBlock = """
+            # mode of the worker (host 3), expected forces
+            GUARDED,                       1
+            OBSERVE,                       0
+            """)
     void delegatesFromWorkerUnlessInObserveMode(HealMode mode, int expectedForces) {
         FakeCluster cluster = new FakeCluster(/* managers= */ 2, /* workers= */ 1);
         cluster.host1.setMaster(false);
@@ -255,7 +260,7 @@ class HealerSelectionTest {
         cluster.host(7).setMaster(true);
         cluster.letAgentsObserve();
         cluster.loseHosts(3, 4, 5);
-        cluster.host2.assertForcesWithin(ofSeconds(200));
+        cluster.host2.assertForcesWithin(SEVERAL_HOLDS.multipliedBy(2));
     }
 
     @Test
@@ -264,7 +269,7 @@ class HealerSelectionTest {
         cluster.host1.builder.stub(new Query.ListServices(), new ApiReply.NotSent<>());
         cluster.letAgentsObserve();
         cluster.loseHosts(3, 4, 5);
-        cluster.host2.assertForcesWithin(ofSeconds(100));
+        cluster.host2.assertForcesWithin(SEVERAL_HOLDS);
     }
 
     @ParameterizedTest
@@ -273,14 +278,16 @@ class HealerSelectionTest {
         FakeCluster cluster = FakeCluster.withManagers(2);
         cluster.deployOn(List.of(1), "web");
         cluster.host1.setMaster(master);
-        // Host 2 still has a leader, so this time counts towards neither the hold nor the patience.
+        // Host 2 still has a leader, so this time counts towards no delay.
         cluster.host1.state = NO_LEADER;
         cluster.run(LONGER_THAN_PATIENCE);
         cluster.loseHosts(2);
         cluster.host1.setMaster(true);
         cluster.assertWaitsAfter(HOLD.minusSeconds(5), Reason.HOLD);
-        cluster.assertWaitsAfter(PATIENCE.minusSeconds(100), Reason.SERVICES_RUN);
-        cluster.host1.assertForcesWithin(ofSeconds(100));
+        // Because web still runs, the force waits for the longer PATIENCE (10 min).
+        Duration margin = ofSeconds(100);
+        cluster.assertWaitsAfter(PATIENCE.minus(margin), Reason.SERVICES_RUN);
+        cluster.host1.assertForcesWithin(margin);
     }
 
     @Test

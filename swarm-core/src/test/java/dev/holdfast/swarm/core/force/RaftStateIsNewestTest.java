@@ -17,6 +17,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.holdfast.swarm.core.cluster.SwarmState;
 import dev.holdfast.swarm.core.plan.Plan;
 import dev.holdfast.swarm.core.reason.Reason;
+import java.time.Duration;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
@@ -34,11 +35,14 @@ class RaftStateIsNewestTest {
     /** A Raft index above 10, the index with which all hosts start. */
     private static final long NEWER_INDEX = 50;
 
+    /** Long enough for the MASTER to delegate, and for the hold of the delegate to pass. */
+    private static final Duration SEVERAL_HOLDS = ofSeconds(100);
+
     @ClusterTest(managers = 5)
     void waitsForNewerSurvivorUntilItIsLost(FakeCluster cluster) {
         loseQuorumWithNewerStateOnHost2(cluster);
         cluster.host2.state = ELECTING;
-        cluster.assertRefusesAfter(ofSeconds(100), Reason.BETTER_CANDIDATE);
+        cluster.assertRefusesAfter(SEVERAL_HOLDS, Reason.BETTER_CANDIDATE);
 
         // Host 2 counts as lost one hold after its last report.
         cluster.loseHosts(2);
@@ -138,7 +142,7 @@ class RaftStateIsNewestTest {
         cluster.host1.indexInApi = cluster.host2.indexInApi + 1;
         cluster.run(ROUND);
         cluster.loseHosts(3, 4, 5);
-        cluster.host2.assertForcesWithin(ofSeconds(100));
+        cluster.host2.assertForcesWithin(SEVERAL_HOLDS);
     }
 
     /** Host 1 keeps its leader 100 s longer than host 2, so it really has changes that host 2 lacks. */
@@ -149,19 +153,19 @@ class RaftStateIsNewestTest {
         cluster.host2.state = NO_LEADER;
         cluster.runSeconds(100);
         cluster.loseHosts(3, 4, 5);
-        cluster.assertWaitsAfter(ofSeconds(100), Reason.OTHER_HOST_HEALS);
+        cluster.assertWaitsAfter(SEVERAL_HOLDS, Reason.OTHER_HOST_HEALS);
         cluster.host2.assertPlan(Plan.Refuse.class, Reason.BETTER_CANDIDATE);
     }
 
     /** If both hosts lose the leader within 30 s, a greater index only means that host 2 polled later. */
     @ParameterizedTest
-    @CsvSource({
-        // seconds for which host 2 keeps its leader longer, final state of host 2, expected forces
-        "120, DOCKER_DOWN, 0",
-        "120, BROKEN, 0",
-        "0, DOCKER_DOWN, 1",
-        "0, BROKEN, 1"
-    })
+    @CsvSource(textBlock = """
+            # seconds for which host 2 keeps its leader longer, final state of host 2, expected forces
+            120,                                                DOCKER_DOWN,           0
+            120,                                                BROKEN,                0
+            0,                                                  DOCKER_DOWN,           1
+            0,                                                  BROKEN,                1
+            """)
     void defersToNewerStoppedManagerUnlessBothLostLeaderTogether(
             int secondsBehind, SwarmState state, int expectedForces) {
         FakeCluster cluster = FakeCluster.withManagers(3);
@@ -180,12 +184,12 @@ class RaftStateIsNewestTest {
      * is entry 51 of the Raft log.
      */
     @ParameterizedTest
-    @CsvSource({
-        // last index in host 1's log (0 = unknown), expected forces
-        "0, 0",
-        "50, 0",
-        "51, 1"
-    })
+    @CsvSource(textBlock = """
+            # last index in host 1's log (0 = unknown), expected forces
+            0,                                          0
+            50,                                         0
+            51,                                         1
+            """)
     void defersToNewerStateAfterRestartUnlessLocalLogHasIt(long lastIndex, int expectedForces) {
         FakeCluster cluster = FakeCluster.withManagers(3);
         cluster.host2.indexInApi = NEWER_INDEX;

@@ -39,6 +39,9 @@ class RaftStateVersionTest {
 
     private static final long INDEX_AFTER_REJOIN = 70;
 
+    /** The index that the agent sees before a test restores an older state. */
+    private static final long INDEX_SEEN_BY_AGENT = 500;
+
     /** How long Docker must report INACTIVE without interruption before the node counts as having left. */
     private static final Duration INACTIVE_DEBOUNCE = Duration.ofMinutes(1);
     /** A shorter time without a leader may be the election after a demotion. */
@@ -63,6 +66,7 @@ class RaftStateVersionTest {
         cluster.loseHosts(3, 4, 5);
         cluster.host1.assertForcesWithin(HOLD.plusSeconds(5));
 
+        // The node list has the leader at 10.0.0.1, but its agent now reports another address.
         cluster.host1.address = "10.0.0.99";
         rejoinHost2(cluster);
         assertThat(cluster.host2.version().epoch()).isZero();
@@ -117,7 +121,7 @@ class RaftStateVersionTest {
     /** Here the log shrinks too, but the agent then sees it under a leader, which makes it the new baseline. */
     @ClusterTest(managers = 2)
     void acceptsRestoredBackupThatHasHadLeaderSince(FakeCluster cluster) {
-        cluster.host1.indexInApi = 500;
+        cluster.host1.indexInApi = INDEX_SEEN_BY_AGENT;
         cluster.letAgentsObserve();
         cluster.host1.indexInApi = 290;
         cluster.host1.indexOnDisk = 300;
@@ -195,11 +199,12 @@ class RaftStateVersionTest {
     /** The agent would not have forced, because the forced state is older than one that it has seen. */
     @ClusterTest(managers = 2)
     void keepsEpochAfterManualForceFromBackup(FakeCluster cluster) {
-        cluster.host1.indexInApi = 500;
+        cluster.host1.indexInApi = INDEX_SEEN_BY_AGENT;
         cluster.letAgentsObserve();
         cluster.loseHosts(2);
         cluster.run(SHORTER_THAN_HOLD);
-        cluster.host1.indexInApi = 100;
+        long indexOfBackup = 100;
+        cluster.host1.indexInApi = indexOfBackup;
         cluster.host1.becomeOnlyManager();
         cluster.letAgentsObserve();
         assertReportsManualForce(cluster.host1, /* epoch= */ 0);
@@ -226,7 +231,7 @@ class RaftStateVersionTest {
             """)
     void refusesForceOnlyIfLogLacksManyEntries(long lastIndex, int forces) {
         FakeCluster cluster = FakeCluster.withManagers(2);
-        cluster.host1.indexInApi = 500;
+        cluster.host1.indexInApi = INDEX_SEEN_BY_AGENT;
         cluster.letAgentsObserve();
         cluster.loseHosts(2);
         cluster.host1.indexOnDisk = lastIndex;

@@ -1,0 +1,102 @@
+package dev.holdfast.swarm.core.finding;
+
+import dev.holdfast.swarm.core.cluster.Excerpt;
+import dev.holdfast.swarm.core.cluster.Placements;
+import dev.holdfast.swarm.core.cluster.SwarmNode;
+import dev.holdfast.swarm.core.cluster.SwarmService;
+import dev.holdfast.swarm.core.cluster.SwarmSnapshot;
+import dev.holdfast.swarm.core.cluster.SwarmTask;
+import dev.holdfast.swarm.core.cluster.Workload;
+import dev.holdfast.swarm.core.peer.AgentReport;
+import dev.holdfast.swarm.core.services.TaskCheck;
+import dev.holdfast.swarm.core.world.KnownPeers;
+import dev.holdfast.swarm.core.world.Query;
+import dev.holdfast.swarm.core.world.World;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.stream.Collectors;
+
+/**
+ * Warns of host-mode ports that do not answer at the virtual address. Unlike an ingress port, such a port answers only
+ * on the nodes that run a task of its service, and the VRRP MASTER, which holds the address, may not be one of them.
+ */
+final class HostModePorts {
+    private HostModePorts() {}
+
+    static Optional<Finding> check(World world, SwarmSnapshot snapshot) {
+        Optional<Workload> workload = world.successfulResult(new Query.ListServices());
+        if (workload.isEmpty() || !holdsAllAddresses(world)) {
+            return Optional.empty();
+        }
+        List<String> remotePorts = describeRemotePorts(snapshot, workload.get());
+        if (remotePorts.isEmpty()) {
+            return Optional.empty();
+        }
+        return Optional.of(new Finding(
+                FindingCode.PORT_NOT_AT_VIP,
+                Finding.THIS_HOST,
+                Excerpt.join("; ", remotePorts) + " (host mode), but "
+                        + snapshot.self().map(SwarmNode::hostname).orElse("this host")
+                        + " holds the virtual address: its clients get no answer there",
+                List.of(
+                        "sudo holdfast address allow ADDRESS   # an address for that service; or make it global, or tie it to its nodes",
+                        "docker service update --container-label-add holdfast.address=ADDRESS SERVICE")));
+    }
+
+    /** Returns whether this host is the only MASTER. Otherwise, a port may be meant for another host's address. */
+    private static boolean holdsAllAddresses(World world) {
+        return world.responsibilities().isMaster()
+                && world.clusterReports(KnownPeers.PRESENCE_TIMEOUT).stream().noneMatch(AgentReport::master);
+    }
+
+    /**
+     * Describes the host-mode TCP ports that answer only on other hosts. Skips services that may not run on this
+     * node or that have their own address, because their clients do not use this host's virtual address.
+     */
+    private static List<String> describeRemotePorts(SwarmSnapshot snapshot, Workload workload) {
+        var tasksOf = SwarmTask.byService(workload.tasks());
+        Set<SwarmService.PublishedPort> localPorts = workload.services().stream()
+                .filter(service -> tasksOf.apply(service).stream()
+                        .anyMatch(task -> task.isWanted() && task.nodeId().equals(snapshot.nodeId())))
+                .flatMap(service -> service.ports().stream())
+                .collect(Collectors.toSet());
+        List<String> descriptions = new ArrayList<>();
+        for (SwarmService service : workload.services()) {
+            for (SwarmService.PublishedPort port : service.ports()) {
+                boolean hostModeTcp = !port.ingress() && port.protocol().equals("tcp");
+                if (!hostModeTcp
+                        || localPorts.contains(port)
+                        || service.addressLabel().isPresent()) {
+                    continue;
+                }
+                Workload serviceWorkload =
+                        new Workload(List.of(service), tasksOf.apply(service), /* includesEndedTasks= */ true);
+                List<String> hosts = hostsRunning(serviceWorkload, snapshot);
+                boolean hasReplicas = service.replicas() > 0;
+                if (hasReplicas && !hosts.isEmpty() && mayRunHere(service, serviceWorkload, snapshot)) {
+                    descriptions.add("port " + port.port() + " of " + service.name() + " answers only on "
+                            + String.join(", ", hosts));
+                }
+            }
+        }
+        return descriptions;
+    }
+
+    /** Returns true unless the service's constraints are known to exclude this node. */
+    private static boolean mayRunHere(SwarmService service, Workload workload, SwarmSnapshot snapshot) {
+        Set<String> eligible =
+                Placements.of(workload, snapshot.nodes()).eligibleNodes().get(service.id());
+        return eligible == null || eligible.contains(snapshot.nodeId());
+    }
+
+    private static List<String> hostsRunning(Workload workload, SwarmSnapshot snapshot) {
+        return TaskCheck.runningTasks(snapshot, workload).stream()
+                .flatMap(task -> snapshot.node(task.nodeId()).stream())
+                .map(SwarmNode::hostname)
+                .distinct()
+                .sorted()
+                .toList();
+    }
+}

@@ -1,0 +1,193 @@
+package dev.holdfast.swarm.core.finding;
+
+import dev.holdfast.swarm.core.cluster.SwarmService;
+import dev.holdfast.swarm.core.world.DataNodes;
+import dev.holdfast.swarm.core.world.TaskMap;
+import dev.holdfast.swarm.core.world.World;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+
+/**
+ * Produces the {@link DataFindings} about services that have moved away from their local data, wait for the host with
+ * their data, or are pinned to that host by a temporary placement constraint. The remedies are mostly {@code docker
+ * service update} commands.
+ *
+ * <p>The current data hosts of a service are those where it last ran; the former ones have data from before a move.
+ */
+final class PlacementFindings {
+    /** Matches a constraint that selects hosts by their ID, address, name or a label. */
+    private static final Pattern HOST_CONSTRAINT =
+            Pattern.compile("(?i)\\s*(node\\.(id|ip|hostname)|(node|engine)\\.labels\\.[^=!]+)\\s*==.*");
+
+    private PlacementFindings() {}
+
+    static List<Finding> of(World world, TaskMap taskMap) {
+        // A new leader lists healthy nodes as "unknown" for some seconds, so these nodes count as available.
+        List<String> availableHosts = world.nodes().stream()
+                .filter(node -> node.isUnknown() || (node.isReady() && node.isActive()))
+                .map(node -> taskMap.hostOf(node.id()))
+                .toList();
+        List<Finding> findings = new ArrayList<>();
+        for (TaskMap.Service service : taskMap.services()) {
+            DataNodes dataHosts = taskMap.dataNodesOf(service);
+            if (isWaitingToMoveBack(service, taskMap)) {
+                findings.add(waitingFinding(service.spec(), dataHosts.former().getFirst(), taskMap));
+                continue;
+            }
+            if (!dataHosts.former().isEmpty()) {
+                findings.add(movedFinding(service.spec(), dataHosts, taskMap));
+            }
+            if (isWaitingForHost(service, taskMap) && !availableHosts.containsAll(dataHosts.current())) {
+                findings.add(waitingFinding(service.spec(), dataHosts.current().getFirst(), taskMap));
+            } else if (service.spec().isPinned()) {
+                findings.add(pinnedFinding(service.spec()));
+            }
+        }
+        return findings;
+    }
+
+    /** Returns whether the service is stopped, and constrained to the host with its original data. */
+    private static boolean isWaitingToMoveBack(TaskMap.Service service, TaskMap taskMap) {
+        List<String> formerHosts = taskMap.dataNodesOf(service).former();
+        return formerHosts.size() == 1
+                && !taskMap.isRunning(service)
+                && isConstrainedTo(service.spec(), formerHosts.getFirst());
+    }
+
+    private static Finding pinnedFinding(SwarmService spec) {
+        return new Finding(
+                FindingCode.DATA_PINNED,
+                spec.name(),
+                "Holdfast has pinned service " + spec.name() + " to "
+                        + spec.labels().get(SwarmService.PIN_LABEL)
+                        + ", which has its data, until the repair is over. That costs its docker service rollback. A docker stack deploy removes the pin too early.",
+                List.of("docker service update --force " + spec.name()
+                        + "   # only if it stays Pending although its host is back"));
+    }
+
+    /** Returns whether the service is stopped because it is constrained to one data host, which accepts no tasks. */
+    private static boolean isWaitingForHost(TaskMap.Service service, TaskMap taskMap) {
+        List<String> dataHosts = taskMap.dataNodesOf(service).current();
+        boolean stopped = !taskMap.isRunning(service) && !service.spec().oneShot();
+        boolean boundToOneHost =
+                dataHosts.size() == 1 && !hostConstraints(service.spec()).isEmpty();
+        if (!stopped || !boundToOneHost) {
+            return false;
+        }
+        return taskMap.nodes().values().stream()
+                .filter(node -> node.downSince().isEmpty() && node.active())
+                .noneMatch(node -> service.isAllowedOn(node.id()) || dataHosts.contains(node.host()));
+    }
+
+    private static boolean isConstrainedTo(SwarmService spec, String host) {
+        return hostConstraints(spec).contains(SwarmService.constraintFor(host));
+    }
+
+    private static Finding waitingFinding(SwarmService spec, String dataHost, TaskMap taskMap) {
+        List<String> remedy = new ArrayList<>(stepsToMakeAvailable(dataHost, taskMap));
+        remedy.add("or start it elsewhere without its data:");
+        remedy.add(updateCommand(spec, hostConstraints(spec), abandonOption(List.of(dataHost))));
+        String text = "Service " + spec.name() + " waits for " + dataHost + ", which has its data.";
+        if (spec.isPinned()) {
+            text +=
+                    " Holdfast has pinned it there, which costs its docker service rollback. A docker stack deploy removes the pin.";
+        }
+        return new Finding(FindingCode.WAITS_FOR_HOST, spec.name(), text, remedy);
+    }
+
+    /** Reports a service that is back with its original data, but has written to another host's volume meanwhile. */
+    private static Finding returnedFinding(SwarmService spec, DataNodes dataHosts, TaskMap taskMap) {
+        String dataHost = dataHosts.current().getFirst();
+        String options = optionToStayOn(dataHost, spec, taskMap) + abandonOption(dataHosts.former());
+        return new Finding(
+                FindingCode.DATA_LEFT_BEHIND,
+                spec.name(),
+                "Service " + spec.name() + " is back with its data on " + dataHost
+                        + ". What it wrote meanwhile is in a volume on " + String.join(", ", dataHosts.former()) + ".",
+                List.of(
+                        "copy what you need from there, then:",
+                        updateCommand(spec, /* constraintsToRemove= */ List.of(), options)));
+    }
+
+    /** Reports a service that has left data on another host. The operator can move it back, or abandon that data. */
+    private static Finding movedFinding(SwarmService spec, DataNodes dataHosts, TaskMap taskMap) {
+        if (dataHosts.returned() && dataHosts.current().size() == 1) {
+            return returnedFinding(spec, dataHosts, taskMap);
+        }
+        String formerHosts = String.join(", ", dataHosts.former());
+        List<String> remedy = new ArrayList<>();
+        String stayOption = "";
+
+        if (dataHosts.current().size() == 1) {
+            String dataHost = dataHosts.former().getFirst();
+            remedy.add("to go back to the data on " + dataHost + ", without what was written since:");
+            remedy.addAll(stepsToMakeAvailable(dataHost, taskMap));
+            remedy.add(updateCommand(spec, hostConstraints(spec), constraintOption(dataHost, taskMap)));
+            stayOption = optionToStayOn(dataHosts.current().getFirst(), spec, taskMap);
+        }
+        remedy.add("to go on without the data on " + formerHosts + ":");
+        remedy.add(updateCommand(
+                spec, /* constraintsToRemove= */ List.of(), stayOption + abandonOption(dataHosts.former())));
+        return new Finding(
+                FindingCode.DATA_LEFT_BEHIND,
+                spec.name(),
+                (spec.replicas() > 1 ? "A replica of service " : "Service ") + spec.name() + " was moved to "
+                        + String.join(" or ", dataHosts.current()) + " without its data. The old volume is on "
+                        + formerHosts + ".",
+                remedy);
+    }
+
+    /** Returns the steps that let the host accept tasks. Without them, a constraint would only stop the service. */
+    private static List<String> stepsToMakeAvailable(String host, TaskMap taskMap) {
+        Optional<TaskMap.Node> node = findLiveNode(host, taskMap);
+        if (node.isEmpty()) {
+            return List.of("bring " + host + " back");
+        }
+        return node.get().active() ? List.of() : List.of("docker node update --availability active " + host);
+    }
+
+    /** Returns the constraints that bind the service to particular hosts: its pin, or else the user's constraints. */
+    private static List<String> hostConstraints(SwarmService spec) {
+        if (spec.isPinned()) {
+            return List.of(SwarmService.constraintFor(spec.labels().getOrDefault(SwarmService.PIN_LABEL, "")));
+        }
+        return spec.template().constraints().stream()
+                .filter(HOST_CONSTRAINT.asMatchPredicate())
+                .toList();
+    }
+
+    /** Any {@code docker service update} may restart and so move a service, unless it is constrained to its host. */
+    private static String optionToStayOn(String host, SwarmService spec, TaskMap taskMap) {
+        return hostConstraints(spec).isEmpty() ? constraintOption(host, taskMap) : "";
+    }
+
+    private static String constraintOption(String host, TaskMap taskMap) {
+        // The task map uses the node ID in place of a host name that is ambiguous or unsafe.
+        boolean isNodeId = taskMap.nodes().containsKey(host);
+        return " --constraint-add " + (isNodeId ? "node.id==" + host : SwarmService.constraintFor(host));
+    }
+
+    /** Returns the option with which the operator gives up the data on the hosts, which ends the finding. */
+    private static String abandonOption(List<String> hosts) {
+        return " --label-add " + SwarmService.ABANDON_LABEL + "=" + String.join(",", hosts);
+    }
+
+    private static String updateCommand(SwarmService spec, List<String> constraintsToRemove, String options) {
+        return constraintsToRemove.stream()
+                .map(constraint -> " --constraint-rm " + shellQuote(constraint))
+                .collect(Collectors.joining("", "docker service update", options + " " + spec.name()));
+    }
+
+    private static String shellQuote(String word) {
+        return word.matches("[\\w.=-]+") ? word : "'" + word.replace("'", "'\\''") + "'";
+    }
+
+    static Optional<TaskMap.Node> findLiveNode(String host, TaskMap taskMap) {
+        return taskMap.nodes().values().stream()
+                .filter(node -> node.host().equals(host) && node.downSince().isEmpty())
+                .findFirst();
+    }
+}

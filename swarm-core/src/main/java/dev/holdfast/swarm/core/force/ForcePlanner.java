@@ -1,0 +1,75 @@
+package dev.holdfast.swarm.core.force;
+
+import dev.holdfast.swarm.core.cluster.AdvertiseAddress;
+import dev.holdfast.swarm.core.cluster.DaemonInfo;
+import dev.holdfast.swarm.core.cluster.Endpoint;
+import dev.holdfast.swarm.core.cluster.ForceRequest;
+import dev.holdfast.swarm.core.cluster.Manager;
+import dev.holdfast.swarm.core.cluster.TaskContainer;
+import dev.holdfast.swarm.core.data.DataSafety;
+import dev.holdfast.swarm.core.data.Outage;
+import dev.holdfast.swarm.core.peer.StateVersion;
+import dev.holdfast.swarm.core.plan.Operation;
+import dev.holdfast.swarm.core.plan.Plan;
+import dev.holdfast.swarm.core.reason.Reason;
+import dev.holdfast.swarm.core.services.StoppedTasks;
+import dev.holdfast.swarm.core.world.Query;
+import dev.holdfast.swarm.core.world.World;
+import java.net.InetAddress;
+import java.util.List;
+import java.util.Optional;
+import java.util.stream.Stream;
+
+/**
+ * Builds the plan for a force ({@code docker swarm init --force-new-cluster}) that {@link ForceConditions} has allowed.
+ * Besides the request to Docker, the plan records what the recovery afterwards needs: the lost nodes, the local tasks
+ * that the force stops, and the placement constraints (pins) that keep services with their data.
+ */
+final class ForcePlanner {
+    private ForcePlanner() {}
+
+    static Plan plan(World world, Reason reason, String evidence) {
+        // AdvertiseAddressUsable is one of the conditions and cannot be overridden, so it has accepted the address.
+        if (!(AdvertiseAddressUsable.chooseAddress(world).orElse(null)
+                instanceof AdvertiseAddress.Usable(InetAddress address))) {
+            throw new IllegalStateException("no condition asks for the address");
+        }
+        ForceRequest request = new ForceRequest(address, ownRaftPort(world), world.cluster());
+        Optional<String> daemonRunId =
+                world.successfulResult(new Query.InspectDaemon()).flatMap(DaemonInfo::runId);
+        boolean hasUnnamedVolumes = world.containers().stream().anyMatch(TaskContainer::hasAnonymousVolume);
+        Operation.Force force = new Operation.Force(
+                request,
+                world.nodeId(),
+                nextEpoch(world),
+                daemonRunId,
+                Outage.lostNodes(world),
+                StoppedTasks.localTaskIds(world),
+                DataSafety.pinsForForce(world),
+                hasUnnamedVolumes);
+        return new Plan.Act(force, reason, evidence + "; advertising " + address.getHostAddress());
+    }
+
+    private static int ownRaftPort(World world) {
+        List<Manager> listedByDocker = world.docker().snapshot().orElseThrow().managers();
+        return Stream.concat(world.managers().stream(), listedByDocker.stream())
+                .filter(manager -> manager.id().equals(world.nodeId()))
+                .flatMap(manager -> manager.endpoint().stream())
+                .map(Endpoint::port)
+                .findFirst()
+                .orElse(Endpoint.SWARM_PORT);
+    }
+
+    /**
+     * Returns the epoch (a counter of the cluster's forces) for a new force. It exceeds every epoch that this host
+     * has had, so that the forced Raft state can be told from the state that it replaces.
+     */
+    private static long nextEpoch(World world) {
+        long knownEpoch = Math.max(
+                world.stateVersion().epoch(),
+                world.persistentState().nodeRoles().ownNode().epoch());
+        long lastForcedEpoch =
+                world.history().lastForce().map(Operation.Force::epoch).orElse(0L);
+        return Math.min(1 + Math.max(knownEpoch, lastForcedEpoch), StateVersion.MAX_EPOCH);
+    }
+}

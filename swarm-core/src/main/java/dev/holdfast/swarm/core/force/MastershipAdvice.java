@@ -1,0 +1,55 @@
+package dev.holdfast.swarm.core.force;
+
+import dev.holdfast.swarm.core.peer.AgentReport;
+import dev.holdfast.swarm.core.world.KnownPeers;
+import dev.holdfast.swarm.core.world.World;
+import java.time.Duration;
+import java.util.List;
+
+/**
+ * Advises VRRP on whether a host without a Swarm leader should become MASTER. Normally the MASTER heals a lost quorum,
+ * so such a host may have to hold the virtual addresses (VIPs), but should not take them from a host that has a leader.
+ * In observe mode, an agent does not heal, and only reports what it would do.
+ */
+public final class MastershipAdvice {
+    /** How long a newly started agent waits for the first report of another agent. */
+    private static final Duration FIRST_REPORT_TIMEOUT = Duration.ofMinutes(1);
+
+    private MastershipAdvice() {}
+
+    /**
+     * Returns whether this host need not become MASTER in order to heal, because another agent reports a leader or
+     * is a MASTER that can heal. A MASTER never relies on another MASTER, or both could step back.
+     *
+     * @param observeOnly whether this host is in observe mode; then the other MASTER need not be able to heal
+     */
+    public static boolean canLeaveHealingToOthers(World world, boolean observeOnly) {
+        if (!world.persistentState().everInSwarm()) {
+            // This host has no cluster id to filter by, so a leader of any cluster counts.
+            return world.peerReports(KnownPeers.PRESENCE_TIMEOUT).stream().anyMatch(AgentReport::seesLeader);
+        }
+        List<AgentReport> others = world.clusterReports(KnownPeers.PRESENCE_TIMEOUT);
+        if (others.stream().anyMatch(AgentReport::seesLeader)) {
+            return true;
+        }
+        return !world.responsibilities().isMaster()
+                && others.stream()
+                        .filter(AgentReport::runsWithoutLeader)
+                        .anyMatch(report -> observeOnly ? report.master() : report.mayHeal());
+    }
+
+    /** Returns whether this host, which has no Swarm leader, should leave the VIPs with their current MASTER. */
+    public static boolean shouldNotPreempt(World world) {
+        if (world.responsibilities().isMaster()) {
+            return false;
+        }
+        // On a busy host, Docker can respond before the channel to the other agents is open.
+        boolean awaitsFirstReport = !world.peers().channelDisabled()
+                && world.peers().all().isEmpty()
+                && world.transientState().startedAt().isYoungerThan(FIRST_REPORT_TIMEOUT, world.now());
+        boolean isCutOff = world.transientState().leaderWait().cutOffSince().isPresent();
+        boolean masterHasLeader = world.clusterReports(KnownPeers.PRESENCE_TIMEOUT).stream()
+                .anyMatch(report -> report.master() && report.seesLeader());
+        return awaitsFirstReport || isCutOff || masterHasLeader;
+    }
+}
