@@ -136,7 +136,9 @@ jobs:
         run: |
           version=${GITHUB_REF_NAME#v} image=$REGISTRY/${GITHUB_REPOSITORY,,}
           docker login "$REGISTRY" --username "$GITHUB_ACTOR" --password-stdin <<<"$GH_TOKEN"
-          docker buildx imagetools create --tag "$image:$version" --tag "$image:latest" "$image:$version"-{amd64,arm64}
+          tags=(--tag "$image:$version")
+          [[ $version == *-rc.* ]] || tags+=(--tag "$image:latest")
+          docker buildx imagetools create "${tags[@]}" "$image:$version"-{amd64,arm64}
       - uses: actions/upload-pages-artifact@v4
         with:
           name: site-${{ github.run_attempt }}

@@ -68,9 +68,9 @@ class WitnessProbeTest {
 
     @Test
     void reportsUnreachableWitness() {
-        // Class E (RFC 1112): no host has such an address.
+        // The kernel refuses to probe the broadcast address, so no packet leaves this machine.
         WitnessProbe probe = new NetworkWitnessProbe(Set::of, WitnessProbeTest::arpFails);
-        assertThat(probe.probe(new Witness.Host(SwarmFixtures.ip("240.0.0.1")), NO_SWARM_ADDRESS)
+        assertThat(probe.probe(new Witness.Host(SwarmFixtures.ip("255.255.255.255")), NO_SWARM_ADDRESS)
                         .outcome())
                 .isEqualTo(Witness.Outcome.SILENT);
     }

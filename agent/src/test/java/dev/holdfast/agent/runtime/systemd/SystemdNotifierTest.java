@@ -14,6 +14,7 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.BooleanSupplier;
 import java.util.regex.Pattern;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -25,6 +26,7 @@ import org.junit.jupiter.params.provider.CsvSource;
  * systemd.
  */
 @Timeout(60)
+@Tag("e2e") // Needs Perl.
 class SystemdNotifierTest {
     private static final long PID = 4711;
     private static final Pattern RELOADING = Pattern.compile("RELOADING=1\\|MONOTONIC_USEC=(\\d+)");
