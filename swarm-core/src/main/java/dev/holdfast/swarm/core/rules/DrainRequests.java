@@ -4,6 +4,8 @@ import dev.holdfast.swarm.core.cluster.Availability;
 import dev.holdfast.swarm.core.cluster.SwarmNode;
 import dev.holdfast.swarm.core.cluster.SwarmService;
 import dev.holdfast.swarm.core.cluster.SwarmTask;
+import dev.holdfast.swarm.core.cluster.TaskState;
+import dev.holdfast.swarm.core.cluster.Workload;
 import dev.holdfast.swarm.core.data.DataSafety;
 import dev.holdfast.swarm.core.peer.PeerReply;
 import dev.holdfast.swarm.core.peer.PeerRequest;
@@ -103,9 +105,12 @@ public final class DrainRequests {
             return Optional.empty();
         }
         // A restart is pointless if no service uses an overlay network, unless the drain itself has stopped the last
-        // such task.
-        boolean restartHelps = wasDrainedOnRequest(node, world)
-                || NetworkCheck.usesOverlay(world.workload().orElseThrow());
+        // such task. A pending task counts too: its host may return only after the recovery has ended.
+        Workload workload = world.workload().orElseThrow();
+        boolean overlayTaskIsPending = workload.tasks().stream()
+                .anyMatch(task -> task.isWanted() && task.state() == TaskState.PENDING && task.onOverlay());
+        boolean restartHelps =
+                wasDrainedOnRequest(node, world) || NetworkCheck.usesOverlay(workload) || overlayTaskIsPending;
         return restartHelps ? Optional.of(node) : Optional.empty();
     }
 
