@@ -39,7 +39,7 @@ class RealNetworkTest {
         remote() { ip netns exec other "$@"; }
         ip link add eth0 type veth peer name eth0 netns other
         configure() {
-                number=$1 on_host=$2
+          number=$1 on_host=$2
           $on_host ip link set lo up
           $on_host ip link set eth0 addrgenmode none
           $on_host ip link set eth0 up
@@ -53,7 +53,7 @@ class RealNetworkTest {
         configure 1 remote
         configure 2
         java=$0 classes=$1 main=$2
-        probe() { "$java" -XX:TieredStopAtLevel=1 -cp "$classes" "$main" "$@"; }
+        probe() { "$java" -XX:-UsePerfData -XX:TieredStopAtLevel=1 -cp "$classes" "$main" "$@"; }
         """;
 
     @Test
@@ -120,20 +120,25 @@ class RealNetworkTest {
             printf '%s\\n' '10.97.0.1 nas' '10.97.0.2 me' >"$hosts"
             mount --bind "$hosts" /etc/hosts
             rm "$hosts"
-            remote timeout 60 busybox nc -ll -p 22 -e true >/dev/null 2>&1 &
+            remote busybox nc -ll -p 22 -e true >/dev/null 2>&1 &
             remote timeout 20 sh -c 'until ss -Hltn | grep -q :22; do sleep 0.05; done'
             probe tcp:nas:22@10.97.0.2 tcp:nas:22@10.96.0.2 tcp:me:22@10.97.0.2 tcp:nas:23@10.97.0.2
-            kill $(ip netns pids other)
             """)).containsExactly("ANSWERED", "ELSEWHERE", "SELF", "SILENT");
     }
 
-    /** Runs the script and returns the outcomes that its probes printed. */
+    /**
+     * Runs the script and returns the outcomes that its probes printed. The script has its own PID namespace, so
+     * the kernel ends its background processes when it exits.
+     */
     private static String[] run(String script) throws Exception {
         assumeTrue(DockerProcess.canRun(), "needs root and network namespaces");
         return DockerProcess.run(
                         "unshare",
                         "--net",
                         "--mount",
+                        "--pid",
+                        "--mount-proc",
+                        "--kill-child",
                         "sh",
                         "-ec",
                         TWO_HOSTS + script,
