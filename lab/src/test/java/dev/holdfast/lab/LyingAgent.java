@@ -109,9 +109,9 @@ final class LyingAgent {
                 new AgentReport.SwarmStatus(
                         Optional.of(SwarmState.HAS_LEADER),
                         /* stateMillis= */ Long.MAX_VALUE,
-                        managers.getFirst(),
-                        "10.77.0.99\n",
-                        cluster,
+                        Optional.of(managers.getFirst()),
+                        Optional.of("10.77.0.99\n"),
+                        Optional.of(cluster),
                         Optional.of("nobody"),
                         new StateVersion(HUGE, Long.MAX_VALUE),
                         /* lastLogIndex= */ 0),
@@ -141,8 +141,10 @@ final class LyingAgent {
                         case PeerRequest.Notes _ -> new PeerReply.Notes(new PeerReply.Document(NOTES));
                         case PeerRequest.Reach _ -> new PeerReply.Reached(true);
                         case PeerRequest.Standing _ ->
-                            new PeerReply.Standing(cluster, new NodeStatus(NodeStatus.Kind.MANAGER_NOT_IN_RAFT, false));
-                        case PeerRequest.Inventory _ -> new PeerReply.Inventory(cluster, new SwarmInventory(List.of()));
+                            new PeerReply.Standing(
+                                    Optional.of(cluster), new NodeStatus(NodeStatus.Kind.MANAGER_NOT_IN_RAFT, false));
+                        case PeerRequest.Inventory _ ->
+                            new PeerReply.Inventory(Optional.of(cluster), new SwarmInventory(List.of()));
                         default -> new PeerReply.Done("");
                     });
         } catch (PeerCodec.DecodeException e) {

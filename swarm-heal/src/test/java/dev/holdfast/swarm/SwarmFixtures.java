@@ -50,7 +50,7 @@ public final class SwarmFixtures {
     public static Manager manager(int number, boolean leader) {
         return new Manager(
                 "m" + number,
-                "host" + number,
+                Optional.of("host" + number),
                 Optional.of(endpoint(number)),
                 Optional.of(Reachability.REACHABLE),
                 leader);
@@ -80,7 +80,7 @@ public final class SwarmFixtures {
                         NodeRole.MANAGER,
                         Availability.ACTIVE,
                         NodeState.READY,
-                        /* address= */ "",
+                        /* address= */ Optional.empty(),
                         /* version= */ 10,
                         Set.of(),
                         Optional.of(manager),
@@ -89,13 +89,26 @@ public final class SwarmFixtures {
     }
 
     public static SwarmInfo dockerInfo(String state, boolean controlAvailable, List<Manager> remoteManagers) {
-        return new SwarmInfo(state, controlAvailable, "m1", "10.0.0.1", "", remoteManagers, Optional.empty());
+        return new SwarmInfo(
+                state,
+                controlAvailable,
+                Optional.of("m1"),
+                Optional.of("10.0.0.1"),
+                "",
+                remoteManagers,
+                Optional.empty());
     }
 
     /** Returns the replies in a healthy Swarm of {@code count} managers, led by manager number {@code leader}. */
     public static DockerReplies hasLeader(int count, int leader) {
-        SwarmInfo info =
-                new SwarmInfo("active", true, "m1", "10.0.0.1", "", remoteManagers(count), Optional.of(CLUSTER));
+        SwarmInfo info = new SwarmInfo(
+                "active",
+                true,
+                Optional.of("m1"),
+                Optional.of("10.0.0.1"),
+                "",
+                remoteManagers(count),
+                Optional.of(CLUSTER));
         return new DockerReplies(new ApiReply.Ok<>(info), new ApiReply.Ok<>(nodes(managers(count, leader))));
     }
 
@@ -124,7 +137,8 @@ public final class SwarmFixtures {
     /** Returns the replies of a daemon that is not part of a Swarm. */
     public static DockerReplies inactive() {
         return new DockerReplies(
-                new ApiReply.Ok<>(new SwarmInfo("inactive", false, "", "", "", List.of(), Optional.empty())),
+                new ApiReply.Ok<>(new SwarmInfo(
+                        "inactive", false, Optional.empty(), Optional.empty(), "", List.of(), Optional.empty())),
                 new ApiReply.NotSent<>());
     }
 
@@ -134,8 +148,8 @@ public final class SwarmFixtures {
                 SwarmState.HAS_LEADER,
                 /* detail= */ "",
                 /* connectionFault= */ Optional.empty(),
-                "m1",
-                /* nodeAddress= */ "",
+                Optional.of("m1"),
+                /* nodeAddress= */ Optional.empty(),
                 /* managers= */ List.of(),
                 nodes,
                 /* cluster= */ Optional.empty(),
@@ -172,7 +186,7 @@ public final class SwarmFixtures {
         return new SwarmTask(
                 "t1",
                 serviceId,
-                "m1",
+                Optional.of("m1"),
                 /* slot= */ 1,
                 TaskState.RUNNING,
                 TaskState.RUNNING,

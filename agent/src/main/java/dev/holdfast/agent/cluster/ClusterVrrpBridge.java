@@ -11,6 +11,7 @@ import dev.holdfast.config.loader.SharedSettings;
 import dev.holdfast.config.report.ConfigException;
 import dev.holdfast.keepalived.ConfigLoader;
 import dev.holdfast.swarm.core.cluster.Endpoint;
+import dev.holdfast.swarm.core.cluster.SwarmSnapshot;
 import dev.holdfast.swarm.core.peer.AllowedAddress;
 import dev.holdfast.swarm.core.peer.Member;
 import dev.holdfast.swarm.core.peer.MemberList;
@@ -184,7 +185,8 @@ public final class ClusterVrrpBridge implements LocalMember {
     private Optional<InetAddress> swarmNodeAddress() {
         return healer.get()
                 .flatMap(reconciler -> reconciler.world().docker().snapshot())
-                .flatMap(snapshot -> Endpoint.parse(snapshot.nodeAddress(), Endpoint.SWARM_PORT))
+                .flatMap(SwarmSnapshot::nodeAddress)
+                .flatMap(address -> Endpoint.parse(address, Endpoint.SWARM_PORT))
                 .flatMap(Endpoint::address);
     }
 

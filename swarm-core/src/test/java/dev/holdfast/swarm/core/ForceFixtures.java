@@ -23,7 +23,7 @@ public final class ForceFixtures {
         ForceRequest request = new ForceRequest(InetAddress.ofLiteral("10.0.0.1"), 0, Optional.empty());
         Operation.Force force = new Operation.Force(
                 request,
-                /* nodeId= */ "m1",
+                /* nodeId= */ Optional.of("m1"),
                 /* epoch= */ 1,
                 /* daemonRunId= */ Optional.of("first"),
                 lostNodes,

@@ -79,7 +79,15 @@ public final class NodeBuilder {
     public NodeBuilder inRaft(Reachability reachability, boolean isLeader) {
         Endpoint endpoint = new Endpoint(address, Endpoint.SWARM_PORT);
         return role(NodeRole.MANAGER)
-                .raftMember(new Manager(id, hostname, Optional.of(endpoint), Optional.of(reachability), isLeader));
+                .raftMember(new Manager(
+                        id, Optional.ofNullable(hostname), Optional.of(endpoint), Optional.of(reachability), isLeader));
+    }
+
+    /** Removes the host name and the address, which Docker learns when the node first connects. */
+    public NodeBuilder neverConnected() {
+        hostname = null;
+        address = null;
+        return this;
     }
 
     public NodeBuilder drainedByHoldfast() {
@@ -136,11 +144,11 @@ public final class NodeBuilder {
     public SwarmNode build() {
         return new SwarmNode(
                 id,
-                hostname,
+                Optional.ofNullable(hostname),
                 role,
                 availability,
                 state,
-                address,
+                Optional.ofNullable(address),
                 version,
                 labels,
                 Optional.ofNullable(raftMember),

@@ -16,8 +16,8 @@ public final class SnapshotBuilder {
     private final SwarmState state;
     private String detail = "";
     private ConnectionFault connectionFault;
-    private String nodeId = "";
-    private String nodeAddress = "";
+    private String nodeId;
+    private String nodeAddress;
     private List<Manager> managers = List.of();
     private List<SwarmNode> nodes = List.of();
     private ClusterFacts cluster;
@@ -92,8 +92,8 @@ public final class SnapshotBuilder {
                 state,
                 detail,
                 Optional.ofNullable(connectionFault),
-                nodeId,
-                nodeAddress,
+                Optional.ofNullable(nodeId),
+                Optional.ofNullable(nodeAddress),
                 managers,
                 nodes,
                 Optional.ofNullable(cluster),

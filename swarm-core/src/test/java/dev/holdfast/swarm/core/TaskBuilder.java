@@ -55,7 +55,7 @@ public final class TaskBuilder {
         return new SwarmTask(
                 id,
                 serviceId,
-                nodeId,
+                Optional.ofNullable(nodeId),
                 slot,
                 desired,
                 state,

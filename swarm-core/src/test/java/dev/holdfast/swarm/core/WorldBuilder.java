@@ -124,9 +124,9 @@ public final class WorldBuilder {
                 new AgentReport.SwarmStatus(
                         Optional.ofNullable(state),
                         /* stateMillis= */ 0,
-                        "m" + n,
-                        "10.0.0." + n,
-                        CLUSTER.id(),
+                        Optional.of("m" + n),
+                        Optional.of("10.0.0." + n),
+                        Optional.of(CLUSTER.id()),
                         state == SwarmState.HAS_LEADER ? Optional.of("m1") : Optional.empty(),
                         new StateVersion(/* epoch= */ 0, /* index= */ 10),
                         /* lastLogIndex= */ 0),

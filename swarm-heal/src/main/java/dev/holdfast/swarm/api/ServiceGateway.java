@@ -10,6 +10,7 @@ import dev.holdfast.swarm.core.cluster.SwarmService;
 import dev.holdfast.swarm.core.cluster.SwarmTask;
 import dev.holdfast.swarm.core.cluster.TaskContainer;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 
 /**
@@ -70,7 +71,7 @@ public interface ServiceGateway {
     ApiReply<Set<String>> listGossipPeers();
 
     /** Lists this node's overlay load balancers. Requires a leader. */
-    ApiReply<List<LoadBalancer>> listLoadBalancers(String nodeAddress);
+    ApiReply<List<LoadBalancer>> listLoadBalancers(Optional<String> nodeAddress);
 
     /** Returns a failed check for each standalone container that has dropped off an overlay network. */
     List<CheckResult> checkStandaloneContainers();

@@ -1,5 +1,6 @@
 package dev.holdfast.swarm.docker;
 
+import static dev.holdfast.swarm.docker.DockerJson.nonEmpty;
 import static dev.holdfast.swarm.docker.DockerJson.text;
 
 import com.fasterxml.jackson.databind.JsonNode;
@@ -31,7 +32,9 @@ record DockerNodeAddresses(NodeAddresses previous) {
             JsonNode state = DockerJson.JSON.readTree(
                     Path.of(dataRoot, "swarm/docker-state.json").toFile());
             return Optional.of(new NodeAddresses(
-                    text(state, "ListenAddr"), text(state, "AdvertiseAddr"), text(state, "DataPathAddr")));
+                    nonEmpty(text(state, "ListenAddr")),
+                    nonEmpty(text(state, "AdvertiseAddr")),
+                    nonEmpty(text(state, "DataPathAddr"))));
         } catch (IOException e) {
             LOG.warn(
                     "Swarm: if this node has a --listen-addr or --data-path-addr, it may lose them: cannot read {}",
@@ -50,7 +53,7 @@ record DockerNodeAddresses(NodeAddresses previous) {
         // Its link may lead to a failed host, or its VPN may not be up yet.
         Optional<InetAddress> dataPath = parseAddress(previous.dataPath());
         if (dataPath.isPresent() && (isAdvertiseUnchanged(advertised) || isLocal(dataPath.get()))) {
-            body.put("DataPathAddr", previous.dataPath());
+            body.put("DataPathAddr", previous.dataPath().orElseThrow());
         }
         return body;
     }
@@ -69,8 +72,9 @@ record DockerNodeAddresses(NodeAddresses previous) {
         return parseAddress(previous.advertise()).filter(advertised::equals).isPresent();
     }
 
-    private static Optional<InetAddress> parseAddress(String text) {
-        return Endpoint.parse(text, Endpoint.SWARM_PORT).flatMap(Endpoint::address);
+    private static Optional<InetAddress> parseAddress(Optional<String> text) {
+        return text.flatMap(address -> Endpoint.parse(address, Endpoint.SWARM_PORT))
+                .flatMap(Endpoint::address);
     }
 
     private static boolean isLocal(InetAddress address) {

@@ -3,6 +3,7 @@ package dev.holdfast.swarm.docker;
 import static dev.holdfast.swarm.docker.DockerApi.filter;
 import static dev.holdfast.swarm.docker.DockerJson.instant;
 import static dev.holdfast.swarm.docker.DockerJson.name;
+import static dev.holdfast.swarm.docker.DockerJson.nonEmpty;
 import static dev.holdfast.swarm.docker.DockerJson.orEmpty;
 import static dev.holdfast.swarm.docker.DockerJson.orZero;
 import static dev.holdfast.swarm.docker.DockerJson.text;
@@ -195,7 +196,7 @@ public final class DockerServiceGateway implements ServiceGateway {
                 new SwarmTask(
                         text(task.getId()),
                         text(task.getServiceId()).intern(),
-                        text(task.getNodeId()).intern(),
+                        nonEmpty(text(task.getNodeId())).map(String::intern),
                         task.slot(),
                         task.desired(),
                         awaitsRestart ? TaskState.WAITING : task.state(),
@@ -237,7 +238,7 @@ public final class DockerServiceGateway implements ServiceGateway {
     }
 
     @Override
-    public ApiReply<List<LoadBalancer>> listLoadBalancers(String nodeAddress) {
+    public ApiReply<List<LoadBalancer>> listLoadBalancers(Optional<String> nodeAddress) {
         return OverlayNetworks.listLoadBalancers(api, nodeAddress);
     }
 

@@ -79,10 +79,13 @@ record DockerSpecs(DockerApi api) {
         Map<String, ObjectNode> hosts = new TreeMap<>();
         nodes.stream()
                 .sorted(Comparator.comparing(node -> text(node, "CreatedAt")))
-                .forEach(node -> hosts.put(text(node.at("/Description/Hostname").asText()), node));
-        // Ignore nodes that have not reported a host name.
-        hosts.remove("");
+                .forEach(node -> findHostname(node).ifPresent(name -> hosts.put(name, node)));
         return hosts;
+    }
+
+    /** Returns the node's host name. A node that has never connected has none. */
+    private static Optional<String> findHostname(ObjectNode node) {
+        return DockerJson.nonEmpty(text(node.at("/Description/Hostname").asText()));
     }
 
     private static ObjectNode rawSpec(RawObject item) {

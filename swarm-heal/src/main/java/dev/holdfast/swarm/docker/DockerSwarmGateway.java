@@ -57,8 +57,8 @@ public final class DockerSwarmGateway implements SwarmGateway {
     private final DockerCrashLog crashLog = new DockerCrashLog();
     private final RaftLog raftLog = new RaftLog();
     private final StaleLeaderDetector staleLeaderDetector;
-    /** Docker's data root as last reported by a poll, or empty text before that. It is kept while Docker is down. */
-    private volatile String dataRoot = "";
+    /** Docker's data root as last reported by a poll. It is kept while Docker is down. */
+    private volatile Optional<String> dataRoot = Optional.empty();
     /** The {@code live-restore} setting as last reported by a poll. */
     private volatile boolean liveRestore;
     /** The address options of the last force. A retry uses them if Docker's state file is no longer readable. */
@@ -99,10 +99,7 @@ public final class DockerSwarmGateway implements SwarmGateway {
     }
 
     private void cacheDaemonSettings(JsonNode info) {
-        String reportedRoot = text(info, "DockerRootDir");
-        if (!reportedRoot.isEmpty()) {
-            dataRoot = reportedRoot;
-        }
+        dataRoot = nonEmpty(text(info, "DockerRootDir")).or(this::dataRoot);
         liveRestore = info.path("LiveRestoreEnabled").asBoolean();
     }
 
@@ -115,7 +112,7 @@ public final class DockerSwarmGateway implements SwarmGateway {
      * Lists the nodes. Fails if this node is a stale leader, which has lost its quorum but still responds from
      * memory.
      */
-    private ApiReply<List<SwarmNode>> listNodesUnlessStale(String ownNodeId) {
+    private ApiReply<List<SwarmNode>> listNodesUnlessStale(Optional<String> ownNodeId) {
         return listNodes(pollApi).flatMap(nodes -> {
             boolean stale = staleLeaderDetector.updateAndCheck(ownNodeId, nodes);
             if (stale) {
@@ -135,7 +132,7 @@ public final class DockerSwarmGateway implements SwarmGateway {
 
     @Override
     public Optional<String> dataRoot() {
-        return nonEmpty(dataRoot);
+        return dataRoot;
     }
 
     @Override
@@ -146,17 +143,23 @@ public final class DockerSwarmGateway implements SwarmGateway {
     @Override
     public long freeBytes() {
         // If the agent runs in a container, the folder is usually missing and its total space is 0.
-        File folder = new File(dataRoot);
-        return !dataRoot.isEmpty() && folder.getTotalSpace() > 0 ? folder.getFreeSpace() : Long.MAX_VALUE;
+        return dataRoot.map(File::new)
+                .filter(folder -> folder.getTotalSpace() > 0)
+                .map(File::getFreeSpace)
+                .orElse(Long.MAX_VALUE);
     }
 
     @Override
     public long readLastLogIndex() {
-        return raftLog.lastIndex(Path.of(dataRoot));
+        return dataRoot.map(Path::of).map(raftLog::lastIndex).orElse(0L);
     }
 
     @Override
     public boolean isKeyEncrypted() {
+        return dataRoot.filter(DockerSwarmGateway::hasEncryptedKey).isPresent();
+    }
+
+    private static boolean hasEncryptedKey(String dataRoot) {
         // The pattern matches the headers of both PKCS #8 and legacy PEM encryption.
         try (Stream<String> lines = Files.lines(Path.of(dataRoot, "swarm/certificates/swarm-node.key"))) {
             return lines.anyMatch(line -> line.matches("(-----BEGIN |Proc-Type: 4,)ENCRYPTED.*"));
@@ -173,7 +176,7 @@ public final class DockerSwarmGateway implements SwarmGateway {
     }
 
     Optional<NodeAddresses> readNodeAddresses() {
-        return DockerNodeAddresses.read(dataRoot);
+        return dataRoot.flatMap(DockerNodeAddresses::read);
     }
 
     /**
@@ -205,7 +208,7 @@ public final class DockerSwarmGateway implements SwarmGateway {
                 .valueStream()
                 .map(peer -> new Manager(
                         text(peer, "NodeID"),
-                        /* hostname= */ "",
+                        /* hostname= */ Optional.empty(),
                         Endpoint.parse(text(peer, "Addr"), Endpoint.SWARM_PORT),
                         /* reachability= */ Optional.empty(),
                         /* leader= */ false))
@@ -213,8 +216,8 @@ public final class DockerSwarmGateway implements SwarmGateway {
         return new ApiReply.Ok<>(new SwarmInfo(
                 text(swarm, "LocalNodeState"),
                 swarm.path("ControlAvailable").asBoolean(false),
-                text(swarm, "NodeID"),
-                text(swarm, "NodeAddr"),
+                nonEmpty(text(swarm, "NodeID")),
+                nonEmpty(text(swarm, "NodeAddr")),
                 text(swarm, "Error"),
                 remote,
                 parseCluster(swarm.path("Cluster"))));
@@ -257,8 +260,9 @@ public final class DockerSwarmGateway implements SwarmGateway {
         Optional<SwarmNodeSpec> spec = Optional.ofNullable(node.getSpec());
         Optional<SwarmNodeStatus> status = Optional.ofNullable(node.getStatus());
         String id = text(node.getId());
-        String hostname = text(Optional.ofNullable(node.getDescription()).map(SwarmNodeDescription::getHostname));
-        String address = text(status.map(SwarmNodeStatus::getAddress));
+        Optional<String> hostname =
+                nonEmpty(text(Optional.ofNullable(node.getDescription()).map(SwarmNodeDescription::getHostname)));
+        Optional<String> address = nonEmpty(text(status.map(SwarmNodeStatus::getAddress)));
         Optional<Manager> manager =
                 Optional.ofNullable(node.getManagerStatus()).map(raft -> toManager(raft, id, hostname, address));
         Set<String> labels = new HashSet<>(
@@ -280,9 +284,10 @@ public final class DockerSwarmGateway implements SwarmGateway {
                 DockerPlacements.toTraits(node));
     }
 
-    private static Manager toManager(SwarmNodeManagerStatus raft, String id, String hostname, String nodeAddress) {
+    private static Manager toManager(
+            SwarmNodeManagerStatus raft, String id, Optional<String> hostname, Optional<String> nodeAddress) {
         Optional<Endpoint> endpoint = Endpoint.parse(text(raft.getAddr()), Endpoint.SWARM_PORT)
-                .or(() -> Endpoint.parse(nodeAddress, Endpoint.SWARM_PORT));
+                .or(() -> nodeAddress.flatMap(address -> Endpoint.parse(address, Endpoint.SWARM_PORT)));
         Reachability reachability = toEnum(Optional.ofNullable(raft.getReachability()), Reachability.UNKNOWN);
         return new Manager(id, hostname, endpoint, Optional.of(reachability), raft.isLeader());
     }

@@ -28,7 +28,7 @@ final class OverlayNetworks {
 
     private OverlayNetworks() {}
 
-    static ApiReply<List<LoadBalancer>> listLoadBalancers(DockerApi api, String nodeAddress) {
+    static ApiReply<List<LoadBalancer>> listLoadBalancers(DockerApi api, Optional<String> nodeAddress) {
         return api.list("/services", ServiceModel.class, OverlayNetworks::toServiceNetworks)
                 .flatMap(services -> inspect(api, _ -> true)
                         .map(networks -> networks.stream()
@@ -73,7 +73,7 @@ final class OverlayNetworks {
 
     /** Returns this node's load balancer on the network, or empty if the network exists only on other nodes. */
     private static Optional<LoadBalancer> findLoadBalancer(
-            JsonNode network, List<ServiceNetworks> services, String nodeAddress) {
+            JsonNode network, List<ServiceNetworks> services, Optional<String> nodeAddress) {
         String name = text(network, "Name");
         // Docker lists the load balancer's sandbox among the network's containers.
         String sandbox = network.path("Ingress").asBoolean() ? name + "-sbox" : "lb-" + name;
@@ -83,7 +83,7 @@ final class OverlayNetworks {
         }
         Set<String> gossipNames = network.path("Peers")
                 .valueStream()
-                .filter(peer -> text(peer, "IP").equals(nodeAddress))
+                .filter(peer -> nodeAddress.equals(Optional.of(text(peer, "IP"))))
                 .map(peer -> text(peer, "Name"))
                 .collect(Collectors.toSet());
         Set<String> serviceIds = services.stream()

@@ -73,13 +73,13 @@ public final class StaleLeaderDetector {
      * Updates the detector from a poll, and returns whether this node is listed as the leader although it receives
      * no data from a quorum.
      */
-    synchronized boolean updateAndCheck(String nodeId, List<SwarmNode> nodes) {
+    synchronized boolean updateAndCheck(Optional<String> nodeId, List<SwarmNode> nodes) {
         List<Manager> managers =
                 nodes.stream().map(SwarmNode::manager).flatMap(Optional::stream).toList();
         long now = clock.getAsLong();
         int followersNeeded = new Quorum(managers.size(), /* votes= */ 1).missingVotes();
-        boolean isLeader = managers.stream()
-                .anyMatch(manager -> manager.leader() && manager.id().equals(nodeId));
+        boolean isLeader =
+                managers.stream().anyMatch(manager -> manager.leader() && nodeId.equals(Optional.of(manager.id())));
         if (followersNeeded == 0 || !isLeader) {
             // If this node is elected or gains a follower later, the followers get the full timeout to connect.
             lastQuorumContactNanos = now;

@@ -16,6 +16,7 @@ import dev.holdfast.swarm.host.Threads;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Collectors;
 import org.slf4j.Logger;
@@ -77,15 +78,14 @@ public record PinWatchdog(SwarmGateway swarm, ServiceGateway services, HealClock
                 .filter(service -> !service.isPinned() && !service.isPinReleased())
                 .map(SwarmService::id)
                 .collect(Collectors.toSet());
-        String localHost =
-                snapshot.node(snapshot.nodeId()).map(SwarmNode::hostname).orElse("");
+        Optional<String> localHost = snapshot.self().flatMap(SwarmNode::hostname);
         List<Operation.ServicePin> localPins = new ArrayList<>();
         List<Operation.ServicePin> remotePins = new ArrayList<>();
         for (Operation.ServicePin pin : pins) {
             if (!unpinnedIds.contains(pin.serviceId())) {
                 continue;
             }
-            if (pin.host().equals(localHost)) {
+            if (localHost.equals(Optional.of(pin.host()))) {
                 localPins.add(pin);
             } else {
                 remotePins.add(pin);
@@ -110,10 +110,10 @@ public record PinWatchdog(SwarmGateway swarm, ServiceGateway services, HealClock
         return tasks.stream()
                 .filter(task -> task.serviceId().equals(planned.serviceId()) && task.isRunning())
                 .findFirst()
-                .flatMap(task -> snapshot.node(task.nodeId()))
+                .flatMap(task -> task.nodeId().flatMap(snapshot::node))
                 // Only a task on a node that is down is certain to have started before the force.
                 .filter(node -> !node.isReady())
-                .map(node -> new Operation.ServicePin(planned.serviceId(), planned.service(), node.hostname()))
+                .map(node -> new Operation.ServicePin(planned.serviceId(), planned.service(), node.name()))
                 .orElse(planned);
     }
 

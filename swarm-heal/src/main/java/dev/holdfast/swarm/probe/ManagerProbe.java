@@ -11,6 +11,7 @@ import java.net.InetSocketAddress;
 import java.net.Socket;
 import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Predicate;
@@ -57,7 +58,7 @@ public interface ManagerProbe {
      * Returns whether the endpoint proves within ten seconds that it is another manager of the Swarm. See
      * {@link SwarmCa#verifyManager}.
      */
-    default boolean isManagerOf(SwarmCa swarm, Endpoint manager, String ownNodeId) {
+    default boolean isManagerOf(SwarmCa swarm, Endpoint manager, Optional<String> ownNodeId) {
         return isPortOpen(manager);
     }
 
@@ -170,7 +171,7 @@ public interface ManagerProbe {
         }
 
         @Override
-        public boolean isManagerOf(SwarmCa swarm, Endpoint manager, String ownNodeId) {
+        public boolean isManagerOf(SwarmCa swarm, Endpoint manager, Optional<String> ownNodeId) {
             return swarm.verifyManager(manager, ownNodeId, HANDSHAKE_TIMEOUT);
         }
 

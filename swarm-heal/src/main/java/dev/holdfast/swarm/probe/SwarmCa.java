@@ -47,7 +47,7 @@ public record SwarmCa(String clusterId, String trustRoot) {
      *     this node
      * @param timeout the time limit of the whole check
      */
-    public boolean verifyManager(Endpoint manager, String ownNodeId, Duration timeout) {
+    public boolean verifyManager(Endpoint manager, Optional<String> ownNodeId, Duration timeout) {
         int millis = (int) timeout.toMillis();
         try (Socket raw = new Socket()) {
             // A total deadline also stops a slow sender.
@@ -61,7 +61,7 @@ public record SwarmCa(String clusterId, String trustRoot) {
                         ((X509Certificate) chain[0]).getSubjectX500Principal().getName());
                 return subject.matches()
                         && subject.group("cluster").equals(clusterId)
-                        && !subject.group("node").equals(ownNodeId);
+                        && !ownNodeId.equals(Optional.of(subject.group("node")));
             }
         } catch (IOException | GeneralSecurityException e) {
             return false;

@@ -28,18 +28,17 @@ record ClientSensor(ServiceGateway docker, ManagerProbe probe, Threads threads) 
     List<CheckResult> check(SwarmSnapshot snapshot, Workload workload) {
         Set<CheckResult> checks = new LinkedHashSet<>(threads.map(
                 PortCheck.listAll(snapshot, workload),
-                port -> port.resultIfSkipped().orElseGet(() -> port.result(connect(port, snapshot.nodeId())))));
+                port -> port.resultIfSkipped().orElseGet(() -> port.result(connect(port, snapshot)))));
         checks.addAll(docker.checkStandaloneContainers());
         return List.copyOf(checks);
     }
 
-    private Outcome connect(PortCheck target, String ownNodeId) {
-        Endpoint endpoint =
-                new Endpoint(target.node().hostAddress(), target.port().port());
+    private Outcome connect(PortCheck target, SwarmSnapshot snapshot) {
+        Endpoint endpoint = target.endpoint();
         if (!probe.isPortOpen(endpoint)) {
             return Outcome.UNREACHABLE;
         }
-        if (!target.port().ingress() || !target.node().id().equals(ownNodeId)) {
+        if (!target.port().ingress() || !snapshot.isOwnNode(target.node().id())) {
             return Outcome.ACCEPTS;
         }
         // If the forwarding rule is missing, the connection ends at the socket with which Docker reserves the port.

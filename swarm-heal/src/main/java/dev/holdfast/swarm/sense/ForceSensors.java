@@ -4,6 +4,7 @@ import dev.holdfast.swarm.api.SwarmGateway;
 import dev.holdfast.swarm.core.cluster.AdvertiseAddress;
 import dev.holdfast.swarm.core.cluster.Endpoint;
 import dev.holdfast.swarm.core.cluster.Manager;
+import dev.holdfast.swarm.core.cluster.OwnNode;
 import dev.holdfast.swarm.core.cluster.ProbeOutcome;
 import dev.holdfast.swarm.core.cluster.SwarmSnapshot;
 import dev.holdfast.swarm.core.config.Witness;
@@ -116,8 +117,11 @@ record ForceSensors(HealEnvironment environment, World world) {
         Optional<InetAddress> localAddress = ownAddress();
         if (localAddress.isEmpty()) {
             // Docker may be down during a partition, so fall back to the last known address.
-            localAddress = AdvertiseAddress.parseLiteral(
-                    world.persistentState().nodeRoles().ownNode().address());
+            localAddress = world.persistentState()
+                    .nodeRoles()
+                    .ownNode()
+                    .flatMap(OwnNode::address)
+                    .flatMap(AdvertiseAddress::parseLiteral);
         }
         return environment.witnessProbe().probe(witness, localAddress);
     }
@@ -139,6 +143,6 @@ record ForceSensors(HealEnvironment environment, World world) {
     }
 
     private Optional<InetAddress> ownAddress() {
-        return world.docker().snapshot().map(SwarmSnapshot::nodeAddress).flatMap(AdvertiseAddress::parseLiteral);
+        return world.docker().snapshot().flatMap(SwarmSnapshot::nodeIp);
     }
 }

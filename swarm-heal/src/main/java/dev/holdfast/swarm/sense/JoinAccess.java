@@ -41,7 +41,7 @@ public sealed interface JoinAccess {
                         .isEmpty()) {
             return Optional.of(new Plan.Refuse(
                     Reason.MANAGERS_OUT_OF_REACH,
-                    "is the interface of " + query.formerNode().address() + " down?"));
+                    "is the interface of " + query.formerNode().address().orElse("this node") + " down?"));
         }
         return switch (request(environment, query.formerNode(), query.agents())) {
             case Denied(Plan plan) -> Optional.of(plan);
@@ -109,7 +109,7 @@ public sealed interface JoinAccess {
         List<Endpoint> verified = filterInParallel(
                 environment,
                 reachable,
-                manager -> environment.managerProbe().isManagerOf(authority, manager, formerNode.id()));
+                manager -> environment.managerProbe().isManagerOf(authority, manager, Optional.of(formerNode.id())));
         if (reachable.isEmpty()) {
             return denied(Reason.MANAGERS_OUT_OF_REACH, managers.toString());
         }

@@ -108,7 +108,8 @@ public final class Sensors {
 
             case Query.ListSwarmObjects _ -> environment.administration().readInventory();
             case Query.GetNodeSetup _ -> environment.administration().readNodeSetup();
-            case Query.FindReplacementAddress(String oldAddress) -> findReplacementAddress(oldAddress, world);
+            case Query.FindReplacementAddress(Optional<String> oldAddress) ->
+                oldAddress.flatMap(address -> findReplacementAddress(address, world));
             case Query.SyncJoinTokens(boolean keep) ->
                 keep ? SavedJoinTokens.update(environment) : SavedJoinTokens.delete(environment);
             case Query.RequestReadmission request -> JoinAccess.findBlocker(environment, request);
@@ -147,10 +148,10 @@ public final class Sensors {
 
     /** Returns true for a node without an address, which is not expected to listen. */
     private boolean listensOnGossipPort(SwarmSnapshot snapshot) {
-        return snapshot.nodeAddress().isEmpty()
-                || environment
-                        .managerProbe()
-                        .isListeningLocally(new Endpoint(snapshot.nodeAddress(), Endpoint.GOSSIP_PORT));
+        return snapshot.nodeAddress()
+                .map(address -> new Endpoint(address, Endpoint.GOSSIP_PORT))
+                .map(environment.managerProbe()::isListeningLocally)
+                .orElse(true);
     }
 
     private static ApiReply<SwarmSnapshot> requireLeader(World world) {
@@ -176,11 +177,12 @@ public final class Sensors {
     /** Returns the ids of the other nodes whose gossip port is open. Workers listen on that port too. */
     private Set<String> findReachableNodes(TaskMap taskMap) {
         List<TaskMap.Node> others = taskMap.nodes().values().stream()
-                .filter(node ->
-                        !node.id().equals(taskMap.nodeId()) && !node.address().isEmpty())
+                .filter(node -> !taskMap.nodeId().equals(Optional.of(node.id()))
+                        && node.address().isPresent())
                 .toList();
-        Predicate<TaskMap.Node> isReachable =
-                node -> environment.managerProbe().isPortOpen(new Endpoint(node.address(), Endpoint.GOSSIP_PORT));
+        Predicate<TaskMap.Node> isReachable = node -> environment
+                .managerProbe()
+                .isPortOpen(new Endpoint(node.address().orElseThrow(), Endpoint.GOSSIP_PORT));
         return environment.threads().filter(others, isReachable).stream()
                 .map(TaskMap.Node::id)
                 .collect(Collectors.toSet());

@@ -112,13 +112,13 @@ public final class SpecArchive {
      * @param dropped the changes that this force dropped and that are still missing
      */
     record State(
-            String clusterId,
+            Optional<String> clusterId,
             Map<String, Spec> objects,
             boolean managerLost,
             Map<String, Change> changes,
             Optional<Instant> forceNoticedAt,
             Map<String, Change> dropped) {
-        static final State INITIAL = new State("", Map.of(), false, Map.of(), Optional.empty(), Map.of());
+        static final State INITIAL = new State(Optional.empty(), Map.of(), false, Map.of(), Optional.empty(), Map.of());
     }
 
     /** What a query reveals about forces, compared with the previous scan. */

@@ -48,7 +48,7 @@ class SwarmClassifierTest {
                 // Responses that were recorded from real daemons.
                 arguments(
                         "not in a swarm",
-                        info("inactive", /* manager= */ false, /* nodeId= */ ""),
+                        info("inactive", /* manager= */ false, /* nodeId= */ null),
                         refused(503, NOT_MANAGER),
                         SwarmState.INACTIVE),
                 arguments("worker", nonManagerInfo("active"), refused(503, WORKER), SwarmState.WORKER),
@@ -98,7 +98,7 @@ class SwarmClassifierTest {
                 // Misleading responses.
                 arguments(
                         "active without node id after a failed init",
-                        info("active", /* manager= */ true, /* nodeId= */ ""),
+                        info("active", /* manager= */ true, /* nodeId= */ null),
                         refused(500, SwarmFixtures.NO_LEADER_MESSAGE),
                         SwarmState.BROKEN),
                 arguments("error, but the leader answers", managerInfo("error"), nodes, SwarmState.HAS_LEADER),
@@ -202,8 +202,8 @@ class SwarmClassifierTest {
         return new ApiReply.Ok<>(new SwarmInfo(
                 state,
                 manager,
-                nodeId,
-                nodeId.isEmpty() ? "" : "10.0.0.1",
+                Optional.ofNullable(nodeId),
+                Optional.ofNullable(nodeId).map(_ -> "10.0.0.1"),
                 "",
                 SwarmFixtures.remoteManagers(3),
                 Optional.empty()));
@@ -219,6 +219,12 @@ class SwarmClassifierTest {
 
     private static ApiReply<SwarmInfo> errorInfo(boolean manager, String text) {
         return new ApiReply.Ok<>(new SwarmInfo(
-                "error", manager, "m1", "10.0.0.1", text, SwarmFixtures.remoteManagers(3), Optional.empty()));
+                "error",
+                manager,
+                Optional.of("m1"),
+                Optional.of("10.0.0.1"),
+                text,
+                SwarmFixtures.remoteManagers(3),
+                Optional.empty()));
     }
 }

@@ -149,7 +149,8 @@ class DockerSwarmAdministrationTest {
             """)
     void repeatsOnlyAddressOptionsThatAreStillValid(
             String listen, String advertise, String dataPath, String newListen, String newDataPath) {
-        var body = new DockerNodeAddresses(new NodeAddresses(listen, advertise, dataPath))
+        var body = new DockerNodeAddresses(new NodeAddresses(
+                        DockerJson.nonEmpty(listen), DockerJson.nonEmpty(advertise), DockerJson.nonEmpty(dataPath)))
                 .createRequestBody(InetAddress.ofLiteral("10.0.0.1"), 2377);
         assertThat(DockerJson.text(body, "ListenAddr")).isEqualTo(newListen);
         assertThat(DockerJson.text(body, "DataPathAddr")).isEqualTo(newDataPath);

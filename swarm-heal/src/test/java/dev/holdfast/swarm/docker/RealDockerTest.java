@@ -214,7 +214,10 @@ class RealDockerTest {
                 .flatMap(listed -> services.listTasks().map(tasks -> new Workload(listed, tasks, true)));
         assertThat(workload.map(current -> Placements.of(current, snapshot.nodes()))
                         .describe())
-                .contains("node.platform.os=linux", "memoryBytes=8388608", "nodeIds=[" + snapshot.nodeId());
+                .contains(
+                        "node.platform.os=linux",
+                        "memoryBytes=8388608",
+                        "nodeIds=[" + snapshot.nodeId().orElseThrow());
     }
 
     private static void assertReadsLocalState(DockerServiceGateway services, String dbServiceId) {
@@ -227,7 +230,8 @@ class RealDockerTest {
         assertThat(services.listStandaloneContainers().describe()).contains("lone");
         assertThat(services.inspectDaemon().describe()).containsPattern("runId=Optional.[0-9a-f]{64}");
         assertThat(services.checkStandaloneContainers()).isEmpty();
-        assertThat(services.listLoadBalancers("10.99.0.1").describe()).contains(dbServiceId);
+        assertThat(services.listLoadBalancers(Optional.of("10.99.0.1")).describe())
+                .contains(dbServiceId);
     }
 
     private static void assertAdministersSwarm(DockerProcess daemon, DockerClient client, DockerSwarmGateway gateway)
@@ -294,7 +298,8 @@ class RealDockerTest {
                     "--advertise-addr=10.99.0.1",
                     "--listen-addr=10.99.0.1",
                     "--data-path-addr=127.0.0.1");
-            NodeAddresses original = new NodeAddresses("10.99.0.1:2377", "10.99.0.1:2377", "127.0.0.1");
+            NodeAddresses original = new NodeAddresses(
+                    Optional.of("10.99.0.1:2377"), Optional.of("10.99.0.1:2377"), Optional.of("127.0.0.1"));
             InetAddress advertise = InetAddress.ofLiteral("10.99.0.1");
 
             assertThat(gateway.forceNewCluster(new ForceRequest(advertise, 2377, Optional.empty())))

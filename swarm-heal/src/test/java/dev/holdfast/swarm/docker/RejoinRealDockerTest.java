@@ -269,7 +269,7 @@ class RejoinRealDockerTest {
                         DockerCluster.address(1) + ":2377");
         awaitPoll(cluster, 1, snapshot -> countReachableManagers(snapshot) == 2);
         awaitPoll(cluster, 2, snapshot -> countReachableManagers(snapshot) == 2);
-        return cluster.poll(2).nodeId();
+        return cluster.poll(2).nodeId().orElseThrow();
     }
 
     private void force(DockerCluster cluster, int number) throws IOException, InterruptedException {
@@ -337,7 +337,7 @@ class RejoinRealDockerTest {
                 .content()
                 .contains("join")
                 .doesNotContain("SWMTKN");
-        assertThat(cluster.poll(2).nodeId()).isNotEqualTo(formerNodeId);
+        assertThat(cluster.poll(2).nodeId().orElseThrow()).isNotEqualTo(formerNodeId);
     }
 
     /**

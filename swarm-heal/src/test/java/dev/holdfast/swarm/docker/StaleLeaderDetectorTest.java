@@ -6,6 +6,7 @@ import dev.holdfast.swarm.FakeClock;
 import dev.holdfast.swarm.SwarmFixtures;
 import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -32,7 +33,8 @@ class StaleLeaderDetectorTest {
     private boolean pollIsStale(int managers, int leader, int... idleSeconds) {
         clock.advance(Duration.ofSeconds(1));
         idleTimes = IntStream.of(idleSeconds).mapToObj(Duration::ofSeconds).toList();
-        return detector.updateAndCheck("m1", SwarmFixtures.nodes(SwarmFixtures.managers(managers, leader)));
+        return detector.updateAndCheck(
+                Optional.of("m1"), SwarmFixtures.nodes(SwarmFixtures.managers(managers, leader)));
     }
 
     private boolean pollIsStaleAsLeaderOfThree(int... idleSeconds) {

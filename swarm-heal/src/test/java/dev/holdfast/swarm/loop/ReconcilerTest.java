@@ -394,7 +394,13 @@ class ReconcilerTest {
             }
         };
         var info = new DockerReplies.SwarmInfo(
-                "active", true, "m1", "10.0.0.99", "", List.of(), Optional.of(SwarmFixtures.CLUSTER));
+                "active",
+                true,
+                Optional.of("m1"),
+                Optional.of("10.0.0.99"),
+                "",
+                List.of(),
+                Optional.of(SwarmFixtures.CLUSTER));
         fixture.dockerReplies = () -> new DockerReplies(
                 new ApiReply.Ok<>(info), SwarmFixtures.soleManager().nodes());
         fixture.restart().runSeconds(30);

@@ -16,6 +16,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Base64;
 import java.util.List;
+import java.util.Optional;
 import javax.net.ssl.KeyManagerFactory;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLSocket;
@@ -107,7 +108,8 @@ class SwarmCaTest {
                     // The client rejected the certificate.
                 }
             });
-            return swarm.verifyManager(new Endpoint("127.0.0.1", server.getLocalPort()), ownNodeId, TIMEOUT);
+            return swarm.verifyManager(
+                    new Endpoint("127.0.0.1", server.getLocalPort()), Optional.of(ownNodeId), TIMEOUT);
         }
     }
 
@@ -127,7 +129,7 @@ class SwarmCaTest {
     void rejectsServerThatNeverCompletesHandshake() throws Exception {
         try (ServerSocket unresponsive = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
             Endpoint manager = new Endpoint("127.0.0.1", unresponsive.getLocalPort());
-            assertThat(swarmCa.verifyManager(manager, "n1", Duration.ofMillis(200)))
+            assertThat(swarmCa.verifyManager(manager, Optional.of("n1"), Duration.ofMillis(200)))
                     .isFalse();
         }
     }

@@ -59,11 +59,11 @@ class ClientSensorTest {
     private static SwarmNode worker(int number) {
         return new SwarmNode(
                 "m" + number,
-                "m" + number,
+                Optional.of("m" + number),
                 NodeRole.WORKER,
                 Availability.ACTIVE,
                 NodeState.READY,
-                "127.0.0." + number,
+                Optional.of("127.0.0." + number),
                 /* version= */ 1,
                 Set.of(),
                 /* manager= */ Optional.empty(),

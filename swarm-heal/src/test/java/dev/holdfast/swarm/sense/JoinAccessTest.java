@@ -56,7 +56,7 @@ class JoinAccessTest {
     private static final OwnNode FORMER_NODE = new OwnNode(
             "m1",
             Optional.of(new ClusterFacts("c1", false, 0, Optional.of("ours"), 0)),
-            "10.0.0.1",
+            Optional.of("10.0.0.1"),
             Endpoint.SWARM_PORT,
             /* manager= */ true,
             /* epoch= */ 0,
@@ -91,7 +91,7 @@ class JoinAccessTest {
             }
 
             @Override
-            public boolean isManagerOf(SwarmCa swarm, Endpoint manager, String ownNodeId) {
+            public boolean isManagerOf(SwarmCa swarm, Endpoint manager, Optional<String> ownNodeId) {
                 return swarm.equals(new SwarmCa("c1", managerCa));
             }
         };
@@ -217,7 +217,7 @@ class JoinAccessTest {
     @Test
     void restoresRejoinOperationsFromJournal() throws IOException {
         NodeSetup setup = new NodeSetup(
-                new NodeAddresses("", "", "10.9.0.1"),
+                new NodeAddresses(Optional.empty(), Optional.empty(), Optional.of("10.9.0.1")),
                 List.of(new NetworkAttachment("proxy", "web", List.of("front"))));
         for (Operation operation : List.of(
                 new Operation.Leave(FORMER_NODE, setup, 2),

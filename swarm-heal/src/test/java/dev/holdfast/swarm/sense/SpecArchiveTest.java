@@ -34,13 +34,13 @@ class SpecArchiveTest {
     // What the agent knows at each stage. A query has the cluster id, the lost managers, the time at which a force was
     // detected, and whether that force's dropped changes still need an operator's attention.
     private static final Query.FindDroppedChanges ALL_PRESENT =
-            new Query.FindDroppedChanges("c", List.of(), Optional.empty(), false);
+            new Query.FindDroppedChanges(Optional.of("c"), List.of(), Optional.empty(), false);
     private static final Query.FindDroppedChanges M3_LOST =
-            new Query.FindDroppedChanges("c", List.of("m3"), Optional.empty(), false);
+            new Query.FindDroppedChanges(Optional.of("c"), List.of("m3"), Optional.empty(), false);
     private static final Query.FindDroppedChanges FORCED =
-            new Query.FindDroppedChanges("c", List.of(), FORCE_TIME, true);
+            new Query.FindDroppedChanges(Optional.of("c"), List.of(), FORCE_TIME, true);
     private static final Query.FindDroppedChanges DISMISSED =
-            new Query.FindDroppedChanges("c", List.of(), FORCE_TIME, false);
+            new Query.FindDroppedChanges(Optional.of("c"), List.of(), FORCE_TIME, false);
 
     private static final SwarmObject API_V1 = service("api", 1);
     private static final SwarmObject API_V2 = service("api", 2);

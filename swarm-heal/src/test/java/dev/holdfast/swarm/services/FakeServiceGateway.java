@@ -57,7 +57,7 @@ public class FakeServiceGateway implements ServiceGateway {
     }
 
     @Override
-    public ApiReply<List<LoadBalancer>> listLoadBalancers(String nodeAddress) {
+    public ApiReply<List<LoadBalancer>> listLoadBalancers(Optional<String> nodeAddress) {
         return new ApiReply.Ok<>(List.of());
     }
 

@@ -76,7 +76,13 @@ final class SimulatedDockerApi implements SwarmGateway, ServiceGateway, SwarmAdm
 
     /** The {@code docker info} of a node that is stuck in a join, and so has no ID, address or managers yet. */
     private static final DockerReplies.SwarmInfo INFO_DURING_JOIN = new DockerReplies.SwarmInfo(
-            "pending", /* controlAvailable= */ false, "", "", "", List.of(), Optional.empty());
+            "pending",
+            /* controlAvailable= */ false,
+            Optional.empty(),
+            Optional.empty(),
+            "",
+            List.of(),
+            Optional.empty());
 
     /** The subject of an operation that concerns this host as a whole. */
     private static final String THIS_HOST = "";
@@ -213,7 +219,7 @@ final class SimulatedDockerApi implements SwarmGateway, ServiceGateway, SwarmAdm
             if (node.member()) {
                 remotes.add(new Manager(
                         node.id(),
-                        /* hostname= */ "",
+                        /* hostname= */ Optional.empty(),
                         Optional.of(endpoint(node)),
                         Optional.empty(),
                         /* leader= */ false));
@@ -225,8 +231,8 @@ final class SimulatedDockerApi implements SwarmGateway, ServiceGateway, SwarmAdm
         return new DockerReplies.SwarmInfo(
                 docker.awaitingFirstLeader ? "pending" : "active",
                 isManager,
-                docker.nodeId(),
-                host.address,
+                Optional.of(docker.nodeId()),
+                Optional.of(host.address),
                 /* error= */ "",
                 remotes,
                 leaderResponded ? Optional.of(cluster) : Optional.empty());
@@ -241,7 +247,7 @@ final class SimulatedDockerApi implements SwarmGateway, ServiceGateway, SwarmAdm
         boolean leader = docker.perceivedLeader().orElseThrow().hasNodeId(node.id());
         return new Manager(
                 node.id(),
-                node.host().name,
+                Optional.of(node.host().name),
                 Optional.of(endpoint(node)),
                 Optional.of(reachable ? Reachability.REACHABLE : Reachability.UNREACHABLE),
                 leader);
@@ -252,11 +258,11 @@ final class SimulatedDockerApi implements SwarmGateway, ServiceGateway, SwarmAdm
         Optional<Manager> manager = node.member() ? Optional.of(toManager(node)) : Optional.empty();
         return new SwarmNode(
                 node.id(),
-                nodeHost.name,
+                Optional.of(nodeHost.name),
                 node.manager() ? NodeRole.MANAGER : NodeRole.WORKER,
                 node.isDrainedByOperator() ? Availability.DRAIN : Availability.ACTIVE,
                 node.state(),
-                nodeHost.address,
+                Optional.of(nodeHost.address),
                 node.version(),
                 node.labels().contains(RaftStore.Node.USER_LABEL) ? Set.of(RaftStore.Node.USER_LABEL) : Set.of(),
                 manager,
@@ -386,7 +392,7 @@ final class SimulatedDockerApi implements SwarmGateway, ServiceGateway, SwarmAdm
         return new SwarmTask(
                 task.id(),
                 store.services().get(task.service()).id(),
-                task.node().orElse(""),
+                task.node(),
                 task.slot(),
                 desiredState(task),
                 task.state(),
@@ -464,7 +470,7 @@ final class SimulatedDockerApi implements SwarmGateway, ServiceGateway, SwarmAdm
     }
 
     @Override
-    public ApiReply<List<LoadBalancer>> listLoadBalancers(String nodeAddress) {
+    public ApiReply<List<LoadBalancer>> listLoadBalancers(Optional<String> nodeAddress) {
         return callLeader(
                 store -> simulation.scenario.has(Scenario.Trait.INGRESS) ? List.of(ingressBalancer(store)) : List.of());
     }

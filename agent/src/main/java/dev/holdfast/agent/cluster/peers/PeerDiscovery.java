@@ -117,8 +117,12 @@ final class PeerDiscovery {
         Set<InetAddress> nodes = new HashSet<>(swarmAddresses.get());
         nodes.removeAll(settings.virtualAddresses());
         // Behind NAT, this host's own Swarm address is not among its local addresses, so it is removed explicitly.
-        Optional<InetAddress> ownAddress =
-                Endpoint.parse(localReport.get().swarm().nodeAddress(), port).flatMap(Endpoint::address);
+        Optional<InetAddress> ownAddress = localReport
+                .get()
+                .swarm()
+                .nodeAddress()
+                .flatMap(address -> Endpoint.parse(address, port))
+                .flatMap(Endpoint::address);
         ownAddress.ifPresent(nodes::remove);
         return nodes;
     }

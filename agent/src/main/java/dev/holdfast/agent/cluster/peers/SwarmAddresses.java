@@ -2,7 +2,6 @@ package dev.holdfast.agent.cluster.peers;
 
 import dev.holdfast.swarm.core.cluster.Endpoint;
 import dev.holdfast.swarm.core.cluster.Manager;
-import dev.holdfast.swarm.core.cluster.SwarmNode;
 import dev.holdfast.swarm.core.world.World;
 import java.net.InetAddress;
 import java.util.LinkedHashSet;
@@ -28,7 +27,7 @@ public final class SwarmAddresses {
     public synchronized Set<InetAddress> updateAndGet(Optional<World> world) {
         Set<InetAddress> listed = world.stream()
                 .flatMap(current -> current.nodes().stream())
-                .map(SwarmNode::address)
+                .flatMap(node -> node.address().stream())
                 .map(address -> Endpoint.parse(address, Endpoint.SWARM_PORT).flatMap(Endpoint::address))
                 .flatMap(Optional::stream)
                 .collect(Collectors.toSet());

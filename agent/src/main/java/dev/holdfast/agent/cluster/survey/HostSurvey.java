@@ -132,7 +132,7 @@ public record HostSurvey(
                 HoconLoader.kernelHostName(),
                 NetworkScan.networkCards(),
                 DefaultGateway.defaultRoute(),
-                nodes.stream().map(SwarmNode::hostname).distinct().toList(),
+                nodes.stream().map(SwarmNode::name).distinct().toList(),
                 nodes.stream().flatMap(HostSurvey::address).distinct().toList());
     }
 
@@ -142,16 +142,15 @@ public record HostSurvey(
         }
         Comparator<SwarmNode> managersFirst = Comparator.comparing(node -> !node.isManagerByRole());
         return nodes.stream()
-                .filter(node -> !node.hostname().isEmpty())
-                .sorted(managersFirst.thenComparing(SwarmNode::hostname))
+                .filter(node -> node.hostname().isPresent())
+                .sorted(managersFirst.thenComparing(SwarmNode::name))
                 .toList();
     }
 
     /** Returns the node's address, or nothing for a node that has never connected. */
     private static Stream<IpAddress> address(SwarmNode node) {
         try {
-            IpAddress address = IpAddress.parse(node.hostAddress());
-            return UNSPECIFIED.contains(address) ? Stream.empty() : Stream.of(address);
+            return node.hostAddress().map(IpAddress::parse).filter(address -> !UNSPECIFIED.contains(address)).stream();
         } catch (IllegalArgumentException e) {
             return Stream.empty();
         }

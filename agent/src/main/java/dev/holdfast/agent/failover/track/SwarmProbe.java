@@ -2,7 +2,6 @@ package dev.holdfast.agent.failover.track;
 
 import dev.holdfast.config.TrackConfig.SwarmTracking;
 import dev.holdfast.config.TrackerKind;
-import dev.holdfast.swarm.core.cluster.AdvertiseAddress;
 import dev.holdfast.swarm.core.cluster.Availability;
 import dev.holdfast.swarm.core.cluster.ConnectionFault;
 import dev.holdfast.swarm.core.cluster.NodeState;
@@ -155,7 +154,7 @@ final class SwarmProbe implements Probe {
     static Optional<ProbeResult> checkLostAddress(
             LatestSwarmSnapshot.Poll poll, Set<InetAddress> vips, LocalAddresses host) {
         SwarmSnapshot snapshot = poll.snapshot();
-        Optional<InetAddress> nodeAddress = AdvertiseAddress.parseLiteral(snapshot.nodeAddress());
+        Optional<InetAddress> nodeAddress = snapshot.nodeIp();
         // A manager whose address has changed is a worker for some time before it rejoins.
         boolean affectedState = snapshot.state() == SwarmState.NO_LEADER || snapshot.state() == SwarmState.WORKER;
         // If the node address is a virtual address, a host in FAULT would never get it back.
@@ -164,7 +163,8 @@ final class SwarmProbe implements Probe {
         }
         boolean addressChanged = host.replacementFor(nodeAddress.get()).isPresent();
         if (addressChanged && poll.othersLeadOrCanHeal().getAsBoolean()) {
-            return unhealthy("this host has lost " + snapshot.nodeAddress() + ", by which the Swarm knows it");
+            return unhealthy(
+                    "this host has lost " + snapshot.nodeAddress().orElseThrow() + ", by which the Swarm knows it");
         }
         return Optional.empty();
     }

@@ -4,7 +4,6 @@ import dev.holdfast.config.HoldfastConfig;
 import dev.holdfast.swarm.core.cluster.ClusterFacts;
 import dev.holdfast.swarm.core.cluster.Endpoint;
 import dev.holdfast.swarm.core.cluster.Manager;
-import dev.holdfast.swarm.core.cluster.SwarmNode;
 import dev.holdfast.swarm.core.cluster.SwarmSnapshot;
 import dev.holdfast.vrrp.engine.ffi.Linux;
 import dev.holdfast.vrrp.engine.host.InterfaceInfo;
@@ -51,7 +50,7 @@ record FirewallProbePlan(HoldfastConfig config, Optional<SwarmSnapshot> swarm, L
         }
         Stream<String> nodeAddresses = swarm.stream()
                 .flatMap(snapshot -> Stream.concat(
-                        snapshot.nodes().stream().map(SwarmNode::address),
+                        snapshot.nodes().stream().flatMap(node -> node.address().stream()),
                         Manager.endpoints(snapshot.managers()).map(Endpoint::host)));
         boolean isInLocalSubnet = interfaces.stream().anyMatch(nic -> isOnLink(nic, remote));
         boolean isUnicastPeer = config.vrrp().specs().stream()
@@ -129,10 +128,10 @@ record FirewallProbePlan(HoldfastConfig config, Optional<SwarmSnapshot> swarm, L
         List<RequiredTraffic> ports = new ArrayList<>(RequiredTraffic.ofAgents(
                 config, listenAddress -> listenAddress.isAnyLocalAddress() || listenAddress.equals(local)));
         // The Swarm's ports are tested from the node's Swarm address, or from any address if it has none yet.
-        String swarmAddress = swarm.map(SwarmSnapshot::nodeAddress).orElse("");
+        Optional<String> swarmAddress = swarm.flatMap(SwarmSnapshot::nodeAddress);
         if (config.swarm().enabled()
                 && (swarmAddress.isEmpty()
-                        || swarmAddress.equals(toIpAddress(local).toString()))) {
+                        || swarmAddress.get().equals(toIpAddress(local).toString()))) {
             ports.addAll(swarmTraffic());
         }
         NetworkInterface nic = NetworkInterface.getByInetAddress(local);

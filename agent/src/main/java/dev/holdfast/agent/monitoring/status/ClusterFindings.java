@@ -126,9 +126,10 @@ public final class ClusterFindings {
     private Optional<Agent> findAgentOfNode(String hostname, Agent reporter) {
         Optional<Agent> byAddress = reporter.swarm().stream()
                 .flatMap(swarm -> swarm.membership().nodes().stream())
-                .filter(node -> node.hostname().equals(hostname))
-                .flatMap(node ->
-                        agents.stream().filter(agent -> agent.addresses().contains(node.address())))
+                .filter(node -> node.hostname().equals(Optional.of(hostname)))
+                .flatMap(node -> node.address().stream())
+                .flatMap(address ->
+                        agents.stream().filter(agent -> agent.addresses().contains(address)))
                 .findFirst();
         return byAddress.or(() ->
                 agents.stream().filter(agent -> agent.name().equals(hostname)).findFirst());

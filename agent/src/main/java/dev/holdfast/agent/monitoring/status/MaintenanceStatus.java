@@ -5,6 +5,7 @@ import dev.holdfast.swarm.core.finding.Finding;
 import dev.holdfast.swarm.core.finding.FindingCode;
 import dev.holdfast.swarm.core.peer.Member;
 import java.util.List;
+import java.util.Optional;
 
 /**
  * The hosts that an operator has taken out of service with {@code holdfast maintenance on}. {@link HostFindings}
@@ -58,7 +59,7 @@ public record MaintenanceStatus(boolean includesThisHost, List<Member> members) 
     private static boolean isKnownAs(Member member, String name, List<SwarmNode> nodes) {
         return member.name().equals(name)
                 || nodes.stream()
-                        .anyMatch(node -> node.hostname().equals(name)
-                                && member.details().addresses().contains(node.hostAddress()));
+                        .anyMatch(node -> node.hostname().equals(Optional.of(name))
+                                && node.isAtAnyOf(member.details().addresses()));
     }
 }

@@ -32,7 +32,10 @@ public record SwarmMembership(
     private static final int MAX_NODES = 100;
 
     /** A node as {@code docker node inspect} identifies it. */
-    public record Node(String id, String hostname, String address) {}
+    public record Node(
+            String id,
+            @AbsentAsEmptyString Optional<String> hostname,
+            @AbsentAsEmptyString Optional<String> address) {}
 
     /** The serializable form of a {@link Manager}, with its Raft endpoint as {@code host:port}. */
     public record ManagerStatus(
@@ -44,7 +47,7 @@ public record SwarmMembership(
         static ManagerStatus of(Manager manager) {
             return new ManagerStatus(
                     manager.id(),
-                    nonEmpty(manager.hostname()),
+                    manager.hostname(),
                     manager.endpoint().map(Endpoint::toString),
                     manager.reachability(),
                     manager.leader());
@@ -53,7 +56,7 @@ public record SwarmMembership(
         public Manager toManager() {
             return new Manager(
                     id,
-                    hostname.orElse(""),
+                    hostname,
                     endpoint.flatMap(text -> Endpoint.parse(text, Endpoint.SWARM_PORT)),
                     reachability,
                     leader);
@@ -71,17 +74,12 @@ public record SwarmMembership(
                 .map(node -> new Node(node.id(), node.hostname(), node.hostAddress()))
                 .toList();
         return new SwarmMembership(
-                snapshot.map(SwarmSnapshot::nodeId).flatMap(SwarmMembership::nonEmpty),
-                nonEmpty(world.clusterId()),
+                snapshot.flatMap(SwarmSnapshot::nodeId),
+                world.clusterId(),
                 world.stateVersion(),
                 world.managers().stream().map(ManagerStatus::of).toList(),
                 nodes,
                 snapshot.flatMap(SwarmSnapshot::leader).map(Manager::displayName));
-    }
-
-    /** Docker reports an unknown id or name as an empty string. */
-    private static Optional<String> nonEmpty(String value) {
-        return value.isEmpty() ? Optional.empty() : Optional.of(value);
     }
 
     /** Returns whether the reporting host considers itself the leader. */

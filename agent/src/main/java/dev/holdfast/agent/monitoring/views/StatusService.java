@@ -11,7 +11,6 @@ import dev.holdfast.agent.runtime.text.JsonCodec;
 import dev.holdfast.config.HoldfastConfig;
 import dev.holdfast.config.InstanceConfig;
 import dev.holdfast.swarm.api.Peers;
-import dev.holdfast.swarm.core.cluster.AdvertiseAddress;
 import dev.holdfast.swarm.core.cluster.SwarmSnapshot;
 import dev.holdfast.swarm.core.finding.Finding;
 import dev.holdfast.swarm.core.peer.Member;
@@ -168,12 +167,10 @@ public final class StatusService implements StatusSource {
         List<String> addresses = ownAddresses.stream()
                 .map(address -> address.getHostAddress().replaceFirst("%.*", ""))
                 .toList();
-        String swarmAddress = status.healing()
+        Optional<InetAddress> swarmAddress = status.healing()
                 .flatMap(healing -> healing.round().world().docker().snapshot())
-                .map(SwarmSnapshot::nodeAddress)
-                .orElse("");
-        Map<String, List<String>> interfaces =
-                addressesByInterface(config.get(), ownAddresses, AdvertiseAddress.parseLiteral(swarmAddress));
+                .flatMap(SwarmSnapshot::nodeIp);
+        Map<String, List<String>> interfaces = addressesByInterface(config.get(), ownAddresses, swarmAddress);
         return HostReport.of(status, new HostReport.Network(addresses, interfaces));
     }
 

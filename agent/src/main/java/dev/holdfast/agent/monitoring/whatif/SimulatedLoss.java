@@ -14,6 +14,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
@@ -103,7 +104,8 @@ final class SimulatedLoss {
                 filterLost(cluster.agents().stream().map(ClusterReport.Agent::name)),
                 filterLost(witnesses(cluster).map(ForceStatus.WitnessStatus::name)),
                 nodes.stream()
-                        .filter(node -> isOnLostNetwork(node.address()))
+                        .filter(node ->
+                                node.address().filter(this::isOnLostNetwork).isPresent())
                         .map(SwarmMembership.Node::id)
                         .collect(Collectors.toSet()),
                 masters);
@@ -119,9 +121,7 @@ final class SimulatedLoss {
                 swarm.membership().nodes().stream(),
                 swarm.membership().managers().stream()
                         .map(manager -> new SwarmMembership.Node(
-                                manager.id(),
-                                manager.hostname().orElse(""),
-                                SwarmForecast.address(manager.toManager()).orElse(""))));
+                                manager.id(), manager.hostname(), SwarmForecast.address(manager.toManager()))));
     }
 
     private static Stream<ForceStatus.WitnessStatus> witnesses(ClusterReport cluster) {
@@ -139,19 +139,18 @@ final class SimulatedLoss {
             ClusterReport cluster, List<Manager> managers, List<Placements.Node> nodes) {
         List<Stream<String>> hosts = new ArrayList<>();
         for (ClusterReport.Agent agent : cluster.agents()) {
-            String nodeId =
-                    agent.swarm().flatMap(swarm -> swarm.membership().nodeId()).orElse("");
+            Optional<String> nodeId =
+                    agent.swarm().flatMap(swarm -> swarm.membership().nodeId());
             Stream<String> addresses = interfaces(agent).values().stream()
                     .flatMap(List::stream)
                     .map(address -> address.replaceFirst("/.*", ""));
-            hosts.add(Stream.concat(Stream.of(agent.name(), agent.address().orElse(""), nodeId), addresses));
+            hosts.add(Stream.concat(known(Optional.of(agent.name()), agent.address(), nodeId), addresses));
         }
-        nodes.forEach(node -> hosts.add(Stream.of(node.hostname(), node.id(), node.address())));
-        managers.forEach(manager -> hosts.add(Stream.of(
-                manager.hostname(), manager.id(), SwarmForecast.address(manager).orElse(""))));
+        nodes.forEach(node -> hosts.add(known(node.hostname(), Optional.of(node.id()), node.address())));
+        managers.forEach(manager ->
+                hosts.add(known(manager.hostname(), Optional.of(manager.id()), SwarmForecast.address(manager))));
         witnesses(cluster)
-                .forEach(witness ->
-                        hosts.add(Stream.of(witness.name(), witness.address().orElse(""))));
+                .forEach(witness -> hosts.add(Stream.concat(Stream.of(witness.name()), witness.address().stream())));
         Set<String> ambiguous = findAmbiguousAliases(managers, nodes);
         return hosts.stream()
                 .map(host -> host.filter(name -> !ambiguous.contains(name)).toList())
@@ -159,13 +158,17 @@ final class SimulatedLoss {
                 .toList();
     }
 
+    private static Stream<String> known(Optional<String> first, Optional<String> second, Optional<String> third) {
+        return Stream.of(first, second, third).flatMap(Optional::stream);
+    }
+
     /** Returns the values that identify no single host. Newly installed hosts often share a default host name. */
     private static Set<String> findAmbiguousAliases(List<Manager> managers, List<Placements.Node> nodes) {
-        Set<String> ambiguous = new HashSet<>(Set.of("", "0.0.0.0", "127.0.0.1"));
+        Set<String> ambiguous = new HashSet<>(Set.of("0.0.0.0", "127.0.0.1"));
         ambiguous.addAll(findDuplicates(
-                nodes.stream().filter(Placements.Node::takesTasks).map(Placements.Node::hostname)));
-        ambiguous.addAll(
-                findDuplicates(managers.stream().filter(Manager::isReachable).map(Manager::hostname)));
+                nodes.stream().filter(Placements.Node::takesTasks).flatMap(node -> node.hostname().stream())));
+        ambiguous.addAll(findDuplicates(
+                managers.stream().filter(Manager::isReachable).flatMap(manager -> manager.hostname().stream())));
         return ambiguous;
     }
 

@@ -92,7 +92,7 @@ public record WhatIf(
         for (Placements.Node node : nodes) {
             boolean isWorker =
                     managers.stream().noneMatch(manager -> manager.id().equals(node.id()));
-            if (isWorker && loss.isOnLostNetwork(node.address())) {
+            if (isWorker && node.address().filter(loss::isOnLostNetwork).isPresent()) {
                 loss.addNode(node.id());
             }
         }

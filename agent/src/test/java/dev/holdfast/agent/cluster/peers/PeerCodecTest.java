@@ -65,7 +65,7 @@ class PeerCodecTest {
                         /* afterSeconds= */ 30,
                         /* delay= */ Optional.empty(),
                         /* delegate= */ Optional.empty()),
-                new PeerReply.Inventory("cluster", new SwarmInventory(List.of())),
+                new PeerReply.Inventory(Optional.of("cluster"), new SwarmInventory(List.of())),
                 new PeerReply.Refused("not-a-manager", "no \"manager\" ✓"));
         return Stream.concat(SampleMessages.replies().stream(), edgeCases);
     }
@@ -233,9 +233,9 @@ class PeerCodecTest {
         var swarm = new AgentReport.SwarmStatus(
                 Optional.of(SwarmState.NO_LEADER),
                 /* stateMillis= */ 1,
-                name,
-                address,
-                name,
+                Optional.of(name),
+                Optional.of(address),
+                Optional.of(name),
                 Optional.of(name),
                 new StateVersion(2, 34_567),
                 /* lastLogIndex= */ 0);

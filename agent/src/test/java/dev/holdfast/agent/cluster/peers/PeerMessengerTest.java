@@ -85,9 +85,9 @@ class PeerMessengerTest {
                 new AgentReport.SwarmStatus(
                         Optional.of(SwarmState.NO_LEADER),
                         /* stateMillis= */ 5,
-                        "node-" + name,
-                        /* nodeAddress= */ "",
-                        /* clusterId= */ "",
+                        Optional.of("node-" + name),
+                        /* nodeAddress= */ Optional.empty(),
+                        /* clusterId= */ Optional.empty(),
                         /* leaderId= */ Optional.empty(),
                         StateVersion.INITIAL,
                         /* lastLogIndex= */ 0),

@@ -82,9 +82,10 @@ final class SampleMessages {
                 new PeerReply.Notes(DOCUMENT),
                 new PeerReply.Probed(List.of(packet)),
                 new PeerReply.Reached(true),
-                new PeerReply.Standing("cluster-id", new NodeStatus(NodeStatus.Kind.WORKER, /* demoted= */ true)),
+                new PeerReply.Standing(
+                        Optional.of("cluster-id"), new NodeStatus(NodeStatus.Kind.WORKER, /* demoted= */ true)),
                 new PeerReply.Admitted(/* asManager= */ true, List.of(MANAGER), "proof"),
-                new PeerReply.Inventory("cluster-id", new SwarmInventory(List.of(service))),
+                new PeerReply.Inventory(Optional.of("cluster-id"), new SwarmInventory(List.of(service))),
                 new PeerReply.Done("detail"),
                 new PeerReply.Refused("not-a-manager", "detail"),
                 new PeerReply.Members(memberList(), Set.of("token-id")),
@@ -102,9 +103,9 @@ final class SampleMessages {
         var swarm = new AgentReport.SwarmStatus(
                 Optional.of(SwarmState.NO_LEADER),
                 /* stateMillis= */ 45_000,
-                "node-1",
-                HOST_ADDRESS,
-                "cluster-id",
+                Optional.of("node-1"),
+                Optional.of(HOST_ADDRESS),
+                Optional.of("cluster-id"),
                 /* leaderId= */ Optional.of("node-2"),
                 new StateVersion(/* epoch= */ 2, /* index= */ 34_567),
                 /* lastLogIndex= */ 34_570);

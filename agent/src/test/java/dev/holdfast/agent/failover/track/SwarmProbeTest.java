@@ -60,8 +60,8 @@ class SwarmProbeTest {
                 state,
                 "detail",
                 fault,
-                LOCAL_ID,
-                LOCAL_ADDRESS,
+                Optional.of(LOCAL_ID),
+                Optional.of(LOCAL_ADDRESS),
                 managers,
                 List.of(nodes),
                 Optional.empty(),
@@ -86,14 +86,18 @@ class SwarmProbeTest {
             String id, String address, NodeState state, Availability availability, boolean leader) {
         String hostname = id + "-host";
         Manager manager = new Manager(
-                id, hostname, /* endpoint= */ Optional.empty(), /* reachability= */ Optional.empty(), leader);
+                id,
+                Optional.of(hostname),
+                /* endpoint= */ Optional.empty(),
+                /* reachability= */ Optional.empty(),
+                leader);
         return new SwarmNode(
                 id,
-                hostname,
+                Optional.of(hostname),
                 NodeRole.MANAGER,
                 availability,
                 state,
-                address,
+                Optional.of(address),
                 /* version= */ 7,
                 /* labels= */ Set.of(),
                 Optional.of(manager),

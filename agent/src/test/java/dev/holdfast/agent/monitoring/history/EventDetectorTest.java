@@ -405,8 +405,8 @@ class EventDetectorTest {
 
     private World worldWithServices(TaskMap.Service... services) {
         PersistentState empty = PersistentState.INITIAL;
-        TaskMap tasks =
-                new TaskMap(/* nodeId= */ "", /* nodes= */ Map.of(), List.of(services), /* dataNodes= */ Map.of());
+        TaskMap tasks = new TaskMap(
+                /* nodeId= */ Optional.empty(), /* nodes= */ Map.of(), List.of(services), /* dataNodes= */ Map.of());
         return World.initial(
                 now,
                 world.config(),
@@ -507,7 +507,7 @@ class EventDetectorTest {
     private static Operation force(List<Operation.ServicePin> pins, boolean unnamedVolumes) {
         return new Operation.Force(
                 /* request= */ null,
-                "m1",
+                Optional.of("m1"),
                 /* epoch= */ 1,
                 /* daemonRunId= */ Optional.empty(),
                 /* lostNodes= */ Set.of(),

@@ -239,7 +239,7 @@ final class SampleReports {
                 Optional.of("cluster1"),
                 new StateVersion(/* epoch= */ 2, /* index= */ 345),
                 List.of(manager),
-                List.of(new SwarmMembership.Node("n1", "cube01", "10.0.0.1")),
+                List.of(new SwarmMembership.Node("n1", Optional.of("cube01"), Optional.of("10.0.0.1"))),
                 Optional.of("cube01 (10.0.0.1:2377)"));
     }
 

@@ -98,14 +98,18 @@ public final class WorldFixtures {
         String hostname = "m" + number;
         boolean leader = id.equals(LOCAL_NODE_ID);
         Manager raftMember = new Manager(
-                id, hostname, /* endpoint= */ Optional.empty(), Optional.of(Reachability.REACHABLE), leader);
+                id,
+                Optional.of(hostname),
+                /* endpoint= */ Optional.empty(),
+                Optional.of(Reachability.REACHABLE),
+                leader);
         return new SwarmNode(
                 id,
-                hostname,
+                Optional.of(hostname),
                 NodeRole.MANAGER,
                 Availability.ACTIVE,
                 NodeState.READY,
-                /* address= */ "",
+                /* address= */ Optional.empty(),
                 /* version= */ 1,
                 /* labels= */ Set.of(),
                 voter ? Optional.of(raftMember) : Optional.empty(),
@@ -113,7 +117,7 @@ public final class WorldFixtures {
     }
 
     private static SwarmSnapshot snapshot(SwarmState state, Optional<ConnectionFault> fault, List<SwarmNode> nodes) {
-        String nodeId = fault.isEmpty() ? LOCAL_NODE_ID : "";
+        Optional<String> nodeId = fault.isEmpty() ? Optional.of(LOCAL_NODE_ID) : Optional.empty();
         List<Manager> managers =
                 nodes.stream().flatMap(node -> node.manager().stream()).toList();
         return new SwarmSnapshot(
@@ -121,7 +125,7 @@ public final class WorldFixtures {
                 /* detail= */ "",
                 fault,
                 nodeId,
-                /* nodeAddress= */ "",
+                /* nodeAddress= */ Optional.empty(),
                 managers,
                 nodes,
                 /* cluster= */ Optional.empty(),

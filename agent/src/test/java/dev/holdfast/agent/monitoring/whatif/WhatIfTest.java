@@ -98,8 +98,8 @@ class WhatIfTest {
         List<Placements.Node> nodes = HOSTS.stream()
                 .map(host -> new Placements.Node(
                         "id-" + host,
-                        "pi",
-                        /* address= */ "",
+                        Optional.of("pi"),
+                        /* address= */ Optional.empty(),
                         /* takesTasks= */ true,
                         Map.of("node.role", "manager", "node.labels.Disk", host.equals("a") ? "ssd" : "card"),
                         new Placements.Resources(/* nanoCpus= */ 4, /* memoryBytes= */ 1000)))
@@ -215,7 +215,12 @@ class WhatIfTest {
             swarm.withArrayProperty("managers").remove(1);
         });
         var worker = new Placements.Node(
-                "id-c", "c", "10.0.1.3", /* takesTasks= */ true, /* attributes= */ Map.of(), NO_RESOURCES);
+                "id-c",
+                Optional.of("c"),
+                Optional.of("10.0.1.3"),
+                /* takesTasks= */ true,
+                /* attributes= */ Map.of(),
+                NO_RESOURCES);
         JsonNode forecast = forecast(List.of("eth1"), Optional.of(new Placements(List.of(worker), services)));
         assertThat(text(forecast)).contains("web keeps running, with 1 of its 2 tasks");
     }

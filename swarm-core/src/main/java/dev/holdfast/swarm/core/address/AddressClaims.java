@@ -108,8 +108,7 @@ final class AddressClaims {
                         && task.state() == TaskState.RUNNING
                         && !task.isWanted())
                 // A node that is not connected to this leader never receives the request to stop.
-                .filter(task -> world.nodes().stream()
-                        .anyMatch(node -> node.isReady() && node.id().equals(task.nodeId())))
+                .filter(task -> world.nodes().stream().anyMatch(node -> node.isReady() && task.isOn(node.id())))
                 .toList();
     }
 

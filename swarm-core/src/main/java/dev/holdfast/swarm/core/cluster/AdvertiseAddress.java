@@ -28,13 +28,16 @@ public sealed interface AdvertiseAddress {
      * @param vips the virtual addresses, which move between hosts and must never be advertised
      */
     static AdvertiseAddress choose(
-            Optional<InetAddress> configured, String nodeAddress, Set<InetAddress> local, Set<InetAddress> vips) {
-        Optional<InetAddress> chosen = configured.or(() -> parseLiteral(nodeAddress));
+            Optional<InetAddress> configured,
+            Optional<String> nodeAddress,
+            Set<InetAddress> local,
+            Set<InetAddress> vips) {
+        Optional<InetAddress> chosen = configured.or(() -> nodeAddress.flatMap(AdvertiseAddress::parseLiteral));
         if (chosen.isEmpty()) {
             return new Unusable(
                     Reason.ADVERTISE_ADDRESS_UNKNOWN,
                     "set swarm.advertise-address; the Swarm knows this node by "
-                            + (nodeAddress.isEmpty() ? "no address" : "'" + nodeAddress + "'"));
+                            + nodeAddress.map(text -> "'" + text + "'").orElse("no address"));
         }
         InetAddress address = chosen.get();
         String text = address.getHostAddress();
@@ -56,7 +59,7 @@ public sealed interface AdvertiseAddress {
     /** Parses an IP address without a DNS lookup. The result is empty if the text is not an IP literal. */
     static Optional<InetAddress> parseLiteral(String text) {
         try {
-            return text.isEmpty() ? Optional.empty() : Optional.of(InetAddress.ofLiteral(text));
+            return Optional.of(InetAddress.ofLiteral(text));
         } catch (IllegalArgumentException e) {
             return Optional.empty();
         }

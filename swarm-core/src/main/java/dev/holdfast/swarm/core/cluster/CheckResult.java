@@ -54,6 +54,11 @@ public record CheckResult(Kind kind, Optional<String> service, Optional<String> 
         return new CheckResult(kind, Optional.empty(), Optional.of(nodeId), State.of(good), text);
     }
 
+    /** Creates a result about the node that the snapshot is from. */
+    public static CheckResult ofOwnNode(Kind kind, SwarmSnapshot snapshot, boolean good, String text) {
+        return new CheckResult(kind, Optional.empty(), snapshot.nodeId(), State.of(good), text);
+    }
+
     public static CheckResult notChecked(Kind kind, String text) {
         return new CheckResult(kind, Optional.empty(), Optional.empty(), State.NOT_CHECKED, "not checked: " + text);
     }

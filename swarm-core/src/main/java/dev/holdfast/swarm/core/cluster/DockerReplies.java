@@ -26,8 +26,8 @@ public record DockerReplies(ApiReply<SwarmInfo> info, ApiReply<List<SwarmNode>> 
     public record SwarmInfo(
             String localNodeState,
             boolean controlAvailable,
-            String nodeId,
-            String nodeAddress,
+            Optional<String> nodeId,
+            Optional<String> nodeAddress,
             String error,
             List<Manager> remoteManagers,
             Optional<ClusterFacts> cluster) {}

@@ -15,7 +15,11 @@ import java.util.stream.Stream;
  * @param leader whether this manager is the leader
  */
 public record Manager(
-        String id, String hostname, Optional<Endpoint> endpoint, Optional<Reachability> reachability, boolean leader) {
+        String id,
+        Optional<String> hostname,
+        Optional<Endpoint> endpoint,
+        Optional<Reachability> reachability,
+        boolean leader) {
 
     /** Returns the display names of the managers, separated by commas. */
     public static String displayNames(List<Manager> managers) {
@@ -40,9 +44,14 @@ public record Manager(
         return reachability.equals(Optional.of(Reachability.REACHABLE));
     }
 
-    /** Returns the host name (or else the id), followed by the endpoint if it is known. */
+    /** Returns the host name, or else the id. */
+    public String name() {
+        return hostname.orElse(id);
+    }
+
+    /** Returns the {@link #name}, followed by the endpoint if it is known. */
     public String displayName() {
-        String name = hostname.isEmpty() ? id : hostname;
-        return endpoint.map(address -> name + " (" + address + ")").orElse(name);
+
+        return endpoint.map(address -> name() + " (" + address + ")").orElse(name());
     }
 }

@@ -15,15 +15,13 @@ import java.util.Optional;
 public record OwnNode(
         String id,
         Optional<ClusterFacts> cluster,
-        String address,
+        Optional<String> address,
         int port,
         boolean manager,
         long epoch,
         Availability availability) {
-    /** The value before the first poll of Docker. */
-    public static final OwnNode INITIAL = unlisted("", "");
 
-    private static OwnNode unlisted(String id, String address) {
+    private static OwnNode unlisted(String id, Optional<String> address) {
         return new OwnNode(
                 id,
                 Optional.empty(),
@@ -34,27 +32,28 @@ public record OwnNode(
                 Availability.ACTIVE);
     }
 
-    /** Returns the id of the node's cluster, which is blank until a leader has listed the node. */
-    public String clusterId() {
-        return cluster.map(ClusterFacts::id).orElse("");
+    /** Returns the id of the node's cluster, once a leader has listed the node. */
+    public Optional<String> clusterId() {
+        return cluster.map(ClusterFacts::id);
     }
 
-    /** Returns this record updated from a poll of Docker. Without a leader, only a new node id changes the record. */
-    public OwnNode update(SwarmSnapshot snapshot, long currentEpoch) {
+    /** Returns this host's node after a poll of Docker. Without a leader, only a new node id changes the record. */
+    public static Optional<OwnNode> update(Optional<OwnNode> previous, SwarmSnapshot snapshot, long currentEpoch) {
         if (snapshot.self().isEmpty() || snapshot.cluster().isEmpty()) {
             boolean hasNewId =
-                    !snapshot.nodeId().isEmpty() && !snapshot.nodeId().equals(id);
-            return hasNewId ? unlisted(snapshot.nodeId(), snapshot.nodeAddress()) : this;
+                    snapshot.nodeId().isPresent() && !snapshot.nodeId().equals(previous.map(OwnNode::id));
+            return hasNewId ? snapshot.nodeId().map(id -> unlisted(id, snapshot.nodeAddress())) : previous;
         }
         SwarmNode self = snapshot.self().orElseThrow();
-        return new OwnNode(
+        int previousPort = previous.map(OwnNode::port).orElse(Endpoint.SWARM_PORT);
+        return Optional.of(new OwnNode(
                 self.id(),
                 snapshot.cluster(),
                 snapshot.nodeAddress(),
-                self.raftEndpoint().map(Endpoint::port).orElse(port),
+                self.raftEndpoint().map(Endpoint::port).orElse(previousPort),
                 self.isManagerByRole(),
                 currentEpoch,
-                self.availability());
+                self.availability()));
     }
 
     public OwnNode asWorker() {

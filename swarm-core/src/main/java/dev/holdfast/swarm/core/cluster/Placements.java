@@ -36,8 +36,8 @@ public record Placements(List<Node> nodes, List<Service> services) {
      */
     public record Node(
             String id,
-            String hostname,
-            String address,
+            Optional<String> hostname,
+            Optional<String> address,
             boolean takesTasks,
             Map<String, String> attributes,
             Resources resources) {}
@@ -74,7 +74,7 @@ public record Placements(List<Node> nodes, List<Service> services) {
     private static Service toService(SwarmService spec, List<SwarmTask> tasks) {
         List<String> nodeIds = tasks.stream()
                 .filter(SwarmTask::isRunning)
-                .map(SwarmTask::nodeId)
+                .flatMap(task -> task.nodeId().stream())
                 .toList();
         SwarmService.Template template = spec.template();
         return new Service(spec, template.constraints(), template.architectures(), template.reserved(), nodeIds);
@@ -83,9 +83,9 @@ public record Placements(List<Node> nodes, List<Service> services) {
     private static Node toNode(SwarmNode node) {
         Map<String, String> attributes = new HashMap<>(node.traits().attributes());
         attributes.put("node.id", node.id());
-        attributes.put("node.hostname", node.hostname());
+        node.hostname().ifPresent(name -> attributes.put("node.hostname", name));
         attributes.put("node.role", node.role().label());
-        attributes.put("node.ip", node.address());
+        node.address().ifPresent(address -> attributes.put("node.ip", address));
         return new Node(
                 node.id(),
                 node.hostname(),

@@ -194,8 +194,8 @@ public final class SwarmClassifier {
                 SwarmState.DOCKER_DOWN,
                 detail,
                 Optional.of(fault),
-                /* nodeId= */ "",
-                /* nodeAddress= */ "",
+                /* nodeId= */ Optional.empty(),
+                /* nodeAddress= */ Optional.empty(),
                 /* managers= */ List.of(),
                 /* nodes= */ List.of(),
                 /* cluster= */ Optional.empty(),
@@ -212,7 +212,7 @@ public final class SwarmClassifier {
         boolean onlyControlPlaneCallFailed =
                 info.controlAvailable() && info.error().startsWith("rpc error");
         return reportedState == LocalNodeState.ERROR
-                && !info.nodeId().isEmpty()
+                && info.nodeId().isPresent()
                 && (info.error().isEmpty() || onlyControlPlaneCallFailed);
     }
 }

@@ -1,5 +1,7 @@
 package dev.holdfast.swarm.core.cluster;
 
+import java.util.Collection;
+import java.util.Comparator;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
@@ -8,10 +10,10 @@ import java.util.Set;
  * A manager or worker node, as the leader reports it in {@code GET /nodes}.
  *
  * @param id the Swarm node id
- * @param hostname the host name as Docker reports it, which is blank until the node has first connected
+ * @param hostname the host name as Docker reports it; empty until the node has first connected
  * @param role the desired role; see {@link #membership} for the actual one
  * @param availability the availability that the operator chose; a drain by Holdfast does not show here
- * @param address the IP address from which the node connects to the leader, which is blank until it has done so
+ * @param address the IP address from which the node connects to the leader; empty until it has done so
  * @param version the Raft index of the node's last change
  * @param labels the keys of the operator's node labels
  * @param manager the node's entry in the Raft group, if it is a member
@@ -19,11 +21,11 @@ import java.util.Set;
  */
 public record SwarmNode(
         String id,
-        String hostname,
+        Optional<String> hostname,
         NodeRole role,
         Availability availability,
         NodeState state,
-        String address,
+        Optional<String> address,
         long version,
         Set<String> labels,
         Optional<Manager> manager,
@@ -31,6 +33,9 @@ public record SwarmNode(
 
     /** The label of a node that Holdfast has drained. */
     public static final String DRAINED = "holdfast.drained";
+
+    /** The order of node ids that breaks ties between agents. An agent without a node id comes first. */
+    public static final Comparator<Optional<String>> ID_ORDER = Comparator.comparing(id -> id.orElse(""));
 
     /**
      * The properties of a node that decide which tasks it can run.
@@ -79,8 +84,13 @@ public record SwarmNode(
      * Returns the host of the Raft endpoint, or else {@link #address}. The endpoint is preferred because the leader
      * may list its own address as 0.0.0.0.
      */
-    public String hostAddress() {
-        return raftEndpoint().map(Endpoint::host).orElse(address);
+    public Optional<String> hostAddress() {
+        return raftEndpoint().map(Endpoint::host).or(() -> address);
+    }
+
+    /** Returns whether the {@link #hostAddress} is one of the given addresses. */
+    public boolean isAtAnyOf(Collection<String> addresses) {
+        return hostAddress().filter(addresses::contains).isPresent();
     }
 
     /** Returns the Raft address, if the node is a Raft member and Docker reports its address. */
@@ -90,7 +100,7 @@ public record SwarmNode(
 
     /** Returns the host name, or else the id. */
     public String name() {
-        return hostname.isEmpty() ? id : hostname;
+        return hostname.orElse(id);
     }
 
     /** Returns whether the node is a reachable Raft member or, if it is not a member, is ready. */

@@ -146,9 +146,8 @@ public record SwarmService(
 
     /** Returns whether an operator has abandoned the service's data on the host. */
     public boolean isDataAbandonedOn(String host) {
-        return !host.isEmpty()
-                && List.of(labels.getOrDefault(ABANDON_LABEL, "").split(",", -1))
-                        .contains(host);
+        String hosts = labels.get(ABANDON_LABEL);
+        return hosts != null && List.of(hosts.split(",", -1)).contains(host);
     }
 
     /**

@@ -1,5 +1,6 @@
 package dev.holdfast.swarm.core.cluster;
 
+import java.net.InetAddress;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -24,8 +25,8 @@ public record SwarmSnapshot(
         SwarmState state,
         String detail,
         Optional<ConnectionFault> connectionFault,
-        String nodeId,
-        String nodeAddress,
+        Optional<String> nodeId,
+        Optional<String> nodeAddress,
         List<Manager> managers,
         List<SwarmNode> nodes,
         Optional<ClusterFacts> cluster,
@@ -69,7 +70,21 @@ public record SwarmSnapshot(
 
     /** Returns this node's entry in the leader's list, or empty if there is no leader or no such entry. */
     public Optional<SwarmNode> self() {
-        return node(nodeId);
+        return nodeId.flatMap(this::node);
+    }
+
+    public boolean isOwnNode(String id) {
+        return nodeId.equals(Optional.of(id));
+    }
+
+    /** Returns whether the task is assigned to this node. */
+    public boolean isOwnTask(SwarmTask task) {
+        return nodeId.filter(task::isOn).isPresent();
+    }
+
+    /** Returns the {@link #nodeAddress}, if it is an IP address. */
+    public Optional<InetAddress> nodeIp() {
+        return nodeAddress.flatMap(AdvertiseAddress::parseLiteral);
     }
 
     /** Returns a node's entry in the leader's list, or empty if there is no leader or no such entry. */
@@ -108,6 +123,6 @@ public record SwarmSnapshot(
     /** Returns whether this node is the leader, which is the only proof that forcing a new cluster succeeded. */
     public boolean selfIsLeader() {
         return state == SwarmState.HAS_LEADER
-                && leader().filter(manager -> manager.id().equals(nodeId)).isPresent();
+                && leader().filter(manager -> isOwnNode(manager.id())).isPresent();
     }
 }

@@ -4,6 +4,7 @@ import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.function.Function;
 import java.util.stream.Collectors;
 
@@ -21,7 +22,7 @@ import java.util.stream.Collectors;
 public record SwarmTask(
         String id,
         String serviceId,
-        String nodeId,
+        Optional<String> nodeId,
         int slot,
         TaskState desiredState,
         TaskState state,
@@ -48,6 +49,16 @@ public record SwarmTask(
         return task -> groups.getOrDefault(slot.apply(task), List.of());
     }
 
+    /** Returns whether the task is assigned to the given node. */
+    public boolean isOn(String node) {
+        return nodeId.equals(Optional.of(node));
+    }
+
+    /** Returns whether the task is assigned to one of the given nodes. */
+    public boolean isOnAnyOf(Set<String> nodes) {
+        return nodeId.filter(nodes::contains).isPresent();
+    }
+
     /** Returns a copy with another timestamp. */
     public SwarmTask withTimestamp(Instant time) {
         return new SwarmTask(id, serviceId, nodeId, slot, desiredState, state, error, time, onOverlay);
@@ -55,7 +66,7 @@ public record SwarmTask(
 
     /** Returns a key that a task shares with its replacements within one service. */
     public String slotKey() {
-        return slot == 0 ? nodeId : Integer.toString(slot);
+        return slot == 0 ? nodeId.orElse("unassigned") : Integer.toString(slot);
     }
 
     /** Returns whether the orchestrator wants the task to run or to complete. */

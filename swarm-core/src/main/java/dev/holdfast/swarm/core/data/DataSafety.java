@@ -84,10 +84,12 @@ public final class DataSafety {
      */
     private static Optional<Plan> pinBeforeStoppingTasks(Plan.Act proposed, List<DataRisk> risks, World world) {
         TaskMap taskMap = world.persistentState().taskMap();
-        List<String> nodes =
-                proposed.operation() instanceof Operation.Drain drain ? drain.nodeIds() : List.of(taskMap.nodeId());
+        List<String> nodes = proposed.operation() instanceof Operation.Drain drain
+                ? drain.nodeIds()
+                : taskMap.nodeId().stream().toList();
         // While the only manager restarts, any node may miss its heartbeats and lose its tasks.
-        boolean affectsAllNodes = world.docker().isSoleManager() && nodes.contains(taskMap.nodeId());
+        boolean affectsAllNodes = world.docker().isSoleManager()
+                && taskMap.nodeId().filter(nodes::contains).isPresent();
         // A service that is not running may start on any node.
         Predicate<DataRisk> mayMove = risk -> affectsAllNodes
                 || !taskMap.isRunning(risk.service())
@@ -188,8 +190,9 @@ public final class DataSafety {
      * within seconds, but the tasks of lost hosts only after half a minute.
      */
     private static List<Operation.ServicePin> pinsFor(Stream<DataRisk> risks, TaskMap taskMap) {
+        Optional<String> localHost = taskMap.nodeId().map(taskMap::hostOf);
         return risks.flatMap(risk -> risk.pin().stream())
-                .sorted(Comparator.comparing(pin -> !pin.host().equals(taskMap.hostOf(taskMap.nodeId()))))
+                .sorted(Comparator.comparing(pin -> !localHost.equals(Optional.of(pin.host()))))
                 .toList();
     }
 

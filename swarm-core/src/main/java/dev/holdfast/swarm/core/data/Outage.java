@@ -126,9 +126,9 @@ public record Outage(
      * a node that is alive but reports no services.
      */
     private static Predicate<TaskMap.Service> stillRuns(World world, SurvivingNodes survivors) {
-        String localNodeId = world.persistentState().taskMap().nodeId();
-        Set<String> reportedServices =
-                new HashSet<>(survivors.runningServicesByNode().getOrDefault(localNodeId, Set.of()));
+        Optional<String> localNodeId = world.persistentState().taskMap().nodeId();
+        Set<String> reportedServices = new HashSet<>(
+                localNodeId.map(survivors.runningServicesByNode()::get).orElse(Set.of()));
         // A reachable node that does not report its services is assumed to run what it ran under the last leader.
         Set<String> nodesWithoutReport = new HashSet<>(survivors.reachableNodeIds());
         nodesWithoutReport.removeAll(survivors.runningServicesByNode().keySet());
@@ -137,7 +137,7 @@ public record Outage(
             if (services.isPresent()) {
                 reportedServices.addAll(services.get());
             } else {
-                nodesWithoutReport.add(report.nodeId());
+                report.nodeId().ifPresent(nodesWithoutReport::add);
             }
         }
         return service -> reportedServices.contains(service.spec().id())
@@ -170,7 +170,7 @@ public record Outage(
             Optional<String> announcedOutage = world.peers()
                     .findByManager(manager)
                     .flatMap(peer -> peer.describePlannedOutage(leaderLostAt, world.now()));
-            String name = node.map(TaskMap.Node::address).orElse(manager.id());
+            String name = node.flatMap(TaskMap.Node::address).orElse(manager.id());
             if (recentlyDrained) {
                 expected.add(name + " was drained");
             } else if (announcedOutage.isPresent()) {

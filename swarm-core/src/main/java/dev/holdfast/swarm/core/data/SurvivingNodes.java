@@ -30,19 +30,18 @@ record SurvivingNodes(Set<String> reachableNodeIds, Map<String, Set<String>> run
         TaskMap taskMap = world.persistentState().taskMap();
         Optional<List<TaskContainer>> localContainers = world.successfulResult(new Query.ListTaskContainers());
         boolean mapBelongsToThisNode =
-                !taskMap.nodeId().isEmpty() && taskMap.nodeId().equals(world.nodeId());
+                taskMap.nodeId().isPresent() && taskMap.nodeId().equals(world.nodeId());
         if (localContainers.isEmpty() || !mapBelongsToThisNode) {
             return Optional.empty();
         }
         Map<String, Set<String>> servicesByNode = new HashMap<>();
         for (AgentReport report : world.peerReports(KnownPeers.PRESENCE_TIMEOUT)) {
-            if (isAgentOfNode(report.agent(), report.nodeId(), world)) {
-                report.containers()
-                        .runningServices()
-                        .ifPresent(services -> servicesByNode.put(report.nodeId(), services));
+            Optional<String> nodeId = report.nodeId().filter(id -> isAgentOfNode(report.agent(), id, world));
+            if (nodeId.isPresent()) {
+                report.containers().runningServices().ifPresent(services -> servicesByNode.put(nodeId.get(), services));
             }
         }
-        servicesByNode.put(taskMap.nodeId(), TaskContainer.serviceIds(localContainers.get()));
+        servicesByNode.put(taskMap.nodeId().orElseThrow(), TaskContainer.serviceIds(localContainers.get()));
         Set<String> reachable = taskMap.nodes().keySet().stream()
                 .filter(id -> world.transientState().signsOfLife().isAlive(id, world))
                 .collect(Collectors.toSet());

@@ -159,8 +159,8 @@ public final class AddressFindings {
                 .collect(Collectors.toSet());
         return !serviceIds.isEmpty()
                 && world.persistentState().taskMap().services().stream()
-                        .noneMatch(service ->
-                                serviceIds.contains(service.spec().id()) && service.isAllowedOn(world.nodeId()));
+                        .noneMatch(service -> serviceIds.contains(service.spec().id())
+                                && world.nodeId().map(service::isAllowedOn).orElse(service.isAllowedEverywhere()));
     }
 
     private static Stream<Finding> checkContainer(Claimant container, Set<String> allowed, String host) {

@@ -88,8 +88,8 @@ public final class DataFindings {
                                 .isEmpty())
                 .map(node -> new Finding(
                         FindingCode.NODE_DRAINED,
-                        node.hostname(),
-                        "Holdfast has drained node " + node.hostname()
+                        node.name(),
+                        "Holdfast has drained node " + node.name()
                                 + " until its old tasks have ended, so that no volume gets two writers.",
                         List.of()))
                 .toList();

@@ -73,10 +73,11 @@ public final class Findings {
         if (reason != Reason.JOIN_TOKEN_ROTATED && reason != Reason.JOIN_TOKEN_MISSING) {
             return List.of(Advice.remedy(FindingCode.REPAIR_REFUSED));
         }
-        OwnNode localNode = world.persistentState().nodeRoles().ownNode();
+        String nodeId =
+                world.persistentState().nodeRoles().ownNode().map(OwnNode::id).orElse("NODE");
         return List.of(
                 "docker node ls   # on another manager; go on only if it shows a Leader, and this host is not Reachable",
-                "docker node demote " + localNode.id() + "   # there, if it is listed as Unreachable",
+                "docker node demote " + nodeId + "   # there, if it is listed as Unreachable",
                 "docker swarm join-token manager   # there; or worker, if you have demoted this host on purpose",
                 "docker swarm leave --force   # on this host; stops its tasks",
                 "docker swarm join --token TOKEN MANAGER:2377   # on this host, as printed");

@@ -117,7 +117,7 @@ public final class ForceFindings {
 
     private static boolean wasForcedManually(World world) {
         Optional<String> forcedHost = world.persistentState().foreignForce().map(ForeignForce::host);
-        return forcedHost.isPresent() && forcedHost.equals(world.ownManager().map(Manager::hostname));
+        return forcedHost.isPresent() && forcedHost.equals(world.ownManager().map(Manager::name));
     }
 
     private static String remedy(Reason blocker) {

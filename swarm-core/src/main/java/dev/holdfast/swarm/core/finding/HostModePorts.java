@@ -38,7 +38,7 @@ final class HostModePorts {
                 FindingCode.PORT_NOT_AT_VIP,
                 Finding.THIS_HOST,
                 Excerpt.join("; ", remotePorts) + " (host mode), but "
-                        + snapshot.self().map(SwarmNode::hostname).orElse("this host")
+                        + snapshot.self().map(SwarmNode::name).orElse("this host")
                         + " holds the virtual address: its clients get no answer there",
                 List.of(
                         "sudo holdfast address allow ADDRESS   # an address for that service; or make it global, or tie it to its nodes",
@@ -58,8 +58,8 @@ final class HostModePorts {
     private static List<String> describeRemotePorts(SwarmSnapshot snapshot, Workload workload) {
         var tasksOf = SwarmTask.byService(workload.tasks());
         Set<SwarmService.PublishedPort> localPorts = workload.services().stream()
-                .filter(service -> tasksOf.apply(service).stream()
-                        .anyMatch(task -> task.isWanted() && task.nodeId().equals(snapshot.nodeId())))
+                .filter(service ->
+                        tasksOf.apply(service).stream().anyMatch(task -> task.isWanted() && snapshot.isOwnTask(task)))
                 .flatMap(service -> service.ports().stream())
                 .collect(Collectors.toSet());
         List<String> descriptions = new ArrayList<>();
@@ -88,13 +88,13 @@ final class HostModePorts {
     private static boolean mayRunHere(SwarmService service, Workload workload, SwarmSnapshot snapshot) {
         Set<String> eligible =
                 Placements.of(workload, snapshot.nodes()).eligibleNodes().get(service.id());
-        return eligible == null || eligible.contains(snapshot.nodeId());
+        return eligible == null || eligible.stream().anyMatch(snapshot::isOwnNode);
     }
 
     private static List<String> hostsRunning(Workload workload, SwarmSnapshot snapshot) {
         return TaskCheck.runningTasks(snapshot, workload).stream()
-                .flatMap(task -> snapshot.node(task.nodeId()).stream())
-                .map(SwarmNode::hostname)
+                .flatMap(task -> task.nodeId().flatMap(snapshot::node).stream())
+                .map(SwarmNode::name)
                 .distinct()
                 .sorted()
                 .toList();

@@ -85,7 +85,7 @@ public final class PartitionFindings {
     }
 
     private static String localHostName(World world) {
-        return world.ownManager().map(Manager::hostname).orElse("this host");
+        return world.ownManager().flatMap(Manager::hostname).orElse("this host");
     }
 
     private static Finding toFinding(String reportingHost, Superseded superseded) {

@@ -66,8 +66,10 @@ public final class ServiceFindings {
         if (fault.state() == CheckResult.State.NOT_KNOWN_YET) {
             return new Key(FindingCode.SERVICES_UNKNOWN, Finding.SWARM);
         }
-        String host =
-                fault.nodeId().flatMap(snapshot::node).map(SwarmNode::hostname).orElse(Finding.THIS_HOST);
+        String host = fault.nodeId()
+                .flatMap(snapshot::node)
+                .flatMap(SwarmNode::hostname)
+                .orElse(Finding.THIS_HOST);
         String service = fault.service().orElse(Finding.THIS_HOST);
         return switch (fault.kind()) {
             case LIST -> new Key(FindingCode.SERVICES_DEGRADED, Finding.SWARM);

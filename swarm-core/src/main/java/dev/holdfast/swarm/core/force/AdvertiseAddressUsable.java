@@ -31,9 +31,8 @@ final class AdvertiseAddressUsable implements ForceCondition {
 
     /** Chooses and validates the address to advertise. Returns empty until the host's addresses have been polled. */
     static Optional<AdvertiseAddress> chooseAddress(World world) {
-        Optional<SwarmSnapshot> snapshot = world.docker().snapshot();
         SwarmConfig config = world.config();
-        String nodeAddress = snapshot.map(SwarmSnapshot::nodeAddress).orElse("");
+        Optional<String> nodeAddress = world.docker().snapshot().flatMap(SwarmSnapshot::nodeAddress);
         return world.result(new Query.ListLocalAddresses())
                 .map(localAddresses ->
                         AdvertiseAddress.choose(config.advertiseAddress(), nodeAddress, localAddresses, config.vips()));

@@ -86,7 +86,9 @@ public record Diagnosis(Reason reason, String detail, List<String> steps) {
         }
         return facts.addressChange()
                 .map(change -> new Diagnosis(
-                        Reason.ADDRESS_CHANGED, change.describe(), rejoinAsWorkerSteps(facts, snapshot.nodeId())));
+                        Reason.ADDRESS_CHANGED,
+                        change.describe(),
+                        rejoinAsWorkerSteps(facts, snapshot.nodeId().orElse("NODE"))));
     }
 
     private static Optional<Diagnosis> diagnoseRunningManager(SwarmSnapshot snapshot, NodeFacts facts) {

@@ -5,6 +5,7 @@ import dev.holdfast.swarm.core.cluster.DaemonInfo;
 import dev.holdfast.swarm.core.cluster.Endpoint;
 import dev.holdfast.swarm.core.cluster.ForceRequest;
 import dev.holdfast.swarm.core.cluster.Manager;
+import dev.holdfast.swarm.core.cluster.OwnNode;
 import dev.holdfast.swarm.core.cluster.TaskContainer;
 import dev.holdfast.swarm.core.data.DataSafety;
 import dev.holdfast.swarm.core.data.Outage;
@@ -53,7 +54,7 @@ final class ForcePlanner {
     private static int ownRaftPort(World world) {
         List<Manager> listedByDocker = world.docker().snapshot().orElseThrow().managers();
         return Stream.concat(world.managers().stream(), listedByDocker.stream())
-                .filter(manager -> manager.id().equals(world.nodeId()))
+                .filter(manager -> world.isOwnNode(manager.id()))
                 .flatMap(manager -> manager.endpoint().stream())
                 .map(Endpoint::port)
                 .findFirst()
@@ -67,7 +68,11 @@ final class ForcePlanner {
     private static long nextEpoch(World world) {
         long knownEpoch = Math.max(
                 world.stateVersion().epoch(),
-                world.persistentState().nodeRoles().ownNode().epoch());
+                world.persistentState()
+                        .nodeRoles()
+                        .ownNode()
+                        .map(OwnNode::epoch)
+                        .orElse(0L));
         long lastForcedEpoch =
                 world.history().lastForce().map(Operation.Force::epoch).orElse(0L);
         return Math.min(1 + Math.max(knownEpoch, lastForcedEpoch), StateVersion.MAX_EPOCH);

@@ -49,8 +49,9 @@ public final class ManagerProbes {
 
     /** Returns whether another manager counts as alive. */
     public static Liveness livenessOf(Manager manager, World world) {
-        boolean isFormerEntryOfThisHost =
-                !manager.id().equals(world.nodeId()) && isSameHost(manager, world.nodeId(), world);
+        boolean isFormerEntryOfThisHost = world.nodeId()
+                .filter(id -> !id.equals(manager.id()) && isSameHost(manager, id, world))
+                .isPresent();
         if (isFormerEntryOfThisHost) {
             // A probe would reach this host's own daemon, whose vote would then count twice.
             return Liveness.SILENT;

@@ -85,7 +85,7 @@ record NodeFacts(
         boolean diskFull = local.freeBytes() < RAFT_FILE_BYTES;
         return new NodeFacts(
                 world.ownManager(),
-                Manager.without(world.managers(), world.nodeId()),
+                world.otherManagers(),
                 findAgentIfLeaderless(world, AgentReport::seesLeader),
                 findAgentIfLeaderless(
                         world,

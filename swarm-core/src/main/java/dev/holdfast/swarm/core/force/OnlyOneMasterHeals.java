@@ -1,6 +1,7 @@
 package dev.holdfast.swarm.core.force;
 
 import dev.holdfast.swarm.core.cluster.Manager;
+import dev.holdfast.swarm.core.cluster.SwarmNode;
 import dev.holdfast.swarm.core.cluster.SwarmSnapshot;
 import dev.holdfast.swarm.core.peer.AgentReport;
 import dev.holdfast.swarm.core.peer.StateVersion;
@@ -44,12 +45,13 @@ final class OnlyOneMasterHeals implements OverridableCondition {
         return world.peers()
                 .findByManager(manager)
                 .filter(host -> host.reportedAt().isYoungerThan(SwarmSnapshot.MAX_AGE, world.now()))
-                .filter(host -> ManagerProbes.isSameHost(manager, host.report().nodeId(), world))
+                .flatMap(host -> host.report().nodeId())
+                .filter(nodeId -> ManagerProbes.isSameHost(manager, nodeId, world))
                 .isPresent();
     }
 
-    private static boolean takesPrecedence(AgentReport other, StateVersion ownVersion, String ownNodeId) {
+    private static boolean takesPrecedence(AgentReport other, StateVersion ownVersion, Optional<String> ownNodeId) {
         int comparison = other.stateVersion().compareTo(ownVersion);
-        return comparison > 0 || (comparison == 0 && other.nodeId().compareTo(ownNodeId) < 0);
+        return comparison > 0 || (comparison == 0 && SwarmNode.ID_ORDER.compare(other.nodeId(), ownNodeId) < 0);
     }
 }

@@ -112,7 +112,7 @@ final class RaftStateIsNewest implements OverridableCondition {
         boolean lostLeaderTogether = world.transientState().leaderWait().hadLeader()
                 && world.docker().leaderSeenAt().isYoungerThan(LeaderWait.MAX_DETECTION_SKEW, otherStoppedAt);
         // A former leader's log proves nothing, because it may end with entries that were never replicated.
-        boolean wasLeader = world.docker().wasLastLeader(world.nodeId());
+        boolean wasLeader = world.nodeId().filter(world.docker()::wasLastLeader).isPresent();
         // The comparison is strict, because Docker's version of a change is the index of the entry before the change.
         boolean localLogHasChange =
                 LocalFacts.of(world).lastIndex() > other.stateVersion().index();

@@ -54,8 +54,8 @@ public final class AgentReportFactory {
         return new AgentReport.SwarmStatus(
                 fresh.map(SwarmSnapshot::state),
                 stateMillis,
-                snapshot.map(SwarmSnapshot::nodeId).orElse(""),
-                snapshot.map(SwarmSnapshot::nodeAddress).orElse(""),
+                snapshot.flatMap(SwarmSnapshot::nodeId),
+                snapshot.flatMap(SwarmSnapshot::nodeAddress),
                 world.clusterId(),
                 fresh.flatMap(SwarmSnapshot::leader).map(Manager::id),
                 world.stateVersion(),

@@ -2,6 +2,7 @@ package dev.holdfast.swarm.core.gate;
 
 import dev.holdfast.swarm.core.cluster.Manager;
 import dev.holdfast.swarm.core.cluster.Quorum;
+import dev.holdfast.swarm.core.cluster.SwarmNode;
 import dev.holdfast.swarm.core.cluster.SwarmSnapshot;
 import dev.holdfast.swarm.core.cluster.SwarmState;
 import dev.holdfast.swarm.core.config.HealConfig;
@@ -289,7 +290,7 @@ public record Gate(List<Check> checks, BiFunction<Rule, World, Plan> ruleEvaluat
      * late, so the manager's own agent must confirm that it sees a leader.
      */
     private static boolean keepsVoting(Manager manager, Plan.Act proposal, World world) {
-        if (manager.id().equals(world.nodeId())) {
+        if (world.isOwnNode(manager.id())) {
             return false;
         }
         Stream<AgentReport> reports = world.clusterReports(KnownPeers.PRESENCE_TIMEOUT).stream();
@@ -297,7 +298,7 @@ public record Gate(List<Check> checks, BiFunction<Rule, World, Plan> ruleEvaluat
             // The final check accepts only reports that were just fetched.
             reports = reports.flatMap(cached -> fetchedReport(cached, world).stream());
         }
-        return reports.anyMatch(report -> report.nodeId().equals(manager.id()) && report.seesLeader());
+        return reports.anyMatch(report -> report.isFromNode(manager.id()) && report.seesLeader());
     }
 
     /** Returns the report that the final check has fetched from the same agent, if that agent has replied. */
@@ -317,12 +318,12 @@ public record Gate(List<Check> checks, BiFunction<Rule, World, Plan> ruleEvaluat
         return contenders(SwarmSnapshot.MAX_AGE, world).stream()
                 .map(cached -> fetchedReport(cached, world).orElse(cached))
                 .filter(report -> report.healing().intent().isPresent())
-                .min(Comparator.comparing(AgentReport::nodeId))
+                .min(Comparator.comparing(AgentReport::nodeId, SwarmNode.ID_ORDER))
                 .map(contender -> waitFor(contender, world));
     }
 
     private static Plan waitFor(AgentReport contender, World world) {
-        boolean contenderHasPriority = contender.nodeId().compareTo(world.nodeId()) < 0;
+        boolean contenderHasPriority = SwarmNode.ID_ORDER.compare(contender.nodeId(), world.nodeId()) < 0;
         Timestamp until = contenderHasPriority ? world.now().plus(FINAL_CHECK_MAX_AGE) : world.now();
         Action action = contender.healing().intent().orElseThrow();
         return new Plan.Wait(Reason.OTHER_HOST_ACTS, contender.agent() + ": " + action.label(), until);

@@ -31,9 +31,9 @@ public record AgentReport(
      *
      * @param state the node's state; empty if the agent has no recent poll of Docker
      * @param stateMillis how long the node has been in that state
-     * @param nodeId the node's id, which Docker leaves blank outside a Swarm
-     * @param nodeAddress the node's address in the Swarm, which Docker leaves blank outside a Swarm
-     * @param clusterId the id of the node's cluster, which is blank until Docker has reported it
+     * @param nodeId the node's id; empty outside a Swarm
+     * @param nodeAddress the node's address in the Swarm; empty outside a Swarm
+     * @param clusterId the id of the node's cluster; empty until Docker has reported it
      * @param leaderId the node id of the leader, if the node sees one
      * @param stateVersion the version of the node's Raft state
      * @param lastLogIndex the last index in the Raft log on disk; 0 unless the leader is lost and the log is readable
@@ -41,9 +41,9 @@ public record AgentReport(
     public record SwarmStatus(
             Optional<SwarmState> state,
             long stateMillis,
-            String nodeId,
-            String nodeAddress,
-            String clusterId,
+            Optional<String> nodeId,
+            Optional<String> nodeAddress,
+            Optional<String> clusterId,
             Optional<String> leaderId,
             StateVersion stateVersion,
             long lastLogIndex) {
@@ -51,9 +51,9 @@ public record AgentReport(
         public static final SwarmStatus INITIAL = new SwarmStatus(
                 /* state= */ Optional.empty(),
                 /* stateMillis= */ 0,
-                /* nodeId= */ "",
-                /* nodeAddress= */ "",
-                /* clusterId= */ "",
+                /* nodeId= */ Optional.empty(),
+                /* nodeAddress= */ Optional.empty(),
+                /* clusterId= */ Optional.empty(),
                 /* leaderId= */ Optional.empty(),
                 StateVersion.INITIAL,
                 /* lastLogIndex= */ 0);
@@ -118,8 +118,12 @@ public record AgentReport(
                 ForceReport.EMPTY);
     }
 
-    public String nodeId() {
+    public Optional<String> nodeId() {
         return swarm.nodeId();
+    }
+
+    public boolean isFromNode(String id) {
+        return nodeId().equals(Optional.of(id));
     }
 
     public StateVersion stateVersion() {

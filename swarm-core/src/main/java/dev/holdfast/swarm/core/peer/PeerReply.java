@@ -52,7 +52,7 @@ public sealed interface PeerReply {
      * How the leader of the peer's Swarm lists a node. A manager that has lost its leader asks this about itself, to
      * find out whether it must rejoin.
      */
-    record Standing(String clusterId, NodeStatus status) implements PeerReply {}
+    record Standing(Optional<String> clusterId, NodeStatus status) implements PeerReply {}
 
     /**
      * A node's status in the leader's list, for an agent whose own Docker daemon cannot reach that leader.
@@ -100,7 +100,7 @@ public sealed interface PeerReply {
     }
 
     /** The user-created objects in the peer's Swarm. */
-    record Inventory(String clusterId, SwarmInventory inventory) implements PeerReply {}
+    record Inventory(Optional<String> clusterId, SwarmInventory inventory) implements PeerReply {}
 
     // Membership in Holdfast's own cluster.
 

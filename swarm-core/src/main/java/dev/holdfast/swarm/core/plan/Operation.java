@@ -58,7 +58,7 @@ public sealed interface Operation {
      */
     record Force(
             ForceRequest request,
-            String nodeId,
+            Optional<String> nodeId,
             long epoch,
             Optional<String> daemonRunId,
             Set<String> lostNodes,

@@ -84,7 +84,7 @@ final class ActivateNodeRule implements Rule {
         }
 
         Timestamp tasksDeadline = waitingSince.plus(oldTasksTimeout(node, workload, world));
-        if (!node.id().equals(world.nodeId())) {
+        if (!world.isOwnNode(node.id())) {
             // A newly started agent has not yet received the task list from the node's own agent.
             Timestamp reportsDueAt = world.transientState().startedAt().plus(SwarmSnapshot.MAX_AGE);
             tasksDeadline = Timestamp.later(tasksDeadline, reportsDueAt);
@@ -123,7 +123,7 @@ final class ActivateNodeRule implements Rule {
 
     /** Returns whether the node was drained for a restart of Docker that has not happened yet. */
     private static boolean awaitsRestart(SwarmNode node, World world) {
-        if (!node.id().equals(world.nodeId())) {
+        if (!world.isOwnNode(node.id())) {
             return DrainRequests.awaitsRestart(node, world);
         }
         return Recovery.of(world)
@@ -142,7 +142,7 @@ final class ActivateNodeRule implements Rule {
 
     private static Set<String> findRunningServices(SwarmNode node, Workload workload, World world) {
         Set<String> serviceIds = workload.tasks().stream()
-                .filter(task -> task.nodeId().equals(node.id()))
+                .filter(task -> task.isOn(node.id()))
                 .filter(task -> task.state() == TaskState.RUNNING || task.state() == TaskState.STARTING)
                 .map(SwarmTask::serviceId)
                 .collect(Collectors.toCollection(HashSet::new));
@@ -156,7 +156,7 @@ final class ActivateNodeRule implements Rule {
 
     private static List<AgentReport> reportsFrom(SwarmNode node, World world) {
         return world.peerReports(KnownPeers.PRESENCE_TIMEOUT).stream()
-                .filter(report -> report.nodeId().equals(node.id()))
+                .filter(report -> report.isFromNode(node.id()))
                 .toList();
     }
 
@@ -166,7 +166,7 @@ final class ActivateNodeRule implements Rule {
             return Duration.ZERO;
         }
         Set<String> runningServices = findRunningServices(node, workload, world);
-        if (node.id().equals(world.nodeId())) {
+        if (world.isOwnNode(node.id())) {
             // For this node, the local containers are more current than the leader's task list.
             Optional<List<TaskContainer>> containers = world.successfulResult(new Query.ListTaskContainers());
             if (containers.isPresent()) {

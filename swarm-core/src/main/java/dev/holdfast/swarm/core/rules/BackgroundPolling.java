@@ -46,7 +46,7 @@ public final class BackgroundPolling {
         List<PollRequest> requests = new ArrayList<>();
         requests.add(new PollRequest(new Query.PollDocker(), swarmStateInterval(world)));
         requests.add(new PollRequest(new Query.CheckStorage(), canWrite ? SLOW_INTERVAL : NORMAL_INTERVAL));
-        boolean inSwarm = !world.nodeId().isEmpty();
+        boolean inSwarm = world.nodeId().isPresent();
         if (inSwarm) {
             requests.add(new PollRequest(new Query.ListTaskContainers(), containersInterval(world)));
         }
@@ -73,7 +73,7 @@ public final class BackgroundPolling {
      */
     private static boolean isCertainlyNotManager(World world) {
         boolean worker = world.docker().is(SwarmState.WORKER)
-                && !world.persistentState().nodeRoles().ownNode().manager();
+                && !world.persistentState().nodeRoles().wasManager();
         return (worker || world.docker().is(SwarmState.INACTIVE))
                 && world.history().running().isEmpty()
                 && RejoinProcedure.findInProgress(world).isEmpty();

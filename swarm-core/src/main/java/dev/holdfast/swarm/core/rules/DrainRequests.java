@@ -57,7 +57,7 @@ public final class DrainRequests {
     static boolean awaitsRestart(SwarmNode node, World world) {
         return wasDrainedOnRequest(node, world)
                 && world.successfulResult(new Query.ListGossipPeers())
-                        .filter(peers -> peers.contains(node.hostAddress()))
+                        .filter(node::isAtAnyOf)
                         .isEmpty();
     }
 
@@ -96,7 +96,8 @@ public final class DrainRequests {
         }
         SwarmNode node = world.peers()
                 .findByName(agent)
-                .flatMap(host -> world.node(host.report().nodeId()))
+                .flatMap(host -> host.report().nodeId())
+                .flatMap(world::node)
                 .orElse(null);
         if (node == null || !world.peers().isAt(agent, node.hostAddress())) {
             return Optional.empty();
@@ -128,8 +129,7 @@ public final class DrainRequests {
     }
 
     private static Stream<SwarmTask> runningTasks(SwarmNode node, World world) {
-        return world.workload().orElseThrow().tasks().stream()
-                .filter(task -> task.isRunning() && task.nodeId().equals(node.id()));
+        return world.workload().orElseThrow().tasks().stream().filter(task -> task.isRunning() && task.isOn(node.id()));
     }
 
     private static boolean isDrained(SwarmNode node) {

@@ -2,6 +2,7 @@ package dev.holdfast.swarm.core.rules;
 
 import dev.holdfast.swarm.core.cluster.Manager;
 import dev.holdfast.swarm.core.cluster.OwnNode;
+import dev.holdfast.swarm.core.cluster.SwarmNode;
 import dev.holdfast.swarm.core.cluster.SwarmSnapshot;
 import dev.holdfast.swarm.core.cluster.SwarmState;
 import dev.holdfast.swarm.core.config.HealConfig;
@@ -13,6 +14,7 @@ import dev.holdfast.swarm.core.plan.Plan;
 import dev.holdfast.swarm.core.reason.Reason;
 import dev.holdfast.swarm.core.world.DockerState;
 import dev.holdfast.swarm.core.world.KnownPeers;
+import dev.holdfast.swarm.core.world.NodeRoles;
 import dev.holdfast.swarm.core.world.Query;
 import dev.holdfast.swarm.core.world.World;
 import java.util.ArrayList;
@@ -35,16 +37,11 @@ import java.util.Optional;
  * </ol>
  *
  * @param snapshot the latest state of the local Docker daemon
- * @param ownNode this node as a leader last listed it
  * @param leaderReports the reports of the agents that have a leader of this cluster
  * @param agentsToAsk the agents that represent a leader other than this node's, highest epoch first
  */
 record DropoutDetector(
-        World world,
-        SwarmSnapshot snapshot,
-        OwnNode ownNode,
-        LeaderReports leaderReports,
-        List<AgentReport> agentsToAsk) {
+        World world, SwarmSnapshot snapshot, LeaderReports leaderReports, List<AgentReport> agentsToAsk) {
 
     /** The result of the detection. */
     sealed interface Verdict {}
@@ -61,23 +58,29 @@ record DropoutDetector(
     }
 
     static DropoutDetector of(World world, SwarmSnapshot snapshot) {
-        OwnNode ownNode = world.persistentState().nodeRoles().ownNode();
+        NodeRoles roles = world.persistentState().nodeRoles();
         boolean mayHaveDroppedOut = switch (snapshot.state()) {
-            case WORKER, BROKEN -> ownNode.manager();
+            case WORKER, BROKEN -> roles.wasManager();
             case HAS_LEADER, NO_LEADER, ELECTING -> true;
             case DOCKER_DOWN, STARTING, LOCKED, INACTIVE -> false;
         };
-        LeaderReports leaderReports = mayHaveDroppedOut && isOtherLeaderReported(world)
-                ? LeaderReports.of(world, ownNode)
-                : new LeaderReports(List.of());
+        LeaderReports leaderReports = roles.ownNode()
+                .filter(_ -> mayHaveDroppedOut && isOtherLeaderReported(world))
+                .map(node -> LeaderReports.of(world, node))
+                .orElse(new LeaderReports(List.of()));
         if (leaderReports.reports().isEmpty()) {
-            return new DropoutDetector(world, snapshot, ownNode, leaderReports, List.of());
+            return new DropoutDetector(world, snapshot, leaderReports, List.of());
         }
         Optional<String> ownLeaderId = world.docker()
                 .snapshotWithLeader()
                 .flatMap(SwarmSnapshot::leader)
                 .map(Manager::id);
-        return new DropoutDetector(world, snapshot, ownNode, leaderReports, leaderReports.representatives(ownLeaderId));
+        return new DropoutDetector(world, snapshot, leaderReports, leaderReports.representatives(ownLeaderId));
+    }
+
+    /** Returns this node as it was last known. It is known whenever there are {@link #agentsToAsk}. */
+    OwnNode ownNode() {
+        return world.persistentState().nodeRoles().ownNode().orElseThrow();
     }
 
     private static boolean isOtherLeaderReported(World world) {
@@ -93,7 +96,8 @@ record DropoutDetector(
 
     /** Returns the query that asks the peer how its leader lists this node. */
     Query.AskPeer nodeStatusQuery(AgentReport peer) {
-        return new Query.AskPeer(peer.agent(), new PeerRequest.Standing(ownNode.id()));
+        return new Query.AskPeer(
+                peer.agent(), new PeerRequest.Standing(ownNode().id()));
     }
 
     Verdict verdict() {
@@ -109,7 +113,7 @@ record DropoutDetector(
         return switch (snapshot.state()) {
             case DOCKER_DOWN, STARTING, LOCKED -> notReady();
             case INACTIVE ->
-                ownNode.id().isEmpty()
+                world.persistentState().nodeRoles().ownNode().isEmpty()
                         ? nothingToDo(Reason.NEVER_A_MANAGER, "")
                         : nothingToDo(Reason.REMOVED_BY_OPERATOR, "in no swarm");
             case WORKER, BROKEN -> verdictForStoppedManager(decidingAgents);
@@ -158,8 +162,8 @@ record DropoutDetector(
     /** Returns how the agent's leader lists this node, or empty without a valid reply for this cluster. */
     private Optional<NodeStatus> reportedStatus(AgentReport agent) {
         PeerReply reply = world.result(nodeStatusQuery(agent)).orElse(null);
-        if (reply instanceof PeerReply.Standing(String clusterId, NodeStatus status)
-                && clusterId.equals(ownNode.clusterId())) {
+        if (reply instanceof PeerReply.Standing(Optional<String> clusterId, NodeStatus status)
+                && clusterId.equals(ownNode().clusterId())) {
             return Optional.of(status);
         }
         return Optional.empty();
@@ -170,7 +174,7 @@ record DropoutDetector(
         if (snapshot.state() == SwarmState.BROKEN && snapshot.nodeId().isEmpty()) {
             return refuse(Reason.NODE_ID_LOST, snapshot.detail());
         }
-        if (!ownNode.manager()) {
+        if (!world.persistentState().nodeRoles().wasManager()) {
             return nothingToDo(Reason.NEVER_A_MANAGER, "");
         }
         boolean hasPeerChannel = world.peers().memberCount() != 0;
@@ -189,7 +193,7 @@ record DropoutDetector(
             case ABSENT -> {
                 // A force may have continued from a Raft state that never contained this node. Without a force, only a
                 // deliberate removal explains the absence.
-                boolean forcedSince = peer.stateVersion().epoch() > ownNode.epoch();
+                boolean forcedSince = peer.stateVersion().epoch() > ownNode().epoch();
                 if (forcedSince && !status.demoted()) {
                     yield new MustRejoin(Reason.EVICTED, peer.agent());
                 }
@@ -220,7 +224,7 @@ record DropoutDetector(
             boolean cutOffByNewAddress = peerEpoch == ownEpoch
                     && snapshot.state() == SwarmState.NO_LEADER
                     && !status.isWorkingMember()
-                    && RejoinRule.findNewAddress(world, ownNode).isPresent();
+                    && RejoinRule.findNewAddress(world, ownNode()).isPresent();
             return cutOffByNewAddress ? new MustRejoin(Reason.ADDRESS_CHANGED, peer.agent()) : notReady();
         }
         if (peerEpoch < ownEpoch) {
@@ -254,7 +258,7 @@ record DropoutDetector(
         // state by itself.
         boolean removedByOtherForce = status.kind() == NodeStatus.Kind.MANAGER_NOT_IN_RAFT
                 || (status.kind() == NodeStatus.Kind.ABSENT && !status.demoted());
-        boolean otherHasSmallerId = other.swarm().leaderId().orElse("").compareTo(snapshot.nodeId()) < 0;
+        boolean otherHasSmallerId = SwarmNode.ID_ORDER.compare(other.swarm().leaderId(), snapshot.nodeId()) < 0;
         boolean otherWins = leaderReports.hasSeveralManagers(other) || otherHasSmallerId;
         return world.docker().isSoleManager() && removedByOtherForce && otherWins;
     }

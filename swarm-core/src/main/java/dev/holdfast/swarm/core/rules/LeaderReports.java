@@ -63,6 +63,6 @@ record LeaderReports(List<AgentReport> reports) {
     }
 
     private static boolean runsOnLeader(AgentReport report) {
-        return report.swarm().leaderId().equals(Optional.of(report.nodeId()));
+        return report.swarm().leaderId().filter(report::isFromNode).isPresent();
     }
 }

@@ -86,8 +86,10 @@ record PinsAfterForce(World world, ActionHistory.Entry force) {
     }
 
     private List<Operation.ServicePin> plannedPinsToThisHost() {
-        String host = world.node(world.nodeId()).map(SwarmNode::hostname).orElse("");
-        return plannedPins().stream().filter(pin -> pin.host().equals(host)).toList();
+        Optional<String> host = world.self().flatMap(SwarmNode::hostname);
+        return plannedPins().stream()
+                .filter(pin -> host.equals(Optional.of(pin.host())))
+                .toList();
     }
 
     /** Returns the pins of step 2. A service is pinned to its current host, unless it should move back. */

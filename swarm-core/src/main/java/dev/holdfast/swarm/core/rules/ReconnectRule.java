@@ -46,7 +46,8 @@ final class ReconnectRule implements Rule {
             boolean acceptsConnections =
                     world.result(new Query.ProbeTcpPort(reconnect.manager())).orElse(false);
             if (!justReset && acceptsConnections && !areBothCutOffFromLeader(manager, world)) {
-                actions.add(new Plan.Act(reconnect, Reason.CONNECTION_STALLED, manager.hostname()));
+                actions.add(new Plan.Act(
+                        reconnect, Reason.CONNECTION_STALLED, manager.hostname().orElse("")));
             }
         }
         return Rule.firstWithinLimit(actions, world);
@@ -88,7 +89,6 @@ final class ReconnectRule implements Rule {
         List<AgentReport> reports = world.clusterReports(SwarmSnapshot.MAX_AGE);
         return !world.hasLeader()
                 && reports.stream().anyMatch(AgentReport::seesLeader)
-                && reports.stream()
-                        .anyMatch(report -> report.nodeId().equals(manager.id()) && report.runsWithoutLeader());
+                && reports.stream().anyMatch(report -> report.isFromNode(manager.id()) && report.runsWithoutLeader());
     }
 }

@@ -83,7 +83,7 @@ public final class RejoinGossipRule implements Rule {
         if (restartInterrupted) {
             return RESUME_GRACE;
         }
-        return world.persistentState().nodeRoles().ownNode().manager() ? MANAGER_GRACE : WORKER_GRACE;
+        return world.persistentState().nodeRoles().wasManager() ? MANAGER_GRACE : WORKER_GRACE;
     }
 
     @Override
@@ -117,10 +117,10 @@ public final class RejoinGossipRule implements Rule {
      * trigger a restart by reporting an address that is not a gossip peer.
      */
     private static boolean runsOnKnownManager(AgentReport report, World world) {
-        return world.peers().isAt(report.agent(), report.swarm().nodeAddress())
+        Optional<String> address = report.swarm().nodeAddress();
+        return world.peers().isAt(report.agent(), address)
                 && Manager.endpoints(world.membership().others())
-                        .anyMatch(
-                                manager -> manager.host().equals(report.swarm().nodeAddress()));
+                        .anyMatch(manager -> address.equals(Optional.of(manager.host())));
     }
 
     private static boolean hasForcedRecently(AgentReport report) {
@@ -146,9 +146,10 @@ public final class RejoinGossipRule implements Rule {
      * Returns whether the address is missing from this daemon's gossip peers. An empty peer list proves nothing: the
      * daemon has no gossip at all, or the Swarm has no ingress network.
      */
-    static boolean isMissingFromGossip(String address, World world) {
+    static boolean isMissingFromGossip(Optional<String> address, World world) {
         return world.successfulResult(new Query.ListGossipPeers())
-                .filter(peers -> !peers.isEmpty() && !peers.contains(address))
+                .filter(peers ->
+                        !peers.isEmpty() && address.filter(peers::contains).isEmpty())
                 .isPresent();
     }
 

@@ -70,7 +70,7 @@ record RejoinProcedure(World world, ActionHistory.Entry leaveEntry, Operation.Le
         boolean surelyLeft = leaveEntry.result() == Result.SUCCESS
                 || steps.lastExecuted(Action.JOIN).isPresent();
         // A broken daemon may report no node id, so only the journal shows whether it has left.
-        boolean hasOldNodeId = snapshot.nodeId().equals(leave.formerNode().id());
+        boolean hasOldNodeId = snapshot.isOwnNode(leave.formerNode().id());
         if (hasOldNodeId || (state == SwarmState.BROKEN && !surelyLeft)) {
             return step(new Operation.EndRejoin(), "it never left");
         }
@@ -84,9 +84,12 @@ record RejoinProcedure(World world, ActionHistory.Entry leaveEntry, Operation.Le
 
     private Plan planStepAfterJoin(SwarmSnapshot snapshot) {
         SwarmState state = snapshot.state();
-        if (state == SwarmState.HAS_LEADER && !isLabelStepDone()) {
+        boolean hasJoined = snapshot.nodeId().isPresent();
+        if (hasJoined && state == SwarmState.HAS_LEADER && !isLabelStepDone()) {
             return step(
-                    new Operation.Label(snapshot.nodeId(), leave.formerNode().id()), "");
+                    new Operation.Label(
+                            snapshot.nodeId().get(), leave.formerNode().id()),
+                    "");
         }
         NetworkAttachment pending = findPendingAttachment().orElse(null);
         if (pending != null && (state == SwarmState.HAS_LEADER || state == SwarmState.WORKER)) {
@@ -94,7 +97,7 @@ record RejoinProcedure(World world, ActionHistory.Entry leaveEntry, Operation.Le
                     new Operation.Attach(pending),
                     "docker network connect " + pending.network() + " " + pending.container());
         }
-        boolean hasJoined = !snapshot.nodeId().isEmpty();
+
         if (pending == null && hasJoined) {
             return step(new Operation.EndRejoin(), "it has joined again");
         }

@@ -170,7 +170,7 @@ final class RejoinRule implements Rule {
                 .orElse(null);
         PeerReply reply = world.result(inventoryQuery(dropout)).orElse(null);
         if (localObjects == null
-                || !(reply instanceof PeerReply.Inventory(String clusterId, SwarmInventory remoteObjects))
+                || !(reply instanceof PeerReply.Inventory(Optional<String> clusterId, SwarmInventory remoteObjects))
                 || !clusterId.equals(ownNode.clusterId())) {
             return Optional.of(new Plan.Refuse(
                     Reason.INVENTORY_UNKNOWN, "a copy has no leader, does not answer, or holds too much to compare"));
@@ -257,7 +257,8 @@ final class RejoinRule implements Rule {
             return List.of();
         }
         Stream<Endpoint> reported = peersWithLeader.stream()
-                .flatMap(report -> Endpoint.parse(report.swarm().nodeAddress(), ownNode.port()).stream());
+                .flatMap(report -> report.swarm().nodeAddress().stream())
+                .flatMap(address -> Endpoint.parse(address, ownNode.port()).stream());
         Stream<Endpoint> known = Manager.endpoints(Manager.without(world.managers(), ownNode.id()));
         return Stream.concat(reported, known).distinct().toList();
     }
@@ -275,7 +276,7 @@ final class RejoinRule implements Rule {
         SwarmConfig config = world.config();
         return AdvertiseAddress.choose(
                 config.advertiseAddress(),
-                findNewAddress(world, ownNode).map(InetAddress::getHostAddress).orElse(ownNode.address()),
+                findNewAddress(world, ownNode).map(InetAddress::getHostAddress).or(ownNode::address),
                 world.result(new Query.ListLocalAddresses()).orElse(Set.of()),
                 config.vips());
     }

@@ -186,15 +186,15 @@ public final class RemoveOldNodeRule implements Rule {
         // A node list that shows the leader or this node as unreachable is wrong, so never demote either.
         boolean isRaftFollower =
                 node.manager().filter(manager -> !manager.leader()).isPresent();
-        if (!isRaftFollower || node.id().equals(world.nodeId())) {
+        if (!isRaftFollower || world.isOwnNode(node.id())) {
             return new Plan.Refuse(Reason.WOULD_LOSE_QUORUM, detail);
         }
         return new Plan.Act(new Operation.Demote(node.id()), reason, detail);
     }
 
     private static boolean isSuccessorOf(SwarmNode node, SwarmNode old, NodeTimers timers) {
-        boolean sameHost = !old.hostname().isEmpty()
-                && !old.hostAddress().isEmpty()
+        boolean sameHost = old.hostname().isPresent()
+                && old.hostAddress().isPresent()
                 && node.hostname().equals(old.hostname())
                 && node.hostAddress().equals(old.hostAddress());
         boolean steadilyReady = node.isReady() && timers.wasHealthyFor(node, SETTLE_TIME);

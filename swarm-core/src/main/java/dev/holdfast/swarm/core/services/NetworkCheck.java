@@ -68,31 +68,31 @@ public final class NetworkCheck {
         if (!open) {
             String text = "the overlay network of this node is dead: nothing listens on port 7946;"
                     + " while the Swarm has a leader, systemctl restart docker ends that";
-            return CheckResult.ofNode(Kind.NETWORK, snapshot.nodeId(), false, text);
+            return CheckResult.ofOwnNode(Kind.NETWORK, snapshot, false, text);
         }
-        String hostname = snapshot.self().map(SwarmNode::hostname).orElse("this node");
-        return CheckResult.ofNode(
-                Kind.NETWORK, snapshot.nodeId(), true, "overlay network of " + hostname + ": accepts connections");
+        String hostname = snapshot.self().map(SwarmNode::name).orElse("this node");
+        return CheckResult.ofOwnNode(
+                Kind.NETWORK, snapshot, true, "overlay network of " + hostname + ": accepts connections");
     }
 
     private static List<CheckResult> checkOtherGossipPorts(SwarmSnapshot snapshot, Set<String> reachableNodeIds) {
         // Compare by address, because a host that has rejoined is also listed as down under its old node id.
-        Set<String> readyAddresses = snapshot.nodes().stream()
+        Set<Optional<String>> readyAddresses = snapshot.nodes().stream()
                 .filter(SwarmNode::isReady)
                 .map(SwarmNode::hostAddress)
                 .collect(Collectors.toSet());
         List<CheckResult> checks = new ArrayList<>();
         for (SwarmNode node : snapshot.nodes()) {
             boolean open = reachableNodeIds.contains(node.id());
-            boolean isOtherReadyNode = node.isReady() && !node.id().equals(snapshot.nodeId());
+            boolean isOtherReadyNode = node.isReady() && !snapshot.isOwnNode(node.id());
             boolean hostListedAsDown = !node.isUnknown() && !readyAddresses.contains(node.hostAddress());
-            if (isOtherReadyNode && !node.hostAddress().isEmpty()) {
+            if (isOtherReadyNode && node.hostAddress().isPresent()) {
                 String state = open ? ": accepts connections" : ": does not answer; open port 7946, TCP and UDP";
-                checks.add(CheckResult.ofNode(
-                        Kind.OVERLAY, node.id(), open, "overlay network of " + node.hostname() + state));
+                checks.add(
+                        CheckResult.ofNode(Kind.OVERLAY, node.id(), open, "overlay network of " + node.name() + state));
             } else if (open && hostListedAsDown) {
                 // The daemon runs, but its heartbeats do not reach the leader.
-                String text = node.hostname()
+                String text = node.name()
                         + " is up, but the leader does not hear its engine; its old tasks may still get traffic."
                         + " If that lasts, run there: systemctl restart docker";
                 checks.add(overlayFault(node.id(), text));
@@ -117,7 +117,7 @@ public final class NetworkCheck {
             SwarmSnapshot snapshot, Workload workload, List<LoadBalancer> stale) {
         List<LoadBalancer> failing = stale.stream()
                 .filter(balancer -> TaskCheck.runningTasks(snapshot, workload).stream()
-                        .anyMatch(task -> !task.nodeId().equals(snapshot.nodeId())
+                        .anyMatch(task -> !snapshot.isOwnTask(task)
                                 && balancer.serviceIds().contains(task.serviceId())))
                 .toList();
         if (failing.isEmpty()) {
@@ -126,7 +126,7 @@ public final class NetworkCheck {
         String text = "since a force, connections through this node to tasks on other nodes hang ("
                 + LoadBalancer.describeNetworks(failing)
                 + "); a restart of Docker on this node ends that: systemctl restart docker";
-        return Optional.of(overlayFault(snapshot.nodeId(), text));
+        return Optional.of(ownOverlayFault(snapshot, text));
     }
 
     /**
@@ -140,16 +140,14 @@ public final class NetworkCheck {
         if (overlay.lacksGossip()) {
             String text =
                     "this engine has no gossip, so it finds no name and no other node; systemctl restart docker on this node ends that";
-            return List.of(overlayFault(snapshot.nodeId(), text));
+            return List.of(ownOverlayFault(snapshot, text));
         }
         if (overlay.peers().isEmpty()) {
             // Docker lists no peers if the Swarm has no ingress network.
             return List.of();
         }
         List<SwarmNode> absentFromGossip = snapshot.nodes().stream()
-                .filter(node -> node.isReady()
-                        && !node.id().equals(snapshot.nodeId())
-                        && !overlay.peers().contains(node.hostAddress()))
+                .filter(node -> node.isReady() && !snapshot.isOwnNode(node.id()) && !node.isAtAnyOf(overlay.peers()))
                 .toList();
         // A worker may gossip from a different address than the leader lists, so each unknown peer may be one of the
         // absent workers. A manager has only one address.
@@ -166,11 +164,11 @@ public final class NetworkCheck {
         if (absentDespiteOpenPort.stream().anyMatch(node -> node.manager().isPresent())) {
             String text = "the overlay network is split: this node does not gossip with "
                     + absentDespiteOpenPort.stream()
-                            .map(SwarmNode::hostname)
+                            .map(SwarmNode::name)
                             .sorted()
                             .collect(Collectors.joining(", "))
                     + "; a restart of Docker on one manager joins the parts: systemctl restart docker";
-            return List.of(overlayFault(snapshot.nodeId(), text));
+            return List.of(ownOverlayFault(snapshot, text));
         }
         if (!unknownPeers.isEmpty()) {
             return List.of(CheckResult.notChecked(
@@ -182,19 +180,23 @@ public final class NetworkCheck {
     /** Returns the gossip peers whose addresses belong to no listed node. */
     private static Set<String> findUnknownPeers(SwarmSnapshot snapshot, Overlay overlay) {
         Set<String> addresses = new HashSet<>(overlay.peers());
-        addresses.remove(snapshot.nodeAddress());
-        snapshot.nodes().forEach(node -> addresses.remove(node.hostAddress()));
+        snapshot.nodeAddress().ifPresent(addresses::remove);
+        snapshot.nodes().forEach(node -> node.hostAddress().ifPresent(addresses::remove));
         return addresses;
     }
 
     private static CheckResult isolatedWorker(SwarmNode node) {
-        String text = "the worker " + node.hostname()
+        String text = "the worker " + node.name()
                 + " does not gossip with this node, so their tasks don't find each other;"
-                + " if that lasts two minutes, restart Docker on " + node.hostname();
+                + " if that lasts two minutes, restart Docker on " + node.name();
         return overlayFault(node.id(), text);
     }
 
     private static CheckResult overlayFault(String nodeId, String text) {
         return CheckResult.ofNode(Kind.OVERLAY, nodeId, false, text);
+    }
+
+    private static CheckResult ownOverlayFault(SwarmSnapshot snapshot, String text) {
+        return CheckResult.ofOwnNode(Kind.OVERLAY, snapshot, false, text);
     }
 }

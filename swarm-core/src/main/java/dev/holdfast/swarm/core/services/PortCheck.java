@@ -2,6 +2,7 @@ package dev.holdfast.swarm.core.services;
 
 import dev.holdfast.swarm.core.cluster.CheckResult;
 import dev.holdfast.swarm.core.cluster.CheckResult.Kind;
+import dev.holdfast.swarm.core.cluster.Endpoint;
 import dev.holdfast.swarm.core.cluster.SwarmNode;
 import dev.holdfast.swarm.core.cluster.SwarmService;
 import dev.holdfast.swarm.core.cluster.SwarmSnapshot;
@@ -42,12 +43,13 @@ public record PortCheck(String service, SwarmService.PublishedPort port, SwarmNo
         var tasksOf = SwarmTask.byService(TaskCheck.runningTasks(snapshot, workload));
         List<PortCheck> checks = new ArrayList<>();
         for (SwarmService service : workload.services()) {
-            List<String> taskNodeIds =
-                    tasksOf.apply(service).stream().map(SwarmTask::nodeId).toList();
+            List<String> taskNodeIds = tasksOf.apply(service).stream()
+                    .flatMap(task -> task.nodeId().stream())
+                    .toList();
             for (SwarmService.PublishedPort port : service.ports()) {
                 for (SwarmNode node : snapshot.nodes()) {
                     boolean serves = port.ingress() ? !taskNodeIds.isEmpty() : taskNodeIds.contains(node.id());
-                    if (serves && node.isReady() && !node.hostAddress().isEmpty()) {
+                    if (serves && node.isReady() && node.hostAddress().isPresent()) {
                         checks.add(new PortCheck(service.name(), port, node, taskNodeIds.size()));
                     }
                 }
@@ -64,7 +66,7 @@ public record PortCheck(String service, SwarmService.PublishedPort port, SwarmNo
                     "port " + port.port() + "/" + port.protocol() + " of " + service
                             + ", because only TCP ports can be tried"));
         }
-        boolean isIpv6 = node.hostAddress().contains(":");
+        boolean isIpv6 = endpoint().host().contains(":");
         if (port.ingress() && isIpv6) {
             return Optional.of(CheckResult.notChecked(Kind.PORT, name() + ", because the ingress mesh has no IPv6"));
         }
@@ -80,7 +82,12 @@ public record PortCheck(String service, SwarmService.PublishedPort port, SwarmNo
                 name() + ": " + outcome.text);
     }
 
+    /** Returns the address to connect to. {@link #listAll} skips nodes without an address. */
+    public Endpoint endpoint() {
+        return new Endpoint(node.hostAddress().orElseThrow(), port.port());
+    }
+
     private String name() {
-        return service + " at " + node.hostname() + ", port " + port.port();
+        return service + " at " + node.name() + ", port " + port.port();
     }
 }

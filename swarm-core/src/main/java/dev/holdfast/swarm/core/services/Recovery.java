@@ -154,7 +154,7 @@ public record Recovery(World world, ActionHistory.Entry forceEntry, Operation.Fo
 
     /** Returns whether Holdfast has drained this node. */
     public boolean isDrained() {
-        return world.node(world.nodeId()).filter(SwarmNode::isDrainedByHoldfast).isPresent();
+        return world.self().filter(SwarmNode::isDrainedByHoldfast).isPresent();
     }
 
     /** Returns the nodes to drain now. This node comes first, or Swarm would move the others' tasks to it. */
@@ -175,7 +175,7 @@ public record Recovery(World world, ActionHistory.Entry forceEntry, Operation.Fo
     }
 
     private boolean isSelf(SwarmNode node) {
-        return node.id().equals(world.nodeId());
+        return world.isOwnNode(node.id());
     }
 
     /** Returns whether the node was unreachable at the force and has not returned, or went down soon afterwards. */

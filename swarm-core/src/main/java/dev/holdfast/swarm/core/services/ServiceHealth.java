@@ -94,7 +94,7 @@ public record ServiceHealth(
             return Optional.empty();
         }
         String text = "the engine does not list the services or their tasks, so nothing is checked";
-        return Optional.of(withSingleFault(CheckResult.ofNode(Kind.LIST, snapshot.nodeId(), false, text)));
+        return Optional.of(withSingleFault(CheckResult.ofOwnNode(Kind.LIST, snapshot, false, text)));
     }
 
     private static ServiceHealth withSingleFault(CheckResult fault) {
@@ -122,7 +122,7 @@ public record ServiceHealth(
         List<CheckResult> checks = new ArrayList<>(TaskCheck.checkAll(world, snapshot, workload));
         for (SwarmNode node : snapshot.nodes()) {
             if (!node.isReady()) {
-                checks.add(unreadyNodeResult(node, node.id().equals(snapshot.nodeId())));
+                checks.add(unreadyNodeResult(node, snapshot.isOwnNode(node.id())));
             }
         }
         checks.addAll(NetworkCheck.checkAll(world, snapshot));
@@ -174,7 +174,7 @@ public record ServiceHealth(
     }
 
     private static CheckResult unreadyNodeResult(SwarmNode node, boolean isThisNode) {
-        String name = "node " + node.hostname();
+        String name = "node " + node.hostname().orElse("");
         if (node.isUnknown()) {
             return new CheckResult(
                     Kind.NODE,

@@ -67,7 +67,7 @@ public record TaskCheck(Map<String, SwarmNode> unreadyNodes, Set<SwarmTask> stop
     public static List<SwarmTask> runningTasks(SwarmSnapshot snapshot, Workload workload) {
         Set<String> ready = snapshot.readyNodeIds();
         return workload.tasks().stream()
-                .filter(task -> task.isRunning() && ready.contains(task.nodeId()))
+                .filter(task -> task.isRunning() && task.isOnAnyOf(ready))
                 .toList();
     }
 
@@ -147,7 +147,7 @@ public record TaskCheck(Map<String, SwarmNode> unreadyNodes, Set<SwarmTask> stop
         boolean global = service.replicas() == SwarmService.GLOBAL;
         boolean globalOrJob = global || service.replicas() == SwarmService.JOB;
         long running = tasks.stream()
-                .filter(task -> task.isRunning() && !unreadyNodes.containsKey(task.nodeId()))
+                .filter(task -> task.isRunning() && !task.isOnAnyOf(unreadyNodes.keySet()))
                 .count();
         long scheduled = tasks.stream().filter(SwarmTask::isWanted).count();
         long betweenRuns = tasks.stream()
@@ -240,13 +240,13 @@ public record TaskCheck(Map<String, SwarmNode> unreadyNodes, Set<SwarmTask> stop
 
     /** Returns the task's node if the task is listed as running although the node is not ready. */
     private Optional<SwarmNode> findLostNode(SwarmTask task) {
-        return task.isRunning() ? Optional.ofNullable(unreadyNodes.get(task.nodeId())) : Optional.empty();
+        return task.isRunning() ? task.nodeId().map(unreadyNodes::get) : Optional.empty();
     }
 
     private static String describeLostNode(SwarmNode node) {
         return node.isUnknown()
-                ? "the leader has not heard " + node.hostname()
-                : node.hostname() + " is " + node.state().label();
+                ? "the leader has not heard " + node.name()
+                : node.name() + " is " + node.state().label();
     }
 
     private boolean keepsFailing(List<SwarmTask> tasks, boolean lacksTasks) {

@@ -132,7 +132,7 @@ public record ActionHistory(List<Entry> entries) {
      * Returns the epoch (the count of forces in the history of the Raft state) that the latest force started, or the
      * initial epoch 0 unless that force ran under the given node id.
      */
-    long forcedEpoch(String nodeId) {
+    long forcedEpoch(Optional<String> nodeId) {
         return lastForce()
                 .filter(force -> force.nodeId().equals(nodeId))
                 .map(Operation.Force::epoch)

@@ -10,6 +10,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.function.BinaryOperator;
+import java.util.function.Function;
 import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
 
@@ -46,8 +47,8 @@ public record DataNodes(List<String> current, List<String> former, boolean retur
         return new DataNodes(rename.apply(current), rename.apply(former), returned);
     }
 
-    /** Returns the data nodes after a new listing of the service's tasks. {@code hostOf} maps node ids to hosts. */
-    DataNodes update(SwarmService spec, List<SwarmTask> tasks, UnaryOperator<String> hostOf) {
+    /** Returns the data nodes after a new listing of the service's tasks. {@code hostOf} maps tasks to hosts. */
+    DataNodes update(SwarmService spec, List<SwarmTask> tasks, Function<SwarmTask, String> hostOf) {
         Set<String> hosts = findCurrentHosts(spec, tasks, hostOf);
         Set<String> formerHosts = new LinkedHashSet<>(former);
         boolean hasReturned = returned;
@@ -58,7 +59,7 @@ public record DataNodes(List<String> current, List<String> former, boolean retur
             hasReturned = !returned && onOriginalHost;
             // Swarm normally keeps the ended tasks of the previous hosts. If they have vanished, an isolated manager
             // has forced a new cluster from older state, which is what moved the service.
-            boolean rolledBackByForce = tasks.stream().noneMatch(task -> current.contains(hostOf.apply(task.nodeId())));
+            boolean rolledBackByForce = tasks.stream().noneMatch(task -> current.contains(hostOf.apply(task)));
             // An operator who moves the service back has chosen which data to keep. If a heal moved it back, the
             // operator must still be told about the data that was written elsewhere.
             boolean movedBackByOperator = onOriginalHost && !spec.isPinned() && !rolledBackByForce;
@@ -76,11 +77,11 @@ public record DataNodes(List<String> current, List<String> former, boolean retur
                 List.copyOf(hosts), formerHosts.stream().limit(MAX_FORMER_HOSTS).toList(), hasReturned);
     }
 
-    private Set<String> findCurrentHosts(SwarmService spec, List<SwarmTask> tasks, UnaryOperator<String> hostOf) {
+    private Set<String> findCurrentHosts(SwarmService spec, List<SwarmTask> tasks, Function<SwarmTask, String> hostOf) {
         List<SwarmTask> latestTasks = latestTaskPerSlot(spec, tasks, hostOf);
         Set<String> hosts = new TreeSet<>();
         for (SwarmTask task : latestTasks) {
-            String host = hostOf.apply(task.nodeId());
+            String host = hostOf.apply(task);
             // Swarm prunes its task history, so an ended task on a former host may not really be the latest.
             if (task.isRunning() || !former.contains(host)) {
                 hosts.add(host);
@@ -94,11 +95,12 @@ public record DataNodes(List<String> current, List<String> former, boolean retur
     }
 
     /** Returns, for each replica (a "slot" in Swarm), the running task or else the task that ran last. */
-    private List<SwarmTask> latestTaskPerSlot(SwarmService spec, List<SwarmTask> tasks, UnaryOperator<String> hostOf) {
+    private List<SwarmTask> latestTaskPerSlot(
+            SwarmService spec, List<SwarmTask> tasks, Function<SwarmTask, String> hostOf) {
         Comparator<SwarmTask> byRecency =
                 Comparator.comparing(SwarmTask::isRunning).thenComparing(SwarmTask::timestamp);
         Map<Integer, SwarmTask> bySlot = tasks.stream()
-                .filter(task -> hasRun(task, hostOf.apply(task.nodeId())))
+                .filter(task -> hasRun(task, hostOf.apply(task)))
                 .collect(Collectors.toMap(SwarmTask::slot, task -> task, BinaryOperator.maxBy(byRecency)));
         // While a service is being scaled down, it is not yet known which of its running tasks will stay.
         long running = bySlot.values().stream().filter(SwarmTask::isRunning).count();

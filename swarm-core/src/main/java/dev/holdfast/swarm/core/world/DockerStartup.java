@@ -1,6 +1,5 @@
 package dev.holdfast.swarm.core.world;
 
-import dev.holdfast.swarm.core.cluster.AdvertiseAddress;
 import dev.holdfast.swarm.core.cluster.ConnectionFault;
 import dev.holdfast.swarm.core.cluster.SwarmSnapshot;
 import dev.holdfast.swarm.core.cluster.SwarmState;
@@ -55,7 +54,7 @@ public record DockerStartup(boolean stopped, Optional<Timestamp> pendingSince) {
      * then the managers cannot find each other, so that time does not count as waiting for them.
      */
     private static boolean isWaitingForAddress(SwarmSnapshot snapshot, World world) {
-        Optional<InetAddress> ownAddress = AdvertiseAddress.parseLiteral(snapshot.nodeAddress());
+        Optional<InetAddress> ownAddress = snapshot.nodeIp();
         if (ownAddress.isEmpty() || ownAddress.get().isAnyLocalAddress()) {
             return false;
         }

@@ -89,22 +89,23 @@ public record DryRun(World realWorld, HypotheticalLoss loss, World world) {
 
     private Set<String> reachableNodes(SwarmSnapshot snapshot) {
         return snapshot.readyNodeIds().stream()
-                .filter(id -> !id.equals(snapshot.nodeId()) && staysReachable(id))
+                .filter(id -> !snapshot.isOwnNode(id) && staysReachable(id))
                 .collect(Collectors.toSet());
     }
 
     private boolean staysReachable(String nodeId) {
-        return !loss.nodes().contains(nodeId)
-                && !loss.cutOff().contains(nodeId)
-                && !loss.cutOff().contains(realWorld.nodeId());
+        return !loss.nodes().contains(nodeId) && !loss.cutOff().contains(nodeId) && !isOwnNodeCutOff();
+    }
+
+    private boolean isOwnNodeCutOff() {
+        return loss.cutOff().stream().anyMatch(realWorld::isOwnNode);
     }
 
     /** A {@link Witness} is probed over the Swarm's network, so a host that is cut off loses the witness too. */
     private Witness.ProbeResult predictWitness(Witness.ProbeResult actual) {
         String name = actual.witness().toString();
-        boolean lost = loss.witnesses().contains(name)
-                || (actual.outcome() == Witness.Outcome.ANSWERED
-                        && loss.cutOff().contains(realWorld.nodeId()));
+        boolean lost =
+                loss.witnesses().contains(name) || (actual.outcome() == Witness.Outcome.ANSWERED && isOwnNodeCutOff());
         return lost ? new Witness.ProbeResult(actual.witness(), Witness.Outcome.SILENT, name) : actual;
     }
 
@@ -134,7 +135,7 @@ public record DryRun(World realWorld, HypotheticalLoss loss, World world) {
     private AgentReport withoutLeader(AgentReport actual) {
         boolean seesLeader = actual.isIn(SwarmState.HAS_LEADER);
         Set<String> runningServices = realWorld.persistentState().taskMap().services().stream()
-                .filter(service -> service.runningOn().contains(actual.nodeId()))
+                .filter(service -> service.runningOn().stream().anyMatch(actual::isFromNode))
                 .map(service -> service.spec().id())
                 .collect(Collectors.toSet());
         AgentReport.SwarmStatus swarm = new AgentReport.SwarmStatus(

@@ -34,7 +34,7 @@ final class ForeignForceDetector {
     static Optional<ForeignForce> findLatest(Timed<DockerState.PollResult> poll, World world) {
         if (detectsForce(poll, world)) {
             return Optional.of(new ForeignForce(
-                    poll.value().snapshot().managers().getFirst().hostname(),
+                    poll.value().snapshot().managers().getFirst().name(),
                     world.now().wall().getEpochSecond()));
         }
         Stream<ForeignForce> reported = world.peers().all().stream()
@@ -57,7 +57,7 @@ final class ForeignForceDetector {
             return false;
         }
         List<SwarmNode> otherNodes = previousManagers.stream()
-                .filter(manager -> !manager.id().equals(snapshot.nodeId()))
+                .filter(manager -> !snapshot.isOwnNode(manager.id()))
                 .flatMap(manager -> snapshot.node(manager.id()).stream())
                 .toList();
         boolean firstPollWithLeader = poll.unchangedSince().equals(poll.receivedAt());

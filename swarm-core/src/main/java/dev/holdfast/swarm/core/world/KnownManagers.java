@@ -17,13 +17,18 @@ import java.util.Optional;
  * @param cluster the cluster's id and settings, if Docker reported them
  * @param managers all managers including this node, sorted by id, with leadership and reachability cleared
  */
-public record KnownManagers(String nodeId, Optional<ClusterFacts> cluster, List<Manager> managers) {
+public record KnownManagers(Optional<String> nodeId, Optional<ClusterFacts> cluster, List<Manager> managers) {
 
-    static final KnownManagers INITIAL = new KnownManagers("", Optional.empty(), List.of());
+    static final KnownManagers INITIAL = new KnownManagers(Optional.empty(), Optional.empty(), List.of());
 
     /** Returns the managers if they were recorded under the given node id, otherwise an empty list. */
-    public List<Manager> managersFor(String id) {
+    public List<Manager> managersFor(Optional<String> id) {
         return nodeId.equals(id) ? managers : List.of();
+    }
+
+    /** Returns the managers except this node. */
+    List<Manager> others() {
+        return nodeId.map(id -> Manager.without(managers, id)).orElse(managers);
     }
 
     KnownManagers update(SwarmSnapshot snapshot) {

@@ -163,14 +163,18 @@ public record KnownPeers(
         }
         // Agents may use another network than the Swarm, so fall back to an address that only one member reports.
         List<Peer> candidates = all.stream()
-                .filter(peer -> peer.report().swarm().nodeAddress().equals(node.host()) && isMember(peer.name()))
+                .filter(peer ->
+                        peer.report().swarm().nodeAddress().equals(Optional.of(node.host())) && isMember(peer.name()))
                 .toList();
         return candidates.size() == 1 ? Optional.of(candidates.getFirst().name()) : Optional.empty();
     }
 
     /** Returns whether the agent runs on the host that has the given address in the Swarm. */
-    public boolean isAt(String agent, String nodeAddress) {
-        return !nodeAddress.isEmpty()
-                && agentAt(new Endpoint(nodeAddress, Endpoint.SWARM_PORT)).equals(Optional.of(agent));
+    public boolean isAt(String agent, Optional<String> nodeAddress) {
+        // The address may come from a peer, and Endpoint rejects a blank host.
+        return nodeAddress
+                .filter(host -> !host.isBlank())
+                .flatMap(host -> agentAt(new Endpoint(host, Endpoint.SWARM_PORT)))
+                .equals(Optional.of(agent));
     }
 }

@@ -47,14 +47,14 @@ import java.util.stream.Stream;
  * @param superseded the force that superseded this node's state, until all dropped changes are redeployed or dismissed
  */
 public record LostManagers(
-        String clusterId,
+        Optional<String> clusterId,
         List<LostManager> lost,
         Instant hadLeaderUntil,
         boolean evicted,
         Optional<Instant> forceNoticedAt,
         Optional<Superseded> superseded) {
-    static final LostManagers INITIAL =
-            new LostManagers("", List.of(), Instant.EPOCH, /* evicted= */ false, Optional.empty(), Optional.empty());
+    static final LostManagers INITIAL = new LostManagers(
+            Optional.empty(), List.of(), Instant.EPOCH, /* evicted= */ false, Optional.empty(), Optional.empty());
 
     /** How long a manager must be healthy again to count as returned. By then its agent has reported any force. */
     private static final Duration RETURN_GRACE = Duration.ofSeconds(30);
@@ -121,9 +121,7 @@ public record LostManagers(
     }
 
     private static boolean isOwnHostName(String host, World world) {
-        return world.managers().stream()
-                .anyMatch(manager -> manager.id().equals(world.nodeId())
-                        && manager.hostname().equals(host));
+        return world.ownManager().map(Manager::name).equals(Optional.of(host));
     }
 
     LostManagers update(Observation.QueryCompleted<?> completed, SwarmSnapshot snapshot, World world) {
@@ -192,7 +190,8 @@ public record LostManagers(
         // Once a lost manager is back, the current leader may stem from its force, and proves nothing about the old
         // quorum.
         Instant leaderUntil = returned.isEmpty() ? estimateLeaderUntil(stillLost, now) : hadLeaderUntil;
-        return new LostManagers(cluster, stillLost, leaderUntil, /* evicted= */ false, forceNoticedAt, superseded);
+        return new LostManagers(
+                Optional.of(cluster), stillLost, leaderUntil, /* evicted= */ false, forceNoticedAt, superseded);
     }
 
     /** Creates the notice, which records whether this node's quorum still had a leader at the time of the force. */
@@ -203,7 +202,12 @@ public record LostManagers(
         Superseded notice = new Superseded(
                 force.manager().host(), hadLeaderAtThisForce || hadLeaderAtEarlierForce, Optional.empty(), List.of());
         return new LostManagers(
-                cluster, List.of(), hadLeaderUntil, /* evicted= */ false, Optional.of(now), Optional.of(notice));
+                Optional.of(cluster),
+                List.of(),
+                hadLeaderUntil,
+                /* evicted= */ false,
+                Optional.of(now),
+                Optional.of(notice));
     }
 
     private List<LostManager> findLostManagers(SwarmSnapshot snapshot, World world) {
@@ -267,7 +271,7 @@ public record LostManagers(
         AgentReport forcer = latest.get().report();
         Instant forcedAt = world.now().wall().minusSeconds(latest.get().secondsAgo());
         for (LostManager manager : returned) {
-            if (manager.id().equals(forcer.nodeId())) {
+            if (forcer.isFromNode(manager.id())) {
                 boolean forcedWhileLost = forcedAt.isAfter(manager.since())
                         || forcer.stateVersion().epoch() > manager.epoch();
                 return forcedWhileLost ? Optional.of(new DetectedForce(manager, forcedAt)) : Optional.empty();

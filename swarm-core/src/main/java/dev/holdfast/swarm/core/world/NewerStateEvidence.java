@@ -73,7 +73,7 @@ public record NewerStateEvidence(String agent, Kind kind) {
      * worker; the node then has no state version until it follows a leader again.
      */
     private static boolean hasDiscardedState(AgentReport report) {
-        boolean hadLeaderBefore = !report.swarm().clusterId().isEmpty();
+        boolean hadLeaderBefore = report.swarm().clusterId().isPresent();
         boolean hasNoState = !report.seesLeader() && report.stateVersion().equals(StateVersion.INITIAL);
         return report.isIn(SwarmState.WORKER) || (hadLeaderBefore && hasNoState);
     }
@@ -86,6 +86,6 @@ public record NewerStateEvidence(String agent, Kind kind) {
         }
         return !views.isEmpty()
                 && views.stream()
-                        .allMatch(view -> view.stream().map(Manager::id).anyMatch(report.nodeId()::equals));
+                        .allMatch(view -> view.stream().map(Manager::id).anyMatch(report::isFromNode));
     }
 }

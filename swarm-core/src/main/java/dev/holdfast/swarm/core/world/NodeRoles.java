@@ -12,17 +12,18 @@ import java.time.Duration;
 import java.util.Collections;
 import java.util.LinkedHashMap;
 import java.util.Map;
+import java.util.Optional;
 
 /**
  * The last known role of each Swarm node, including nodes that are no longer listed. The roles distinguish a
  * manager that an operator demoted on purpose from one that was lost when a new cluster was forced; only the
  * latter may rejoin as a manager. Part of the {@link PersistentState}.
  *
- * @param ownNode the last known identity and role of the local node
+ * @param ownNode the last known identity and role of the local node; empty if this host has never had a node id
  * @param byNodeId the roles by node id, oldest entry first
  */
-public record NodeRoles(OwnNode ownNode, Map<String, ListedRole> byNodeId) {
-    static final NodeRoles INITIAL = new NodeRoles(OwnNode.INITIAL, Map.of());
+public record NodeRoles(Optional<OwnNode> ownNode, Map<String, ListedRole> byNodeId) {
+    static final NodeRoles INITIAL = new NodeRoles(Optional.empty(), Map.of());
 
     private static final int MAX_NODES = 500;
     /** Long enough for an agent that crashed during a demotion to restart and observe the effect. */
@@ -36,6 +37,11 @@ public record NodeRoles(OwnNode ownNode, Map<String, ListedRole> byNodeId) {
         REJOINING
     }
 
+    /** Returns whether the last known role of the local node is manager. */
+    public boolean wasManager() {
+        return ownNode.filter(OwnNode::manager).isPresent();
+    }
+
     NodeRoles update(Observation.QueryCompleted<?> completed, SwarmSnapshot snapshot, World world) {
         if (completed.query() instanceof Query.PollDocker) {
             LinkedHashMap<String, ListedRole> next = new LinkedHashMap<>(byNodeId);
@@ -44,18 +50,21 @@ public record NodeRoles(OwnNode ownNode, Map<String, ListedRole> byNodeId) {
                 next.pollFirstEntry();
             }
             return new NodeRoles(
-                    ownNode.update(snapshot, world.stateVersion().epoch()), Collections.unmodifiableMap(next));
+                    OwnNode.update(ownNode, snapshot, world.stateVersion().epoch()), Collections.unmodifiableMap(next));
         }
         // Docker reports an evicted manager as a worker too, so only the leader's list can confirm a demotion.
-        boolean demoted = snapshot.state() == SwarmState.WORKER && confirmsOwnDemotion(completed);
-        return demoted ? new NodeRoles(ownNode.asWorker(), byNodeId) : this;
+        boolean demoted = snapshot.state() == SwarmState.WORKER
+                && ownNode.isPresent()
+                && confirmsDemotion(ownNode.get(), completed);
+        return demoted ? new NodeRoles(ownNode.map(OwnNode::asWorker), byNodeId) : this;
     }
 
     /** Returns whether the result is a peer's reply that this cluster's leader lists the local node as a worker. */
-    private boolean confirmsOwnDemotion(Observation.QueryCompleted<?> completed) {
+    private static boolean confirmsDemotion(OwnNode ownNode, Observation.QueryCompleted<?> completed) {
         return completed.query() instanceof Query.AskPeer(String _, PeerRequest.Standing(String nodeId))
                 && nodeId.equals(ownNode.id())
-                && completed.value() instanceof PeerReply.Standing(String clusterId, PeerReply.NodeStatus status)
+                && completed.value()
+                        instanceof PeerReply.Standing(Optional<String> clusterId, PeerReply.NodeStatus status)
                 && clusterId.equals(ownNode.clusterId())
                 && status.kind() == PeerReply.NodeStatus.Kind.WORKER;
     }

@@ -266,8 +266,7 @@ public record PartitionDetector(
 
     /** Uses the last leader's list of managers, because Docker may be down or starting during a partition. */
     private static List<Endpoint> otherManagers(World world) {
-        KnownManagers known = world.persistentState().knownManagers();
-        return Manager.endpoints(Manager.without(known.managers(), known.nodeId()))
+        return Manager.endpoints(world.persistentState().knownManagers().others())
                 .toList();
     }
 

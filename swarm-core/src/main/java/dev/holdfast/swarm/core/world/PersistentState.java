@@ -60,7 +60,7 @@ public record PersistentState(
         boolean isPoll = completed.query() instanceof Query.PollDocker;
         SwarmSnapshot snapshot = poll.get().value().snapshot();
         // A locked node is in a Swarm, although Docker reports no id for it.
-        boolean inSwarm = !snapshot.nodeId().isEmpty() || snapshot.state() == SwarmState.LOCKED;
+        boolean inSwarm = snapshot.nodeId().isPresent() || snapshot.state() == SwarmState.LOCKED;
         PersistentState next = new PersistentState(
                 everInSwarm || inSwarm,
                 poll.get().value().dataFolder().orElse(dataFolder),

@@ -191,7 +191,10 @@ public sealed interface Query<T> {
      * @param unresolved false once the dropped changes have been redeployed or dismissed
      */
     record FindDroppedChanges(
-            String clusterId, List<String> lostManagerIds, Optional<Instant> forceNoticedAt, boolean unresolved)
+            Optional<String> clusterId,
+            List<String> lostManagerIds,
+            Optional<Instant> forceNoticedAt,
+            boolean unresolved)
             implements Query<ApiReply<List<DroppedChange>>> {}
 
     /** Lists the objects that users have created in the Swarm. Requires a leader. */
@@ -209,7 +212,7 @@ public sealed interface Query<T> {
     record GetNodeSetup() implements Query<ApiReply<NodeSetup>> {}
 
     /** Finds the address that has replaced a lost address of this host. Empty if the address is not lost. */
-    record FindReplacementAddress(String oldAddress) implements Query<Optional<InetAddress>> {}
+    record FindReplacementAddress(Optional<String> oldAddress) implements Query<Optional<InetAddress>> {}
 
     /**
      * Asks other agents to readmit this host, which may cause them to demote its former node. The result is what

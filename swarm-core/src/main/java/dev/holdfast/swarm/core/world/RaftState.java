@@ -22,13 +22,13 @@ import java.util.Optional;
  * whereas one that is too high could let both sides of a partition force.
  *
  * @param nodeId the node that has the state, or had it last
- * @param clusterId the cluster that the state belongs to; blank, like the node id, until Docker has reported it
+ * @param clusterId the cluster that the state belongs to; empty, like the node id, until Docker has reported it
  * @param version the epoch, and the Raft index as Docker's API shows it
  * @param lastLogIndex the last index in the Raft log on disk when this node last had a leader; 0 until the log is
  *     first read
  */
-public record RaftState(String nodeId, String clusterId, StateVersion version, long lastLogIndex) {
-    static final RaftState INITIAL = new RaftState("", "", StateVersion.INITIAL, 0);
+public record RaftState(Optional<String> nodeId, Optional<String> clusterId, StateVersion version, long lastLogIndex) {
+    static final RaftState INITIAL = new RaftState(Optional.empty(), Optional.empty(), StateVersion.INITIAL, 0);
 
     /**
      * How long Docker must report "not in a Swarm" before the state is forgotten. A stopping daemon briefly reports
@@ -63,14 +63,14 @@ public record RaftState(String nodeId, String clusterId, StateVersion version, l
             default -> {
                 boolean sameNode =
                         snapshot.nodeId().isEmpty() || snapshot.nodeId().equals(nodeId);
-                yield sameNode ? this : withoutData(snapshot.nodeId(), /* clusterId= */ "");
+                yield sameNode ? this : withoutData(snapshot.nodeId(), /* clusterId= */ Optional.empty());
             }
         };
     }
 
     private RaftState updateWithLeader(Timed<DockerState.PollResult> poll, World world) {
         SwarmSnapshot snapshot = poll.value().snapshot();
-        String cluster = snapshot.cluster().map(ClusterFacts::id).orElse(clusterId);
+        Optional<String> cluster = snapshot.cluster().map(ClusterFacts::id).or(() -> clusterId);
         boolean sameIdentity = snapshot.nodeId().equals(nodeId) && (clusterId.isEmpty() || cluster.equals(clusterId));
         RaftState previous = sameIdentity ? this : INITIAL;
         Optional<Long> indexOnDisk = findIndexOnDisk(poll, world);
@@ -113,7 +113,7 @@ public record RaftState(String nodeId, String clusterId, StateVersion version, l
     }
 
     /** Returns the epoch that the leader's agent reported before the poll, or 0 without a trustworthy report. */
-    private static long epochOfLeader(Timed<DockerState.PollResult> poll, String cluster, KnownPeers peers) {
+    private static long epochOfLeader(Timed<DockerState.PollResult> poll, Optional<String> cluster, KnownPeers peers) {
         SwarmSnapshot snapshot = poll.value().snapshot();
         Optional<Manager> leader = snapshot.leader();
         boolean isRaftMember = snapshot.self()
@@ -130,14 +130,14 @@ public record RaftState(String nodeId, String clusterId, StateVersion version, l
             return 0;
         }
         AgentReport report = leaderAgent.get().report();
-        boolean matchesPoll = report.nodeId().equals(leader.get().id())
+        boolean matchesPoll = report.isFromNode(leader.get().id())
                 && report.swarm().clusterId().equals(cluster)
                 && report.seesLeader();
         long epoch = report.stateVersion().epoch();
         return matchesPoll && epoch <= StateVersion.MAX_EPOCH ? epoch : 0;
     }
 
-    private static RaftState withoutData(String nodeId, String clusterId) {
+    private static RaftState withoutData(Optional<String> nodeId, Optional<String> clusterId) {
         return new RaftState(nodeId, clusterId, StateVersion.INITIAL, /* lastLogIndex= */ 0);
     }
 }

@@ -35,7 +35,7 @@ public record SuspectedQuorumLoss(List<Manager> unreachableManagers, Timestamp s
         }
         List<Manager> missing = new ArrayList<>();
         List<Timestamp> lastReportTimes = new ArrayList<>();
-        for (Manager manager : Manager.without(world.managers(), world.nodeId())) {
+        for (Manager manager : world.otherManagers()) {
             Optional<KnownPeers.Peer> agent = world.peers().findByManager(manager);
             boolean unreachable =
                     agent.map(peer -> isReportOverdue(peer, world.now())).orElse(!manager.isReachable());

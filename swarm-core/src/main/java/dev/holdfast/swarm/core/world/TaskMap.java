@@ -43,9 +43,9 @@ import java.util.stream.Collectors;
  *     stack rm}
  */
 public record TaskMap(
-        String nodeId, Map<String, Node> nodes, List<Service> services, Map<String, DataNodes> dataNodes) {
+        Optional<String> nodeId, Map<String, Node> nodes, List<Service> services, Map<String, DataNodes> dataNodes) {
 
-    static final TaskMap EMPTY = new TaskMap("", Map.of(), List.of(), Map.of());
+    static final TaskMap EMPTY = new TaskMap(Optional.empty(), Map.of(), List.of(), Map.of());
 
     /** If a leader has not started a lost node's service in this time, a new leader won't either. */
     private static final Duration RESCHEDULE_TIMEOUT = Duration.ofMinutes(10);
@@ -80,7 +80,7 @@ public record TaskMap(
     public record Node(
             String id,
             String host,
-            String address,
+            Optional<String> address,
             long version,
             boolean active,
             Instant firstListedAt,
@@ -127,12 +127,17 @@ public record TaskMap(
             Optional<Set<String>> eligibleNodes,
             DataLocation dataLocation) {
 
-        /**
-         * Returns whether the placement constraints allow the node. If the service already runs on a node that they
-         * seem to exclude, Holdfast has misread a constraint and treats every node as allowed.
-         */
+        /** Returns whether the placement constraints allow the node. */
         public boolean isAllowedOn(String node) {
-            if (eligibleNodes.isEmpty() || eligibleNodes.get().contains(node)) {
+            return isAllowedEverywhere() || eligibleNodes.orElseThrow().contains(node);
+        }
+
+        /**
+         * Returns whether every node counts as allowed. That includes a service that already runs on a node that its
+         * constraints seem to exclude, because Holdfast has then misread a constraint.
+         */
+        public boolean isAllowedEverywhere() {
+            if (eligibleNodes.isEmpty()) {
                 return true;
             }
             boolean runsOnExcludedNode = !eligibleNodes.get().containsAll(runningOn);
@@ -204,7 +209,7 @@ public record TaskMap(
                     node.id(),
                     new Node(
                             node.id(),
-                            node.hostname(),
+                            node.name(),
                             addressOf(node),
                             node.version(),
                             node.isActive(),
@@ -223,7 +228,7 @@ public record TaskMap(
     }
 
     /** Keeps the known address of a node that is down: forcing a new cluster erases other managers' Raft addresses. */
-    private String addressOf(SwarmNode node) {
+    private Optional<String> addressOf(SwarmNode node) {
         Node previous = nodes.get(node.id());
         if (previous == null || previous.address().isEmpty() || node.isReady()) {
             return node.hostAddress();
@@ -252,8 +257,9 @@ public record TaskMap(
             DataLocation previousLocation = previous.map(Service::dataLocation).orElse(DataLocation.NONE);
             DataLocation location =
                     findDataLocation(spec.id(), runningOn, reports).orElse(previousLocation);
-            boolean mayStartHere =
-                    thisNodeIsActive && eligibleNodes.orElse(nodes.keySet()).contains(nodeId);
+            boolean mayStartHere = thisNodeIsActive
+                    && nodeId.filter(eligibleNodes.orElse(nodes.keySet())::contains)
+                            .isPresent();
             result.add(new Service(
                     spec.toPersistentForm(hasLocalData(spec, location, mayStartHere), hasFinished(tasks)),
                     runningOrJustLostNodes(runningOn, previous, world.now().wall()),
@@ -313,12 +319,15 @@ public record TaskMap(
     private Map<String, Map<String, DataLocation>> dataLocations(World world) {
         Map<String, Map<String, DataLocation>> byNode = new HashMap<>();
         for (AgentReport report : world.peerReports(KnownPeers.PRESENCE_TIMEOUT)) {
-            if (report.containers().dataLocations().isPresent()) {
-                byNode.put(report.nodeId(), report.containers().dataLocations().get());
+            if (report.nodeId().isPresent()
+                    && report.containers().dataLocations().isPresent()) {
+                byNode.put(
+                        report.nodeId().get(),
+                        report.containers().dataLocations().get());
             }
         }
-        world.successfulResult(new Query.ListTaskContainers())
-                .ifPresent(containers -> byNode.put(nodeId, TaskContainer.dataByService(containers)));
+        nodeId.ifPresent(id -> world.successfulResult(new Query.ListTaskContainers())
+                .ifPresent(containers -> byNode.put(id, TaskContainer.dataByService(containers))));
         return byNode;
     }
 
@@ -344,7 +353,7 @@ public record TaskMap(
         }
         return tasks.stream()
                 .filter(task -> task.desiredState() == TaskState.RUNNING && STARTING_STATES.contains(task.state()))
-                .map(SwarmTask::nodeId)
+                .flatMap(task -> task.nodeId().stream())
                 .collect(Collectors.toSet());
     }
 
@@ -368,7 +377,7 @@ public record TaskMap(
         }
         Map<String, String> newHostNames = mapHostNamesTo(withNewNodes);
         List<SwarmTask> tasksOnListedNodes = workload.tasks().stream()
-                .filter(task -> withNewNodes.nodes.containsKey(task.nodeId()))
+                .filter(task -> task.isOnAnyOf(withNewNodes.nodes.keySet()))
                 .toList();
         var tasksOf = SwarmTask.byService(tasksOnListedNodes);
 
@@ -380,7 +389,12 @@ public record TaskMap(
             if (replicated && hasLocalData) {
                 DataNodes previous =
                         dataNodes.getOrDefault(spec.name(), DataNodes.EMPTY).withRenamedHosts(newHostNames);
-                result.put(spec.name(), previous.update(spec, tasksOf.apply(spec), withNewNodes::hostOf));
+                result.put(
+                        spec.name(),
+                        previous.update(
+                                spec,
+                                tasksOf.apply(spec),
+                                task -> withNewNodes.hostOf(task.nodeId().orElseThrow())));
             }
         }
         return result;

@@ -135,6 +135,11 @@ public record World(
         return docker.snapshotWithLeader().flatMap(snapshot -> snapshot.node(id));
     }
 
+    /** Returns this node's entry in {@link #nodes}. */
+    public Optional<SwarmNode> self() {
+        return nodeId().flatMap(this::node);
+    }
+
     /** Returns the services and their tasks, if there is a leader and they have been listed. */
     public Optional<Workload> workload() {
         return hasLeader() ? successfulResult(new Query.ListServices()) : Optional.empty();
@@ -156,14 +161,17 @@ public record World(
     }
 
     /**
-     * Returns this node's id, which is blank outside a Swarm, as in Docker's API. While Docker is down or broken,
-     * returns the last known id.
+     * Returns this node's id, or empty outside a Swarm. While Docker is down or broken, returns the last known id.
      */
-    public String nodeId() {
-        return docker.snapshot().map(this::currentOrLastNodeId).orElse("");
+    public Optional<String> nodeId() {
+        return docker.snapshot().flatMap(this::currentOrLastNodeId);
     }
 
-    private String currentOrLastNodeId(SwarmSnapshot snapshot) {
+    public boolean isOwnNode(String id) {
+        return nodeId().equals(Optional.of(id));
+    }
+
+    private Optional<String> currentOrLastNodeId(SwarmSnapshot snapshot) {
         boolean idUnavailable = snapshot.nodeId().isEmpty() && snapshot.state().isOutOfOrder();
         return idUnavailable ? persistentState.knownManagers().nodeId() : snapshot.nodeId();
     }
@@ -174,9 +182,9 @@ public record World(
         return known.nodeId().equals(nodeId()) ? known.cluster() : Optional.empty();
     }
 
-    /** Returns the id of the {@link #cluster}, which is blank until Docker has reported it. */
-    public String clusterId() {
-        return cluster().map(ClusterFacts::id).orElse("");
+    /** Returns the id of the {@link #cluster}, once Docker has reported it. */
+    public Optional<String> clusterId() {
+        return cluster().map(ClusterFacts::id);
     }
 
     /** Returns the managers as listed by the current leader, else by the last leader, else by the local daemon. */
@@ -190,9 +198,12 @@ public record World(
 
     /** Returns this node's entry in {@link #managers}. */
     public Optional<Manager> ownManager() {
-        return managers().stream()
-                .filter(manager -> manager.id().equals(nodeId()))
-                .findFirst();
+        return managers().stream().filter(manager -> isOwnNode(manager.id())).findFirst();
+    }
+
+    /** Returns the {@link #managers} except this node. */
+    public List<Manager> otherManagers() {
+        return managers().stream().filter(manager -> !isOwnNode(manager.id())).toList();
     }
 
     /** Returns the other managers, according to both the last leader and the local daemon. */
@@ -202,7 +213,7 @@ public record World(
             return RaftMembership.UNKNOWN;
         }
         return RaftMembership.of(
-                snapshot.get().nodeId(),
+                snapshot.get().nodeId().get(),
                 persistentState.knownManagers().managersFor(snapshot.get().nodeId()),
                 snapshot.get().managers());
     }
@@ -216,10 +227,9 @@ public record World(
 
     /** Returns whether the reporting agent's node belongs to this node's cluster. */
     public boolean isSameCluster(AgentReport report) {
-        String ownClusterId =
-                clusterId().isEmpty() ? persistentState.raftState().clusterId() : clusterId();
-        return (!ownClusterId.isEmpty() && ownClusterId.equals(report.swarm().clusterId()))
-                || isOtherManager(report.nodeId());
+        Optional<String> ownClusterId = clusterId().or(persistentState.raftState()::clusterId);
+        return (ownClusterId.isPresent() && ownClusterId.equals(report.swarm().clusterId()))
+                || report.nodeId().filter(this::isOtherManager).isPresent();
     }
 
     /** Returns whether {@link #membership} contains the node, without the cost of building it. */
@@ -228,8 +238,8 @@ public record World(
         if (snapshot.isEmpty()) {
             return false;
         }
-        String ownId = snapshot.get().nodeId();
-        if (ownId.isEmpty() || ownId.equals(id)) {
+        Optional<String> ownId = snapshot.get().nodeId();
+        if (ownId.isEmpty() || ownId.get().equals(id)) {
             return false;
         }
         List<Manager> known = persistentState.knownManagers().managersFor(ownId);

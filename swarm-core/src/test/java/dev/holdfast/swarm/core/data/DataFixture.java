@@ -154,7 +154,7 @@ final class DataFixture {
         allTasks.add(new TaskBuilder("w1", "web").nodeId("m1").slot(1).build());
         allTasks.add(new TaskBuilder("w2", "web").nodeId("m2").slot(2).build());
         List<TaskContainer> localContainers = allTasks.stream()
-                .filter(task -> task.isRunning() && task.nodeId().equals("m1"))
+                .filter(task -> task.isRunning() && task.isOn("m1"))
                 .map(this::containerOf)
                 .toList();
         var workload = new Workload(List.of(dbService(), web), allTasks, /* includesEndedTasks= */ true);
@@ -246,9 +246,9 @@ final class DataFixture {
                 new AgentReport.SwarmStatus(
                         Optional.of(SwarmState.WORKER),
                         /* stateMillis= */ 0,
-                        nodeId,
-                        "10.0.0." + hostNumber,
-                        /* clusterId= */ "",
+                        Optional.of(nodeId),
+                        Optional.of("10.0.0." + hostNumber),
+                        /* clusterId= */ Optional.empty(),
                         /* leaderId= */ Optional.empty(),
                         StateVersion.INITIAL,
                         /* lastLogIndex= */ 0),

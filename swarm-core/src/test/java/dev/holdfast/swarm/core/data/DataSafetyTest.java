@@ -354,14 +354,14 @@ class DataSafetyTest {
         OwnNode formerNode = new OwnNode(
                 "m9",
                 Optional.of(WorldBuilder.CLUSTER),
-                "10.0.0.1",
+                Optional.of("10.0.0.1"),
                 /* port= */ 2377,
                 /* manager= */ true,
                 /* epoch= */ 0,
                 Availability.ACTIVE);
         swarm.builder
                 .receiveReports(WorldBuilder.report(2, SwarmState.HAS_LEADER))
-                .stub(new Query.FindReplacementAddress("10.0.0.1"), Optional.empty())
+                .stub(new Query.FindReplacementAddress(Optional.of("10.0.0.1")), Optional.empty())
                 .recordAction(
                         new Plan.Act(
                                 new Operation.Leave(formerNode, NodeSetup.DEFAULTS, /* epoch= */ 0),

@@ -57,7 +57,7 @@ class PinsTest {
                 .poll()
                 .applyPin()
                 .removeTasks()
-                .addTask(/* nodeId= */ "", /* desired= */ TaskState.RUNNING, /* state= */ TaskState.PENDING)
+                .addTask(/* nodeId= */ null, /* desired= */ TaskState.RUNNING, /* state= */ TaskState.PENDING)
                 .poll();
     }
 

@@ -99,11 +99,11 @@ class DiagnosisTest {
     }
 
     private static SwarmSnapshot broken(String error) {
-        return snapshot(SwarmState.BROKEN, /* nodeId= */ "", error);
+        return snapshot(SwarmState.BROKEN, /* nodeId= */ null, error);
     }
 
     private static SwarmSnapshot dockerDown(String error) {
-        return snapshot(SwarmState.DOCKER_DOWN, /* nodeId= */ "", error);
+        return snapshot(SwarmState.DOCKER_DOWN, /* nodeId= */ null, error);
     }
 
     private static SwarmSnapshot leaderless() {
@@ -118,8 +118,8 @@ class DiagnosisTest {
         var info = new DockerReplies.SwarmInfo(
                 "active",
                 /* controlAvailable= */ false,
-                /* nodeId= */ "",
-                /* nodeAddress= */ "",
+                /* nodeId= */ Optional.empty(),
+                /* nodeAddress= */ Optional.empty(),
                 /* error= */ "",
                 /* remoteManagers= */ List.of(),
                 /* cluster= */ Optional.empty());
@@ -238,11 +238,11 @@ class DiagnosisTest {
                         manager().withFailedForce()),
                 argumentSet(
                         "new address, but locked",
-                        snapshot(SwarmState.LOCKED, /* nodeId= */ "", "locked"),
+                        snapshot(SwarmState.LOCKED, /* nodeId= */ null, "locked"),
                         manager().withNewAddress()),
                 argumentSet(
                         "new address, but in no Swarm",
-                        snapshot(SwarmState.INACTIVE, /* nodeId= */ "", "in no swarm"),
+                        snapshot(SwarmState.INACTIVE, /* nodeId= */ null, "in no swarm"),
                         manager().withNewAddress()));
     }
 

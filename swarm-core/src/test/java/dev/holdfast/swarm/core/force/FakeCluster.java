@@ -429,13 +429,13 @@ final class FakeCluster {
 
     /** Returns the entry of a manager whose Raft endpoint is not the usual one, or is unknown. */
     static Manager managerAt(String nodeId, Optional<Endpoint> endpoint, boolean isLeader) {
-        return new Manager(nodeId, /* hostname= */ "", endpoint, Optional.empty(), isLeader);
+        return new Manager(nodeId, /* hostname= */ Optional.empty(), endpoint, Optional.empty(), isLeader);
     }
 
     private static Manager manager(int number, boolean isLeader) {
         return new Manager(
                 "m" + number,
-                "host" + number,
+                Optional.of("host" + number),
                 Optional.of(new Endpoint("10.0.0." + number, 2377)),
                 Optional.of(Reachability.REACHABLE),
                 isLeader);
@@ -505,7 +505,7 @@ final class FakeCluster {
                     .slot(number)
                     .build());
             List<TaskContainer> containers = tasks.stream()
-                    .filter(task -> task.nodeId().equals(nodeId))
+                    .filter(task -> task.isOn(nodeId))
                     .map(FakeCluster::containerOf)
                     .toList();
             host(number).builder.stub(new Query.ListTaskContainers(), new ApiReply.Ok<>(containers));
@@ -519,7 +519,7 @@ final class FakeCluster {
                 /* taskId= */ task.id(),
                 /* serviceId= */ task.serviceId(),
                 /* service= */ task.serviceId(),
-                /* nodeId= */ task.nodeId(),
+                task.nodeId().orElseThrow(),
                 /* paused= */ false);
     }
 

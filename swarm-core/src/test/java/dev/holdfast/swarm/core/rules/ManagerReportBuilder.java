@@ -60,9 +60,9 @@ final class ManagerReportBuilder {
         AgentReport.SwarmStatus swarm = new AgentReport.SwarmStatus(
                 Optional.of(state),
                 /* stateMillis= */ 0,
-                "m" + hostNumber,
-                "10.0.0." + hostNumber,
-                WorldBuilder.CLUSTER.id(),
+                Optional.of("m" + hostNumber),
+                Optional.of("10.0.0." + hostNumber),
+                Optional.of(WorldBuilder.CLUSTER.id()),
                 leaderId,
                 new StateVersion(epoch, RAFT_INDEX),
                 lastLogIndex);

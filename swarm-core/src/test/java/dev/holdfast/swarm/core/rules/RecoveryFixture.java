@@ -178,7 +178,7 @@ final class RecoveryFixture {
         Optional<String> daemonRunId = Optional.of("first");
         Operation.Force force = new Operation.Force(
                 REQUEST,
-                "m1",
+                Optional.of("m1"),
                 epoch,
                 daemonRunId,
                 lostNodes,

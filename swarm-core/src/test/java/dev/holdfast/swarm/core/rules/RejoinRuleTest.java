@@ -8,6 +8,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.holdfast.swarm.core.SnapshotBuilder;
 import dev.holdfast.swarm.core.WorldBuilder;
 import dev.holdfast.swarm.core.cluster.ApiReply;
+import dev.holdfast.swarm.core.cluster.Availability;
 import dev.holdfast.swarm.core.cluster.ClusterFacts;
 import dev.holdfast.swarm.core.cluster.DockerFault;
 import dev.holdfast.swarm.core.cluster.Endpoint;
@@ -127,9 +128,11 @@ class RejoinRuleTest {
     private Optional<Plan> readmissionRefusal = Optional.empty();
     private final WorldBuilder builder = RuleFixtures.worldWithoutServices()
             .stub(new Query.GetNodeSetup(), new ApiReply.Ok<>(NodeSetup.DEFAULTS))
-            .stub(new Query.FindReplacementAddress("10.0.0.1"), Optional.empty())
+            .stub(new Query.FindReplacementAddress(Optional.of("10.0.0.1")), Optional.empty())
             .stub(new Query.ListSwarmObjects(), new ApiReply.Ok<>(NO_OBJECTS))
-            .stub(new Query.AskPeer("a2", new PeerRequest.Inventory()), new PeerReply.Inventory("cluster", NO_OBJECTS))
+            .stub(
+                    new Query.AskPeer("a2", new PeerRequest.Inventory()),
+                    new PeerReply.Inventory(Optional.of("cluster"), NO_OBJECTS))
             .addSensor(this::answerReadmission);
 
     private Object answerReadmission(Query<?> query) {
@@ -150,7 +153,12 @@ class RejoinRuleTest {
                         new ManagerReportBuilder(2).leader("m2").epoch(ownEpoch).build())
                 .withLeader(manager(1), leader(2))
                 .runSeconds(2);
-        assertThat(builder.world().persistentState().nodeRoles().ownNode().epoch())
+        assertThat(builder.world()
+                        .persistentState()
+                        .nodeRoles()
+                        .ownNode()
+                        .orElseThrow()
+                        .epoch())
                 .isEqualTo(ownEpoch);
         builder.receiveReports(
                 new ManagerReportBuilder(2).leader("m2").epoch(peerEpoch).build());
@@ -167,7 +175,9 @@ class RejoinRuleTest {
         if (status == null) {
             stubReply(agent, new PeerReply.NoAnswer(""));
         } else {
-            stubReply(agent, new PeerReply.Standing("cluster", new NodeStatus(status, /* demoted= */ false)));
+            stubReply(
+                    agent,
+                    new PeerReply.Standing(Optional.of("cluster"), new NodeStatus(status, /* demoted= */ false)));
         }
     }
 
@@ -276,7 +286,8 @@ class RejoinRuleTest {
             """)
     void staysOutAfterDemotionAndRemoval(SwarmState state, long peerEpoch) {
         givenNode(state, /* status= */ null, /* ownEpoch= */ 0, peerEpoch);
-        stubReply("a2", new PeerReply.Standing("cluster", new NodeStatus(Kind.ABSENT, /* demoted= */ true)));
+        stubReply(
+                "a2", new PeerReply.Standing(Optional.of("cluster"), new NodeStatus(Kind.ABSENT, /* demoted= */ true)));
         assertThat(builder.runSeconds(GRACE_SECONDS + 1).plan(Rules.REJOIN)).isInstanceOf(Plan.Nothing.class);
     }
 
@@ -334,7 +345,7 @@ class RejoinRuleTest {
         InetAddress newAddress = InetAddress.ofLiteral("10.0.0.98");
         givenNode(state, status, ownEpoch, peerEpoch);
         builder.stub(new Query.ListLocalAddresses(), Set.of(newAddress))
-                .stub(new Query.FindReplacementAddress("10.0.0.1"), Optional.of(newAddress));
+                .stub(new Query.FindReplacementAddress(Optional.of("10.0.0.1")), Optional.of(newAddress));
         assertThat(decideAfterSeconds(seconds)).isEqualTo(expected);
         if (expected.isLeave()) {
             assertThat(readmissionRequests.getFirst().managersToProbe())
@@ -470,7 +481,15 @@ class RejoinRuleTest {
     }
 
     private void useUpHourlyLeaves() {
-        Operation leave = new Operation.Leave(OwnNode.INITIAL, NodeSetup.DEFAULTS, /* epoch= */ 0);
+        OwnNode formerNode = new OwnNode(
+                "m1",
+                /* cluster= */ Optional.empty(),
+                /* address= */ Optional.empty(),
+                Endpoint.SWARM_PORT,
+                /* manager= */ false,
+                /* epoch= */ 0,
+                Availability.ACTIVE);
+        Operation leave = new Operation.Leave(formerNode, NodeSetup.DEFAULTS, /* epoch= */ 0);
         for (int i = 0; i < MAX_LEAVES_PER_HOUR; i++) {
             builder.recordAction(new Plan.Act(leave, Reason.MANAGER_NOT_IN_RAFT, ""), Result.SUCCESS);
         }
@@ -544,7 +563,10 @@ class RejoinRuleTest {
     @ParameterizedTest
     @EnumSource(names = {"SUCCESS", "FAILURE", "UNKNOWN"})
     void finishesInObserveModeDespiteCrashAfterEachStep(Result result) {
-        NodeAddresses addresses = new NodeAddresses(/* listen= */ "", /* advertise= */ "", /* dataPath= */ "10.9.0.1");
+        NodeAddresses addresses = new NodeAddresses(
+                /* listen= */ Optional.empty(),
+                /* advertise= */ Optional.empty(),
+                /* dataPath= */ Optional.of("10.9.0.1"));
         NetworkAttachment deletedContainer = new NetworkAttachment("gone", "web", /* aliases= */ List.of());
         NetworkAttachment proxyContainer = new NetworkAttachment("proxy", "web", /* aliases= */ List.of("front"));
         builder.stub(
@@ -552,7 +574,7 @@ class RejoinRuleTest {
                 new ApiReply.Ok<>(new NodeSetup(addresses, List.of(deletedContainer, proxyContainer))));
         leaveSwarm(result);
         builder.withHealMode(HealMode.OBSERVE).restartAgent();
-        assertThat(executeJoin(result).addresses().dataPath()).isEqualTo("10.9.0.1");
+        assertThat(executeJoin(result).addresses().dataPath()).hasValue("10.9.0.1");
         setDockerState(SwarmState.ELECTING, "m9");
         assertThat(decideAfterSeconds(WELL_PAST_GRACE)).isEqualTo(Decision.WAIT_FOR_DOCKER);
         setDockerState(SwarmState.HAS_LEADER, "m9");

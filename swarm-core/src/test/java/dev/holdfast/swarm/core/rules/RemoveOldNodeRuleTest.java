@@ -277,11 +277,7 @@ class RemoveOldNodeRuleTest {
 
     /** Starts the entry m9 of a manager that began to join, but never sent a heartbeat. */
     private static NodeBuilder blankEntry() {
-        return new NodeBuilder(9)
-                .hostname("")
-                .address("")
-                .role(NodeRole.MANAGER)
-                .state(NodeState.UNKNOWN);
+        return new NodeBuilder(9).neverConnected().role(NodeRole.MANAGER).state(NodeState.UNKNOWN);
     }
 
     @Test

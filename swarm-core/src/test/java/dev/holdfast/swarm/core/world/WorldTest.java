@@ -32,16 +32,16 @@ class WorldTest {
     @ParameterizedTest
     @CsvSource(delimiter = '|', textBlock = """
         # state before restart | node id | was in a Swarm
-        DOCKER_DOWN            | ''      | false
-        INACTIVE               | ''      | false
+        DOCKER_DOWN            |         | false
+        INACTIVE               |         | false
         WORKER                 | w1      | true
-        LOCKED                 | ''      | true
+        LOCKED                 |         | true
         """)
     void remembersSwarmMembershipAndDataFolderAcrossRestart(SwarmState state, String nodeId, boolean wasInSwarm) {
         PersistentState persisted = new WorldBuilder()
                 .stub(new Query.PollDocker(), pollResult(state, nodeId, Optional.of("/data/docker")))
                 .restartAgent()
-                .stub(new Query.PollDocker(), pollResult(SwarmState.DOCKER_DOWN, "", Optional.empty()))
+                .stub(new Query.PollDocker(), pollResult(SwarmState.DOCKER_DOWN, /* nodeId= */ null, Optional.empty()))
                 .world()
                 .persistentState();
         assertThat(persisted.everInSwarm()).isEqualTo(wasInSwarm);
