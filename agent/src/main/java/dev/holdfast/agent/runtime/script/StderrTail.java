@@ -30,6 +30,9 @@ final class StderrTail implements AutoCloseable {
 
     private static final int TAIL_BYTES = 2048;
 
+    /** Bounds the wait for unread output, because a child of the script may write without end. */
+    private static final int MAX_WAITS = 10;
+
     /** Limits the readers. Each uses a thread and a descriptor for as long as a service started by the script runs. */
     private static final Semaphore READER_SLOTS = new Semaphore(64);
 
@@ -42,6 +45,7 @@ final class StderrTail implements AutoCloseable {
     private int length;
     private @Nullable Pipe pipe;
     private @Nullable Thread reader;
+    private InputStream source = InputStream.nullInputStream();
 
     /** Starts reading if a thread and a descriptor are available. */
     StderrTail() {
@@ -51,10 +55,10 @@ final class StderrTail implements AutoCloseable {
         Optional<Pipe> opened = Pipe.open();
         try {
             Pipe newPipe = opened.orElseThrow(() -> new IOException("no descriptor is left"));
-            InputStream source = new FileInputStream(newPipe.source());
+            source = new FileInputStream(newPipe.source());
             pipe = newPipe;
             // Use a platform thread: reading a pipe would block the carrier of a virtual thread.
-            reader = Thread.ofPlatform().daemon().name("stderr").start(() -> readUntilClosed(source));
+            reader = Thread.ofPlatform().daemon().name("stderr").start(this::readUntilClosed);
         } catch (IOException e) {
             READER_SLOTS.release();
             opened.ifPresent(Pipe::close);
@@ -75,9 +79,9 @@ final class StderrTail implements AutoCloseable {
         }
     }
 
-    private void readUntilClosed(InputStream source) {
+    private void readUntilClosed() {
         byte[] chunk = new byte[8 * TAIL_BYTES];
-        try (source) {
+        try (InputStream _ = source) {
             for (int read = source.read(chunk); read >= 0; read = source.read(chunk)) {
                 append(chunk, read);
             }
@@ -104,7 +108,11 @@ final class StderrTail implements AutoCloseable {
      */
     List<String> lastLines(Duration timeout) throws InterruptedException {
         if (reader != null && timeout.isPositive()) {
-            reader.join(timeout);
+            // On a busy host, the reader may not have run yet when the timeout expires.
+            int waits = 1;
+            while (!reader.join(timeout) && hasUnreadOutput() && waits < MAX_WAITS) {
+                waits++;
+            }
         }
         String text;
         synchronized (this) {
@@ -118,5 +126,14 @@ final class StderrTail implements AutoCloseable {
                 .filter(line -> !line.isEmpty())
                 .map(line -> line.length() <= MAX_LINE_LENGTH ? line : line.substring(0, MAX_LINE_LENGTH - 3) + "...")
                 .toList();
+    }
+
+    private boolean hasUnreadOutput() {
+        try {
+            return source.available() > 0;
+        } catch (IOException e) {
+            // The reader has reached the end, and closed the stream.
+            return false;
+        }
     }
 }
