@@ -66,6 +66,9 @@ class AgentTest {
     /** VRRP priorities end at 255. */
     private static final int INVALID_PRIORITY = 300;
 
+    /** No other test binds this address, so the chosen port stays free until the agent listens. */
+    private static final String HTTP_HOST = "127.0.0.51";
+
     @TempDir
     private Path folder;
 
@@ -79,7 +82,7 @@ class AgentTest {
     void start() throws Exception {
         configFile = folder.resolve("holdfast.conf");
         hookLog = folder.resolve("notify.log");
-        try (ServerSocket free = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
+        try (ServerSocket free = new ServerSocket(0, 1, InetAddress.ofLiteral(HTTP_HOST))) {
             port = free.getLocalPort();
         }
         writeConfig(100, "VI_1");
@@ -124,7 +127,8 @@ class AgentTest {
         agent.stop();
         Files.writeString(
                 configFile,
-                "holdfast { http.listen = \"127.0.0.1:%d\", swarm.enabled = false, vrrp.version = 3 }\n".formatted(port)
+                "holdfast { http.listen = \"%s:%d\", swarm.enabled = false, vrrp.version = 3 }\n"
+                                .formatted(HTTP_HOST, port)
                         + IntStream.rangeClosed(1, 60).mapToObj("""
                                 holdfast.vrrp.instances.VI_%1$d {
                                   interface = eth0, virtual-router-id = %1$d, advert-interval = 10ms, addresses = [10.0.0.%1$d]
@@ -158,6 +162,7 @@ class AgentTest {
                     members = [VI_1]
                     notify.master = [["/bin/sh", "-c", "echo master $* >>%s", "sh"]]
                     notify.any = [["/bin/sh", "-c", "echo $* >>%s", "sh"]]
+                    notify.wait = 1m
                   }
                 }
                 """.formatted(fifo, hookLog, hookLog));
@@ -180,6 +185,7 @@ class AgentTest {
                         GROUP +STATE +SINCE +MEMBERS
                         VI_1 +MASTER +\\d+ \\w+ ago \\(2026-01-0. .*\\) +VI_1
                         """);
+        awaitHttp();
         assertThat(httpGet("/metrics").body()).contains("holdfast_vrrp_group_state{group=\"VI_1\"} 2.0");
     }
 
@@ -341,7 +347,7 @@ class AgentTest {
 
     @Test
     void servesHealthStatusAndMetricsOverHttp() throws Exception {
-        await().ignoreExceptions().until(() -> httpGet("/readyz").statusCode() == 200);
+        awaitHttp();
         assertThat(httpGet("/healthz").statusCode()).isEqualTo(200);
         assertThat(httpGet("/api/v1/status").body()).contains("\"VI_1\"").doesNotContain("s3cret");
         assertThat(httpGet("/metrics").body()).contains("holdfast_vrrp_state{").doesNotContain("s3cret");
@@ -366,7 +372,7 @@ class AgentTest {
 
     @Test
     void reportsHungEventLoopOnEveryEndpoint() throws Exception {
-        await().ignoreExceptions().until(() -> httpGet("/readyz").statusCode() == 200);
+        awaitHttp();
         engine.get().hung = true;
         assertThat(httpGet("/healthz").statusCode()).isEqualTo(503);
         assertThat(httpGet("/api/v1/status").statusCode()).isEqualTo(503);
@@ -468,10 +474,9 @@ class AgentTest {
     }
 
     private void writeConfig(int priority, String name, int virtualRouterId) throws IOException {
-        Files.writeString(
-                configFile, """
+        Files.writeString(configFile, """
                 holdfast {
-                  http.listen = "127.0.0.1:%d"
+                  http.listen = "%s:%d"
                   vrrp.instances.%s {
                     interface = eth0
                     virtual-router-id = %d
@@ -480,13 +485,15 @@ class AgentTest {
                     authentication { type = pass, password = "s3cret" }
                     track.scripts = [health]
                     notify.any = [["/bin/sh", "-c", "echo $* >>%s", "sh"]]
+                    notify.wait = 1m
                   }
                   vrrp.scripts.health {
                     command = ["/bin/sh", "-c", "! test -e %s"], interval = 50ms, timeout = 5s, weight = -30
                   }
                   swarm.enabled = false
                 }
-                """.formatted(port, name, virtualRouterId, priority, hookLog, folder.resolve("unhealthy")));
+                """.formatted(
+                        HTTP_HOST, port, name, virtualRouterId, priority, hookLog, folder.resolve("unhealthy")));
     }
 
     private String readStateFile() {
@@ -497,10 +504,15 @@ class AgentTest {
         return new ControlClient(folder.resolve("run"), Duration.ofSeconds(30)).send("status", JsonNode.class);
     }
 
+    /** Waits for the HTTP server, which the agent opens in the background. */
+    private void awaitHttp() {
+        await().ignoreExceptions().until(() -> httpGet("/readyz").statusCode() == 200);
+    }
+
     private HttpResponse<String> httpGet(String path) throws IOException, InterruptedException {
         try (HttpClient client = HttpClient.newHttpClient()) {
             return client.send(
-                    HttpRequest.newBuilder(URI.create("http://127.0.0.1:" + port + path))
+                    HttpRequest.newBuilder(URI.create("http://" + HTTP_HOST + ":" + port + path))
                             .build(),
                     HttpResponse.BodyHandlers.ofString());
         }

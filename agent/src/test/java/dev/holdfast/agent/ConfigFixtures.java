@@ -70,7 +70,7 @@ public final class ConfigFixtures {
                 backup,
                 fault,
                 stop,
-                NotifyConfig.DEFAULT_WAIT,
+                /* maxWait= */ Duration.ofMinutes(1),
                 /* priorityChanges= */ false,
                 /* rivalGone= */ List.of());
     }

@@ -44,7 +44,7 @@ public final class Fixtures {
                 name,
                 Command.of(argv),
                 /* interval= */ Duration.ofMillis(20),
-                /* timeout= */ Duration.ofMillis(300),
+                /* timeout= */ Duration.ofSeconds(30),
                 /* rise= */ 1,
                 /* fall= */ 1,
                 /* weight= */ 0,

@@ -77,6 +77,9 @@ class AddressesTest {
                     + " while this host is MASTER; look for a firewall that drops IP protocol 112 \\(VRRP\\)";
             awaitSaid(rival, said, "WARN +\\(VI_4\\) vip conflict: 10\\.77\\.0\\.100" + advice);
             awaitSaid(rival, said, "WARN +\\(VI_6\\) vip conflict: fd00:77::100" + advice);
+            // The agent caches its pages for up to half a second.
+            Await.untilEqual(
+                    "the conflicts in the status", SOON, () -> conflicts(rival).size(), 2);
             assertThat(conflicts(rival))
                     .allSatisfy(conflict -> {
                         assertThat(conflict.path("mac").asText()).isEqualTo(mac);
@@ -98,8 +101,12 @@ class AddressesTest {
         awaitSaid(rivals.first(), firstSaid, "\\(VI_4\\) vip conflict is over");
         awaitSaid(rivals.first(), firstSaid, "\\(VI_6\\) vip conflict is over");
         for (Rival rival : both) {
-            assertThat(conflicts(rival)).isEmpty();
-            assertThat(rival.agent().metric("holdfast_vrrp_vip_conflict")).isZero();
+            Await.untilEqual("the conflicts in the status", SOON, () -> conflicts(rival), List.of());
+            Await.untilEqual(
+                    "the conflicts in the metrics",
+                    SOON,
+                    () -> rival.agent().metric("holdfast_vrrp_vip_conflict"),
+                    0.0);
         }
         rivals.leave();
     }

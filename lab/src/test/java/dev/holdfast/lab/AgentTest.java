@@ -124,7 +124,8 @@ class AgentTest {
         VipWatch watch = lab.watch(Router.VIP);
         Instant before = Instant.now();
         AgentProcess agent = AgentProcess.start(
-                a, Router.of(Mode.V3_FAST, 200).holdfast(a, "track { scripts = [slow] }", """
+                a,
+                Router.tolerant(Mode.V3_FAST, 200).holdfast(a, "track { scripts = [slow] }", """
                         scripts.slow { command = ["/bin/sh", "-c", "sleep 3; test -e %s"], interval = 1s, timeout = 20s, rise = 1, fall = 1 }
                         """.formatted(healthy)));
         agent.awaitVrrpState(Router.INSTANCE, "FAULT", SOON);

@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.attribute.PosixFilePermissions;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -25,7 +24,7 @@ class EntrypointTest {
             """)
     void itForwardsSignalsAndRestartsOnlyACrashedAgent(
             String command, String firstRun, int status, String told, @TempDir Path folder) throws IOException {
-        Path agent = Files.writeString(folder.resolve("holdfast"), """
+        Path script = Files.writeString(folder.resolve("script"), """
                 #!/bin/sh
                 echo start
                 mkdir "$0.ran" || exit 0
@@ -37,7 +36,10 @@ class EntrypointTest {
                   while kill -0 $PPID; do sleep 0.05; done
                 }
                 """ + firstRun);
-        Files.setPosixFilePermissions(agent, PosixFilePermissions.fromString("rwx------"));
+        // A file that this JVM wrote can be "busy" (ETXTBSY): a process that another test starts inherits it for a
+        // moment.
+        Command.run("install", script.toString(), folder.resolve("holdfast").toString())
+                .orThrow();
 
         Command.Output ended = Command.run(
                 "env",

@@ -48,6 +48,18 @@ class PeersTest {
                 count + " connected to " + agent.host(), SOON, () -> agent.metric("holdfast_peers_connected") == count);
     }
 
+    /** Reloads, and waits for the new channel, which the agent opens only after it has logged the reload. */
+    private static void replaceSecrets(AgentProcess agent, String config) {
+        String listening = "Peers: listening";
+        agent.process().awaitLine(listening, SOON);
+        int logged = agent.log().length();
+        agent.reload(config);
+        Await.until(
+                "the new channel of " + agent.host(),
+                SOON,
+                () -> agent.log().substring(logged).contains(listening));
+    }
+
     private static boolean heardWithin(AgentProcess agent, String name, int seconds) {
         for (JsonNode peer : agent.status().at("/peers/agents")) {
             if (peer.path("name").asText().equals(name)) {
@@ -117,9 +129,9 @@ class PeersTest {
                 "secret { file = \"%1$s\" }, other-secrets = [{ file = \"%2$s\" }]",
                 "secret { file = \"%2$s\" }, other-secrets = [{ file = \"%1$s\" }]", "secret { file = \"%2$s\" }");
         for (String round : rounds) {
-            agentA.reload(config(all, a, 200, round.formatted(oldA, newA)));
+            replaceSecrets(agentA, config(all, a, 200, round.formatted(oldA, newA)));
             awaitConnected(agentA, 1);
-            agentB.reload(config(all, b, 100, round.formatted(oldB, newB)));
+            replaceSecrets(agentB, config(all, b, 100, round.formatted(oldB, newB)));
             awaitConnected(agentB, 1);
             awaitConnected(agentA, 1);
         }

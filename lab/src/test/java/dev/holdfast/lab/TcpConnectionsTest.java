@@ -8,6 +8,7 @@ import java.io.IOException;
 import java.net.Inet4Address;
 import java.net.InetSocketAddress;
 import java.net.ServerSocket;
+import java.net.Socket;
 import java.net.StandardProtocolFamily;
 import java.nio.ByteBuffer;
 import java.nio.channels.SocketChannel;
@@ -31,13 +32,15 @@ class TcpConnectionsTest {
         try (ServerSocket server = b.call(() -> new ServerSocket(2377));
                 ServerSocket _ = b.call(() -> new ServerSocket(80));
                 SocketChannel stalled = a.call(() -> connect(raft));
+                // Without a reference, the garbage collector would close this end.
+                Socket accepted = server.accept();
                 SocketChannel idle = a.call(() -> connect(raft));
                 SocketChannel other = a.call(() -> connect(web))) {
             assertThat(a.call(() -> TcpConnections.stalledTo(raft))).isFalse();
             assertThat(a.call(() -> TcpConnections.silencesTo(2377)))
                     .as("nothing was received yet")
                     .isEmpty();
-            server.accept().getOutputStream().write(1);
+            accepted.getOutputStream().write(1);
             Await.until(
                     "the silence to grow",
                     Duration.ofSeconds(10),

@@ -9,24 +9,28 @@ import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.security.GeneralSecurityException;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
 
 /**
- * Starts {@link PeerChannel}s on the loopback interface, with small limits and short timeouts, and closes them
+ * Starts {@link PeerChannel}s on the loopback interface, with small limits, and closes them
  * after the test.
  */
 final class ChannelFixture implements AutoCloseable {
     static final ClusterSecret SECRET = ClusterSecret.parse("an old secret that is long enough for a test");
     static final ClusterSecret OTHER_SECRET = ClusterSecret.parse("hex:" + "0f1e2d3c4b5a6978".repeat(4));
     static final Duration TIMEOUT = Duration.ofSeconds(20);
-    static final PeerLimits LIMITS = limitsWithHandshakeInterval(Duration.ofMillis(1));
 
-    private final List<Closeable> resources = new ArrayList<>();
+    private final List<Closeable> resources = new CopyOnWriteArrayList<>();
+    private final PeerLimits defaultLimits;
+
+    ChannelFixture(PeerLimits defaultLimits) {
+        this.defaultLimits = defaultLimits;
+    }
 
     /** A channel and its counters. */
     record Agent(PeerChannel channel, RefusalCounters counters) {
@@ -52,7 +56,7 @@ final class ChannelFixture implements AutoCloseable {
         }
     }
 
-    static PeerLimits limitsWithHandshakeInterval(Duration handshakeInterval) {
+    static PeerLimits limits(Duration handshakeInterval, Duration timeout) {
         return new PeerLimits(
                 /* maxConnections= */ 16,
                 /* maxConnectionsPerAddress= */ 8,
@@ -60,8 +64,8 @@ final class ChannelFixture implements AutoCloseable {
                 handshakeInterval,
                 /* maxRequestsPerConnection= */ 2,
                 /* maxFrameBytes= */ 64 * 1024,
-                /* handshakeTimeout= */ Duration.ofSeconds(3),
-                /* requestTimeout= */ Duration.ofSeconds(3),
+                /* handshakeTimeout= */ timeout,
+                /* requestTimeout= */ timeout,
                 /* idleTimeout= */ Duration.ofSeconds(30),
                 /* deadPeerTimeout= */ Duration.ofSeconds(1),
                 /* minBackoff= */ Duration.ofMillis(50),
@@ -70,7 +74,7 @@ final class ChannelFixture implements AutoCloseable {
 
     /** Starts an agent that responds with "CALLER asked NAME: REQUEST". */
     Agent startAgent(String name, ClusterSecret... secrets) {
-        return startAgent(name, LIMITS, (from, request) -> from + " asked " + name + ": " + request, secrets);
+        return startAgent(name, defaultLimits, (from, request) -> from + " asked " + name + ": " + request, secrets);
     }
 
     Agent startAgent(String name, PeerLimits limits, PeerHandler handler, ClusterSecret... secrets) {

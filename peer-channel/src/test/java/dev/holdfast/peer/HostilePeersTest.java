@@ -1,6 +1,5 @@
 package dev.holdfast.peer;
 
-import static dev.holdfast.peer.ChannelFixture.LIMITS;
 import static dev.holdfast.peer.ChannelFixture.SECRET;
 import static dev.holdfast.peer.ChannelFixture.TIMEOUT;
 import static dev.holdfast.peer.ChannelFixture.await;
@@ -23,6 +22,7 @@ import java.net.Socket;
 import java.net.SocketTimeoutException;
 import java.nio.charset.StandardCharsets;
 import java.security.cert.X509Certificate;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
@@ -55,7 +55,10 @@ class HostilePeersTest {
     private static final byte TLS_MAJOR_VERSION = 3;
     private static final int FRAME_ID_BYTES = 4;
 
-    private final ChannelFixture fixture = new ChannelFixture();
+    /** The timeouts are short, because several tests wait for them. */
+    private static final PeerLimits LIMITS = ChannelFixture.limits(Duration.ofMillis(1), Duration.ofSeconds(3));
+
+    private final ChannelFixture fixture = new ChannelFixture(LIMITS);
     private Agent a;
     private Agent b;
 

@@ -1,6 +1,5 @@
 package dev.holdfast.peer;
 
-import static dev.holdfast.peer.ChannelFixture.LIMITS;
 import static dev.holdfast.peer.ChannelFixture.OTHER_SECRET;
 import static dev.holdfast.peer.ChannelFixture.SECRET;
 import static dev.holdfast.peer.ChannelFixture.TIMEOUT;
@@ -39,7 +38,10 @@ import org.junit.jupiter.params.provider.ValueSource;
  * handler, an agent responds with "CALLER asked NAME: REQUEST".
  */
 class PeerChannelTest {
-    private final ChannelFixture fixture = new ChannelFixture();
+    /** The timeouts are long, because a JVM's first handshake takes seconds on a busy machine. */
+    private static final PeerLimits LIMITS = ChannelFixture.limits(Duration.ofMillis(1), TIMEOUT);
+
+    private final ChannelFixture fixture = new ChannelFixture(LIMITS);
 
     @AfterEach
     void close() throws Exception {

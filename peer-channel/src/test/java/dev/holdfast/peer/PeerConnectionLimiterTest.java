@@ -120,8 +120,8 @@ class PeerConnectionLimiterTest {
     @Test
     @Timeout(60)
     void limitsHandshakeRateSeparatelyForEachPool() throws Exception {
-        PeerConnectionLimiter slowLimiter =
-                new PeerConnectionLimiter(ChannelFixture.limitsWithHandshakeInterval(Duration.ofHours(1)));
+        PeerConnectionLimiter slowLimiter = new PeerConnectionLimiter(
+                ChannelFixture.limits(/* handshakeInterval= */ Duration.ofHours(1), ChannelFixture.TIMEOUT));
         assertThat(slowLimiter.admit(PEER, /* isPeerAddress= */ true, () -> {}).tryStartHandshake())
                 .isTrue();
         assertThat(slowLimiter

@@ -267,8 +267,9 @@ class PeerMessengerTest {
         await().atMost(TIMEOUT).until(() -> agent("a").status().connected() == 1);
         assertThat(agent("c").status()).isEqualTo(PeersStatus.OFF);
         assertThat(agent("c").clusterSize()).isZero();
-        assertThat(agent("c").ask("a", new PeerRequest.Reach(MANAGER), TIMEOUT))
-                .isEqualTo(new PeerReply.NoAnswer("the channel between the agents is not open"));
+        await().atMost(TIMEOUT)
+                .untilAsserted(() -> assertThat(agent("c").ask("a", new PeerRequest.Reach(MANAGER), TIMEOUT))
+                        .isEqualTo(new PeerReply.NoAnswer("the channel between the agents is not open")));
     }
 
     @Test

@@ -104,7 +104,8 @@ class CheckProbeTest {
         awaitState(RiseFall.State.UP);
         server.stop(0);
         await().until(() -> faultFrom("check service").equals(priorities.get("VI_1")));
-        assertThat(detail()).isEqualToIgnoringCase("connection refused");
+        // A check that was running while the server stopped fails with another error.
+        await().untilAsserted(() -> assertThat(detail()).isEqualToIgnoringCase("connection refused"));
         HttpServer restarted = startHealthyServer(port);
         try {
             await().until(() -> priority(100).equals(priorities.get("VI_1")));
@@ -264,7 +265,7 @@ class CheckProbeTest {
             awaitState(RiseFall.State.UP);
         }
         awaitState(RiseFall.State.DOWN);
-        assertThat(detail()).containsIgnoringCase("refused");
+        await().untilAsserted(() -> assertThat(detail()).containsIgnoringCase("refused"));
     }
 
     @Test
@@ -287,7 +288,8 @@ class CheckProbeTest {
     void failsOnUnknownHostName() {
         track(new CheckConfig.Tcp(InetSocketAddress.createUnresolved("nowhere.invalid", 80)), LONG_TIMEOUT);
         awaitState(RiseFall.State.DOWN);
-        assertThat(detail()).isEqualTo("unknown host");
+        // The first check times out if the name server is slow.
+        await().untilAsserted(() -> assertThat(detail()).isEqualTo("unknown host"));
     }
 
     private void track(CheckConfig.Target target, Duration timeout) {

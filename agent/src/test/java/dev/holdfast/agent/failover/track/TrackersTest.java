@@ -41,7 +41,7 @@ import org.junit.jupiter.params.provider.CsvSource;
  * Tests script and interface trackers, and their effect on instance "VI_1" with base priority 100. The scripts
  * really run; many succeed only while a marker file exists.
  *
- * <p>A tracker made by {@code script(...)} runs every 20 ms, is killed after 300 ms, and changes state after a
+ * <p>A tracker made by {@code script(...)} runs every 20 ms, and changes state after a
  * single result.
  */
 class TrackersTest {
@@ -109,8 +109,7 @@ class TrackersTest {
     @Test
     void killsHungScriptBeforeRunningItAgain() {
         Path starts = folder.resolve("starts");
-        trackers.apply(
-                config(script("hung", "/bin/sh", "-c", "echo $$ >>" + starts + "; sleep 600"), unweighted("hung")));
+        trackers.apply(config(hangingScript("hung", "echo $$ >>" + starts + "; sleep 600"), unweighted("hung")));
         awaitPriority(faultFrom("script hung"));
         assertThat(firstTrackerDetail("VI_1")).isEqualTo("killed after 300 ms");
         // Each run logs its process id. Once the third run has begun, the first two must be gone.
@@ -224,11 +223,8 @@ class TrackersTest {
     void killsSuspendedScriptAndItsChildAtTimeout() {
         Path pids = folder.resolve("pids");
         trackers.apply(config(
-                script(
-                        "stopped",
-                        "/bin/sh",
-                        "-c",
-                        "sleep 600 & echo $! >>" + pids + "; echo $$ >>" + pids + "; kill -STOP $! $$"),
+                hangingScript(
+                        "stopped", "sleep 600 & echo $! >>" + pids + "; echo $$ >>" + pids + "; kill -STOP $! $$"),
                 unweighted("stopped")));
         awaitPriority(faultFrom("script stopped"));
         // Each run logs two process ids. Once the third run has begun, the first two runs must have been killed.
@@ -310,6 +306,13 @@ class TrackersTest {
 
     private static TrackerReference weighted(String name, int weight) {
         return new TrackerReference(name, weight, /* reverse= */ false);
+    }
+
+    /** Returns a script that is killed after 300 ms. */
+    private static ScriptConfig hangingScript(String name, String shellScript) {
+        return new ScriptBuilder(name, shellCommand(shellScript))
+                .timeout(Duration.ofMillis(300))
+                .build();
     }
 
     /** Starts building a script that yields no result during the test. */

@@ -11,6 +11,7 @@ import dev.holdfast.config.script.UnsafeScriptPath.ScriptWritePolicy;
 import dev.holdfast.config.user.NameService;
 import dev.holdfast.config.user.User;
 import dev.holdfast.vrrp.engine.ffi.Libc;
+import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -252,10 +253,12 @@ class ScriptRunnerTest {
     }
 
     private static boolean isGone(String pid) {
-        // A zombie that its new parent has not reaped yet also counts as gone.
-        return readOrEmpty(Path.of("/proc", pid, "stat"))
-                .replaceFirst(".*\\) ", "")
-                .matches("(Z.*)?\\s*");
+        try {
+            // A zombie that its new parent has not reaped yet also counts as gone.
+            return Files.readString(Path.of("/proc", pid, "stat")).contains(") Z ");
+        } catch (IOException e) {
+            return Files.notExists(Path.of("/proc", pid));
+        }
     }
 
     /** A {@link Tracer} keeps the killed script from being reaped, as if the script hung in the kernel. */

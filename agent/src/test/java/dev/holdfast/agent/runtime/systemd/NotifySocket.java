@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import java.io.BufferedReader;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -45,7 +46,7 @@ final class NotifySocket implements AutoCloseable {
     private void read() {
         try (BufferedReader lines = process.inputReader()) {
             lines.lines().forEach(datagrams::add);
-        } catch (IOException e) {
+        } catch (IOException | UncheckedIOException e) {
             // The receiver was ended.
         }
     }
