@@ -594,8 +594,7 @@ public final class Agent {
             case PeerRequest.Status status -> statusService.handleStatusRequest(status);
             case PeerRequest.Notes notes -> history.handleSync(notes);
             case PeerRequest.Probe probe -> firewallProbes.answer(probe);
-            default ->
-                swarm.healer().isPresent() ? swarm.answer(from, request) : PeerReply.refused(Reason.DISABLED, "");
+            default -> swarm.healer().isPresent() ? swarm.answer(from, request) : PeerReply.refused(Reason.DISABLED);
         };
     }
 

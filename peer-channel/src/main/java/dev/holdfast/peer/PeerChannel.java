@@ -178,8 +178,12 @@ public final class PeerChannel implements AutoCloseable {
         /** The peer has responded. */
         record Success(String body) implements ChannelResponse {}
 
-        /** The request could not be sent, or no response arrived. The detail supplements the reason and may be blank. */
-        record Failure(PeerRefusal reason, String detail) implements ChannelResponse {}
+        /** The request could not be sent, or no response arrived. The detail supplements the reason. */
+        record Failure(PeerRefusal reason, Optional<String> detail) implements ChannelResponse {
+            Failure(PeerRefusal reason, String detail) {
+                this(reason, Optional.of(detail));
+            }
+        }
     }
 
     /**
@@ -189,14 +193,14 @@ public final class PeerChannel implements AutoCloseable {
      * @param name the agent that last authenticated at this address, if any
      * @param connected whether that agent is connected now, at this address or at another of its addresses
      * @param refusal why the last attempt failed; absent while connected and before the first attempt
-     * @param detail text that supplements the refusal; may be blank
+     * @param detail text that supplements the refusal
      */
     public record PeerState(
             InetSocketAddress address,
             Optional<String> name,
             boolean connected,
             Optional<PeerRefusal> refusal,
-            String detail) {
+            Optional<String> detail) {
 
         /** Returns the names of the agents that are connected. */
         public static Set<String> connectedNames(List<PeerState> states) {

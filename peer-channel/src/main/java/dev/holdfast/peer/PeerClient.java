@@ -51,7 +51,8 @@ final class PeerClient implements AutoCloseable {
     /** The limit for requests in flight. Reaching it means that the peer is overloaded. */
     private static final int MAX_PENDING_REQUESTS = 32;
 
-    private static final ChannelResponse CONNECTION_CLOSED = new ChannelResponse.Failure(PeerRefusal.CUT_OFF, "");
+    private static final ChannelResponse CONNECTION_CLOSED =
+            new ChannelResponse.Failure(PeerRefusal.CUT_OFF, Optional.empty());
 
     private final InetSocketAddress address;
     private final TlsIdentity identity;
@@ -166,7 +167,7 @@ final class PeerClient implements AutoCloseable {
                 || peerName.filter(this::isConnectedAtOtherAddress).isPresent();
         RefusedException lastFailure = failure;
         if (connected || lastFailure == null) {
-            return new PeerState(address, peerName, connected, Optional.empty(), "");
+            return new PeerState(address, peerName, connected, Optional.empty(), Optional.empty());
         }
         return new PeerState(address, peerName, false, Optional.of(lastFailure.refusal()), lastFailure.detail());
     }
@@ -267,7 +268,7 @@ final class PeerClient implements AutoCloseable {
             LOG.warn(
                     "Peers: no longer connected to {}: {}",
                     name,
-                    reason.detail().isEmpty() ? reason.refusal().text() : reason.detail());
+                    reason.detail().orElse(reason.refusal().text()));
             onDisconnected.accept(this);
         }
     }

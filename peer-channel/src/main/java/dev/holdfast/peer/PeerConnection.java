@@ -116,7 +116,7 @@ abstract class PeerConnection extends SimpleChannelInboundHandler<ByteBuf> {
             AuthenticatedPeer peer = PeerTrustManager.identify(
                     (X509Certificate) engine.getSession().getPeerCertificates()[0]);
             if (identity.isSelf(peer)) {
-                disconnect(PeerRefusal.SELF, "");
+                disconnect(PeerRefusal.SELF);
             } else if (peer.name().equals(identity.name())) {
                 disconnect(PeerRefusal.NAME_TAKEN, "its name is " + peer.name() + ", as is ours");
             } else {
@@ -148,7 +148,7 @@ abstract class PeerConnection extends SimpleChannelInboundHandler<ByteBuf> {
             }
             bytesLeft -= bytes.readableBytes();
             if (bytesLeft < 0) {
-                disconnect(PeerRefusal.TOO_LARGE, "");
+                disconnect(PeerRefusal.TOO_LARGE);
             } else {
                 context.fireChannelRead(bytes.retain());
             }
@@ -197,6 +197,10 @@ abstract class PeerConnection extends SimpleChannelInboundHandler<ByteBuf> {
 
     final void disconnect(PeerRefusal refusal, String detail) {
         disconnect(new RefusedException(refusal, detail));
+    }
+
+    final void disconnect(PeerRefusal refusal) {
+        disconnect(new RefusedException(refusal));
     }
 
     /** Closes the connection. Any thread may call it. */

@@ -1,6 +1,7 @@
 package dev.holdfast.peer;
 
 import java.util.Locale;
+import java.util.Optional;
 
 /**
  * The reason why a connection or request between agents was refused or failed. It appears in the status, the log
@@ -48,5 +49,10 @@ public enum PeerRefusal {
     /** Returns a description for users, worded to follow "refused ADDRESS: ". */
     public String text() {
         return text;
+    }
+
+    /** Returns the {@link #text}, followed by the detail. */
+    public String explain(Optional<String> detail) {
+        return detail.map(more -> text + ": " + more).orElse(text);
     }
 }

@@ -155,7 +155,7 @@ final class PeerServer implements AutoCloseable {
 
         /** Drops this unauthenticated connection to make room for a newer one. */
         private void evict() {
-            disconnect(PeerRefusal.TOO_MANY, "");
+            disconnect(PeerRefusal.TOO_MANY);
             NetworkLoop.reset(channel);
             // In a flood, each accepted connection evicts another. Pause accepting briefly, so that a real agent's
             // ClientHello can arrive before its connection is evicted.
@@ -209,7 +209,7 @@ final class PeerServer implements AutoCloseable {
         @Override
         void onAuthenticated(AuthenticatedPeer peer) {
             if (!slot.markAuthenticated()) {
-                disconnect(PeerRefusal.TOO_MANY, "");
+                disconnect(PeerRefusal.TOO_MANY);
                 return;
             }
             authenticated = true;
@@ -265,7 +265,7 @@ final class PeerServer implements AutoCloseable {
                 disconnect(e);
             } catch (RuntimeException e) {
                 LOG.error("Peers: a request of {} could not be answered", peer.name(), e);
-                disconnect(PeerRefusal.CUT_OFF, "");
+                disconnect(PeerRefusal.CUT_OFF);
             } finally {
                 timer.cancel(false);
             }

@@ -3,6 +3,7 @@ package dev.holdfast.peer;
 import java.util.EnumMap;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.concurrent.atomic.LongAdder;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -27,7 +28,7 @@ public final class RefusalLog {
      *
      * @param peer the other side's address, and its name if known
      */
-    void record(PeerRefusal refusal, String peer, String detail) {
+    void record(PeerRefusal refusal, String peer, Optional<String> detail) {
         counters.increment(refusal);
         synchronized (lastLoggedNanos) {
             long now = System.nanoTime();
@@ -37,12 +38,7 @@ public final class RefusalLog {
             }
             lastLoggedNanos.put(refusal, now);
         }
-        LOG.warn(
-                "Peers: refused {}: {}{} [{}]",
-                peer,
-                refusal.text(),
-                detail.isEmpty() ? "" : ": " + detail,
-                refusal.label());
+        LOG.warn("Peers: refused {}: {} [{}]", peer, refusal.explain(detail), refusal.label());
     }
 
     /** Counts refusals by reason. Outlives the channel, so a reload does not reset the counts. */

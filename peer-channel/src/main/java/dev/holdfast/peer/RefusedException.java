@@ -4,6 +4,7 @@ import dev.holdfast.peer.net.NetworkLoop;
 import io.netty.handler.codec.TooLongFrameException;
 import io.netty.handler.ssl.NotSslRecordException;
 import java.io.IOException;
+import java.util.Optional;
 import javax.net.ssl.SSLException;
 import org.jspecify.annotations.Nullable;
 
@@ -16,7 +17,11 @@ final class RefusedException extends Exception {
 
     private final PeerRefusal refusal;
 
-    RefusedException(PeerRefusal refusal, String detail) {
+    RefusedException(PeerRefusal refusal) {
+        this(refusal, null);
+    }
+
+    RefusedException(PeerRefusal refusal, @Nullable String detail) {
         super(detail, null, false, false);
         this.refusal = refusal;
     }
@@ -29,7 +34,7 @@ final class RefusedException extends Exception {
         if (failure instanceof IOException && !(failure instanceof SSLException)) {
             return new RefusedException(PeerRefusal.CUT_OFF, NetworkLoop.rootCauseMessage(failure));
         }
-        return new RefusedException(classify(failure), "");
+        return new RefusedException(classify(failure));
     }
 
     private static PeerRefusal classify(@Nullable Throwable failure) {
@@ -52,7 +57,7 @@ final class RefusedException extends Exception {
         return refusal;
     }
 
-    String detail() {
-        return String.valueOf(getMessage());
+    Optional<String> detail() {
+        return Optional.ofNullable(getMessage());
     }
 }

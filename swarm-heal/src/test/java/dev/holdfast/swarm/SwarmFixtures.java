@@ -94,7 +94,7 @@ public final class SwarmFixtures {
                 controlAvailable,
                 Optional.of("m1"),
                 Optional.of("10.0.0.1"),
-                "",
+                Optional.empty(),
                 remoteManagers,
                 Optional.empty());
     }
@@ -106,7 +106,7 @@ public final class SwarmFixtures {
                 true,
                 Optional.of("m1"),
                 Optional.of("10.0.0.1"),
-                "",
+                Optional.empty(),
                 remoteManagers(count),
                 Optional.of(CLUSTER));
         return new DockerReplies(new ApiReply.Ok<>(info), new ApiReply.Ok<>(nodes(managers(count, leader))));
@@ -138,7 +138,13 @@ public final class SwarmFixtures {
     public static DockerReplies inactive() {
         return new DockerReplies(
                 new ApiReply.Ok<>(new SwarmInfo(
-                        "inactive", false, Optional.empty(), Optional.empty(), "", List.of(), Optional.empty())),
+                        "inactive",
+                        false,
+                        Optional.empty(),
+                        Optional.empty(),
+                        Optional.empty(),
+                        List.of(),
+                        Optional.empty())),
                 new ApiReply.NotSent<>());
     }
 

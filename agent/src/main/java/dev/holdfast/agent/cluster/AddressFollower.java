@@ -64,7 +64,7 @@ public final class AddressFollower {
     private final Set<String> handedOver = new HashSet<>();
 
     private List<InterfaceInfo> interfaces = List.of();
-    private String localName = "";
+    private Optional<String> localName = Optional.empty();
     private boolean maintenance;
     private List<ManagedAddress> managedAddresses = List.of();
 
@@ -92,7 +92,7 @@ public final class AddressFollower {
     public synchronized void onConfigApplied(
             HoldfastConfig config, List<InstanceSpec> serviceRouters, List<AllowedAddress> serviceVips) {
         List<ManagedAddress> addresses = listAddresses(config, serviceRouters, serviceVips);
-        localName = config.node();
+        localName = Optional.of(config.node());
         // Comparing this host with the others needs both the peer channel and Docker.
         managedAddresses = config.peers().isEnabled() && config.swarm().enabled() ? addresses : List.of();
         publishPriorities();
@@ -182,7 +182,7 @@ public final class AddressFollower {
                         managed.address(), managed.kind(), electionRole(managed), hostAddress(managed)))
                 .toList();
         boolean upToDate = routers.equals(latest.routers()) && localName.equals(latest.agentName());
-        return upToDate ? Optional.empty() : Optional.of(new Observation.RoutersChanged(localName, routers));
+        return upToDate ? Optional.empty() : localName.map(name -> new Observation.RoutersChanged(name, routers));
     }
 
     /** Hands the address over if the reconciler requests it, and allows preemption again once this host is fit. */

@@ -30,6 +30,6 @@ public final class ForceFixtures {
                 /* tasks= */ Set.of(),
                 pins,
                 /* hasUnnamedVolumes= */ false);
-        return new Plan.Act(force, Reason.QUORUM_LOST, /* detail= */ "");
+        return new Plan.Act(force, Reason.QUORUM_LOST);
     }
 }

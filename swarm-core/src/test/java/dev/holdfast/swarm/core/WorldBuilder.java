@@ -243,7 +243,7 @@ public final class WorldBuilder {
             Round round = Round.evaluate(world, Gate.ALL);
             for (Plan plan : round.plans().values()) {
                 if (plan.reason() == Reason.INTERNAL_ERROR) {
-                    throw new AssertionError(plan.detail());
+                    throw new AssertionError(plan.explanation());
                 }
             }
             List<Query<?>> newQueries = round.pollIntervals().keySet().stream()

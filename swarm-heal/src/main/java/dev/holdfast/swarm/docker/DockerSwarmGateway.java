@@ -127,7 +127,10 @@ public final class DockerSwarmGateway implements SwarmGateway {
      * would too.
      */
     private static boolean canListNodes(SwarmInfo info) {
-        return info.controlAvailable() && !info.error().toLowerCase(Locale.ROOT).contains("deadline");
+        return info.controlAvailable()
+                && info.error()
+                        .filter(error -> error.toLowerCase(Locale.ROOT).contains("deadline"))
+                        .isEmpty();
     }
 
     @Override
@@ -218,7 +221,7 @@ public final class DockerSwarmGateway implements SwarmGateway {
                 swarm.path("ControlAvailable").asBoolean(false),
                 nonEmpty(text(swarm, "NodeID")),
                 nonEmpty(text(swarm, "NodeAddr")),
-                text(swarm, "Error"),
+                nonEmpty(text(swarm, "Error")),
                 remote,
                 parseCluster(swarm.path("Cluster"))));
     }

@@ -47,7 +47,7 @@ final class JournalCodec {
                 .put("state", state.map(SwarmState::name).orElse("unknown"))
                 .put("decision", plan.kind())
                 .put("reason", plan.reasonLabel())
-                .put("detail", plan.detail())
+                .put("detail", plan.detail().orElse(""))
                 .toString();
     }
 
@@ -146,7 +146,7 @@ final class JournalCodec {
             // replaces its entry, the agent stopped during the operation, and the result is unknown.
             return Optional.of(new ActionHistory.Entry(
                     HexFormat.fromHexDigitsToLong(line.path("id").asText()),
-                    new Plan.Act(operation, reason.get(), ""),
+                    new Plan.Act(operation, reason.get()),
                     toTimestamp(line.path("begun").asText(at), now, newest),
                     toTimestamp(at, now, newest),
                     result.filter(recorded -> recorded != Result.RUNNING).orElse(Result.UNKNOWN),

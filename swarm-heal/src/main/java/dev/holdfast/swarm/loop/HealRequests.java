@@ -161,7 +161,7 @@ public final class HealRequests {
         Plan plan = decide(current);
         List<Plan> overridden = new ArrayList<>(ForceConditions.findOverriddenObjections(current));
         if (Gate.isObserveOnly(Action.FORCE, current)) {
-            overridden.add(new Plan.Refuse(Reason.POLICY_OBSERVE, ""));
+            overridden.add(new Plan.Refuse(Reason.POLICY_OBSERVE));
         }
         return new Preview(current, plan, plan instanceof Plan.Act ? overridden : List.of());
     }
@@ -194,7 +194,7 @@ public final class HealRequests {
             return ended ? Optional.of(new Outcome(force.get().act(), force)) : Optional.empty();
         }
         boolean timedOut = submittedAt.hasReachedAge(START_TIMEOUT, current.now());
-        Plan plan = timedOut ? new Plan.Refuse(Reason.CHANGE_UNDER_WAY, "") : decide(current);
+        Plan plan = timedOut ? new Plan.Refuse(Reason.CHANGE_UNDER_WAY) : decide(current);
         // Stale evidence is no final refusal, because the reconciler keeps refreshing the queries.
         boolean mayStillStart = plan instanceof Plan.Act || plan.reason() == Reason.STALE_EVIDENCE;
         return mayStillStart ? Optional.empty() : Optional.of(new Outcome(plan, Optional.empty()));
@@ -203,14 +203,14 @@ public final class HealRequests {
     private Plan decide(World current) {
         return current.transientState().operatorRequest() == OperatorRequest.HEAL
                 ? gate.decide(Rules.FORCE, current)
-                : new Plan.Refuse(Reason.OPERATOR_REQUEST_CANCELLED, "");
+                : new Plan.Refuse(Reason.OPERATOR_REQUEST_CANCELLED);
     }
 
     /** Handles a MASTER's request to heal in its place. All other conditions for a force still apply. */
     PeerReply handlePeerRequest(String requester) {
         World current = world.get();
         if (Gate.isObserveOnly(Action.FORCE, current) || !HealerSelection.mayRequestHeal(requester, current)) {
-            return PeerReply.refused(Reason.POLICY_OBSERVE, "");
+            return PeerReply.refused(Reason.POLICY_OBSERVE);
         }
         boolean alreadyForcing =
                 current.history().announcedAction(current.now()).equals(Optional.of(Action.FORCE));

@@ -13,6 +13,7 @@ import dev.holdfast.swarm.core.world.Observation;
 import dev.holdfast.swarm.core.world.Readmission;
 import dev.holdfast.swarm.core.world.World;
 import java.util.List;
+import java.util.Optional;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -28,7 +29,7 @@ record RejoinRequestHandler(CurrentWorld currentWorld, SwarmAdministration docke
         World world = currentWorld.get();
         return RejoinAdmission.hasFreshLeaderView(world)
                 ? new PeerReply.Standing(world.clusterId(), Readmission.nodeStatus(world, nodeId))
-                : PeerReply.refused(Reason.NO_LEADER, "");
+                : PeerReply.refused(Reason.NO_LEADER);
     }
 
     /** Returns this Swarm's objects, from which the requester works out what it would lose by rejoining. */
@@ -38,7 +39,7 @@ record RejoinRequestHandler(CurrentWorld currentWorld, SwarmAdministration docke
                 && docker.readInventory() instanceof ApiReply.Ok<SwarmInventory>(SwarmInventory objects)) {
             return new PeerReply.Inventory(world.clusterId(), objects);
         }
-        return PeerReply.refused(Reason.INVENTORY_UNKNOWN, "");
+        return PeerReply.refused(Reason.INVENTORY_UNKNOWN);
     }
 
     /**
@@ -48,15 +49,15 @@ record RejoinRequestHandler(CurrentWorld currentWorld, SwarmAdministration docke
     PeerReply readmit(String agent, PeerRequest.Readmit request) {
         if (!RejoinAdmission.hasFreshLeaderView(currentWorld.get())
                 || !(docker.readJoinTokens() instanceof ApiReply.Ok<JoinTokens>(JoinTokens tokens))) {
-            return PeerReply.refused(Reason.NO_LEADER, "");
+            return PeerReply.refused(Reason.NO_LEADER);
         }
         if (!tokens.isAuthentic(request)) {
-            return PeerReply.refused(Reason.JOIN_TOKEN_ROTATED, "");
+            return PeerReply.refused(Reason.JOIN_TOKEN_ROTATED);
         }
         currentWorld.submit(new Observation.PeerRequested(agent, request));
         String nodeId = request.formerNodeId();
         return switch (RejoinAdmission.decide(currentWorld.get(), nodeId)) {
-            case RejoinAdmission.Refused(Reason reason, String detail) -> PeerReply.refused(reason, detail);
+            case RejoinAdmission.Refused(Reason reason, Optional<String> detail) -> PeerReply.refused(reason, detail);
             case RejoinAdmission.Granted(boolean asManager, List<Endpoint> managers) -> {
                 LOG.info(
                         "Swarm: {} may rejoin as a {}, in the place of node {}",

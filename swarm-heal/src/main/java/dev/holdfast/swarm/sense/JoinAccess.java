@@ -68,11 +68,11 @@ public sealed interface JoinAccess {
     private static JoinAccess requestFrom(HealEnvironment environment, OwnNode formerNode, String agent) {
         Optional<SwarmCa> ca = formerNode.cluster().flatMap(SwarmCa::of);
         if (ca.isEmpty()) {
-            return denied(Reason.AUTHORITY_UNKNOWN, "");
+            return denied(Reason.AUTHORITY_UNKNOWN);
         }
         Optional<JoinTokens> savedTokens = SavedJoinTokens.load(environment);
         if (savedTokens.isEmpty()) {
-            return denied(Reason.JOIN_TOKEN_MISSING, "");
+            return denied(Reason.JOIN_TOKEN_MISSING);
         }
         JoinTokens tokens = savedTokens.get();
         PeerReply reply = environment.peers().ask(agent, tokens.createRequest(formerNode.id()), Sensors.PEER_TIMEOUT);
@@ -88,14 +88,15 @@ public sealed interface JoinAccess {
     }
 
     private static JoinAccess toDenial(HealEnvironment environment, String agent, PeerReply reply) {
-        if (reply instanceof PeerReply.Refused(String reason, String detail)) {
+        if (reply instanceof PeerReply.Refused(String reason, Optional<String> detail)) {
             if (reason.equals(Reason.JOIN_TOKEN_ROTATED.label())) {
                 return denied(Reason.JOIN_TOKEN_ROTATED, "as " + agent + " says");
             }
             if (reason.equals(Reason.CHANGE_UNDER_WAY.label())) {
                 // This refusal is temporary, so the request may be repeated without a backoff.
                 Timestamp retryFrom = environment.clock().timestamp();
-                return new Denied(new Plan.Wait(Reason.CHANGE_UNDER_WAY, agent + ": " + detail, retryFrom));
+                return new Denied(
+                        new Plan.Wait(Reason.CHANGE_UNDER_WAY, detail.map(text -> agent + ": " + text), retryFrom));
             }
         }
         return denied(Reason.NOT_READMITTED, agent + ": " + reply.describeFailure());
@@ -124,6 +125,10 @@ public sealed interface JoinAccess {
         return environment
                 .threads()
                 .filter(managers.stream().limit(MAX_MANAGERS).toList(), probe);
+    }
+
+    private static JoinAccess denied(Reason reason) {
+        return new Denied(new Plan.Refuse(reason));
     }
 
     private static JoinAccess denied(Reason reason, String detail) {

@@ -121,7 +121,7 @@ class SwarmClassifierTest {
                         SwarmState.NO_LEADER),
                 arguments(
                         "a worker that once restarted itself",
-                        errorInfo(/* manager= */ false, ""),
+                        errorInfo(/* manager= */ false, /* text= */ null),
                         notSent,
                         SwarmState.WORKER),
                 arguments(
@@ -204,7 +204,7 @@ class SwarmClassifierTest {
                 manager,
                 Optional.ofNullable(nodeId),
                 Optional.ofNullable(nodeId).map(_ -> "10.0.0.1"),
-                "",
+                Optional.empty(),
                 SwarmFixtures.remoteManagers(3),
                 Optional.empty()));
     }
@@ -223,7 +223,7 @@ class SwarmClassifierTest {
                 manager,
                 Optional.of("m1"),
                 Optional.of("10.0.0.1"),
-                text,
+                Optional.ofNullable(text),
                 SwarmFixtures.remoteManagers(3),
                 Optional.empty()));
     }

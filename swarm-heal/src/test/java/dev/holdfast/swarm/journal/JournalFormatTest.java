@@ -46,7 +46,7 @@ class JournalFormatTest {
     void keepsFormatOfEveryOperation() throws IOException {
         List<ActionHistory.Entry> written = new ArrayList<>();
         for (Action action : Action.values()) {
-            Plan.Act act = new Plan.Act(samples.create(action.operationType()), Reason.OPERATOR_REQUEST, "");
+            Plan.Act act = new Plan.Act(samples.create(action.operationType()), Reason.OPERATOR_REQUEST);
             long id = written.size();
             ActionHistory.Entry started = journal.begin(id, act);
             clock.advance(Duration.ofSeconds(1));

@@ -43,7 +43,7 @@ class JournalTest {
     private static final int ROTATION_BYTES = 1 << 20;
 
     /** The sample operation. Its umlaut lets a truncation fall within a UTF-8 character. */
-    private static final Plan.Act DEMOTION = new Plan.Act(new Operation.Demote("Zürich"), Reason.OLD_ENTRY, "");
+    private static final Plan.Act DEMOTION = new Plan.Act(new Operation.Demote("Zürich"), Reason.OLD_ENTRY);
 
     @TempDir
     Path directory;

@@ -253,13 +253,13 @@ public final class ReconcilerFixture implements HealListener, Threads {
 
     @Override
     public void onInternalError(RuntimeException error) {
-        onError.accept(Plan.internalError(error).detail());
+        onError.accept(Plan.internalError(error).detail().orElseThrow());
     }
 
     @Override
     public void onPlanChanged(Rules rule, Plan plan) {
         if (plan.reason() == Reason.INTERNAL_ERROR) {
-            onError.accept(plan.detail());
+            onError.accept(plan.detail().orElseThrow());
         }
         if (rule == Rules.FORCE) {
             forceDecisions.add(plan.kind() + " " + plan.reasonLabel());

@@ -398,7 +398,7 @@ class ReconcilerTest {
                 true,
                 Optional.of("m1"),
                 Optional.of("10.0.0.99"),
-                "",
+                Optional.empty(),
                 List.of(),
                 Optional.of(SwarmFixtures.CLUSTER));
         fixture.dockerReplies = () -> new DockerReplies(

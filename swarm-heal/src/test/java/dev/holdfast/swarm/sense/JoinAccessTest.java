@@ -193,7 +193,7 @@ class JoinAccessTest {
     void triesNextAgentAfterDenial() {
         for (PeerReply scriptedReply : List.of(
                 new PeerReply.NoAnswer(""),
-                PeerReply.refused(Reason.CHANGE_UNDER_WAY, ""),
+                PeerReply.refused(Reason.CHANGE_UNDER_WAY),
                 TOKENS.createAdmission("m1", /* asManager= */ true, List.of()))) {
             assertThat(JoinAccess.request(environment(scriptedReply, "ours"), FORMER_NODE, List.of(SCRIPTED_AGENT)))
                     .isInstanceOf(JoinAccess.Denied.class);
@@ -226,7 +226,7 @@ class JoinAccessTest {
                 new Operation.Label("m9", "m1"),
                 new Operation.Attach(setup.attachments().getFirst()),
                 new Operation.EndRejoin())) {
-            fixture.reconciler.journal().begin(operation.hashCode(), new Plan.Act(operation, Reason.REJOINING, ""));
+            fixture.reconciler.journal().begin(operation.hashCode(), new Plan.Act(operation, Reason.REJOINING));
             ActionHistory history =
                     fixture.restart().runSeconds(1).reconciler.world().history();
             assertThat(history.lastExecuted(operation.action()).map(ActionHistory.Entry::operation))

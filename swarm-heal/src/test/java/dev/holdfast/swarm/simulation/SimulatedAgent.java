@@ -281,10 +281,15 @@ final class SimulatedAgent implements AgentUnderTest, Peers, ManagerProbe, HealL
     @Override
     public void onPlanChanged(Rules rule, Plan plan) {
         if (plan.reason() == Reason.INTERNAL_ERROR) {
-            throw new IllegalStateException(plan.detail());
+            throw new IllegalStateException(plan.explanation());
         }
         if (simulation.isTracing()) {
-            host.trace("%s: %s [%s] %s".formatted(rule.label(), plan.kind(), plan.reasonLabel(), plan.detail()));
+            host.trace("%s: %s [%s] %s"
+                    .formatted(
+                            rule.label(),
+                            plan.kind(),
+                            plan.reasonLabel(),
+                            plan.detail().orElse("")));
         }
     }
 

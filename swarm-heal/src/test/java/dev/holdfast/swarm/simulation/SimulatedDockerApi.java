@@ -80,7 +80,7 @@ final class SimulatedDockerApi implements SwarmGateway, ServiceGateway, SwarmAdm
             /* controlAvailable= */ false,
             Optional.empty(),
             Optional.empty(),
-            "",
+            Optional.empty(),
             List.of(),
             Optional.empty());
 
@@ -233,7 +233,7 @@ final class SimulatedDockerApi implements SwarmGateway, ServiceGateway, SwarmAdm
                 isManager,
                 Optional.of(docker.nodeId()),
                 Optional.of(host.address),
-                /* error= */ "",
+                /* error= */ Optional.empty(),
                 remotes,
                 leaderResponded ? Optional.of(cluster) : Optional.empty());
     }

@@ -170,7 +170,7 @@ public final class SwarmSupervisor implements AutoCloseable {
     public PeerReply answer(String from, PeerRequest request) {
         Running current = running;
         if (current == null) {
-            return PeerReply.refused(Reason.DISABLED, "the Swarm is not watched");
+            return PeerReply.refused(Reason.DISABLED, Optional.of("the Swarm is not watched"));
         }
         return current.healer().reconciler().handlePeerRequest(from, request);
     }

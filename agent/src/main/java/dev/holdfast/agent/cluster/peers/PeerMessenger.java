@@ -270,8 +270,8 @@ public final class PeerMessenger implements Peers, AutoCloseable {
             return new PeerReply.NoAnswer("the channel between the agents is not open");
         }
         return switch (openChannel.request(agent, PeerCodec.encode(request), timeout)) {
-            case ChannelResponse.Failure(PeerRefusal reason, String detail) ->
-                new PeerReply.NoAnswer(detail.isEmpty() ? reason.text() : reason.text() + ": " + detail);
+            case ChannelResponse.Failure(PeerRefusal reason, Optional<String> detail) ->
+                new PeerReply.NoAnswer(reason.explain(detail));
             case ChannelResponse.Success(String body) -> inbox.handleReply(agent, body);
         };
     }

@@ -98,6 +98,6 @@ final class PeerStatusRows {
             return "not connected yet";
         }
         PeerRefusal refusal = state.refusal().get();
-        return refusal.label() + ": " + (state.detail().isEmpty() ? refusal.text() : state.detail());
+        return refusal.label() + ": " + state.detail().orElse(refusal.text());
     }
 }

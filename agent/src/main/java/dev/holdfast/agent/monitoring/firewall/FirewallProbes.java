@@ -36,7 +36,7 @@ public final class FirewallProbes {
     private static final Duration SESSION_LIFETIME = Duration.ofSeconds(10);
 
     /** The reply to a request for an address that this host does not have. */
-    static final PeerReply OTHER_HOST = new PeerReply.Refused("other-host", "");
+    static final PeerReply OTHER_HOST = new PeerReply.Refused("other-host", Optional.empty());
 
     private final Supplier<HoldfastConfig> config;
     private final Supplier<Optional<SwarmSnapshot>> swarm;
@@ -112,7 +112,7 @@ public final class FirewallProbes {
     }
 
     private static PeerReply refused(String reason) {
-        return new PeerReply.Refused(reason, "");
+        return new PeerReply.Refused(reason, Optional.empty());
     }
 
     private synchronized void closeSession(SessionKey key) {

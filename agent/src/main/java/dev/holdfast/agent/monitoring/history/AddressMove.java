@@ -31,7 +31,7 @@ public record AddressMove(
         TransitionReason reason,
         Optional<IpAddress> peerAddress,
         Duration sinceLastAdvert,
-        Supplier<String> failingChecks,
+        Supplier<List<String>> failingChecks,
         long nanos) {
     /** Moves with the same cause within this time are recorded as one event. */
     private static final Duration BATCH_WINDOW = Duration.ofSeconds(1);
@@ -88,7 +88,13 @@ public record AddressMove(
             Duration clientWait = failover ? first.sinceLastAdvert : Duration.ZERO;
             String text = self + " takes " + vipText + first.describeTakeOver(peer);
             return List.of(new LocalEvent(
-                    LocalEvent.Phase.ONE_OFF, Event.Kind.ADDRESS_MOVED, key, text, age, clientWait, Optional.empty()));
+                    LocalEvent.Phase.ONE_OFF,
+                    Event.Kind.ADDRESS_MOVED,
+                    key,
+                    Optional.of(text),
+                    age,
+                    clientWait,
+                    Optional.empty()));
         }
         return first.toReleaseEvents(self, peer, vipText, key, age);
     }
@@ -117,7 +123,9 @@ public record AddressMove(
 
     /** Returns why the addresses were released, or empty if the release needs no event of its own. */
     private Optional<String> describeReleaseCause() {
-        Optional<String> failures = Optional.of(failingChecks.get()).filter(text -> !text.isEmpty());
+        Optional<String> failures = Optional.of(failingChecks.get())
+                .filter(checks -> !checks.isEmpty())
+                .map(checks -> String.join("; ", checks));
         return switch (reason) {
             case STOPPED -> Optional.empty();
             case HIGHER_PRIORITY, HIGHER_ADDRESS -> failures;

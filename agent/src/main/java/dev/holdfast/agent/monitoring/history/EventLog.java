@@ -95,7 +95,7 @@ final class EventLog {
         if (steppedAgain) {
             clockStep = step;
             toWrite.add(new LocalEvent(
-                    LocalEvent.Phase.ONE_OFF, Event.Kind.ACTED, "clock", LocalEvent.HIDDEN, Duration.ZERO));
+                    LocalEvent.Phase.ONE_OFF, Event.Kind.ACTED, "clock", /* text= */ Optional.empty(), Duration.ZERO));
         }
         List<LogEntry> written = new ArrayList<>();
         for (LocalEvent event : toWrite) {

@@ -11,7 +11,7 @@ import java.util.Optional;
  * {@link Timeline} merges those of all hosts into the {@link Event}s that operators see.
  *
  * @param key identifies the subject, as {@code TYPE/NAME}; the start and the end of a problem share a key
- * @param text the sentence for the history, or {@link #HIDDEN}
+ * @param text the sentence for the history; empty if the event is hidden, which means only tracked and replicated
  * @param age the time between the event and its being written to the log
  * @param clientWait for a failover, how long the virtual address was unreachable; otherwise zero
  * @param receipt present if the event records the delivery of an alert to the receiver named by {@code key}
@@ -20,12 +20,10 @@ record LocalEvent(
         Phase phase,
         Event.Kind kind,
         String key,
-        String text,
+        Optional<String> text,
         Duration age,
         Duration clientWait,
         Optional<DeliveryReceipt> receipt) {
-    /** The text of an event that is tracked and replicated, but not shown in the history. */
-    static final String HIDDEN = "";
 
     private static final String HOST_LOST_PREFIX = "host/";
     private static final String ALL_HOSTS_LOST_PREFIX = "alone/";
@@ -51,10 +49,14 @@ record LocalEvent(
 
     LocalEvent {
         key = Printable.line(Printable.truncate(key, MAX_KEY_LENGTH));
-        text = Printable.line(Printable.truncate(text, MAX_TEXT_LENGTH));
+        text = text.map(sentence -> Printable.line(Printable.truncate(sentence, MAX_TEXT_LENGTH)));
     }
 
     LocalEvent(Phase phase, Event.Kind kind, String key, String text, Duration age) {
+        this(phase, kind, key, Optional.of(text), age);
+    }
+
+    LocalEvent(Phase phase, Event.Kind kind, String key, Optional<String> text, Duration age) {
         this(phase, kind, key, text, age, Duration.ZERO, Optional.empty());
     }
 
@@ -67,7 +69,7 @@ record LocalEvent(
                 Phase.ONE_OFF,
                 Event.Kind.NOTICE,
                 receiver,
-                HIDDEN,
+                /* text= */ Optional.empty(),
                 /* age= */ Duration.ZERO,
                 /* clientWait= */ Duration.ZERO,
                 Optional.of(receipt));
@@ -84,7 +86,7 @@ record LocalEvent(
     }
 
     boolean isHidden() {
-        return text.equals(HIDDEN);
+        return text.isEmpty();
     }
 
     boolean isAboutLossOf(String host) {

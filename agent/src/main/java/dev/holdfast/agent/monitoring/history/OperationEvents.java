@@ -124,56 +124,57 @@ final class OperationEvents {
                 .orElse("%.12s".formatted(id));
     }
 
-    /** Returns the history's sentence for a journal entry, or {@link LocalEvent#HIDDEN}. */
-    private static String describeEntry(String self, ActionHistory.Entry entry, World world) {
-        String description = describeOperation(entry.operation(), world);
+    /** Returns the history's sentence for a journal entry, or empty. */
+    private static Optional<String> describeEntry(String self, ActionHistory.Entry entry, World world) {
+        Optional<String> description = describeOperation(entry.operation(), world);
         // The later steps of a repair are retried at once, and a lasting failure is reported as a refusal.
         boolean willBeRetried =
                 entry.result() == Result.FAILURE && entry.action().step() == Action.Step.CONTINUES;
-        if (description.equals(LocalEvent.HIDDEN) || willBeRetried) {
-            return LocalEvent.HIDDEN;
+        if (description.isEmpty() || willBeRetried) {
+            return Optional.empty();
         }
-        return self + " " + description
-                + switch (entry.result()) {
-                    case FAILURE -> ", but the call fails: " + entry.message();
-                    case UNKNOWN -> "; the agent ends before it learns the result";
-                    default -> ": " + entry.act().reason().text();
-                };
+        String outcome = switch (entry.result()) {
+            case FAILURE -> ", but the call fails: " + entry.message();
+            case UNKNOWN -> "; the agent ends before it learns the result";
+            default -> ": " + entry.act().reason().text();
+        };
+        return Optional.of(self + " " + description.get() + outcome);
     }
 
-    /** Returns a verb phrase for the operation, or {@link LocalEvent#HIDDEN} for a minor step. */
-    private static String describeOperation(Operation operation, World world) {
+    /** Returns a verb phrase for the operation, or empty for a minor step. */
+    private static Optional<String> describeOperation(Operation operation, World world) {
         String subject = operation.subject();
         String node = world.persistentState().taskMap().hostOf(subject);
         return switch (operation) {
-            case Operation.Force force when force.pins().isEmpty() -> "forces a new cluster, which restarts its tasks";
+            case Operation.Force force
+            when force.pins().isEmpty() -> Optional.of("forces a new cluster, which restarts its tasks");
             case Operation.Force force ->
-                "forces a new cluster, which restarts its tasks and needs pins for "
-                        + Operation.ServicePin.describe(force.pins());
-            case Operation.RestartDocker _ -> "restarts Docker";
-            case Operation.StopContainer _ -> "stops the container " + containerName(subject, world);
-            case Operation.StartContainer _ -> "starts the container " + containerName(subject, world);
+                Optional.of("forces a new cluster, which restarts its tasks and needs pins for "
+                        + Operation.ServicePin.describe(force.pins()));
+            case Operation.RestartDocker _ -> Optional.of("restarts Docker");
+            case Operation.StopContainer _ -> Optional.of("stops the container " + containerName(subject, world));
+            case Operation.StartContainer _ -> Optional.of("starts the container " + containerName(subject, world));
             case Operation.StartService _ ->
-                "starts the service "
-                        + findService(subject, world).map(SwarmService::name).orElse(subject);
-            case Operation.RemoveLink _ -> "removes the link " + subject;
-            case Operation.Reconnect _ -> "resets its connection to " + subject;
-            case Operation.Leave _ -> "leaves the Swarm";
-            case Operation.Join _ -> "joins the Swarm";
-            case Operation.Demote _ -> "demotes " + node;
-            case Operation.Remove _ -> "removes the node " + node;
-            case Operation.Pin pin -> "pins " + Operation.ServicePin.describe(pin.pins());
-            case Operation.Unpin unpin -> "unpins " + Operation.ServicePin.describe(unpin.pins());
+                Optional.of("starts the service "
+                        + findService(subject, world).map(SwarmService::name).orElse(subject));
+            case Operation.RemoveLink _ -> Optional.of("removes the link " + subject);
+            case Operation.Reconnect _ -> Optional.of("resets its connection to " + subject);
+            case Operation.Leave _ -> Optional.of("leaves the Swarm");
+            case Operation.Join _ -> Optional.of("joins the Swarm");
+            case Operation.Demote _ -> Optional.of("demotes " + node);
+            case Operation.Remove _ -> Optional.of("removes the node " + node);
+            case Operation.Pin pin -> Optional.of("pins " + Operation.ServicePin.describe(pin.pins()));
+            case Operation.Unpin unpin -> Optional.of("unpins " + Operation.ServicePin.describe(unpin.pins()));
             case Operation.Drain drain ->
-                drain.nodeIds().stream()
+                Optional.of(drain.nodeIds().stream()
                         .map(world.persistentState().taskMap()::hostOf)
-                        .collect(Collectors.joining(", ", "drains ", ""));
-            case Operation.Activate _ -> "makes the node " + node + " active again";
+                        .collect(Collectors.joining(", ", "drains ", "")));
+            case Operation.Activate _ -> Optional.of("makes the node " + node + " active again");
             case Operation.Snapshot _,
                     Operation.AbortJoin _,
                     Operation.Label _,
                     Operation.Attach _,
-                    Operation.EndRejoin _ -> LocalEvent.HIDDEN;
+                    Operation.EndRejoin _ -> Optional.empty();
         };
     }
 }

@@ -1,7 +1,5 @@
 package dev.holdfast.agent.monitoring.history;
 
-import static dev.holdfast.agent.monitoring.history.LocalEvent.HIDDEN;
-
 import dev.holdfast.agent.monitoring.history.Event.Kind;
 import dev.holdfast.agent.runtime.text.TextFormat;
 import dev.holdfast.swarm.core.cluster.CheckResult;
@@ -50,7 +48,7 @@ import java.util.stream.Stream;
  * </ol>
  *
  * <p>Each change has a <em>debounce</em>, the time for which {@link EventDetector} must see it before recording
- * it, and an <em>age</em>, by which its event is backdated. A {@code HIDDEN} event opens or closes a problem
+ * it, and an <em>age</em>, by which its event is backdated. A hidden event opens or closes a problem
  * without appearing in the history. A <em>force</em> is {@code docker swarm init --force-new-cluster}.
  */
 final class ProblemDetector {
@@ -139,6 +137,10 @@ final class ProblemDetector {
     }
 
     private void addProblem(Kind kind, String key, String text, Duration age, Duration debounce) {
+        addProblem(kind, key, Optional.of(text), age, debounce);
+    }
+
+    private void addProblem(Kind kind, String key, Optional<String> text, Duration age, Duration debounce) {
         LocalEvent event = new LocalEvent(LocalEvent.Phase.START, kind, key, text, age);
         detectedProblems.putIfAbsent(event.key(), new Change(event, debounce));
     }
@@ -260,9 +262,14 @@ final class ProblemDetector {
     /** Opens hidden problems for the managers and tasks that a force removes, so that their return gets an event. */
     private void addEffectsOfForce(ActionHistory.Entry force) {
         Duration age = snapshot.now().since(force.startedAt());
-        addProblem(Kind.FORCED, MANAGERS_REMOVED_KEY, HIDDEN, age, Duration.ZERO);
+        addProblem(Kind.FORCED, MANAGERS_REMOVED_KEY, /* text= */ Optional.empty(), age, Duration.ZERO);
         if (!force.operation().tasks().isEmpty()) {
-            addProblem(Kind.SERVICES_DOWN, LocalEvent.SERVICE_OUTAGE_KEY, HIDDEN, age, Duration.ZERO);
+            addProblem(
+                    Kind.SERVICES_DOWN,
+                    LocalEvent.SERVICE_OUTAGE_KEY,
+                    /* text= */ Optional.empty(),
+                    age,
+                    Duration.ZERO);
         }
     }
 
@@ -398,24 +405,28 @@ final class ProblemDetector {
             case QUORUM_LOST -> endQuorumLoss(key);
             case SERVICES_DOWN -> snapshot.isSwarmLeaderless() ? Optional.empty() : endServiceOutage();
             case FORCED ->
-                key.equals(MANAGERS_REMOVED_KEY) ? endManagerRemoval() : ended(Kind.FORCED, key, HIDDEN, LONG_DEBOUNCE);
+                key.equals(MANAGERS_REMOVED_KEY)
+                        ? endManagerRemoval()
+                        : ended(Kind.FORCED, key, /* text= */ Optional.empty(), LONG_DEBOUNCE);
             case TO_DO -> endWarning(start);
             case ERROR -> endError(start);
-            default -> ended(start.kind(), key, HIDDEN, LONG_DEBOUNCE);
+            default -> ended(start.kind(), key, /* text= */ Optional.empty(), LONG_DEBOUNCE);
         };
     }
 
     private Optional<Change> endHostLoss(LocalEvent start) {
         String key = start.key();
         if (start.isAboutLossOfAllHosts()) {
-            String text = unreachableHosts.equals(snapshot.members()) ? HIDDEN : self + " hears other hosts again";
+            Optional<String> text = unreachableHosts.equals(snapshot.members())
+                    ? Optional.empty()
+                    : Optional.of(self + " hears other hosts again");
             // A starting agent has no members until its peer channel is open.
             return ended(Kind.HOST_BACK, key, text, snapshot.members().isEmpty() ? MEDIUM_DEBOUNCE : Duration.ZERO);
         }
         String host = start.subject();
         boolean removedFromCluster = !snapshot.members().contains(host);
         if (removedFromCluster) {
-            return ended(Kind.HOST_BACK, key, HIDDEN, MEDIUM_DEBOUNCE);
+            return ended(Kind.HOST_BACK, key, /* text= */ Optional.empty(), MEDIUM_DEBOUNCE);
         }
         return ended(Kind.HOST_BACK, key, host + " is back", Duration.ZERO);
     }
@@ -427,7 +438,8 @@ final class ProblemDetector {
         boolean hasLeader = snapshot.anyPeerReports(SwarmState.HAS_LEADER)
                 || snapshot.world().filter(World::hasLeader).isPresent();
         // If no host has a leader, this host has left the Swarm, which ends the problem without a recovery.
-        String text = hasLeader ? "the Swarm has a leader again, as " + self + " sees" : HIDDEN;
+        Optional<String> text =
+                hasLeader ? Optional.of("the Swarm has a leader again, as " + self + " sees") : Optional.empty();
         return ended(Kind.QUORUM_BACK, key, text, Duration.ZERO);
     }
 
@@ -471,7 +483,8 @@ final class ProblemDetector {
         }
         String names = Excerpt.join(
                 ", ", managers.stream().map(SwarmNode::name).sorted().toList());
-        String text = managers.size() < 2 ? HIDDEN : "all managers are back (" + names + ")";
+        Optional<String> text =
+                managers.size() < 2 ? Optional.empty() : Optional.of("all managers are back (" + names + ")");
         return ended(Kind.MANAGERS_BACK, MANAGERS_REMOVED_KEY, text, MEDIUM_DEBOUNCE);
     }
 
@@ -481,7 +494,8 @@ final class ProblemDetector {
                 snapshot.world().filter(World::hasLeader).flatMap(ServiceHealth::of);
         if (checked.isEmpty()) {
             // This host is no longer a manager, so it cannot check the services.
-            return ended(Kind.SERVICES_BACK, LocalEvent.SERVICE_OUTAGE_KEY, HIDDEN, LONG_DEBOUNCE);
+            return ended(
+                    Kind.SERVICES_BACK, LocalEvent.SERVICE_OUTAGE_KEY, /* text= */ Optional.empty(), LONG_DEBOUNCE);
         }
         ServiceHealth health = checked.get();
         List<String> failingServices = health.faults().stream()
@@ -504,6 +518,10 @@ final class ProblemDetector {
     }
 
     private static Optional<Change> ended(Kind kind, String key, String text, Duration debounce) {
+        return ended(kind, key, Optional.of(text), debounce);
+    }
+
+    private static Optional<Change> ended(Kind kind, String key, Optional<String> text, Duration debounce) {
         return Optional.of(new Change(new LocalEvent(LocalEvent.Phase.END, kind, key, text, Duration.ZERO), debounce));
     }
 }

@@ -117,9 +117,11 @@ final class Timeline {
         }
     }
 
-    private void addItem(LogEntry entry, String text, Duration clientWait) {
-        if (!text.equals(LocalEvent.HIDDEN)) {
-            LocalEvent event = entry.event();
+    /** Shows the entry, unless it is hidden, with a suffix appended to its text. */
+    private void addItem(LogEntry entry, String suffix, Duration clientWait) {
+        LocalEvent event = entry.event();
+        if (event.text().isPresent()) {
+            String text = event.text().get() + suffix;
             items.add(new Item(
                     entry, new Event(wallTimeOf(entry), event.kind(), event.key(), entry.host(), text), clientWait));
         }
@@ -150,7 +152,7 @@ final class Timeline {
             return;
         }
         LocalEvent event = entry.event();
-        String text = event.text();
+        String suffix = "";
         switch (event.kind()) {
             case NOTICE -> {
                 boolean isFirstCopy = noticeKeys.add(event.key());
@@ -162,7 +164,7 @@ final class Timeline {
             case AGENT_STARTED -> {
                 boolean wasStopped = runningAgents.add(entry.host());
                 if (!wasStopped) {
-                    text += "; its last run ended without a stop, as in a power loss or a crash";
+                    suffix = "; its last run ended without a stop, as in a power loss or a crash";
                 }
             }
             case ADDRESS_MOVED -> {
@@ -173,7 +175,7 @@ final class Timeline {
             }
             default -> {}
         }
-        addItem(entry, text, event.clientWait());
+        addItem(entry, suffix, event.clientWait());
     }
 
     private boolean isOtherSideOfLastMove(LogEntry entry) {
@@ -202,7 +204,7 @@ final class Timeline {
             // The writer could not know whether the others were down. Their entries have since shown that they ran.
             addItem(entry, entry.host() + " is cut off from the other hosts", Duration.ZERO);
         } else if (isFirstReport && !isArtifactOfIsolation(entry)) {
-            addItem(entry, entry.event().text(), Duration.ZERO);
+            addItem(entry, /* suffix= */ "", Duration.ZERO);
         }
     }
 
@@ -231,17 +233,16 @@ final class Timeline {
 
     /** Shows the end of a problem. The two entries may come from hosts whose wall clocks differ. */
     private void addEndWithDuration(LogEntry start, LogEntry end) {
-        LocalEvent event = end.event();
         Duration duration = Duration.between(wallTimeOf(start), wallTimeOf(end));
         long logicalMillis = end.eventTime() - start.eventTime();
         boolean clocksDisagree =
                 duration.isNegative() || Math.abs(logicalMillis - duration.toMillis()) > CLOCK_TOLERANCE_MILLIS;
         if (clocksDisagree) {
-            addItem(end, event.text(), Duration.ZERO);
+            addItem(end, /* suffix= */ "", Duration.ZERO);
         } else if (endsOutage(end)) {
-            addItem(end, event.text() + "; clients waited up to " + TextFormat.duration(duration), duration);
+            addItem(end, "; clients waited up to " + TextFormat.duration(duration), duration);
         } else {
-            addItem(end, event.text() + ", after " + TextFormat.duration(duration), Duration.ZERO);
+            addItem(end, ", after " + TextFormat.duration(duration), Duration.ZERO);
         }
     }
 

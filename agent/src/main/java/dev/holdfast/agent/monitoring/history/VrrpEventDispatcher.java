@@ -17,11 +17,11 @@ import dev.holdfast.vrrp.fsm.VrrpState;
 import dev.holdfast.vrrp.net.IpAddress;
 import dev.holdfast.vrrp.wire.RejectReason;
 import java.time.Duration;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Consumer;
-import java.util.stream.Collectors;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -106,16 +106,15 @@ public final class VrrpEventDispatcher implements EngineListener {
                 System.nanoTime()));
     }
 
-    private String describeFailingTrackers(String instance, TransitionReason reason) {
+    private List<String> describeFailingTrackers(String instance, TransitionReason reason) {
         if (ServiceRouters.isServiceRouter(instance) && reason == TransitionReason.TRACKER_FAILED) {
-            return "its service is not ready there";
+            return List.of("its service is not ready there");
         }
         return trackers.effectsOn(instance).stream()
                 .filter(VrrpEventDispatcher::isFailing)
                 .map(TrackerEffect::tracker)
-                .map(tracker -> "the check " + tracker.name() + " fails"
-                        + TextFormat.parenthesized(tracker.detail().orElse("")))
-                .collect(Collectors.joining("; "));
+                .map(tracker -> "the check " + tracker.name() + " fails" + TextFormat.parenthesized(tracker.detail()))
+                .toList();
     }
 
     /** Returns whether the health check causes a FAULT, lowers the priority, or fails to add its positive weight. */

@@ -32,7 +32,11 @@ final class AddressMeters extends SnapshotMeters<AgentStatus> {
 
     private static Stream<Row> rows(AgentStatus status, ToLongFunction<ServiceAddress> value) {
         return status.serviceAddresses().stream()
-                .map(address ->
-                        row(value.applyAsLong(address), "address", address.address(), "service", address.service()));
+                .map(address -> row(
+                        value.applyAsLong(address),
+                        "address",
+                        address.address(),
+                        "service",
+                        address.service().orElse("")));
     }
 }

@@ -106,8 +106,7 @@ public final class ClusterStatusText {
             return agent.error().orElse("");
         }
         if (!agent.isResponding()) {
-            return agent.describeDowntime(clock.instant())
-                    + TextFormat.parenthesized(agent.error().orElse(""));
+            return agent.describeDowntime(clock.instant()) + TextFormat.parenthesized(agent.error());
         }
         return agent.instances().stream()
                 .map(InstanceReport::state)

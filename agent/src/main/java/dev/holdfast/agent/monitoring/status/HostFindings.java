@@ -183,8 +183,7 @@ public final class HostFindings {
         String cause = vrrp.faults().isEmpty() ? vrrp.reason().text() : String.join("; ", vrrp.faults());
         String details = trackers.stream()
                 .filter(TrackerEffect::fault)
-                .map(effect -> effect.tracker().detail().orElse(""))
-                .filter(detail -> !detail.isEmpty())
+                .flatMap(effect -> effect.tracker().detail().stream())
                 .collect(Collectors.joining("; "));
         String text = name + " can't hold " + summarize(vrrp.spec().addresses()) + " on " + status.node() + ": " + cause
                 + TextFormat.parenthesized(details);

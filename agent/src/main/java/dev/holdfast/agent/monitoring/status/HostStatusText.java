@@ -72,7 +72,7 @@ public final class HostStatusText {
     private static List<String> serviceAddressRow(ServiceAddress address) {
         return List.of(
                 address.address(),
-                address.service().isEmpty() ? EMPTY_CELL : address.service(),
+                address.service().orElse(EMPTY_CELL),
                 joinCell(" and ", address.holders()),
                 joinCell(", ", address.ready()));
     }
@@ -118,7 +118,7 @@ public final class HostStatusText {
         text.append(lineIfPresent("  adverts refused since the start, by reason: ", counts(adverts.rejected())));
         for (InstanceReport.Tracker tracker : instance.trackers()) {
             text.append("  " + tracker.kind().label() + " " + tracker.name() + ": " + tracker.state()
-                    + TextFormat.parenthesized(tracker.detail().orElse("")) + "\n");
+                    + TextFormat.parenthesized(tracker.detail()) + "\n");
         }
         return text.toString();
     }

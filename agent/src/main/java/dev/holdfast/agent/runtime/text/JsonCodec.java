@@ -25,6 +25,7 @@ import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import com.fasterxml.jackson.databind.node.TextNode;
 import com.fasterxml.jackson.datatype.jdk8.Jdk8Module;
+import dev.holdfast.swarm.core.address.ServiceAddress;
 import dev.holdfast.swarm.core.finding.Finding;
 import dev.holdfast.swarm.core.finding.FindingCode;
 import dev.holdfast.swarm.core.reason.LabelledEnum;
@@ -55,6 +56,7 @@ public final class JsonCodec {
             .disable(MapperFeature.AUTO_DETECT_IS_GETTERS)
             .enable(SerializationFeature.ORDER_MAP_ENTRIES_BY_KEYS)
             .addModule(new Jdk8Module())
+            .addMixIn(ServiceAddress.class, ServiceAddressJson.class)
             .addModule(convert(Instant.class, String.class, Instant::toString, JsonCodec::parseInstant))
             .addModule(convert(Duration.class, Long.class, Duration::toMillis, Duration::ofMillis))
             .addModule(convert(Finding.class, Problem.class, Problem::of, Problem::finding))
@@ -149,6 +151,12 @@ public final class JsonCodec {
                 });
     }
 
+    /** The JSON annotations of {@link ServiceAddress}, whose module does not depend on Jackson. */
+    interface ServiceAddressJson {
+        @AbsentAsEmptyString
+        Optional<String> service();
+    }
+
     /** The JSON form of a {@link Finding}, as documented for users. */
     record Problem(
             String code,
@@ -157,7 +165,7 @@ public final class JsonCodec {
             String subject,
             String text,
             String remedy,
-            String host,
+            @AbsentAsEmptyString Optional<String> host,
             boolean remote,
             List<Finding> effects) {
         static Problem of(Finding finding) {
@@ -168,20 +176,14 @@ public final class JsonCodec {
                     finding.subject(),
                     finding.text(),
                     String.join("\n", finding.remedy()),
-                    finding.host().orElse(""),
+                    finding.host(),
                     finding.remote(),
                     finding.effects());
         }
 
         Finding finding() {
             return new Finding(
-                    FindingCode.fromLabel(code),
-                    subject,
-                    text,
-                    remedy.lines().toList(),
-                    Optional.of(host).filter(name -> !name.isEmpty()),
-                    remote,
-                    effects);
+                    FindingCode.fromLabel(code), subject, text, remedy.lines().toList(), host, remote, effects);
         }
     }
 

@@ -92,6 +92,10 @@ public final class TextFormat {
         return text.isEmpty() ? "" : " (" + text + ")";
     }
 
+    public static String parenthesized(Optional<String> text) {
+        return parenthesized(text.orElse(""));
+    }
+
     /** Lists the counts that are above zero, for example "sent 3, lost 1". */
     public static String counts(Map<String, Long> counts) {
         return counts.entrySet().stream()

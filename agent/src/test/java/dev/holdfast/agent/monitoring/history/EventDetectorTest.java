@@ -517,7 +517,7 @@ class EventDetectorTest {
     }
 
     private void addToJournal(int id, Operation operation, Result result) {
-        Plan.Act plan = new Plan.Act(operation, Reason.QUORUM_LOST, "");
+        Plan.Act plan = new Plan.Act(operation, Reason.QUORUM_LOST);
         world = world.update(new Observation.ActionRecorded(
                 ActionHistory.Entry.begin(id, plan, now).end(result, "", now)));
     }
@@ -533,8 +533,7 @@ class EventDetectorTest {
                 .filter(host -> !conditions.contains(new Unreachable(host)))
                 .forEach(host ->
                         lastReports.put(host, KnownPeers.Peer.of(AgentReportFactory.withoutSwarm(host, false), now)));
-        Plan plan =
-                conditions.contains(Fault.HEAL_REFUSED) ? new Plan.Refuse(Reason.DATA_AT_RISK, "") : Plan.nothingToDo();
+        Plan plan = conditions.contains(Fault.HEAL_REFUSED) ? new Plan.Refuse(Reason.DATA_AT_RISK) : Plan.nothingToDo();
         List<Finding> findings = select(Problem.class, conditions).stream()
                 .map(problem -> new Finding(problem.code(), "subject", "text", "").asLocal("a"))
                 .toList();

@@ -57,7 +57,7 @@ class EventLogFormatTest {
                             phase,
                             Event.Kind.ADDRESS_MOVED,
                             "address/10.0.0.70",
-                            "a sentence",
+                            Optional.of("a sentence"),
                             age,
                             clientWait,
                             Optional.empty()));

@@ -70,7 +70,7 @@ public final class SimulatedHistory {
                 LocalEvent.Phase.ONE_OFF,
                 Event.Kind.ADDRESS_MOVED,
                 "address",
-                self + " takes over",
+                Optional.of(self + " takes over"),
                 Duration.ZERO,
                 Duration.ofMillis(3_600),
                 Optional.empty()));

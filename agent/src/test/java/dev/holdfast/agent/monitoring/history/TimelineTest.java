@@ -83,7 +83,7 @@ class TimelineTest {
         start("error", "a");
         start(lossOf("a"), "b");
         // Removing a host from the cluster ends its loss with a hidden event.
-        append("b", LocalEvent.Phase.END, lossOf("a"), LocalEvent.HIDDEN);
+        append("b", LocalEvent.Phase.END, lossOf("a"), /* text= */ null);
         start("error", "b");
 
         assertHistory("a: error starts", "b: host/a starts", "b: error starts");
@@ -166,7 +166,7 @@ class TimelineTest {
     }
 
     private void append(String host, LocalEvent.Phase phase, String key, String text) {
-        LocalEvent event = new LocalEvent(phase, Event.Kind.ERROR, key, text, Duration.ZERO);
+        LocalEvent event = new LocalEvent(phase, Event.Kind.ERROR, key, Optional.ofNullable(text), Duration.ZERO);
         log.add(entry(host, log.size() * ENTRY_SPACING_MILLIS, event));
     }
 
@@ -175,13 +175,13 @@ class TimelineTest {
     }
 
     private void takeOnB(TransitionReason reason) {
-        moveEvents("b", "a", /* taken= */ true, reason, "").forEach(event -> log.add(entry("b", 100, event)));
+        moveEvents("b", "a", /* taken= */ true, reason, List.of()).forEach(event -> log.add(entry("b", 100, event)));
     }
 
     /** Logs a release that happens at the given time. As in production, it is written three seconds later. */
     private void releaseOnA(TransitionReason reason, Duration at, String... failingChecks) {
         Duration delay = Duration.ofSeconds(3);
-        moveEvents("a", "b", /* taken= */ false, reason, String.join("; ", failingChecks))
+        moveEvents("a", "b", /* taken= */ false, reason, List.of(failingChecks))
                 .forEach(event -> log.add(entry("a", at.plus(delay).toMillis(), event.backdatedBy(delay))));
     }
 
@@ -190,7 +190,7 @@ class TimelineTest {
     }
 
     private static List<LocalEvent> moveEvents(
-            String self, String peer, boolean taken, TransitionReason reason, String failing) {
+            String self, String peer, boolean taken, TransitionReason reason, List<String> failing) {
         IpAddress peerAddress = IpAddress.parse("10.0.0.1");
         AddressMove move = new AddressMove(
                 List.of(VipAddress.parse("10.0.0.70/24")),

@@ -123,7 +123,8 @@ final class SampleReports {
         return new VrrpReport(
                 List.of(instance()),
                 List.of(new VrrpReport.SyncGroup("G1", VrrpState.MASTER, TIME, List.of("VI_1"), HOOKS)),
-                List.of(new ServiceAddress("10.0.0.53", "dns", List.of("cube01"), List.of("cube01", "cube02"))),
+                List.of(new ServiceAddress(
+                        "10.0.0.53", Optional.of("dns"), List.of("cube01"), List.of("cube01", "cube02"))),
                 Optional.of(TIME),
                 Map.of("eth1", Map.of("unknown_vrid", 6L)));
     }

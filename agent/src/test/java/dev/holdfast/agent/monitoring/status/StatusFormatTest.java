@@ -5,8 +5,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.holdfast.agent.api.commands.ControlCommands;
 import dev.holdfast.agent.monitoring.history.Event;
 import dev.holdfast.agent.runtime.text.JsonCodec;
+import dev.holdfast.swarm.core.address.ServiceAddress;
 import java.io.IOException;
 import java.util.List;
+import java.util.Optional;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -49,5 +51,15 @@ class StatusFormatTest {
                 .map(kind -> new Event(SampleReports.TIME, kind, "host/cube02", "cube01", "a sentence"))
                 .toList();
         return new ControlCommands.HistoryResponse(events, List.of(SampleReports.problem()));
+    }
+
+    @Test
+    void writesAnAbsentServiceAsEmptyString() throws IOException {
+        ServiceAddress unclaimed =
+                new ServiceAddress("10.0.0.80", /* service= */ Optional.empty(), List.of(), List.of());
+        String json = JsonCodec.write(unclaimed);
+
+        assertThat(json).contains("\"service\":\"\"");
+        assertThat(JsonCodec.read(json, ServiceAddress.class)).isEqualTo(unclaimed);
     }
 }

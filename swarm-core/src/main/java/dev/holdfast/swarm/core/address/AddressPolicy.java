@@ -84,7 +84,7 @@ public final class AddressPolicy {
 
     /** Returns whether the agent has registered its name and its VRRP routers, which it does shortly after it starts. */
     private static boolean isAgentRegistered(World world) {
-        return !world.addressTracking().agentName().isEmpty();
+        return world.addressTracking().agentName().isPresent();
     }
 
     /** Returns the queries whose results {@link #evaluate} depends on. */

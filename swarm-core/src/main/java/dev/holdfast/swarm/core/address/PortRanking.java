@@ -110,10 +110,12 @@ final class PortRanking {
     /** Builds the probe of the peers that follow this host in alphabetical order, wrapping around at the end. */
     private static Query.ProbePublishedPorts probeQuery(World world, Map<String, AddressReport> peers) {
         AddressTracking addressState = world.addressTracking();
+        // AddressPolicy requests no probes before the agent has registered its name.
+        String localName = addressState.agentName().orElseThrow();
         return new Query.ProbePublishedPorts(peers.entrySet().stream()
                 .filter(peer -> !peer.getValue().routers().isEmpty())
                 // The peers are sorted by name. This stable sort moves those before this host to the end.
-                .sorted(Comparator.comparing(peer -> peer.getKey().compareTo(addressState.agentName()) < 0))
+                .sorted(Comparator.comparing(peer -> peer.getKey().compareTo(localName) < 0))
                 .limit(PROBERS_PER_HOST)
                 .flatMap(peer ->
                         targets(peer.getValue(), addressState.expectedPorts().orElse(List.of())))

@@ -6,6 +6,7 @@ import dev.holdfast.swarm.core.peer.AddressReport.Claim;
 import dev.holdfast.swarm.core.peer.AddressReport.ElectionRole;
 import dev.holdfast.swarm.core.peer.AddressReport.Kind;
 import dev.holdfast.swarm.core.peer.AddressReport.Router;
+import dev.holdfast.swarm.core.world.AddressTracking;
 import dev.holdfast.swarm.core.world.World;
 import java.util.List;
 import java.util.Map;
@@ -18,11 +19,11 @@ import java.util.stream.Stream;
  * findings and the metrics read this record, and {@code holdfast status --json} prints it as it is.
  *
  * @param address the virtual IP address
- * @param service the service that owns the address; the empty string if no container claims the address
+ * @param service the service that owns the address; empty if no container claims the address
  * @param holders the names of the hosts that currently hold the address
  * @param ready the names of the hosts that have a ready container of the service
  */
-public record ServiceAddress(String address, String service, List<String> holders, List<String> ready) {
+public record ServiceAddress(String address, Optional<String> service, List<String> holders, List<String> ready) {
     /** Returns the status of every claimable address, based on the reports of this host and its reachable peers. */
     public static List<ServiceAddress> listAll(World world) {
         Map<String, AddressReport> reports = reportsByHost(world);
@@ -31,7 +32,7 @@ public record ServiceAddress(String address, String service, List<String> holder
                 .map(Router::address)
                 .map(address -> new ServiceAddress(
                         address,
-                        findOwner(world, address).orElse(""),
+                        findOwner(world, address),
                         hostsMatching(reports, host -> host.roleFor(address) == ElectionRole.HOLDER),
                         hostsMatching(reports, host -> host.claimStateFor(address) == Claimant.State.READY)))
                 .toList();
@@ -50,7 +51,8 @@ public record ServiceAddress(String address, String service, List<String> holder
 
     private static Map<String, AddressReport> reportsByHost(World world) {
         Map<String, AddressReport> reports = AddressPolicy.peerReports(world);
-        reports.put(world.addressTracking().agentName(), world.addressTracking().report());
+        AddressTracking local = world.addressTracking();
+        local.agentName().ifPresent(name -> reports.put(name, local.report()));
         return reports;
     }
 

@@ -28,7 +28,7 @@ public record DockerReplies(ApiReply<SwarmInfo> info, ApiReply<List<SwarmNode>> 
             boolean controlAvailable,
             Optional<String> nodeId,
             Optional<String> nodeAddress,
-            String error,
+            Optional<String> error,
             List<Manager> remoteManagers,
             Optional<ClusterFacts> cluster) {}
 }

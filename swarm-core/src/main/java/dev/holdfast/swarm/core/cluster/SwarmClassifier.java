@@ -102,7 +102,9 @@ public final class SwarmClassifier {
             // A node whose Raft failed to start also reports "no leader", but a force would not repair it.
             case ApiReply.Refused<List<SwarmNode>>(int _, String message)
             when state == LocalNodeState.ERROR ->
-                snapshot(SwarmState.BROKEN, "the node reports an error: " + info.error() + "; " + message);
+                snapshot(
+                        SwarmState.BROKEN,
+                        "the node reports an error: " + info.error().orElse("") + "; " + message);
             case ApiReply.Refused<List<SwarmNode>>(int status, String message) ->
                 snapshot(classifyError(status, message), message);
             case ApiReply.Failed<List<SwarmNode>>(ConnectionFault fault, String detail) ->
@@ -113,7 +115,7 @@ public final class SwarmClassifier {
                         snapshot(SwarmState.ELECTING, "no certain answer from the control plane: " + detail);
                 };
             case ApiReply.NotSent<List<SwarmNode>> _ ->
-                snapshot(SwarmState.ELECTING, "no certain answer from the control plane: " + info.error());
+                snapshotWithError(SwarmState.ELECTING, "no certain answer from the control plane");
         };
     }
 
@@ -150,7 +152,7 @@ public final class SwarmClassifier {
 
     /** Creates a snapshot whose detail ends with Docker's error message, if there is one. */
     private SwarmSnapshot snapshotWithError(SwarmState state, String detail) {
-        return snapshot(state, info.error().isEmpty() ? detail : detail + ": " + info.error());
+        return snapshot(state, info.error().map(error -> detail + ": " + error).orElse(detail));
     }
 
     private SwarmSnapshot snapshot(SwarmState state, String detail) {
@@ -209,8 +211,8 @@ public final class SwarmClassifier {
      * itself, as returning managers often do, that state remains until the daemon restarts.
      */
     private boolean isErrorStateStale() {
-        boolean onlyControlPlaneCallFailed =
-                info.controlAvailable() && info.error().startsWith("rpc error");
+        boolean onlyControlPlaneCallFailed = info.controlAvailable()
+                && info.error().filter(error -> error.startsWith("rpc error")).isPresent();
         return reportedState == LocalNodeState.ERROR
                 && info.nodeId().isPresent()
                 && (info.error().isEmpty() || onlyControlPlaneCallFailed);

@@ -41,9 +41,11 @@ public final class AddressFindings {
         Set<String> allowed = addresses.stream().map(ServiceAddress::address).collect(Collectors.toSet());
         AddressTracking local = world.addressTracking();
         Stream<Finding> addressFindings = addresses.stream().flatMap(address -> checkAddress(address, world));
-        Stream<Finding> routerFindings = local.routers().stream().flatMap(router -> checkRouter(router, world));
-        Stream<Finding> containerFindings =
-                local.containers().stream().flatMap(container -> checkContainer(container, allowed, local.agentName()));
+        Stream<Finding> routerFindings = local.agentName().stream()
+                .flatMap(host -> local.routers().stream().flatMap(router -> checkRouter(router, host, world)));
+        Stream<Finding> containerFindings = local.agentName().stream()
+                .flatMap(host ->
+                        local.containers().stream().flatMap(container -> checkContainer(container, allowed, host)));
         Stream<Finding> serviceFindings = services(world).flatMap(service -> checkService(service, allowed));
         return Stream.of(addressFindings, routerFindings, containerFindings, serviceFindings)
                 .flatMap(Function.identity())
@@ -85,7 +87,7 @@ public final class AddressFindings {
             findings.add(new Finding(
                     FindingCode.HEALTH_CHECK_FAILS,
                     address,
-                    "The health check of " + status.service() + " fails on every host. " + address
+                    "The health check of " + status.service().orElse("its service") + " fails on every host. " + address
                             + " stays on a host where it runs, but clients may get no answer.",
                     List.of("docker inspect --format '{{json .State.Health}}' CONTAINER   # shows why it fails")));
         } else if (noContainerCanServe && !agentJustStarted) {
@@ -102,9 +104,9 @@ public final class AddressFindings {
     }
 
     /** Checks this host's VRRP instance for one address: whether it can run, and whether this host's ports answer. */
-    private static Stream<Finding> checkRouter(Router router, World world) {
+    private static Stream<Finding> checkRouter(Router router, String host, World world) {
         AddressTracking local = world.addressTracking();
-        String host = local.agentName();
+
         if (router.kind() == Kind.UNUSABLE) {
             return Stream.of(new Finding(
                     FindingCode.ADDRESS_UNUSABLE,

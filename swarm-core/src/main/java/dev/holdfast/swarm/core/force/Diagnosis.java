@@ -22,7 +22,7 @@ import java.util.Optional;
  * @param detail text to append to the reason; may be empty
  * @param steps the commands, in order; a {@code #} comment explains a command or names the host to run it on
  */
-public record Diagnosis(Reason reason, String detail, List<String> steps) {
+public record Diagnosis(Reason reason, Optional<String> detail, List<String> steps) {
     private static final String STOP_DOCKER = "systemctl stop docker.socket docker";
     private static final String START_DOCKER = "systemctl start docker";
     private static final String RESTART_DOCKER = "systemctl restart docker";
@@ -55,19 +55,21 @@ public record Diagnosis(Reason reason, String detail, List<String> steps) {
 
     /** Returns the description of the problem, without the steps. */
     public String text() {
-        return detail.isEmpty() ? reason.text() : reason.text() + " (" + detail + ")";
+        return reason.explain(detail);
     }
 
     private static Optional<Diagnosis> diagnoseBrokenNode(SwarmSnapshot snapshot, NodeFacts facts) {
         if (snapshot.hasFault(DockerFault.CERTIFICATE_EXPIRED)) {
-            return Optional.of(new Diagnosis(Reason.CERTIFICATE_EXPIRED, "", renewCertificateSteps(facts)));
+            return Optional.of(
+                    new Diagnosis(Reason.CERTIFICATE_EXPIRED, Optional.empty(), renewCertificateSteps(facts)));
         }
         if (snapshot.hasFault(DockerFault.CLOCK_WRONG)) {
             List<String> steps = List.of("timedatectl set-ntp true   # or set it by hand: date --set", RESTART_DOCKER);
-            return Optional.of(new Diagnosis(Reason.CLOCK_WRONG, "", steps));
+            return Optional.of(new Diagnosis(Reason.CLOCK_WRONG, Optional.empty(), steps));
         }
         if (snapshot.hasFault(DockerFault.RAFT_STATE_DAMAGED)) {
-            return Optional.of(new Diagnosis(Reason.RAFT_STATE_DAMAGED, "", replaceRaftStateSteps(facts)));
+            return Optional.of(
+                    new Diagnosis(Reason.RAFT_STATE_DAMAGED, Optional.empty(), replaceRaftStateSteps(facts)));
         }
         // A firewall can cause such an error too, so it counts only if the address has really changed.
         boolean isAddressFault =
@@ -87,7 +89,7 @@ public record Diagnosis(Reason reason, String detail, List<String> steps) {
         return facts.addressChange()
                 .map(change -> new Diagnosis(
                         Reason.ADDRESS_CHANGED,
-                        change.describe(),
+                        Optional.of(change.describe()),
                         rejoinAsWorkerSteps(facts, snapshot.nodeId().orElse("NODE"))));
     }
 
@@ -108,20 +110,20 @@ public record Diagnosis(Reason reason, String detail, List<String> steps) {
     }
 
     private static Diagnosis dockerStuck() {
-        return new Diagnosis(Reason.DOCKER_STUCK, "", List.of(RESTART_DOCKER));
+        return new Diagnosis(Reason.DOCKER_STUCK, Optional.empty(), List.of(RESTART_DOCKER));
     }
 
     private static Diagnosis liveRestoreEnabled() {
         return new Diagnosis(
                 Reason.LIVE_RESTORE,
-                "",
+                Optional.empty(),
                 List.of("$EDITOR /etc/docker/daemon.json   # set \"live-restore\": false", "systemctl reload docker"));
     }
 
     private static Diagnosis diskFull(NodeFacts facts) {
         return new Diagnosis(
                 Reason.DISK_FULL,
-                "",
+                Optional.empty(),
                 List.of("du -xsh " + facts.dataFolder()
                         + "/*   # then free at least 64 MB; container logs are the usual cause"));
     }
@@ -204,7 +206,7 @@ public record Diagnosis(Reason reason, String detail, List<String> steps) {
     private static Diagnosis raftStateOutdated(NodeFacts facts) {
         return new Diagnosis(
                 Reason.RAFT_STATE_FROM_BACKUP,
-                facts.missingRaftEntries() + " changes are missing",
+                Optional.of(facts.missingRaftEntries() + " changes are missing"),
                 List.of(
                         START_DOCKER + "   # on " + Manager.displayNames(facts.otherManagers())
                                 + ": each of them may have what is missing here",
@@ -215,7 +217,7 @@ public record Diagnosis(Reason reason, String detail, List<String> steps) {
         List<String> steps = facts.agentWithLeader().isPresent()
                 ? rejoinSteps(facts, LEAVE_SWARM)
                 : restoreAddressSteps(change, facts);
-        return new Diagnosis(Reason.ADDRESS_CHANGED, change.describe(), steps);
+        return new Diagnosis(Reason.ADDRESS_CHANGED, Optional.of(change.describe()), steps);
     }
 
     private static List<String> restoreAddressSteps(LocalFacts.AddressChange change, NodeFacts facts) {

@@ -22,6 +22,6 @@ final class HostIsMaster implements OverridableCondition {
         if (HealerSelection.responsibleSince(world).isPresent()) {
             return Optional.empty();
         }
-        return Optional.of(new Plan.Nothing(Reason.NOT_MASTER, ""));
+        return Optional.of(new Plan.Nothing(Reason.NOT_MASTER));
     }
 }

@@ -23,7 +23,7 @@ final class LeaderLost implements ForceCondition {
     public Optional<Plan> findObjection(World world) {
         Optional<SwarmSnapshot> snapshot = world.docker().snapshot();
         if (snapshot.isEmpty()) {
-            return Optional.of(new Plan.Wait(Reason.AWAITING_FIRST_POLL, "", world.now()));
+            return Optional.of(new Plan.Wait(Reason.AWAITING_FIRST_POLL, world.now()));
         }
         return checkState(snapshot.get());
     }

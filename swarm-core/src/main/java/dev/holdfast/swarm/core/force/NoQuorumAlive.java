@@ -53,7 +53,7 @@ final class NoQuorumAlive implements ForceCondition {
 
         List<Manager> others = world.membership().others();
         if (others.isEmpty()) {
-            return Optional.of(new Plan.Refuse(Reason.MANAGERS_UNKNOWN, ""));
+            return Optional.of(new Plan.Refuse(Reason.MANAGERS_UNKNOWN));
         }
         List<Manager> unprobed = others.stream()
                 .filter(manager -> ManagerProbes.livenessOf(manager, world) == ManagerProbes.Liveness.NOT_ASKED)

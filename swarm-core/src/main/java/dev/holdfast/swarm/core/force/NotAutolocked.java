@@ -25,6 +25,6 @@ final class NotAutolocked implements ForceCondition {
         boolean autolocked = world.cluster()
                 .map(ClusterFacts::autolock)
                 .orElseGet(() -> LocalFacts.of(world).keyEncrypted());
-        return autolocked ? Optional.of(new Plan.Refuse(Reason.AUTOLOCK, "")) : Optional.empty();
+        return autolocked ? Optional.of(new Plan.Refuse(Reason.AUTOLOCK)) : Optional.empty();
     }
 }

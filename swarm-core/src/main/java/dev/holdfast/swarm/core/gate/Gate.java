@@ -239,7 +239,7 @@ public record Gate(List<Check> checks, BiFunction<Rule, World, Plan> ruleEvaluat
         if (staleQueries(proposal, rule, world).isEmpty()) {
             return Optional.empty();
         }
-        return Optional.of(new Plan.Wait(Reason.STALE_EVIDENCE, "", world.now()));
+        return Optional.of(new Plan.Wait(Reason.STALE_EVIDENCE, world.now()));
     }
 
     private static Optional<Plan> checkPolicy(Plan.Act proposal, World world) {
@@ -346,7 +346,7 @@ public record Gate(List<Check> checks, BiFunction<Rule, World, Plan> ruleEvaluat
         if (consentQuery.isEmpty()) {
             return Optional.empty();
         }
-        Optional<Plan> waitForReply = Optional.of(new Plan.Wait(Reason.STALE_EVIDENCE, "", world.now()));
+        Optional<Plan> waitForReply = Optional.of(new Plan.Wait(Reason.STALE_EVIDENCE, world.now()));
         return world.result(consentQuery.get()).orElse(waitForReply);
     }
 }

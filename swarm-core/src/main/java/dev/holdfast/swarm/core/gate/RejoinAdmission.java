@@ -29,7 +29,11 @@ public sealed interface RejoinAdmission {
     record Granted(boolean asManager, List<Endpoint> managers) implements RejoinAdmission {}
 
     /** The host may not join. With {@link Reason#CHANGE_UNDER_WAY}, it should retry shortly. */
-    record Refused(Reason reason, String detail) implements RejoinAdmission {}
+    record Refused(Reason reason, Optional<String> detail) implements RejoinAdmission {
+        public Refused(Reason reason, String detail) {
+            this(reason, Optional.of(detail));
+        }
+    }
 
     /** Returns whether a recent poll showed a leader, so that this agent's view of the cluster is authoritative. */
     static boolean hasFreshLeaderView(World world) {
@@ -43,7 +47,7 @@ public sealed interface RejoinAdmission {
     /** Decides on the request of the host whose former node has the given id. */
     static RejoinAdmission decide(World world, String nodeId) {
         if (!hasFreshLeaderView(world)) {
-            return new Refused(Reason.NO_LEADER, "");
+            return new Refused(Reason.NO_LEADER, Optional.empty());
         }
         if (!Readmission.mayRejoin(world, nodeId)) {
             return new Refused(Reason.NOT_READMITTED, "that node has not dropped out");

@@ -15,15 +15,21 @@ import java.util.Set;
  */
 public sealed interface PeerReply {
 
-    /** Creates a refusal. An empty detail defaults to the reason's text. */
-    static PeerReply refused(Reason reason, String detail) {
-        return new Refused(reason.label(), detail.isEmpty() ? reason.text() : detail);
+    /** Creates a refusal whose detail is the reason's text. */
+    static PeerReply refused(Reason reason) {
+        return refused(reason, Optional.empty());
+    }
+
+    /** Creates a refusal. An absent detail defaults to the reason's text. */
+    static PeerReply refused(Reason reason, Optional<String> detail) {
+        return new Refused(reason.label(), detail.orElse(reason.text()));
     }
 
     /** Describes the failure, for a caller that did not get the reply type that it expected. */
     default String describeFailure() {
         return switch (this) {
-            case Refused(String reason, String detail) -> reason + (detail.isEmpty() ? "" : ", " + detail);
+            case Refused(String reason, Optional<String> detail) ->
+                detail.map(text -> reason + ", " + text).orElse(reason);
             case NoAnswer(String detail) -> "no answer, " + detail;
             default -> "unexpected answer";
         };
@@ -35,7 +41,11 @@ public sealed interface PeerReply {
     record Done(String detail) implements PeerReply {}
 
     /** The peer has refused the request. The reason is a machine-readable label, and the detail is for operators. */
-    record Refused(String reason, String detail) implements PeerReply {}
+    record Refused(String reason, Optional<String> detail) implements PeerReply {
+        public Refused(String reason, String detail) {
+            this(reason, Optional.of(detail));
+        }
+    }
 
     /** No valid reply arrived. The caller creates this value locally; it is never sent. */
     record NoAnswer(String detail) implements PeerReply {}

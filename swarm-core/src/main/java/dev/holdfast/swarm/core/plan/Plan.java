@@ -2,6 +2,7 @@ package dev.holdfast.swarm.core.plan;
 
 import dev.holdfast.swarm.core.reason.Reason;
 import dev.holdfast.swarm.core.time.Timestamp;
+import java.util.Optional;
 import java.util.stream.Stream;
 
 /**
@@ -13,7 +14,7 @@ public sealed interface Plan {
 
     /** Returns the plan of a rule that finds nothing wrong. */
     static Plan nothingToDo() {
-        return new Nothing(Reason.NOTHING_TO_REPAIR, "");
+        return new Nothing(Reason.NOTHING_TO_REPAIR);
     }
 
     /** Returns the refusal that stands in for a rule that threw an exception. */
@@ -25,8 +26,8 @@ public sealed interface Plan {
 
     Reason reason();
 
-    /** Returns text that supplements the reason, for display only. It may be empty. */
-    String detail();
+    /** Returns text that supplements the reason, for display only.  */
+    Optional<String> detail();
 
     /** Returns the label of the plan's kind for logs and the status, such as {@code wait} or {@code would-force}. */
     default String kind() {
@@ -45,7 +46,7 @@ public sealed interface Plan {
 
     /** Returns the reason's text, followed by the detail in parentheses. */
     default String explanation() {
-        return detail().isEmpty() ? reason().text() : reason().text() + " (" + detail() + ")";
+        return reason().explain(detail());
     }
 
     /** Returns the explanation, followed by the reason's label in brackets. */
@@ -59,20 +60,51 @@ public sealed interface Plan {
     }
 
     /** Nothing is wrong, or this host is not responsible. */
-    record Nothing(Reason reason, String detail) implements Plan {}
+    record Nothing(Reason reason, Optional<String> detail) implements Plan {
+        public Nothing(Reason reason) {
+            this(reason, Optional.empty());
+        }
+
+        public Nothing(Reason reason, String detail) {
+            this(reason, Optional.of(detail));
+        }
+    }
 
     /**
      * It is too early to act, or the situation is expected to resolve itself.
      *
      * @param until the earliest time at which another plan is possible
      */
-    record Wait(Reason reason, String detail, Timestamp until) implements Plan {}
+    record Wait(Reason reason, Optional<String> detail, Timestamp until) implements Plan {
+        public Wait(Reason reason, Timestamp until) {
+            this(reason, Optional.empty(), until);
+        }
+
+        public Wait(Reason reason, String detail, Timestamp until) {
+            this(reason, Optional.of(detail), until);
+        }
+    }
 
     /** Something is wrong, but acting would be unsafe or is not allowed. */
-    record Refuse(Reason reason, String detail) implements Plan {}
+    record Refuse(Reason reason, Optional<String> detail) implements Plan {
+        public Refuse(Reason reason) {
+            this(reason, Optional.empty());
+        }
+
+        public Refuse(Reason reason, String detail) {
+            this(reason, Optional.of(detail));
+        }
+    }
 
     /** An operation to execute. A rule returns it as a proposal; once the gate returns it, it may run. */
-    record Act(Operation operation, Reason reason, String detail) implements Plan {
+    record Act(Operation operation, Reason reason, Optional<String> detail) implements Plan {
+        public Act(Operation operation, Reason reason) {
+            this(operation, reason, Optional.empty());
+        }
+
+        public Act(Operation operation, Reason reason, String detail) {
+            this(operation, reason, Optional.of(detail));
+        }
 
         public Action action() {
             return operation.action();
@@ -97,7 +129,7 @@ public sealed interface Plan {
         }
 
         @Override
-        public String detail() {
+        public Optional<String> detail() {
             return act.detail();
         }
 

@@ -2,6 +2,7 @@ package dev.holdfast.swarm.core.reason;
 
 import dev.holdfast.swarm.core.cluster.ConnectionFault;
 import dev.holdfast.swarm.core.config.HealMode;
+import java.util.Optional;
 
 /**
  * Why the healer acts, waits or refuses to act. The {@linkplain #label label} identifies the reason in the
@@ -232,5 +233,10 @@ public enum Reason implements LabelledEnum {
     /** Returns the explanation for users. */
     public String text() {
         return text;
+    }
+
+    /** Returns the {@link #text}, followed by the detail in parentheses. */
+    public String explain(Optional<String> detail) {
+        return detail.map(more -> text + " (" + more + ")").orElse(text);
     }
 }

@@ -165,16 +165,16 @@ public final class DrainRequests {
     public static PeerReply reply(String agent, World world) {
         SwarmNode node = findCutOffNode(agent, world).orElse(null);
         if (node == null) {
-            return PeerReply.refused(Reason.NOTHING_TO_REPAIR, "");
+            return PeerReply.refused(Reason.NOTHING_TO_REPAIR);
         }
         if (!isDrained(node)) {
             return findDrainBlocker(node, world)
                     .map(plan -> PeerReply.refused(plan.reason(), plan.detail()))
-                    .orElseGet(() -> PeerReply.refused(Reason.OLD_TASKS_RUN, ""));
+                    .orElseGet(() -> PeerReply.refused(Reason.OLD_TASKS_RUN));
         }
         // A node that is not ready cannot report the end of its tasks, so there is nothing to wait for.
         boolean tasksStillRun = node.isReady()
                 && ActivateNodeRule.mayRunOldTasks(node, world.workload().orElseThrow(), world);
-        return tasksStillRun ? PeerReply.refused(Reason.OLD_TASKS_RUN, "") : new PeerReply.Done("");
+        return tasksStillRun ? PeerReply.refused(Reason.OLD_TASKS_RUN) : new PeerReply.Done("");
     }
 }

@@ -107,14 +107,14 @@ record DropoutDetector(
         boolean repliesPending = agentsToAsk.stream()
                 .anyMatch(peer -> world.result(nodeStatusQuery(peer)).isEmpty());
         if (repliesPending) {
-            return new Stay(new Plan.Wait(Reason.STALE_EVIDENCE, "", world.now()));
+            return new Stay(new Plan.Wait(Reason.STALE_EVIDENCE, world.now()));
         }
         List<AgentReport> decidingAgents = selectDecidingAgents();
         return switch (snapshot.state()) {
             case DOCKER_DOWN, STARTING, LOCKED -> notReady();
             case INACTIVE ->
                 world.persistentState().nodeRoles().ownNode().isEmpty()
-                        ? nothingToDo(Reason.NEVER_A_MANAGER, "")
+                        ? new Stay(new Plan.Nothing(Reason.NEVER_A_MANAGER))
                         : nothingToDo(Reason.REMOVED_BY_OPERATOR, "in no swarm");
             case WORKER, BROKEN -> verdictForStoppedManager(decidingAgents);
             case ELECTING, NO_LEADER, HAS_LEADER -> verdictForRunningManager(decidingAgents);
@@ -175,7 +175,7 @@ record DropoutDetector(
             return refuse(Reason.NODE_ID_LOST, snapshot.detail());
         }
         if (!world.persistentState().nodeRoles().wasManager()) {
-            return nothingToDo(Reason.NEVER_A_MANAGER, "");
+            return new Stay(new Plan.Nothing(Reason.NEVER_A_MANAGER));
         }
         boolean hasPeerChannel = world.peers().memberCount() != 0;
         return refuse(hasPeerChannel ? Reason.NO_PEER_SEES_LEADER : Reason.PEER_CHANNEL_MISSING, snapshot.detail());

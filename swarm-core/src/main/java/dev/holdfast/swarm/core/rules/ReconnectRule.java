@@ -46,8 +46,7 @@ final class ReconnectRule implements Rule {
             boolean acceptsConnections =
                     world.result(new Query.ProbeTcpPort(reconnect.manager())).orElse(false);
             if (!justReset && acceptsConnections && !areBothCutOffFromLeader(manager, world)) {
-                actions.add(new Plan.Act(
-                        reconnect, Reason.CONNECTION_STALLED, manager.hostname().orElse("")));
+                actions.add(new Plan.Act(reconnect, Reason.CONNECTION_STALLED, manager.hostname()));
             }
         }
         return Rule.firstWithinLimit(actions, world);

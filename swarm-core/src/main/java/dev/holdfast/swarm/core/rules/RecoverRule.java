@@ -48,11 +48,11 @@ final class RecoverRule implements Rule {
         }
         // The phase depends on whether the daemon has already restarted, which this query reveals.
         if (world.successfulResult(new Query.InspectDaemon()).isEmpty()) {
-            return new Plan.Wait(Reason.STALE_EVIDENCE, "", world.now());
+            return new Plan.Wait(Reason.STALE_EVIDENCE, world.now());
         }
         return switch (recovery.phase()) {
             case DRAIN -> planDrain(recovery.nodesToDrain(), StoppedTasks.localTaskIds(world), Reason.RECOVERING);
-            case SNAPSHOT -> new Plan.Act(new Operation.Snapshot(), Reason.RECOVERING, "");
+            case SNAPSHOT -> new Plan.Act(new Operation.Snapshot(), Reason.RECOVERING);
             case RESTART -> planRestart(recovery, world);
             case AWAIT_RESTART -> new Plan.Wait(Reason.RECOVERING, "until Docker has restarted", world.now());
             case ACTIVATE, DONE -> {
@@ -77,7 +77,7 @@ final class RecoverRule implements Rule {
         Timestamp stopDeadline = recovery.lastProgress().plus(TASK_STOP_TIMEOUT);
         boolean tasksAreStopping = recovery.isDrained() && !world.containers().isEmpty();
         if (tasksAreStopping && world.now().isBefore(stopDeadline)) {
-            return new Plan.Wait(Reason.OLD_TASKS_RUN, "", stopDeadline);
+            return new Plan.Wait(Reason.OLD_TASKS_RUN, stopDeadline);
         }
         return DaemonRestart.plan(world, Reason.RECOVERING);
     }

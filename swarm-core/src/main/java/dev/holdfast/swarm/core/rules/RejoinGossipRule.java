@@ -169,7 +169,7 @@ public final class RejoinGossipRule implements Rule {
             // The healer finds that no restart is needed.
             case NOTHING_TO_REPAIR -> Plan.nothingToDo();
             // The drain is under way.
-            case OLD_TASKS_RUN -> new Plan.Wait(Reason.OLD_TASKS_RUN, "", now);
+            case OLD_TASKS_RUN -> new Plan.Wait(Reason.OLD_TASKS_RUN, now);
             default -> new Plan.Refuse(Reason.CANNOT_RESTART, reply.describeFailure());
         };
         return Optional.of(objection);

@@ -86,10 +86,8 @@ record RejoinProcedure(World world, ActionHistory.Entry leaveEntry, Operation.Le
         SwarmState state = snapshot.state();
         boolean hasJoined = snapshot.nodeId().isPresent();
         if (hasJoined && state == SwarmState.HAS_LEADER && !isLabelStepDone()) {
-            return step(
-                    new Operation.Label(
-                            snapshot.nodeId().get(), leave.formerNode().id()),
-                    "");
+            return step(new Operation.Label(
+                    snapshot.nodeId().get(), leave.formerNode().id()));
         }
         NetworkAttachment pending = findPendingAttachment().orElse(null);
         if (pending != null && (state == SwarmState.HAS_LEADER || state == SwarmState.WORKER)) {
@@ -149,10 +147,7 @@ record RejoinProcedure(World world, ActionHistory.Entry leaveEntry, Operation.Le
         return switch (RejoinRule.chooseAdvertiseAddress(world, leave.formerNode())) {
             case AdvertiseAddress.Unusable address -> RejoinRule.refuseUnusableAddress(address);
             case AdvertiseAddress.Usable(InetAddress address) ->
-                step(
-                        new Operation.Join(
-                                leave.formerNode(), leave.setup().addresses(), address, agentsToJoinThrough()),
-                        "");
+                step(new Operation.Join(leave.formerNode(), leave.setup().addresses(), address, agentsToJoinThrough()));
         };
     }
 
@@ -199,6 +194,10 @@ record RejoinProcedure(World world, ActionHistory.Entry leaveEntry, Operation.Le
     /** Rotates the list so that the given agent, if present, comes last. */
     private static void rotateToEnd(List<String> agents, String agent) {
         Collections.rotate(agents, -(agents.indexOf(agent) + 1));
+    }
+
+    private static Plan step(Operation operation) {
+        return new Plan.Act(operation, Reason.REJOINING);
     }
 
     private static Plan step(Operation operation, String detail) {

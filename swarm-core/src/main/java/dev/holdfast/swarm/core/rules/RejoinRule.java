@@ -102,10 +102,10 @@ final class RejoinRule implements Rule {
     public Plan decide(World world) {
         Optional<SwarmSnapshot> snapshot = world.docker().snapshot();
         if (snapshot.isEmpty()) {
-            return new Plan.Nothing(Reason.AWAITING_FIRST_POLL, "");
+            return new Plan.Nothing(Reason.AWAITING_FIRST_POLL);
         }
         if (!world.hasResults(pollRequests(world))) {
-            return new Plan.Wait(Reason.STALE_EVIDENCE, "", world.now());
+            return new Plan.Wait(Reason.STALE_EVIDENCE, world.now());
         }
         Optional<RejoinProcedure> procedure = RejoinProcedure.findInProgress(world);
         if (procedure.isPresent()) {
@@ -121,7 +121,7 @@ final class RejoinRule implements Rule {
     private static Plan planLeave(World world, DropoutDetector detector, DropoutDetector.MustRejoin dropout) {
         OwnNode ownNode = detector.ownNode();
         if (hasFault(world, DockerFault.CLOCK_WRONG)) {
-            return new Plan.Refuse(Reason.CLOCK_WRONG, "");
+            return new Plan.Refuse(Reason.CLOCK_WRONG);
         }
         if (chooseAdvertiseAddress(world, ownNode) instanceof AdvertiseAddress.Unusable address) {
             return refuseUnusableAddress(address);
@@ -134,16 +134,16 @@ final class RejoinRule implements Rule {
         }
         // With live-restore enabled, Docker would leave and then refuse every join.
         if (world.docker().lastPoll().orElseThrow().value().liveRestore()) {
-            return new Plan.Refuse(Reason.LIVE_RESTORE, "");
+            return new Plan.Refuse(Reason.LIVE_RESTORE);
         }
         // Without the Swarm's CA certificate, the node could not verify that it joins the same Swarm again.
         if (ownNode.cluster().flatMap(ClusterFacts::trustRoot).isEmpty()) {
-            return new Plan.Refuse(Reason.AUTHORITY_UNKNOWN, "");
+            return new Plan.Refuse(Reason.AUTHORITY_UNKNOWN);
         }
         ApiReply<NodeSetup> reply = world.result(new Query.GetNodeSetup()).orElseThrow();
         long highestEpoch = detector.leaderReports().highestEpoch();
         if (reply instanceof ApiReply.Ok<NodeSetup>(NodeSetup setup)) {
-            return new Plan.Act(new Operation.Leave(ownNode, setup, highestEpoch), dropout.cause(), "");
+            return new Plan.Act(new Operation.Leave(ownNode, setup, highestEpoch), dropout.cause());
         }
         return new Plan.Refuse(Reason.CALL_FAILED, "list the containers; " + reply.describe());
     }

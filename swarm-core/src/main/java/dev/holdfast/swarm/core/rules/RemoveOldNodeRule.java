@@ -177,7 +177,7 @@ public final class RemoveOldNodeRule implements Rule {
     private static Optional<Plan> waitForStableMembership(World world) {
         Timestamp stableAt = world.transientState().nodeTimers().membersSince().plus(SETTLE_TIME);
         if (world.transientState().nodeTimers().polledAt().isBefore(stableAt)) {
-            return Optional.of(new Plan.Wait(Reason.STABILISING, "", stableAt));
+            return Optional.of(new Plan.Wait(Reason.STABILISING, stableAt));
         }
         return Optional.empty();
     }

@@ -52,13 +52,13 @@ public final class DaemonRestart {
                 world.successfulResult(new Query.ListStandaloneContainers()).orElse(null);
         if (containers == null
                 || world.successfulResult(new Query.InspectDaemon()).isEmpty()) {
-            return new Plan.Wait(Reason.STALE_EVIDENCE, "", world.now());
+            return new Plan.Wait(Reason.STALE_EVIDENCE, world.now());
         }
         List<StandaloneContainer> affected = containers.stream()
                 .filter(container -> container.running() || container.startsWithDaemon())
                 .toList();
         return findBlocker(world)
-                .orElseGet(() -> new Plan.Act(
-                        new Operation.RestartDocker(StoppedTasks.localTaskIds(world), affected), reason, ""));
+                .orElseGet(() ->
+                        new Plan.Act(new Operation.RestartDocker(StoppedTasks.localTaskIds(world), affected), reason));
     }
 }

@@ -13,7 +13,7 @@ import java.util.Optional;
  * {@code AddressPolicy} derives each value from the previous one in every reconciliation round. The agent turns
  * it into VRRP priorities, so that an address moves to a host where its service works.
  *
- * @param agentName this agent's name; blank until the agent has registered its routers
+ * @param agentName this agent's name; empty until the agent has registered its routers
  * @param routers this host's VRRP routers
  * @param containers the local containers that claim an address, as Docker last listed them
  * @param expectedPorts the published ports that should accept connections on every node, if known
@@ -21,14 +21,14 @@ import java.util.Optional;
  * @param report the part of this state that is sent to the other agents
  */
 public record AddressTracking(
-        String agentName,
+        Optional<String> agentName,
         List<AddressReport.Router> routers,
         List<Claimant> containers,
         Optional<List<Integer>> expectedPorts,
         Map<String, Assessment> assessments,
         AddressReport report) {
-    static final AddressTracking INITIAL =
-            new AddressTracking("", List.of(), List.of(), Optional.empty(), Map.of(), AddressReport.EMPTY);
+    static final AddressTracking INITIAL = new AddressTracking(
+            Optional.empty(), List.of(), List.of(), Optional.empty(), Map.of(), AddressReport.EMPTY);
 
     /** How suitable this host is to hold an address, from best to worst. */
     public enum Fitness {
@@ -82,7 +82,12 @@ public record AddressTracking(
         return switch (observation) {
             case Observation.RoutersChanged changed ->
                 new AddressTracking(
-                        changed.agentName(), changed.routers(), containers, expectedPorts, assessments, report);
+                        Optional.of(changed.agentName()),
+                        changed.routers(),
+                        containers,
+                        expectedPorts,
+                        assessments,
+                        report);
             // The assessment does not overwrite the name and the routers, which only the VRRP side sets.
             case Observation.AddressesAssessed(AddressTracking next) ->
                 new AddressTracking(

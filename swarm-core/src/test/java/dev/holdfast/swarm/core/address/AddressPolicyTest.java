@@ -477,7 +477,7 @@ class AddressPolicyTest {
         List<String> holders = List.of("b");
         List<String> readyHosts = List.of("a", "c");
         assertThat(ServiceAddress.listAll(c.builder.world()))
-                .containsExactly(new ServiceAddress(VIP, "web", holders, readyHosts));
+                .containsExactly(new ServiceAddress(VIP, Optional.of("web"), holders, readyHosts));
     }
 
     @Test

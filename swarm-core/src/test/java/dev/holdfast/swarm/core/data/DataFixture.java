@@ -303,7 +303,9 @@ final class DataFixture {
     }
 
     static String describe(Plan plan) {
-        return plan instanceof Plan.Nothing ? "" : plan.kind() + " " + plan.detail();
+        return plan instanceof Plan.Nothing
+                ? ""
+                : plan.kind() + " " + plan.detail().orElse("");
     }
 
     Outage outage() {

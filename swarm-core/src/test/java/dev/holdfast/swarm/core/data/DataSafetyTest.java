@@ -41,7 +41,7 @@ import org.junit.jupiter.params.provider.ValueSource;
  */
 class DataSafetyTest {
     private static final Plan.Act RESTART =
-            new Plan.Act(new Operation.RestartDocker(Set.of(), List.of()), Reason.RECOVERING, "");
+            new Plan.Act(new Operation.RestartDocker(Set.of(), List.of()), Reason.RECOVERING);
     private final DataFixture swarm = new DataFixture();
 
     @ParameterizedTest
@@ -325,7 +325,7 @@ class DataSafetyTest {
     void doesNotPinInObserveMode() {
         swarm.runsOn("m1").poll();
         swarm.builder.withHealMode(HealMode.OBSERVE);
-        Plan.Act restart = new Plan.Act(RESTART.operation(), Reason.OVERLAY_SPLIT, "");
+        Plan.Act restart = new Plan.Act(RESTART.operation(), Reason.OVERLAY_SPLIT);
         assertThat(admit(restart)).isEqualTo(new Plan.WouldAct(restart));
     }
 
@@ -335,7 +335,7 @@ class DataSafetyTest {
         swarm.runsOn("m1").poll();
         swarm.builder.stub(new Query.ListTaskContainers(), new ApiReply.Ok<>(List.of()));
         swarm.removeTasks().poll();
-        Plan.Act start = new Plan.Act(new Operation.StartService("db"), Reason.STOPPED_BY_FORCE, "");
+        Plan.Act start = new Plan.Act(new Operation.StartService("db"), Reason.STOPPED_BY_FORCE);
         assertThat(DataFixture.describe(admit(start))).isEqualTo("pin db on host1");
     }
 
@@ -365,8 +365,7 @@ class DataSafetyTest {
                 .recordAction(
                         new Plan.Act(
                                 new Operation.Leave(formerNode, NodeSetup.DEFAULTS, /* epoch= */ 0),
-                                Reason.MANAGER_NOT_IN_RAFT,
-                                ""),
+                                Reason.MANAGER_NOT_IN_RAFT),
                         Result.SUCCESS);
         assertThat(Rules.REJOIN.decide(swarm.builder.runSeconds(1).world()).reason())
                 .isEqualTo(reason);

@@ -31,7 +31,7 @@ class FindingsTest {
     @ParameterizedTest
     @EnumSource(value = Rules.class, names = "FORCE", mode = EnumSource.Mode.EXCLUDE)
     void reportsRefusalThatLastsLongerThanOneMinute(Rules rule) {
-        Plan refusal = new Plan.Refuse(Reason.LIMIT_REACHED, "");
+        Plan refusal = new Plan.Refuse(Reason.LIMIT_REACHED);
         WorldBuilder builder = new WorldBuilder();
         for (int seconds = 0; seconds < 4 * ROUND_SECONDS; seconds += ROUND_SECONDS) {
             Round round = Round.evaluate(builder.world(), Gate.ALL).withPlan(rule, refusal);

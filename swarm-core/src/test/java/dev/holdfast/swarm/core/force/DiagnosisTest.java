@@ -120,7 +120,7 @@ class DiagnosisTest {
                 /* controlAvailable= */ false,
                 /* nodeId= */ Optional.empty(),
                 /* nodeAddress= */ Optional.empty(),
-                /* error= */ "",
+                /* error= */ Optional.empty(),
                 /* remoteManagers= */ List.of(),
                 /* cluster= */ Optional.empty());
         return SwarmClassifier.classify(new DockerReplies(new ApiReply.Ok<>(info), new ApiReply.NotSent<>()), 0);

@@ -109,7 +109,7 @@ class ForceQuorumTest {
     void refusesIfSurvivingMajorityFailsToElect(FakeCluster cluster) {
         cluster.loseHosts(2);
         cluster.assertRefusesAfter(LONGER_THAN_PATIENCE, Reason.QUORUM_STILL_POSSIBLE);
-        assertThat(cluster.host1.plan.detail()).contains("host3 (10.0.0.3:2377)", "quorum is 2 of 3");
+        assertThat(cluster.host1.plan.detail().orElseThrow()).contains("host3 (10.0.0.3:2377)", "quorum is 2 of 3");
     }
 
     @ClusterTest(managers = 2)

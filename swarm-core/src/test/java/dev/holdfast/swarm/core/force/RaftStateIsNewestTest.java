@@ -90,7 +90,7 @@ class RaftStateIsNewestTest {
 
         cluster.loseHosts(2);
         cluster.assertWaitsAfter(PATIENCE.minusMinutes(1), Reason.NEWER_STATE_UNREACHABLE);
-        assertThat(cluster.host1.plan.detail()).contains("a2 has healed");
+        assertThat(cluster.host1.plan.detail().orElseThrow()).contains("a2 has healed");
 
         cluster.runSeconds(100);
         assertThat(cluster.hostsThatForced()).containsExactly(1, 2);

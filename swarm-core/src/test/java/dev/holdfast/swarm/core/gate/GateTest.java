@@ -109,7 +109,7 @@ class GateTest {
 
     /** Wraps the operation in a proposal. Its reason shows up in the expected plan of the {@code OBSERVE} case. */
     private static Plan.Act act(Operation operation) {
-        return new Plan.Act(operation, Reason.OVERLAY_SPLIT, "");
+        return new Plan.Act(operation, Reason.OVERLAY_SPLIT);
     }
 
     private static WorldBuilder healthy() {
@@ -299,8 +299,7 @@ class GateTest {
                         Check.CONSENT,
                         proposing(REMOVE).withConsentQuery(CONSENT_QUERY),
                         "refuse not-readmitted",
-                        builder ->
-                                builder.stub(CONSENT_QUERY, Optional.of(new Plan.Refuse(Reason.NOT_READMITTED, "")))));
+                        builder -> builder.stub(CONSENT_QUERY, Optional.of(new Plan.Refuse(Reason.NOT_READMITTED)))));
     }
 
     @ParameterizedTest

@@ -185,7 +185,7 @@ final class RecoveryFixture {
                 stoppedTasks,
                 /* pins= */ List.of(),
                 /* hasUnnamedVolumes= */ false);
-        Plan.Act act = new Plan.Act(force, Reason.QUORUM_LOST, "");
+        Plan.Act act = new Plan.Act(force, Reason.QUORUM_LOST);
         ActionHistory.Entry entry =
                 ActionHistory.Entry.begin(FORCE_ENTRY_ID, act, builder.world().now());
         builder.stopReports("a2").stopReports("a3").advanceClock(duration);
@@ -241,7 +241,7 @@ final class RecoveryFixture {
         return String.join(
                 "; ",
                 executed.stream()
-                        .map(act -> (act.kind() + " " + act.detail()).strip())
+                        .map(act -> (act.kind() + " " + act.detail().orElse("")).strip())
                         .toList());
     }
 

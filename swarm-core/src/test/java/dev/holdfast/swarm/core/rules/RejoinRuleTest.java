@@ -491,9 +491,9 @@ class RejoinRuleTest {
                 Availability.ACTIVE);
         Operation leave = new Operation.Leave(formerNode, NodeSetup.DEFAULTS, /* epoch= */ 0);
         for (int i = 0; i < MAX_LEAVES_PER_HOUR; i++) {
-            builder.recordAction(new Plan.Act(leave, Reason.MANAGER_NOT_IN_RAFT, ""), Result.SUCCESS);
+            builder.recordAction(new Plan.Act(leave, Reason.MANAGER_NOT_IN_RAFT), Result.SUCCESS);
         }
-        builder.recordAction(new Plan.Act(new Operation.EndRejoin(), Reason.REJOINING, ""), Result.SUCCESS)
+        builder.recordAction(new Plan.Act(new Operation.EndRejoin(), Reason.REJOINING), Result.SUCCESS)
                 .restartAgent();
     }
 
@@ -508,7 +508,7 @@ class RejoinRuleTest {
     @Test
     void waitsForReadmissionWithoutRepeatingGracePeriod() {
         givenNode(SwarmState.BROKEN, Kind.UNREACHABLE);
-        readmissionRefusal = Optional.of(new Plan.Refuse(Reason.NOT_READMITTED, ""));
+        readmissionRefusal = Optional.of(new Plan.Refuse(Reason.NOT_READMITTED));
         assertThat(decideAfterSeconds(WELL_PAST_GRACE)).isEqualTo(Decision.REFUSE_NOT_READMITTED);
 
         // Agent a2 has taken m1 out of Raft, and now agrees. That changes the reason for the leave.
@@ -521,7 +521,7 @@ class RejoinRuleTest {
     @Test
     void reportsRotatedJoinTokenWithRepairCommands() {
         givenNode(SwarmState.BROKEN, Kind.UNREACHABLE);
-        readmissionRefusal = Optional.of(new Plan.Refuse(Reason.JOIN_TOKEN_ROTATED, ""));
+        readmissionRefusal = Optional.of(new Plan.Refuse(Reason.JOIN_TOKEN_ROTATED));
         assertThat(decideAfterSeconds(WELL_PAST_GRACE)).isEqualTo(Decision.REFUSE_TOKEN_ROTATED);
         assertThat(Findings.of(builder.runRound(), "a1"))
                 .filteredOn(finding -> finding.text().contains("rotated"))
