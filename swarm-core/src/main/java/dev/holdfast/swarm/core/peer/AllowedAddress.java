@@ -15,6 +15,9 @@ public record AllowedAddress(String address, int routerId, long generation) {
     /** The maximum number of addresses that are allowed at the same time. */
     public static final int MAX_ALLOWED = 32;
 
+    /** An odd generation that an operator's changes never reach. */
+    private static final long GENERATION_CAP = Integer.MAX_VALUE;
+
     public AllowedAddress {
         address = InetAddress.ofLiteral(address).getHostAddress();
         if (routerId < 1 || routerId > 255 || generation < 1) {
@@ -36,5 +39,11 @@ public record AllowedAddress(String address, int routerId, long generation) {
             return generation > other.generation ? this : other;
         }
         return routerId > other.routerId ? this : other;
+    }
+
+    /** Lowers a forged generation so that it can be incremented again. The address stays allowed or revoked. */
+    AllowedAddress withCappedGeneration() {
+        long cap = isAllowed() ? GENERATION_CAP : GENERATION_CAP + 1;
+        return new AllowedAddress(address, routerId, Math.min(generation, cap));
     }
 }

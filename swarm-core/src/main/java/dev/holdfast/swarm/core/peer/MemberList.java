@@ -91,8 +91,8 @@ public record MemberList(
 
     /**
      * Rebuilds the list after a cluster token (the agents' shared secret) was retired, keeping the named members, the
-     * allowed addresses and the settings, but no tombstones. Generations and revisions restart, because a holder of the
-     * old token could have frozen an entry by setting them to the maximum.
+     * addresses and the settings. A holder of the old token could have frozen an entry with the maximum generation, so
+     * the members' generations restart, and other implausible generations are lowered.
      *
      * @param epochMillis the current time; a setting keeps its generation unless that lies in the future
      */
@@ -102,8 +102,12 @@ public record MemberList(
                 .map(member -> new Member(
                         member.name(), /* generation= */ 1, /* revision= */ 0, member.details(), member.maintenance()))
                 .toList();
-        List<AllowedAddress> keptAddresses = allowedAddresses().stream()
-                .map(entry -> new AllowedAddress(entry.address(), entry.routerId(), /* generation= */ 1))
+        // Without the tombstones, a host that was down would allow revoked addresses again. The limit keeps forged
+        // tombstones from filling the list.
+        Stream<AllowedAddress> tombstones =
+                addresses.stream().filter(entry -> !entry.isAllowed()).limit(MAX_ENTRIES / 2);
+        List<AllowedAddress> keptAddresses = Stream.concat(allowedAddresses().stream(), tombstones)
+                .map(AllowedAddress::withCappedGeneration)
                 .toList();
         List<ClusterSetting> keptSettings = settings.stream()
                 .map(setting -> resetIfInFuture(setting, epochMillis))

@@ -4,6 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import java.net.InetAddress;
 import java.util.List;
+import java.util.Set;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
 /** Tests that replicas of a {@link MemberList} converge, whatever the order of merges. */
@@ -46,6 +48,35 @@ class MemberListTest {
         // The generation counts the three changes: allowed, revoked, allowed.
         assertThat(allowedAgain.merge(REVOKED).merge(ALLOWED).allowedAddresses())
                 .containsExactly(new AllowedAddress("10.0.0.53", /* routerId= */ 7, /* generation= */ 3));
+    }
+
+    @Test
+    void keepsLatestChangeOfAddressWhenStaleHostReturnsAfterTokenChange() {
+        MemberList allowedAgain = REVOKED.allow(ADDRESS, /* routerId= */ 7);
+
+        assertThat(afterTokenChange(REVOKED).merge(afterTokenChange(ALLOWED)).allows(ADDRESS))
+                .isFalse();
+        assertThat(afterTokenChange(allowedAgain)
+                        .merge(afterTokenChange(REVOKED))
+                        .allows(ADDRESS))
+                .isTrue();
+    }
+
+    @Test
+    void allowsAddressesAfterTokenChangeEvenIfListWasFullOfForgedTombstones() {
+        List<AllowedAddress> tombstones = IntStream.range(0, MemberList.MAX_ENTRIES)
+                .mapToObj(host -> new AllowedAddress("10.0.1." + host, /* routerId= */ 1, Long.MAX_VALUE - 1))
+                .toList();
+        MemberList list = afterTokenChange(new MemberList(List.of(), MemberList.Signing.OFF, tombstones, List.of()));
+        InetAddress forged = InetAddress.ofLiteral("10.0.1.1");
+
+        assertThat(list.allow(ADDRESS, /* routerId= */ 7).allows(ADDRESS)).isTrue();
+        assertThat(list.allow(forged, /* routerId= */ 7).disallow(forged).allowedAddresses())
+                .isEmpty();
+    }
+
+    private static MemberList afterTokenChange(MemberList list) {
+        return list.resetTo(/* names= */ Set.of(), /* epochMillis= */ 1_000);
     }
 
     @Test
