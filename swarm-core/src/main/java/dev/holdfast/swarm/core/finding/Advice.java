@@ -59,7 +59,7 @@ public final class Advice {
             case SWARM_NODE_UNHEALTHY -> "Repair that host's Swarm node, or make it join again.";
             case NODE_DOWN -> "Start that host and its Docker, and check that it reaches the managers on port 2377.";
             case NETWORK_BROKEN ->
-                "Allow ports 7946 (TCP and UDP) and 4789 (UDP) between the hosts. If they are open, restart Docker on that host.";
+                "If that host is up, allow ports 7946 (TCP and UDP) and 4789 (UDP) between the hosts. If they are open, restart Docker on that host.";
             case SERVICES_DEGRADED ->
                 "Remove what keeps its tasks from starting; docker service ps --no-trunc SERVICE names it.";
             case SERVICE_UNREACHED, PORTS_UNREACHABLE ->
