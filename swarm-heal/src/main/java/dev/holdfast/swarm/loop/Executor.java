@@ -170,7 +170,11 @@ final class Executor {
             // The need for pins arose during the final check, so no watchdog runs. The next attempt will start one.
             return new Plan.Refuse(Reason.STALE_EVIDENCE, "a service needs a pin now");
         }
-        watchdog.arm(pins);
+        try {
+            watchdog.arm(pins);
+        } catch (RuntimeException e) {
+            return mayRunWithoutWatchdog(admitted) ? finalPlan : watchdogUnavailable(e);
+        }
         return finalPlan;
     }
 

@@ -8,6 +8,7 @@ import ch.qos.logback.core.read.ListAppender;
 import dev.holdfast.swarm.InMemoryStateFolder;
 import dev.holdfast.swarm.SwarmFixtures;
 import dev.holdfast.swarm.SwarmHealer;
+import dev.holdfast.swarm.api.HostGateway;
 import dev.holdfast.swarm.core.cluster.ApiReply;
 import dev.holdfast.swarm.core.cluster.ConnectionFault;
 import dev.holdfast.swarm.core.cluster.DaemonInfo;
@@ -498,6 +499,27 @@ class ReconcilerTest {
         whenDockerReceivesForce(
                 () -> assertThat(fixture.watchdogPins).containsExactly(new Operation.ServicePin("db", "db", "host1")));
         assertThat(fixture.runSeconds(60).forceRequests).hasSize(1);
+    }
+
+    @Test
+    void forcesOnlyOnOperatorRequestIfPinWatchdogExitsBeforeItIsArmed() {
+        deployDatabase();
+        HostGateway.Watchdog exitedWatchdog = _ -> {
+            throw new IllegalStateException("the watchdog has ended");
+        };
+        fixture.stubs.put("startPinWatchdog", _ -> exitedWatchdog);
+
+        fixture.runSeconds(20).loseLeader().runSeconds(120);
+        assertThat(fixture.forceRequests).isEmpty();
+        String refusal =
+                fixture.reconciler.world().history().entries().getLast().message();
+
+        // The request sleeps while it waits for the reconciler.
+        fixture.clock.onSleep = () -> fixture.runSeconds(1);
+        fixture.reconciler.healRequests().heal();
+
+        assertThat(fixture.forceRequests).hasSize(1);
+        assertThat(refusal).contains("no-pin-watchdog", "holdfast heal now");
     }
 
     @Test
