@@ -2,7 +2,11 @@ package dev.holdfast.config.loader;
 
 import com.typesafe.config.ConfigException.Parse;
 import com.typesafe.config.ConfigObject;
+import com.typesafe.config.ConfigResolveOptions;
+import com.typesafe.config.ConfigResolver;
 import com.typesafe.config.ConfigSyntax;
+import com.typesafe.config.ConfigValue;
+import com.typesafe.config.ConfigValueFactory;
 import dev.holdfast.config.AlertsConfig;
 import dev.holdfast.config.HoldfastConfig;
 import dev.holdfast.config.HoldfastConfig.HttpConfig;
@@ -32,6 +36,7 @@ import java.util.function.Supplier;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Loads Holdfast's HOCON configuration into a {@link HoldfastConfig}. It parses the text with typesafe-config,
@@ -151,7 +156,11 @@ public final class HoconLoader {
         String accepted;
         Position position;
         try {
-            return includes.parse(text, ConfigSyntax.CONF).toConfig().resolve().root();
+            ConfigResolveOptions options = ConfigResolveOptions.defaults().appendResolver(new DefaultsResolver());
+            return includes.parse(text, ConfigSyntax.CONF)
+                    .toConfig()
+                    .resolve(options)
+                    .root();
         } catch (HoconIncluder.IncludeException e) {
             throw e.configException();
         } catch (com.typesafe.config.ConfigException e) {
@@ -272,5 +281,22 @@ public final class HoconLoader {
             throw new IllegalArgumentException(ACCEPTED_NODE);
         }
         return text;
+    }
+
+    /** Looks up a substitution in {@code reference.conf} if neither the file nor the environment defines it. */
+    private static final class DefaultsResolver implements ConfigResolver {
+        @Override
+        public @Nullable ConfigValue lookup(String path) {
+            if (!HoconSection.REFERENCE.hasPath(path)) {
+                return null;
+            }
+            // The copy has no origin, so that an error message cites the user's file.
+            return ConfigValueFactory.fromAnyRef(HoconSection.REFERENCE.getAnyRef(path));
+        }
+
+        @Override
+        public ConfigResolver withFallback(ConfigResolver fallback) {
+            throw new UnsupportedOperationException("the defaults must be the last resolver");
+        }
     }
 }

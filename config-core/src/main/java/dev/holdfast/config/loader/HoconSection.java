@@ -36,7 +36,7 @@ import java.util.function.Function;
  */
 final class HoconSection {
     /** The defaults. Unlike with {@code ConfigFactory.defaultReference()}, system properties cannot override them. */
-    private static final Config REFERENCE =
+    static final Config REFERENCE =
             ConfigFactory.parseResources(HoconSection.class, "/reference.conf").resolve();
 
     private static final ConfigObject EMPTY = ConfigFactory.empty().root();

@@ -82,6 +82,21 @@ class ReferenceConfTest {
     }
 
     @Test
+    void substitutesDefaultUnlessUserHasSetTheKey() throws ConfigException {
+        String substitution = "holdfast.swarm.heal.boot-grace = ${holdfast.swarm.heal.patience}\n";
+
+        assertThat(load(substitution)).isEqualTo(load("holdfast.swarm.heal.boot-grace = 10m"));
+        assertThat(load(substitution + "holdfast.swarm.heal.patience = 7m"))
+                .isEqualTo(load("holdfast.swarm.heal { boot-grace = 7m, patience = 7m }"));
+    }
+
+    @Test
+    void extendsDefaultList() throws ConfigException {
+        assertThat(load("holdfast.http.allowed-hosts += example.com"))
+                .isEqualTo(load("holdfast.http.allowed-hosts = [example.com]"));
+    }
+
+    @Test
     void usesDefaultForExplicitNull() throws ConfigException {
         assertThat(load("holdfast.swarm.heal.policy = null")).isEqualTo(load(""));
     }
