@@ -37,6 +37,15 @@ class LoadBalancerAfterForceTest {
             awaitWorkerReached(trial, survivor);
             assertThat(survivor.upheavals()).as("one force and one restart").hasSize(2);
             trial.assertForces(1);
+            assertThat(trial.agent(survivor)
+                            .metric(
+                                    "holdfast_swarm_action_duration_seconds_sum",
+                                    "action",
+                                    "force",
+                                    "result",
+                                    "success"))
+                    .as("the duration of the force")
+                    .isPositive();
             trial.assertKept(survivor);
         });
     }

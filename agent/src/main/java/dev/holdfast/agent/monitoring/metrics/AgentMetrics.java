@@ -8,11 +8,13 @@ import io.micrometer.core.instrument.binder.jvm.JvmThreadMetrics;
 import io.micrometer.core.instrument.binder.system.FileDescriptorMetrics;
 import io.micrometer.core.instrument.binder.system.ProcessorMetrics;
 import io.micrometer.core.instrument.binder.system.UptimeMetrics;
+import io.micrometer.core.instrument.config.MeterFilter;
 import io.micrometer.prometheusmetrics.PrometheusConfig;
 import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.FutureTask;
 import java.util.function.BooleanSupplier;
@@ -25,6 +27,9 @@ import java.util.function.Supplier;
  * {@link AgentStatus}, so that their values are consistent.
  */
 public final class AgentMetrics {
+    /** Micrometer's meters whose exported names {@code promtool check metrics} rejects. They are not exported. */
+    private static final Set<String> MISNAMED_METERS = Set.of("process.cpu.time", "system.cpu.count");
+
     private final Supplier<Optional<AgentStatus>> source;
     private final Supplier<Optional<List<Finding>>> betweenHosts;
     private final List<Consumer<Scrape>> updates = new ArrayList<>();
@@ -45,6 +50,7 @@ public final class AgentMetrics {
             BooleanSupplier keepalivedNames) {
         this.betweenHosts = betweenHosts;
         this.source = source;
+        registry.config().meterFilter(MeterFilter.deny(id -> MISNAMED_METERS.contains(id.getName())));
         new JvmMemoryMetrics().bindTo(registry);
         new JvmThreadMetrics().bindTo(registry);
         new JvmGcMetrics().bindTo(registry);
@@ -52,6 +58,7 @@ public final class AgentMetrics {
         new ProcessorMetrics().bindTo(registry);
         new FileDescriptorMetrics().bindTo(registry);
         timers.bindTo(registry);
+        updates.add(scrape -> scrape.status().map(AgentStatus::trackers).ifPresent(timers::retainChecks));
         bind(new HealthMeters(), Optional::of);
         bind(new ProcessMeters(), Scrape::status);
         bind(new VrrpMeters(), Scrape::status);

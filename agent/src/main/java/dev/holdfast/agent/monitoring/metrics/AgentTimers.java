@@ -1,5 +1,6 @@
 package dev.holdfast.agent.monitoring.metrics;
 
+import dev.holdfast.agent.failover.track.TrackerStatus;
 import dev.holdfast.config.TrackerKind;
 import dev.holdfast.swarm.core.cluster.ApiReply;
 import dev.holdfast.swarm.core.plan.Action;
@@ -11,6 +12,7 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -23,6 +25,8 @@ import org.jspecify.annotations.Nullable;
 public final class AgentTimers {
     /** The limit applies to each series, so that frequent Docker polls cannot crowd out a rare healing action. */
     static final int MAX_BUFFERED_SAMPLES = 100;
+
+    private static final String CHECK_DURATION = "holdfast.tracker.check.duration";
 
     private final Map<Series, List<Duration>> buffered = new HashMap<>();
     private final Map<Series, Timer> timers = new HashMap<>();
@@ -47,7 +51,7 @@ public final class AgentTimers {
     /** Records one run of the health check with the given configured name. */
     public void recordCheck(TrackerKind kind, String name, boolean success, Duration duration) {
         List<String> tags = List.of("kind", kind.label(), "name", name, "result", success ? "success" : "failure");
-        record(new Series("holdfast.tracker.check.duration", "Duration of health checks", tags), duration);
+        record(new Series(CHECK_DURATION, "Duration of health checks", tags), duration);
     }
 
     /** Records a request to Docker. The endpoint becomes a tag, so it must not contain ids or names. */
@@ -66,6 +70,22 @@ public final class AgentTimers {
         this.registry = registry;
         buffered.forEach((series, samples) -> samples.forEach(sample -> record(series, sample)));
         buffered.clear();
+    }
+
+    /** Removes the timers of the health checks that no longer run. Must be called after {@link #bindTo}. */
+    synchronized void retainChecks(List<TrackerStatus> running) {
+        MeterRegistry target = Objects.requireNonNull(registry);
+        for (Timer timer : target.find(CHECK_DURATION).timers()) {
+            if (running.stream().noneMatch(tracker -> belongsTo(timer, tracker))) {
+                target.remove(timer);
+                timers.values().remove(timer);
+            }
+        }
+    }
+
+    private static boolean belongsTo(Timer timer, TrackerStatus tracker) {
+        return tracker.name().equals(timer.getId().getTag("name"))
+                && tracker.kind().label().equals(timer.getId().getTag("kind"));
     }
 
     private synchronized void record(Series series, Duration duration) {

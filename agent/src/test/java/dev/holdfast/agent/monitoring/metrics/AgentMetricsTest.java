@@ -64,6 +64,7 @@ class AgentMetricsTest {
                         "holdfast_http_refused_total{reason=\"too-many-connections\"} 0.0",
                         "holdfast_http_refused_total{reason=\"slow-reader\"} 6.0")
                 .anyMatch(line -> line.startsWith("jvm_memory_used_bytes"));
+        assertThat(text).as("names that promtool rejects").doesNotContain("process_cpu_time_ns", "system_cpu_count");
         // The sample's second tracker has no result yet, and so is not exported.
         assertThat(text.lines().filter(line -> line.startsWith("holdfast_tracker_up")))
                 .hasSize(1);

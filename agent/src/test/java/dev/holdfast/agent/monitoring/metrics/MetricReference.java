@@ -45,7 +45,7 @@ public final class MetricReference {
     private static AgentTimers sampleTimers() {
         AgentTimers timers = new AgentTimers();
         timers.recordAction(Action.FORCE, Result.SUCCESS, Duration.ZERO);
-        timers.recordCheck(TrackerKind.SCRIPT, "web", /* success= */ true, Duration.ZERO);
+        timers.recordCheck(TrackerKind.SCRIPT, "api", /* success= */ true, Duration.ZERO);
         timers.recordDockerRequest("GET", "/info", new ApiReply.Ok<>("{}"), Duration.ZERO);
         return timers;
     }
