@@ -6,6 +6,7 @@ import dev.holdfast.agent.runtime.ControlException;
 import dev.holdfast.agent.runtime.text.TextFormat;
 import dev.holdfast.config.loader.EffectiveSettings;
 import dev.holdfast.swarm.core.peer.SettingKey;
+import java.net.URI;
 import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
@@ -40,12 +41,11 @@ record GetCommand(Output output) implements Subcommand {
         return ExitCode.DONE;
     }
 
-    /** Formats a table row. The alert URL is cut off after its host name, because the rest may be a secret. */
     private static List<String> toRow(SettingStatus setting) {
         String value = setting.value();
         if (setting.key() == SettingKey.ALERTS) {
             value = EffectiveSettings.parseAlertUrl(value)
-                    .map(url -> url.getScheme() + "://" + url.getHost() + "/...")
+                    .map(GetCommand::withoutSecrets)
                     .orElse(value);
         }
         String source = setting.inFile() ? "this host's file" : "the cluster";
@@ -53,5 +53,11 @@ record GetCommand(Output output) implements Subcommand {
                 setting.key().label(),
                 value,
                 setting.overridesCluster() ? source + "; the cluster's value differs" : source);
+    }
+
+    /** Keeps only the scheme, host and port, because the login, path and query may be secrets. */
+    private static String withoutSecrets(URI url) {
+        String port = url.getPort() < 0 ? "" : ":" + url.getPort();
+        return url.getScheme() + "://" + url.getHost() + port + "/...";
     }
 }
