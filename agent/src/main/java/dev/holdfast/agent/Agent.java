@@ -177,6 +177,9 @@ public final class Agent {
     /** The path and warnings of the file in use, and the error of a reload that could not be applied. */
     private volatile AgentStatus.Configuration configStatus =
             new AgentStatus.Configuration("", List.of(), Optional.empty());
+    /** The result of {@link #startHostChecks}. Each reload replaces the future, so a slow earlier run has no effect. */
+    private volatile CompletableFuture<List<ConfigWarning>> hostWarnings = new CompletableFuture<>();
+
     /** Whether the VRRP engine has been configured and not yet stopped. */
     private volatile boolean running;
 
@@ -224,7 +227,7 @@ public final class Agent {
         this.cluster = new ClusterVrrpBridge(
                 engine, config, () -> Path.of(configStatus.file()), swarm::healer, serviceAddresses, stateDir);
         this.peers = new PeerChannelWiring(mastership::isMaster, swarm::healer, this::handlePeerRequest, cluster);
-        this.maintenance = new Maintenance(stateDir, cluster, engine, peers);
+        this.maintenance = new Maintenance(stateDir, cluster, engine, peers, history::recordMaintenance);
         this.settings = new ClusterSettings(config, cluster.membership(), peers, effective -> {
             alerts.apply(effective.alerts());
             swarm.apply(effective.swarm());
@@ -374,14 +377,12 @@ public final class Agent {
     private void startHostChecks(LoadedConfig loaded) {
         String file = loaded.positions().file();
         configStatus = new AgentStatus.Configuration(file, loaded.warnings(), Optional.empty());
+        CompletableFuture<List<ConfigWarning>> result = new CompletableFuture<>();
+        hostWarnings = result;
         Thread.ofPlatform().daemon().name("host-checks").start(() -> {
-            List<ConfigWarning> hostWarnings = ConfigHostChecks.permanentWarnings(loaded, Host.ofThisHost());
-            hostWarnings.forEach(warning -> LOG.warn("{}", warning.message()));
-            configStatus = new AgentStatus.Configuration(
-                    file,
-                    Stream.concat(loaded.warnings().stream(), hostWarnings.stream())
-                            .toList(),
-                    configStatus.reloadError());
+            List<ConfigWarning> warnings = ConfigHostChecks.permanentWarnings(loaded, Host.ofThisHost());
+            warnings.forEach(warning -> LOG.warn("{}", warning.message()));
+            result.complete(warnings);
         });
     }
 
@@ -667,10 +668,12 @@ public final class Agent {
     }
 
     private AgentStatus.Configuration currentConfigStatus() {
+        AgentStatus.Configuration current = configStatus;
+        List<ConfigWarning> warnings = Stream.concat(
+                        current.warnings().stream(), hostWarnings.getNow(List.of()).stream())
+                .toList();
         return new AgentStatus.Configuration(
-                configStatus.file(),
-                configStatus.warnings(),
-                configWatcher.fault().or(configStatus::reloadError));
+                current.file(), warnings, configWatcher.fault().or(current::reloadError));
     }
 
     private MaintenanceStatus maintenanceStatus() {

@@ -300,9 +300,19 @@ class AgentTest {
         assertThat(runCommand("status --check --json localhost")).isEqualTo(ExitCode.FAILED);
     }
 
+    /** Runs a command that must succeed, and returns what it has printed. */
+    private String outputOf(String line) {
+        StringWriter printed = new StringWriter();
+        assertThat(runCommand(line, new PrintWriter(printed))).isEqualTo(ExitCode.DONE);
+        return printed.toString();
+    }
+
     private ExitCode runCommand(String line) {
-        PrintWriter discarded = new PrintWriter(new StringWriter());
-        return CliFixtures.nonInteractive(discarded, discarded)
+        return runCommand(line, new PrintWriter(new StringWriter()));
+    }
+
+    private ExitCode runCommand(String line, PrintWriter output) {
+        return CliFixtures.nonInteractive(output, output)
                 .run(Stream.concat(
                                 Stream.of(line.split(" ")),
                                 Stream.of("--run-dir", folder.resolve("run").toString()))
@@ -368,6 +378,39 @@ class AgentTest {
                                 "jvm_gc_memory_allocated_bytes_total",
                                 "process_cpu_usage",
                                 "process_files_open_files"));
+    }
+
+    @Test
+    void removesTimerOfCheckThatReloadHasRemoved() throws Exception {
+        String timer = "holdfast_tracker_check_duration_seconds";
+        await().ignoreExceptions().until(() -> httpGet("/metrics").body().contains(timer));
+
+        Files.writeString(configFile, "holdfast.vrrp.instances.VI_1.track.scripts = []", StandardOpenOption.APPEND);
+        agent.reload();
+
+        await().until(() -> !httpGet("/metrics").body().contains(timer));
+    }
+
+    @Test
+    void recordsEachChangeOfMaintenanceInHistory() {
+        outputOf("maintenance on");
+        outputOf("maintenance on");
+        outputOf("maintenance off");
+
+        assertThat(outputOf("history"))
+                .containsOnlyOnce("Maintenance begins on")
+                .containsOnlyOnce("Maintenance ends on");
+    }
+
+    @Test
+    void getShowsPortOfAlertUrlButNoSecrets() throws IOException {
+        Files.writeString(
+                configFile,
+                "holdfast.alerts.url = \"http://me:s3cret@127.0.0.1:9/s3cret?key=s3cret\"",
+                StandardOpenOption.APPEND);
+        agent.reload();
+
+        assertThat(outputOf("get")).contains("http://127.0.0.1:9/...").doesNotContain("s3cret");
     }
 
     @Test

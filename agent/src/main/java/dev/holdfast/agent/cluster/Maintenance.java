@@ -11,6 +11,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.Consumer;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -26,6 +27,7 @@ public final class Maintenance {
     private final ClusterVrrpBridge host;
     private final VrrpEngineApi engine;
     private final PeerChannelWiring peers;
+    private final Consumer<Boolean> listener;
     private volatile boolean on;
 
     /**
@@ -36,12 +38,22 @@ public final class Maintenance {
      */
     public record Request(boolean on, boolean force) {}
 
-    /** Restores the saved state. Call it before the routers start. */
-    public Maintenance(Path stateDir, ClusterVrrpBridge host, VrrpEngineApi engine, PeerChannelWiring peers) {
+    /**
+     * Restores the saved state. Call it before the routers start.
+     *
+     * @param listener receives the new value of {@link #isOn} whenever an operator changes it
+     */
+    public Maintenance(
+            Path stateDir,
+            ClusterVrrpBridge host,
+            VrrpEngineApi engine,
+            PeerChannelWiring peers,
+            Consumer<Boolean> listener) {
         this.stateDir = stateDir;
         this.host = host;
         this.engine = engine;
         this.peers = peers;
+        this.listener = listener;
         if (Files.exists(stateDir.resolve(MARKER_FILE))) {
             apply(true);
         }
@@ -65,6 +77,9 @@ public final class Maintenance {
             }
         } catch (IOException e) {
             throw new ControlException("state-not-saved: " + stateDir + ": " + StateFolder.describeError(e));
+        }
+        if (request.on() != on) {
+            listener.accept(request.on());
         }
         apply(request.on());
         peers.announceMembers();

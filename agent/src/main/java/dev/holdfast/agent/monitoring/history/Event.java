@@ -26,6 +26,8 @@ public record Event(Instant at, Kind kind, String key, String host, String text)
     public enum Kind implements LabelledEnum {
         AGENT_STARTED(Level.INFO),
         AGENT_STOPPED(Level.INFO),
+        /** An operator has run {@code holdfast maintenance on} or {@code off}. */
+        MAINTENANCE(Level.INFO),
         HOST_LOST(Level.WARNING),
         HOST_BACK(Level.OK),
         ADDRESS_MOVED(Level.INFO),

@@ -143,6 +143,14 @@ public final class HistoryRecorder implements AutoCloseable {
         write(LocalEvent.notice(key, text));
     }
 
+    /** Records that this host has entered or left maintenance. Unlike a notice, this causes no alert. */
+    public void recordMaintenance(boolean on) {
+        String host = hostName.get();
+        String text = (on ? "Maintenance begins on " : "Maintenance ends on ") + host;
+        write(new LocalEvent(
+                LocalEvent.Phase.ONE_OFF, Event.Kind.MAINTENANCE, "maintenance/" + host, text, Duration.ZERO));
+    }
+
     /** Records a delivered message, so that no host repeats it. */
     public void recordDelivery(String receiver, DeliveryReceipt receipt) {
         write(LocalEvent.delivered(receiver, receipt));
