@@ -3,6 +3,7 @@ package dev.holdfast.swarm;
 import dev.holdfast.swarm.host.HealClock;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.Optional;
 
 /**
  * A clock for tests. Time advances only through {@link #advance} and {@link #sleep}, which returns immediately.
@@ -16,6 +17,17 @@ public final class FakeClock implements HealClock {
     public Runnable onSleep = () -> {};
 
     private Instant wall = Instant.parse("2026-03-01T12:00:00Z");
+    private int boots = 1;
+
+    @Override
+    public synchronized Optional<String> bootId() {
+        return Optional.of("boot" + boots);
+    }
+
+    /** Changes the boot id, which invalidates all earlier readings of the monotonic clock. */
+    public synchronized void reboot() {
+        boots++;
+    }
 
     @Override
     public synchronized long nanos() {

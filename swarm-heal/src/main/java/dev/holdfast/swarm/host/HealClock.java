@@ -1,19 +1,33 @@
 package dev.holdfast.swarm.host;
 
 import dev.holdfast.swarm.core.time.Timestamp;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.Optional;
 import java.util.function.BooleanSupplier;
 
 /**
  * The healer's source of time, which tests and the simulation replace. Decisions use the monotonic clock. The
- * wall clock is only for display and for timestamps that must survive a restart.
+ * wall clock is only for display and for timestamps that must survive a reboot.
  */
 public interface HealClock {
 
     /** Returns the monotonic time in nanoseconds, with an arbitrary origin. */
     default long nanos() {
         return System.nanoTime();
+    }
+
+    /** Identifies the origin of {@link #nanos}, if known. On Linux, all processes share the origin until a reboot. */
+    default Optional<String> bootId() {
+        try {
+            return Optional.of(
+                    Files.readString(Path.of("/proc/sys/kernel/random/boot_id")).strip());
+        } catch (IOException _) {
+            return Optional.empty();
+        }
     }
 
     /** Returns the wall-clock time. */

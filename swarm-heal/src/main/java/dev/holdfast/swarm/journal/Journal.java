@@ -52,6 +52,7 @@ public final class Journal {
 
     private final StateFolder folder;
     private final HealClock clock;
+    private final Optional<String> bootId;
     private final Consumer<ActionHistory.Entry> entryListener;
     private final BlockingQueue<String> notes = new LinkedBlockingQueue<>(MAX_PENDING_NOTES);
     private final Map<Outcome, Long> counts = new ConcurrentHashMap<>();
@@ -70,6 +71,7 @@ public final class Journal {
     public Journal(StateFolder folder, HealClock clock, Consumer<ActionHistory.Entry> entryListener) {
         this.folder = folder;
         this.clock = clock;
+        this.bootId = clock.bootId();
         this.entryListener = entryListener;
     }
 
@@ -111,8 +113,8 @@ public final class Journal {
 
     private ActionHistory readHistory() throws IOException {
         ActionHistory loaded = ActionHistory.EMPTY;
-        for (ActionHistory.Entry entry :
-                JournalCodec.decodeEntries(readText(), clock.timestamp()).toList()) {
+        for (ActionHistory.Entry entry : JournalCodec.decodeEntries(readText(), clock.timestamp(), bootId)
+                .toList()) {
             loaded = loaded.with(entry);
         }
         return loaded;
@@ -125,7 +127,7 @@ public final class Journal {
      */
     public synchronized ActionHistory.Entry begin(long id, Plan.Act act) throws IOException {
         flushNotes();
-        write(JournalCodec.encodeEntry(ActionHistory.Entry.begin(id, act, clock.timestamp())));
+        write(JournalCodec.encodeEntry(ActionHistory.Entry.begin(id, act, clock.timestamp()), bootId));
         // Query results from before an entry's start count as stale. A write can take seconds, so the published entry
         // gets a new start time, which also invalidates the results from during the write.
         return publish(ActionHistory.Entry.begin(id, act, clock.timestamp()));
@@ -134,7 +136,7 @@ public final class Journal {
     /** Records that the arguments of an operation have changed since {@link #begin}. */
     public synchronized ActionHistory.Entry amend(ActionHistory.Entry entry, Plan.Act act) throws IOException {
         ActionHistory.Entry amended = ActionHistory.Entry.begin(entry.id(), act, entry.startedAt());
-        write(JournalCodec.encodeAmendment(amended));
+        write(JournalCodec.encodeAmendment(amended, bootId));
         return publish(amended);
     }
 
@@ -164,7 +166,7 @@ public final class Journal {
         // The interrupt flag is cleared for the write, because file channels fail on an interrupted thread.
         boolean interrupted = Thread.interrupted();
         try {
-            write(JournalCodec.encodeEntry(ended));
+            write(JournalCodec.encodeEntry(ended, bootId));
         } catch (IOException e) {
             LOG.warn("Swarm: cannot write the journal: {}", StateFolder.describeError(e));
         } finally {
@@ -232,7 +234,7 @@ public final class Journal {
             List<String> kept = new ArrayList<>();
             int remainingBytes = MAX_FILE_BYTES / 2;
             for (ActionHistory.Entry entry : history.entries().reversed()) {
-                String line = JournalCodec.encodeEntry(entry);
+                String line = JournalCodec.encodeEntry(entry, bootId);
                 remainingBytes -= line.length();
                 if (remainingBytes > 0) {
                     kept.addFirst(line);

@@ -1,6 +1,7 @@
 package dev.holdfast.swarm.journal;
 
 import com.fasterxml.jackson.core.JacksonException;
+import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import dev.holdfast.swarm.core.cluster.SwarmState;
 import dev.holdfast.swarm.core.plan.Action;
@@ -51,19 +52,19 @@ final class JournalCodec {
                 .toString();
     }
 
-    static String encodeEntry(ActionHistory.Entry entry) {
-        return toJson(entry).toString();
+    static String encodeEntry(ActionHistory.Entry entry, Optional<String> bootId) {
+        return toJson(entry, bootId).toString();
     }
 
     /**
      * Encodes an operation whose arguments have changed since its first line. The line has its own event name, so
      * that tools that count operations do not count it as another one.
      */
-    static String encodeAmendment(ActionHistory.Entry entry) {
-        return toJson(entry).put("event", "amended").toString();
+    static String encodeAmendment(ActionHistory.Entry entry, Optional<String> bootId) {
+        return toJson(entry, bootId).put("event", "amended").toString();
     }
 
-    private static ObjectNode toJson(ActionHistory.Entry entry) {
+    private static ObjectNode toJson(ActionHistory.Entry entry, Optional<String> bootId) {
         boolean running = entry.result() == Result.RUNNING;
         ObjectNode line = newLine(entry.endedAt().wall(), eventName(entry.action(), running))
                 .put("id", HexFormat.of().toHexDigits(entry.id()))
@@ -74,6 +75,10 @@ final class JournalCodec {
             line.put("result", entry.result().label())
                     .put("begun", entry.startedAt().wall().toString());
         }
+        bootId.ifPresent(boot -> line.putObject("monotonic")
+                .put("boot", boot)
+                .put("begun", entry.startedAt().nanos())
+                .put("at", entry.endedAt().nanos()));
         return line.put("detail", running ? entry.act().explanation() : entry.message())
                 .set("call", StateFolder.JSON.valueToTree(entry.operation()));
     }
@@ -96,11 +101,31 @@ final class JournalCodec {
     }
 
     /** Returns an entry for each line that describes an operation. Notes and invalid lines are skipped. */
-    static Stream<ActionHistory.Entry> decodeEntries(String text, Timestamp now) {
+    static Stream<ActionHistory.Entry> decodeEntries(String text, Timestamp now, Optional<String> bootId) {
         Instant newest = parseLines(text)
                 .map(JournalCodec::parseTime)
                 .reduce(now.wall(), BinaryOperator.maxBy(Instant::compareTo));
-        return parseLines(text).flatMap(line -> decodeEntry(line, now, newest).stream());
+        return parseLines(text)
+                .flatMap(line -> decodeEntry(line, now, newest)
+                        .map(entry -> withMonotonicTimes(entry, line.path("monotonic"), now, bootId))
+                        .stream());
+    }
+
+    /**
+     * Restores the exact times of an entry that was written since the last boot. Otherwise a step of the wall clock, as
+     * at the first contact with a time server, would make a restarted agent abandon a recovery as too old.
+     */
+    private static ActionHistory.Entry withMonotonicTimes(
+            ActionHistory.Entry entry, JsonNode monotonic, Timestamp now, Optional<String> bootId) {
+        Timestamp startedAt = new Timestamp(
+                monotonic.path("begun").asLong(), entry.startedAt().wall());
+        Timestamp endedAt =
+                new Timestamp(monotonic.path("at").asLong(), entry.endedAt().wall());
+        boolean sameBoot = bootId.equals(Optional.of(monotonic.path("boot").asText()));
+        if (!sameBoot || now.isBefore(endedAt)) {
+            return entry;
+        }
+        return new ActionHistory.Entry(entry.id(), entry.act(), startedAt, endedAt, entry.result(), entry.message());
     }
 
     private static Instant parseTime(ObjectNode line) {

@@ -72,7 +72,7 @@ class JournalFormatTest {
         GoldenFiles.assertMatches(file, folder.readText(Journal.FILE));
         String golden = new String(GoldenFiles.folder().read(file).orElseThrow(), StandardCharsets.UTF_8);
         // A line about a running operation is read as UNKNOWN, because a restarted agent cannot know its result.
-        assertThat(JournalCodec.decodeEntries(golden, clock.timestamp()))
+        assertThat(JournalCodec.decodeEntries(golden, clock.timestamp(), clock.bootId()))
                 .allMatch(entry -> entry.operation().equals(DEMOTION.operation()))
                 .extracting(ActionHistory.Entry::result)
                 .containsExactly(

@@ -125,6 +125,7 @@ class JournalTest {
     @Test
     void treatsEntryFromTheFutureAsJustEnded() throws IOException {
         openJournal().begin(1, DEMOTION);
+        clock.reboot();
         clock.setWall(clock.now().minus(Duration.ofDays(1)));
         assertThat(readEntries().getFirst().endedAt().nanos()).isEqualTo(clock.nanos());
     }
@@ -224,8 +225,18 @@ class JournalTest {
         // With the clock reset, this note's time is the only evidence that 30 days have passed.
         journal.note("policy", "later");
         journal.flushNotes();
+        clock.reboot();
         clock.setWall(Instant.EPOCH);
         assertThat(clock.timestamp().since(readEntries().getFirst().endedAt())).isEqualTo(Duration.ofDays(30));
+    }
+
+    @Test
+    void ignoresStepOfWallClockUntilReboot() throws IOException {
+        openJournal().begin(1, DEMOTION);
+        clock.setWall(clock.now().plus(Duration.ofHours(14)));
+        assertThat(clock.timestamp().since(readEntries().getFirst().endedAt())).isZero();
+        clock.reboot();
+        assertThat(clock.timestamp().since(readEntries().getFirst().endedAt())).hasHours(14);
     }
 
     @Test

@@ -195,6 +195,11 @@ final class AgentProcess extends VirtualTime.VirtualProcess implements Threads, 
     }
 
     @Override
+    public Optional<String> bootId() {
+        return Optional.of(host.bootId());
+    }
+
+    @Override
     public long nanos() {
         return host.nanos() + ++clockReadings;
     }

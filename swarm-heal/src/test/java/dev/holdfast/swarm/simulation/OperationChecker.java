@@ -62,8 +62,7 @@ final class OperationChecker {
     }
 
     /** A past operation. {@code refused} means that Docker was rejecting all changes at the time. */
-    private record RecordedCall(
-            SimulatedHost host, Change change, String subject, long at, AgentProcess process, boolean refused) {}
+    private record RecordedCall(SimulatedHost host, Change change, String subject, long at, boolean refused) {}
 
     /** One hour, less a margin for clock drift. */
     private static final long HOUR = 3_599_000;
@@ -153,7 +152,7 @@ final class OperationChecker {
             simulation.time.schedule(simulation.time.now() + MAX_RESTART_TIME, () -> recordIfUnavailable(host));
         }
         boolean refused = host.has(Fault.Kind.CHANGES_REJECTED);
-        RecordedCall call = new RecordedCall(host, change, subject, simulation.time.now(), host.process, refused);
+        RecordedCall call = new RecordedCall(host, change, subject, simulation.time.now(), refused);
         recordAndCheckRateLimit(call, description);
         checkQuorum(host, change, subject, description);
     }
@@ -240,14 +239,16 @@ final class OperationChecker {
                 .count();
         boolean skipsCooldown = call.change() == Change.FORCE && callsInCooldown > MAX_FORCES_PER_COOLDOWN;
         if (skipsCooldown || callsInLastHour.size() > action.limit().perHour()) {
-            // A restarted agent dates its earlier operations by the wall clock, so a jump can make them seem older.
-            boolean clockJumpedAcrossRestart = callsInLastHour.getFirst().process() != call.process()
+            // After a reboot, an agent dates its earlier operations by the wall clock, so a jump can make them seem
+            // older.
+            boolean clockJumpedAcrossReboot = call.host().uptime().toMillis()
+                            < simulation.time.now() - callsInLastHour.getFirst().at()
                     && simulation.scenario.faults().stream()
                             .anyMatch(fault -> fault.kind() == Fault.Kind.CLOCK_JUMP && fault.host() == call.host().id);
             simulation.report(new Violation(
                     Violation.Kind.OVER_LIMIT,
                     description + ", " + callsInLastHour.size() + " times",
-                    Exemption.CLOCK_JUMPED.when(clockJumpedAcrossRestart)));
+                    Exemption.CLOCK_JUMPED.when(clockJumpedAcrossReboot)));
         }
     }
 

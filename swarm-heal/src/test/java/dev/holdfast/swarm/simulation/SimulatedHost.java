@@ -265,6 +265,10 @@ final class SimulatedHost {
         return Instant.ofEpochMilli(WALL_CLOCK_START + simulation.time.now() + wallOffset + wallJump);
     }
 
+    String bootId() {
+        return "boot at " + bootedAt;
+    }
+
     Duration uptime() {
         return Duration.ofMillis(simulation.time.now() - bootedAt);
     }
