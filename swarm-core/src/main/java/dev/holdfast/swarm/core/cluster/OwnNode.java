@@ -56,6 +56,11 @@ public record OwnNode(
                 self.availability()));
     }
 
+    /** Returns this record for the node that the host has become by joining the same Swarm again. */
+    public OwnNode rejoinedAs(String newId, Optional<String> newAddress) {
+        return new OwnNode(newId, cluster, newAddress, port, manager, epoch, availability);
+    }
+
     public OwnNode asWorker() {
         return new OwnNode(id, cluster, address, port, /* manager= */ false, epoch, availability);
     }

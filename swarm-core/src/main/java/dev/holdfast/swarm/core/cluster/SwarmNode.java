@@ -57,6 +57,14 @@ public record SwarmNode(
         return role == NodeRole.MANAGER;
     }
 
+    /** Returns whether both entries have the same host name and address, as they do after a host has joined again. */
+    public boolean isOnSameHostAs(SwarmNode other) {
+        return hostname.isPresent()
+                && hostAddress().isPresent()
+                && hostname.equals(other.hostname)
+                && hostAddress().equals(other.hostAddress());
+    }
+
     /**
      * Returns whether the leader is still waiting for the node's first heartbeat, which is normal for some seconds
      * after an election.

@@ -2,6 +2,7 @@ package dev.holdfast.swarm.core.rules;
 
 import dev.holdfast.swarm.core.cluster.AdvertiseAddress;
 import dev.holdfast.swarm.core.cluster.NetworkAttachment;
+import dev.holdfast.swarm.core.cluster.SwarmNode;
 import dev.holdfast.swarm.core.cluster.SwarmSnapshot;
 import dev.holdfast.swarm.core.cluster.SwarmState;
 import dev.holdfast.swarm.core.cluster.TaskContainer;
@@ -17,6 +18,7 @@ import java.net.InetAddress;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
@@ -86,8 +88,9 @@ record RejoinProcedure(World world, ActionHistory.Entry leaveEntry, Operation.Le
         SwarmState state = snapshot.state();
         boolean hasJoined = snapshot.nodeId().isPresent();
         if (hasJoined && state == SwarmState.HAS_LEADER && !isLabelStepDone()) {
-            return step(new Operation.Label(
-                    snapshot.nodeId().get(), leave.formerNode().id()));
+            return step(
+                    new Operation.Label(
+                            snapshot.nodeId().get(), findLabelSource(snapshot)));
         }
         NetworkAttachment pending = findPendingAttachment().orElse(null);
         if (pending != null && (state == SwarmState.HAS_LEADER || state == SwarmState.WORKER)) {
@@ -100,6 +103,24 @@ record RejoinProcedure(World world, ActionHistory.Entry leaveEntry, Operation.Le
             return step(new Operation.EndRejoin(), "it has joined again");
         }
         return new Plan.Wait(Reason.REJOINING, "until the engine has left or joined", world.now());
+    }
+
+    /**
+     * Returns the id of the node whose labels to copy. After a force from a Raft state that predates the former node,
+     * the Swarm lists this host only under an even earlier id.
+     */
+    private String findLabelSource(SwarmSnapshot snapshot) {
+        String formerId = leave.formerNode().id();
+        SwarmNode self = snapshot.self().orElse(null);
+        if (self == null || snapshot.node(formerId).isPresent()) {
+            return formerId;
+        }
+        return snapshot.nodes().stream()
+                .filter(node -> !node.equals(self) && node.isOnSameHostAs(self))
+                .filter(node -> node.isManagerByRole() && !node.isReady())
+                .max(Comparator.comparingLong(SwarmNode::version))
+                .map(SwarmNode::id)
+                .orElse(formerId);
     }
 
     /** Returns the next container to reconnect. Each gets one attempt, because the container may be gone by now. */
@@ -147,7 +168,9 @@ record RejoinProcedure(World world, ActionHistory.Entry leaveEntry, Operation.Le
         return switch (RejoinRule.chooseAdvertiseAddress(world, leave.formerNode())) {
             case AdvertiseAddress.Unusable address -> RejoinRule.refuseUnusableAddress(address);
             case AdvertiseAddress.Usable(InetAddress address) ->
-                step(new Operation.Join(leave.formerNode(), leave.setup().addresses(), address, agentsToJoinThrough()));
+                step(
+                        new Operation.Join(
+                                leave.formerNode(), leave.setup().addresses(), address, agentsToJoinThrough()));
         };
     }
 

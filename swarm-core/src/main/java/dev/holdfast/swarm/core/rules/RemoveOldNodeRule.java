@@ -193,16 +193,15 @@ public final class RemoveOldNodeRule implements Rule {
     }
 
     private static boolean isSuccessorOf(SwarmNode node, SwarmNode old, NodeTimers timers) {
-        boolean sameHost = old.hostname().isPresent()
-                && old.hostAddress().isPresent()
-                && node.hostname().equals(old.hostname())
-                && node.hostAddress().equals(old.hostAddress());
         boolean steadilyReady = node.isReady() && timers.wasHealthyFor(node, SETTLE_TIME);
         // After a rejoin, both entries are ready only until the leader misses the old one's heartbeats. The overlap is
         // negative if the old entry went down first.
         Timestamp newUpSince = timers.healthSince(node);
         Timestamp oldDownSince = timers.healthSince(old);
         Duration overlap = oldDownSince.since(newUpSince);
-        return sameHost && old.state() == NodeState.DOWN && steadilyReady && overlap.compareTo(MAX_OVERLAP) < 0;
+        return node.isOnSameHostAs(old)
+                && old.state() == NodeState.DOWN
+                && steadilyReady
+                && overlap.compareTo(MAX_OVERLAP) < 0;
     }
 }

@@ -1,5 +1,6 @@
 package dev.holdfast.swarm.core.world;
 
+import dev.holdfast.swarm.core.cluster.Manager;
 import dev.holdfast.swarm.core.cluster.OwnNode;
 import dev.holdfast.swarm.core.cluster.SwarmNode;
 import dev.holdfast.swarm.core.cluster.SwarmSnapshot;
@@ -11,6 +12,7 @@ import dev.holdfast.swarm.core.reason.Reason;
 import java.time.Duration;
 import java.util.Collections;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 
@@ -49,14 +51,34 @@ public record NodeRoles(Optional<OwnNode> ownNode, Map<String, ListedRole> byNod
             while (next.size() > MAX_NODES) {
                 next.pollFirstEntry();
             }
+            // A manager can join again and drop out before its new role is saved. So the host keeps its role, and its
+            // join tokens, until a leader lists the new node. Readmission grants only the role in the leader's list.
+            Optional<OwnNode> previous = ownNode;
+            if (hasRejoinedSameSwarm(snapshot, world)) {
+                previous =
+                        ownNode.map(node -> node.rejoinedAs(snapshot.nodeId().orElseThrow(), snapshot.nodeAddress()));
+            }
             return new NodeRoles(
-                    OwnNode.update(ownNode, snapshot, world.stateVersion().epoch()), Collections.unmodifiableMap(next));
+                    OwnNode.update(previous, snapshot, world.stateVersion().epoch()),
+                    Collections.unmodifiableMap(next));
         }
         // Docker reports an evicted manager as a worker too, so only the leader's list can confirm a demotion.
         boolean demoted = snapshot.state() == SwarmState.WORKER
                 && ownNode.isPresent()
                 && confirmsDemotion(ownNode.get(), completed);
         return demoted ? new NodeRoles(ownNode.map(OwnNode::asWorker), byNodeId) : this;
+    }
+
+    /** Returns whether this manager has a new id among known managers, and has peers to ask for its new role. */
+    private boolean hasRejoinedSameSwarm(SwarmSnapshot snapshot, World world) {
+        boolean hasNewId = snapshot.nodeId().isPresent() && !snapshot.nodeId().equals(ownNode.map(OwnNode::id));
+        if (!hasNewId || !wasManager() || world.peers().channelDisabled()) {
+            return false;
+        }
+        List<String> knownIds = world.persistentState().knownManagers().managers().stream()
+                .map(Manager::id)
+                .toList();
+        return snapshot.managers().stream().map(Manager::id).anyMatch(knownIds::contains);
     }
 
     /** Returns whether the result is a peer's reply that this cluster's leader lists the local node as a worker. */

@@ -291,6 +291,26 @@ class RejoinRuleTest {
         assertThat(builder.runSeconds(GRACE_SECONDS + 1).plan(Rules.REJOIN)).isInstanceOf(Plan.Nothing.class);
     }
 
+    @ParameterizedTest
+    @CsvSource(textBlock = """
+            # manager that Docker names (only m2 is of the old Swarm), status of the new node, decision
+            2, MANAGER_NOT_IN_RAFT, LEAVE_OUTSIDE_RAFT
+            2, WORKER,              STAY_WORKER
+            7, MANAGER_NOT_IN_RAFT, STAY_WORKER
+            """)
+    void keepsManagerRoleUnderNewIdOnlyIfSameSwarmConfirmsIt(int remoteManager, Kind status, Decision expected) {
+        givenNode(SwarmState.DOCKER_DOWN, Kind.ABSENT);
+        builder.stub(
+                new Query.AskPeer("a2", new PeerRequest.Standing("m9")),
+                new PeerReply.Standing(Optional.of("cluster"), new NodeStatus(status, /* demoted= */ false)));
+        builder.withDocker(new SnapshotBuilder(SwarmState.WORKER)
+                .nodeId("m9")
+                .nodeAddress("10.0.0.1")
+                .managers(List.of(manager(remoteManager).manager().orElseThrow()))
+                .build());
+        assertThat(decideAfterSeconds(WELL_PAST_GRACE)).isEqualTo(expected);
+    }
+
     @Test
     void refusesWithoutPeerChannel() {
         builder.withLeader(manager(1), leader(2));
