@@ -250,7 +250,7 @@ class PeerCodecTest {
                 Optional.of(Action.FORCE),
                 Optional.of(Reason.AUTOLOCK),
                 Optional.of(new ForeignForce(name, 1)),
-                new ForceReport(Optional.of(1), Optional.of(superseded)));
+                new ForceReport(Optional.of(1), /* recovering= */ false, Optional.of(superseded)));
         return new AgentReport(
                 name, /* master= */ false, swarm, containers, healing, largestAddressReport(name, address));
     }

@@ -123,7 +123,8 @@ final class SampleMessages {
                 Optional.of(Action.FORCE),
                 Optional.of(Reason.AUTOLOCK),
                 Optional.of(new ForeignForce("cube02", EPOCH_SECOND)),
-                new ForceReport(/* secondsSinceForce= */ Optional.of(60), Optional.of(superseded)));
+                new ForceReport(
+                        /* secondsSinceForce= */ Optional.of(60), /* recovering= */ true, Optional.of(superseded)));
     }
 
     private static AddressReport addressReport() {

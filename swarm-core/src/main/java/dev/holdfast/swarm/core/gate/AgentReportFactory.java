@@ -8,6 +8,7 @@ import dev.holdfast.swarm.core.force.HealBlockers;
 import dev.holdfast.swarm.core.peer.AddressReport;
 import dev.holdfast.swarm.core.peer.AgentReport;
 import dev.holdfast.swarm.core.plan.Action;
+import dev.holdfast.swarm.core.services.Recovery;
 import dev.holdfast.swarm.core.world.LocalFacts;
 import dev.holdfast.swarm.core.world.Query;
 import dev.holdfast.swarm.core.world.World;
@@ -79,7 +80,9 @@ public final class AgentReportFactory {
                 world.history().announcedAction(world.now()),
                 HealBlockers.findReasonToDelegate(world),
                 world.persistentState().foreignForce(),
-                world.persistentState().lostManagers().forceReport(world));
+                world.persistentState()
+                        .lostManagers()
+                        .forceReport(world, Recovery.of(world).isPresent()));
     }
 
     /** Returns the last snapshot unless it is stale, as it is while Docker hangs. */

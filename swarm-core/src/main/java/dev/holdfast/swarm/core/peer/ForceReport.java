@@ -8,11 +8,13 @@ import java.util.Optional;
  * The part of an {@link AgentReport} that describes past forces ({@code docker swarm init --force-new-cluster}).
  *
  * @param secondsSinceForce the time since this agent's last force, if it has made one
+ * @param recovering whether that force is recent and took effect, so that this agent drains the nodes that it cut off
  * @param superseded present if a force on another host has replaced this manager's Raft state, until an operator
  *     has redeployed or dismissed the changes that were lost
  */
-public record ForceReport(Optional<Integer> secondsSinceForce, Optional<Superseded> superseded) {
-    public static final ForceReport EMPTY = new ForceReport(Optional.empty(), Optional.empty());
+public record ForceReport(Optional<Integer> secondsSinceForce, boolean recovering, Optional<Superseded> superseded) {
+    public static final ForceReport EMPTY =
+            new ForceReport(Optional.empty(), /* recovering= */ false, Optional.empty());
 
     /**
      * A force by a manager that was cut off from the quorum. Its stale Raft state replaced the quorum's state, which

@@ -1,6 +1,7 @@
 package dev.holdfast.swarm.core.rules;
 
 import dev.holdfast.swarm.core.cluster.Excerpt;
+import dev.holdfast.swarm.core.cluster.Quorum;
 import dev.holdfast.swarm.core.cluster.SwarmNode;
 import dev.holdfast.swarm.core.plan.Operation;
 import dev.holdfast.swarm.core.plan.Plan;
@@ -53,16 +54,30 @@ final class RecoverRule implements Rule {
         return switch (recovery.phase()) {
             case DRAIN -> planDrain(recovery.nodesToDrain(), StoppedTasks.localTaskIds(world), Reason.RECOVERING);
             case SNAPSHOT -> new Plan.Act(new Operation.Snapshot(), Reason.RECOVERING);
-            case RESTART -> planRestart(recovery, world);
+            case RESTART -> {
+                Plan restart = planRestart(recovery, world);
+                yield wouldRestartCostQuorum(world) ? planRequestedDrainOr(restart, world) : restart;
+            }
             case AWAIT_RESTART -> new Plan.Wait(Reason.RECOVERING, "until Docker has restarted", world.now());
             case ACTIVATE, DONE -> {
                 if (recovery.needsRestart()) {
                     // The recovery skips a needed restart only if something blocks it.
-                    yield recovery.findRestartBlocker().orElseThrow();
+                    yield planRequestedDrainOr(recovery.findRestartBlocker().orElseThrow(), world);
                 }
                 yield DrainRequests.planDrain(world);
             }
         };
+    }
+
+    /** Returns whether other managers are back and need this node's vote, in which case the gate refuses a restart. */
+    private static boolean wouldRestartCostQuorum(World world) {
+        return world.managers().size() > 1
+                && Quorum.ofReachable(world.managers()).spareVotes() < 1;
+    }
+
+    /** Serves the other nodes first, because they would otherwise wait for a restart that may never happen. */
+    private static Plan planRequestedDrainOr(Plan blockedRestart, World world) {
+        return DrainRequests.planDrain(world) instanceof Plan.Act drain ? drain : blockedRestart;
     }
 
     /** Returns a drain that records the tasks it stops, so that their services can be started again afterwards. */

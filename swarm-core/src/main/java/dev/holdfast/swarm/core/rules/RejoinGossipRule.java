@@ -105,10 +105,13 @@ public final class RejoinGossipRule implements Rule {
         if (!world.hasLeader() && !world.docker().is(SwarmState.WORKER)) {
             return Optional.empty();
         }
+        // The latest force may have been interrupted or given up. Its agent then serves no drain requests.
+        Comparator<AgentReport> recoveringFirst =
+                Comparator.comparing(report -> !report.healing().forces().recovering());
         return world.peerReports(KnownPeers.PRESENCE_TIMEOUT).stream()
                 .filter(report -> report.seesLeader() && hasForcedRecently(report))
                 .filter(report -> runsOnKnownManager(report, world))
-                .min(Comparator.comparing(RejoinGossipRule::forceAge))
+                .min(recoveringFirst.thenComparing(RejoinGossipRule::forceAge))
                 .filter(report -> mayRestart(forceAge(report), world));
     }
 

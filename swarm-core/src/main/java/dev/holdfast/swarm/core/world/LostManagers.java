@@ -104,9 +104,11 @@ public record LostManagers(
     }
 
     /** Returns the information about past forces that this agent reports to its peers. */
-    public ForceReport forceReport(World world) {
+    public ForceReport forceReport(World world, boolean recovering) {
         return new ForceReport(
-                timeSinceOwnForce(world).map(age -> Math.clamp(age.toSeconds(), 0, Integer.MAX_VALUE)), superseded);
+                timeSinceOwnForce(world).map(age -> Math.clamp(age.toSeconds(), 0, Integer.MAX_VALUE)),
+                recovering,
+                superseded);
     }
 
     /** Returns the time since the latest force on this node, whether the agent or an operator ran it. */

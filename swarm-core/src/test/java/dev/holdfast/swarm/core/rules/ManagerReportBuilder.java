@@ -51,7 +51,7 @@ final class ManagerReportBuilder {
 
     /** Sets when this agent itself last forced. */
     ManagerReportBuilder forcedSecondsAgo(int seconds) {
-        this.forces = new ForceReport(Optional.of(seconds), Optional.empty());
+        this.forces = new ForceReport(Optional.of(seconds), /* recovering= */ true, Optional.empty());
         return this;
     }
 
