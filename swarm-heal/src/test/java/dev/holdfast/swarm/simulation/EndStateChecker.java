@@ -41,6 +41,9 @@ final class EndStateChecker {
     /** For how long each host's agent could see the operator's config while a manager was lost. */
     private final int[] configVisibleSeconds;
 
+    /** For how long in total each host's agent had a leader and a writable disk, and so could save the join token. */
+    private final int[] tokenVisibleSeconds;
+
     /** Whether any agent has had time to record the config, and must therefore report its loss. */
     private boolean configSeen;
 
@@ -52,6 +55,7 @@ final class EndStateChecker {
         this.scenario = simulation.scenario;
         this.missingForceChecker = new MissingForceChecker(simulation);
         this.stalledSeconds = new int[scenario.hosts() + 1];
+        this.tokenVisibleSeconds = new int[scenario.hosts() + 1];
         this.configVisibleSeconds = new int[scenario.hosts() + 1];
     }
 
@@ -64,6 +68,11 @@ final class EndStateChecker {
             }
             checkStalledConnection(host);
             trackConfigVisibility(host);
+            boolean canSave =
+                    host.isAgentRunning() && !host.has(Fault.Kind.READ_ONLY) && !host.has(Fault.Kind.DISK_FULL);
+            if (canSave && docker.hasLeader()) {
+                tokenVisibleSeconds[host.id]++;
+            }
         }
     }
 
@@ -167,6 +176,7 @@ final class EndStateChecker {
                         Violation.Kind.MANAGER_OUT,
                         docker + " is no manager",
                         Exemption.SWITCHED_OFF.when(mustRejoin && isRejoinDisabled()),
+                        Exemption.JOIN_TOKEN_UNSEEN.when(mustRejoin && tokenVisibleSeconds[docker.host.id] == 0),
                         Exemption.REPLICAS_WITH_DATA.when(mustRejoin && scenario.hasReplicasWithData()));
             }
         }

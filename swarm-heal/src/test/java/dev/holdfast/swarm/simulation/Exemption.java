@@ -24,8 +24,10 @@ enum Exemption {
     VOTE_LOST_UNSEEN(1),
     /** Enough managers stayed up during a Docker restart, but they could not reach each other. */
     OTHER_MANAGERS_PARTITIONED(1),
-    /** The wall clock jumped, and a restarted agent has no other way to determine the age of its past operations. */
+    /** The wall clock jumped, and after a reboot an agent has no other way to determine the age of its operations. */
     CLOCK_JUMPED(1),
+    /** A manager dropped out before its agent could ever save the join token, which no other agent may send. */
+    JOIN_TOKEN_UNSEEN(1),
     /** A manager joined just before the leader was lost, so the agent underestimates the size of the quorum. */
     MEMBER_UNSEEN(1),
     /** A task with data was moving when the leader was lost, so the location of its newest data is unknown. */
