@@ -86,10 +86,11 @@ record PinsAfterForce(World world, ActionHistory.Entry force) {
     }
 
     private List<Operation.ServicePin> plannedPinsToThisHost() {
-        Optional<String> host = world.self().flatMap(SwarmNode::hostname);
-        return plannedPins().stream()
-                .filter(pin -> host.equals(Optional.of(pin.host())))
-                .toList();
+        return plannedPins().stream().filter(pin -> isThisHost(pin.host())).toList();
+    }
+
+    private boolean isThisHost(String host) {
+        return world.self().flatMap(SwarmNode::hostname).equals(Optional.of(host));
     }
 
     /** Returns the pins of step 2. A service is pinned to its current host, unless it should move back. */
@@ -146,6 +147,10 @@ record PinsAfterForce(World world, ActionHistory.Entry force) {
         boolean operatorAcceptsNewHost =
                 service.spec().isDataAbandonedOn(plannedHost) || service.spec().isPinReleased();
         if (operatorAcceptsNewHost || force.endedAt().hasReachedAge(MOVE_BACK_WINDOW, world.now())) {
+            return false;
+        }
+        // A force without effect has stopped only this host's tasks. Any other move is Swarm's own, and is not undone.
+        if (!isThisHost(plannedHost) && Recovery.of(world).isEmpty()) {
             return false;
         }
         boolean fitsPlannedHost = taskMap().nodes().keySet().stream()
