@@ -3,12 +3,16 @@ package dev.holdfast.lab;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.holdfast.lab.SwarmTrial.Setup;
+import java.nio.file.Path;
 import java.util.List;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
-/** Services have local volumes, and the second of two managers is cut off. */
+/** Services have local volumes, and the Swarm loses its quorum. */
 @EndToEnd
 @Tag("swarm-matrix")
 @Tag("soak")
@@ -111,6 +115,63 @@ class DataTest {
                     assertThat(tasks(worker)).isEmpty();
                     assertThat(agent.status().toString()).doesNotContainPattern("db\\d+ was moved");
                 });
+    }
+
+    /**
+     * The quorum is lost during the restart delay of a replacement task, which a new leader then starts at once. The
+     * service logs the host of each start in a bind mount, which all hosts of the lab share.
+     */
+    @ParameterizedTest
+    @ValueSource(strings = {"m1", "w1"})
+    void doesNotCompleteMoveThatBeganBeforeQuorumWasLost(String target, Lab lab, @TempDir Path data) throws Exception {
+        SwarmTrial.run(
+                "a service is about to move to " + target, lab, Setup.of(3).withWorkers(1), trial -> {
+                    Dockerd survivor = trial.manager(1);
+                    Dockerd dataHost = trial.manager(2);
+                    scheduleOnlyOn(trial, "m2");
+                    Swarm.createService(
+                            survivor,
+                            "db",
+                            List.of(
+                                    "--hostname",
+                                    "{{.Node.Hostname}}",
+                                    "--stop-signal",
+                                    "KILL",
+                                    "--mount",
+                                    "src=db,dst=/db",
+                                    "--mount",
+                                    "type=bind,src=" + data + ",dst=/data"),
+                            "sh",
+                            "-c",
+                            "/bin/busybox hostname >>/data/starts; exec /bin/busybox sleep 100000");
+                    Await.until("db to run", SwarmTrial.RAFT, () -> runs(dataHost, "db"));
+                    scheduleOnlyOn(trial, target);
+                    awaitStatus(trial.agent(survivor), ADVICE);
+
+                    dataHost.host().link().cut();
+                    Await.until("a replacement", SwarmTrial.RAFT, () -> hasDbTask(survivor, "ready"));
+                    trial.manager(3).host().link().cut();
+
+                    Await.until("db to wait for its host", SwarmTrial.REUNION, () -> hasDbTask(survivor, "pending"));
+                    Await.until("the replacement to end", SwarmTrial.REUNION, () -> hasDbTask(survivor, "shutdown"));
+                    trial.assertForces(1);
+                    assertThat(data.resolve("starts")).hasContent("m2");
+                });
+    }
+
+    private static boolean hasDbTask(Dockerd manager, String state) {
+        return manager.get("/tasks")
+                .valueStream()
+                .filter(task ->
+                        task.at("/Spec/ContainerSpec/Mounts/0/Source").asText().equals("db"))
+                .anyMatch(task -> task.at("/Status/State").asText().equals(state));
+    }
+
+    private static void scheduleOnlyOn(SwarmTrial trial, String host) {
+        for (Dockerd engine : trial.cluster().engines()) {
+            String name = engine.host().name();
+            trial.manager(1).docker("node", "update", "--availability", name.equals(host) ? "active" : "pause", name);
+        }
     }
 
     private static List<String> tasks(Dockerd engine) {

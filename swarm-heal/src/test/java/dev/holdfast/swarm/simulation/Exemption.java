@@ -32,6 +32,11 @@ enum Exemption {
     MEMBER_UNSEEN(1),
     /** A task with data was moving when the leader was lost, so the location of its newest data is unknown. */
     DATA_MOVING(2),
+    /**
+     * The agent died during a force that failed. It takes a later move by Swarm for an effect of that force, and pins
+     * the service back to its original data.
+     */
+    FORCE_RESULT_LOST(1),
     /** No witness on the Swarm's network is reachable, so the host itself may be isolated. */
     NO_WITNESS(2),
     /** A manager is reachable but its agent is not, so that agent may be healing at the same time. */

@@ -15,7 +15,10 @@ import dev.holdfast.swarm.core.gate.Round;
 import dev.holdfast.swarm.core.peer.AgentReport;
 import dev.holdfast.swarm.core.peer.PeerReply;
 import dev.holdfast.swarm.core.peer.PeerRequest;
+import dev.holdfast.swarm.core.plan.Action;
+import dev.holdfast.swarm.core.plan.Operation;
 import dev.holdfast.swarm.core.plan.Plan;
+import dev.holdfast.swarm.core.plan.Result;
 import dev.holdfast.swarm.core.reason.Reason;
 import dev.holdfast.swarm.core.rules.ForceNewClusterRule;
 import dev.holdfast.swarm.core.rules.Rule;
@@ -230,6 +233,17 @@ final class SimulatedAgent implements AgentUnderTest, Peers, ManagerProbe, HealL
     @Override
     public void onDockerEvent(Query.EventType change) {
         reconciler.submit(new Observation.DockerEvent(change, process.timestamp()));
+    }
+
+    @Override
+    public boolean hasPinFromInterruptedForce(String serviceId, String pinnedHost) {
+        if (latestRound == null) {
+            return false;
+        }
+        return latestRound.world().history().lastExecuted(Action.FORCE).stream()
+                .filter(entry -> entry.result() == Result.UNKNOWN)
+                .flatMap(entry -> ((Operation.Force) entry.operation()).pins().stream())
+                .anyMatch(pin -> pin.serviceId().equals(serviceId) && pin.host().equals(pinnedHost));
     }
 
     @Override

@@ -177,6 +177,7 @@ final class SimulatedRaft {
         forced.evictionDueAt = OptionalLong.empty();
         branches.add(forced.branch);
         elect(forced.branch, forced);
+        simulation.scheduler.failPreparedTasks(forced);
         forced.syncWithLeader();
         disruptWorkers(forced);
     }

@@ -187,6 +187,20 @@ final class SimulatedScheduler {
         branch.store = branch.store.with(replaced.markedForShutdown()).with(replacement);
     }
 
+    /**
+     * Replaces the tasks that waited for their start on a forced node. The force removes their prepared containers, so
+     * they fail with "No such container" and a new restart delay begins. The lab's {@code DataTest} shows this.
+     */
+    void failPreparedTasks(SimulatedDocker forced) {
+        for (RaftStore.Task task : forced.branch.store.tasks()) {
+            if (task.desired()
+                    && !task.hasRun()
+                    && task.node().filter(forced::hasNodeId).isPresent()) {
+                replace(forced.branch, task);
+            }
+        }
+    }
+
     private void recordMove(RaftStore.Task task) {
         lastMoveAt = simulation.time.now();
         if (simulation.scenario.services().get(task.service()).hasData()) {
