@@ -1,6 +1,7 @@
 package dev.holdfast.swarm.core.rules;
 
 import dev.holdfast.swarm.core.cluster.SwarmNode;
+import dev.holdfast.swarm.core.cluster.SwarmTask;
 import dev.holdfast.swarm.core.cluster.Workload;
 import dev.holdfast.swarm.core.data.DataSafety;
 import dev.holdfast.swarm.core.plan.Action;
@@ -159,8 +160,19 @@ record PinsAfterForce(World world, ActionHistory.Entry force) {
         // A task that is older than the force had already moved before the leader was lost.
         boolean startedAfterForce = workload.tasks().stream()
                 .filter(task -> task.serviceId().equals(service.spec().id()) && task.isRunning())
+                .filter(task -> !isOnLostNode(task))
                 .anyMatch(task -> task.timestamp().isAfter(force.startedAt().wall()));
         return fitsPlannedHost && startedAfterForce;
+    }
+
+    /** A node that has been away since the force has started no task after it, whatever its clock has recorded. */
+    private boolean isOnLostNode(SwarmTask task) {
+        Set<String> lostNodes = ((Operation.Force) force.operation()).lostNodes();
+        return task.nodeId()
+                .filter(lostNodes::contains)
+                .flatMap(world::node)
+                .filter(node -> !node.isReady())
+                .isPresent();
     }
 
     private Map<String, TaskMap.Service> servicesById() {
