@@ -88,9 +88,7 @@ record RejoinProcedure(World world, ActionHistory.Entry leaveEntry, Operation.Le
         SwarmState state = snapshot.state();
         boolean hasJoined = snapshot.nodeId().isPresent();
         if (hasJoined && state == SwarmState.HAS_LEADER && !isLabelStepDone()) {
-            return step(
-                    new Operation.Label(
-                            snapshot.nodeId().get(), findLabelSource(snapshot)));
+            return step(new Operation.Label(snapshot.nodeId().get(), findLabelSource(snapshot)));
         }
         NetworkAttachment pending = findPendingAttachment().orElse(null);
         if (pending != null && (state == SwarmState.HAS_LEADER || state == SwarmState.WORKER)) {
@@ -168,9 +166,7 @@ record RejoinProcedure(World world, ActionHistory.Entry leaveEntry, Operation.Le
         return switch (RejoinRule.chooseAdvertiseAddress(world, leave.formerNode())) {
             case AdvertiseAddress.Unusable address -> RejoinRule.refuseUnusableAddress(address);
             case AdvertiseAddress.Usable(InetAddress address) ->
-                step(
-                        new Operation.Join(
-                                leave.formerNode(), leave.setup().addresses(), address, agentsToJoinThrough()));
+                step(new Operation.Join(leave.formerNode(), leave.setup().addresses(), address, agentsToJoinThrough()));
         };
     }
 

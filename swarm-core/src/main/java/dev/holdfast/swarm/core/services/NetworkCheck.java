@@ -1,7 +1,7 @@
 package dev.holdfast.swarm.core.services;
 
-import dev.holdfast.swarm.core.cluster.CheckResult.Kind;
 import dev.holdfast.swarm.core.cluster.CheckResult;
+import dev.holdfast.swarm.core.cluster.CheckResult.Kind;
 import dev.holdfast.swarm.core.cluster.LoadBalancer;
 import dev.holdfast.swarm.core.cluster.Overlay;
 import dev.holdfast.swarm.core.cluster.SwarmNode;
@@ -88,9 +88,11 @@ public final class NetworkCheck {
             boolean hostListedAsDown = !node.isUnknown() && !readyAddresses.contains(node.hostAddress());
             if (isOtherReadyNode && node.hostAddress().isPresent()) {
                 // Swarm still lists a node as ready for a while after its host has been switched off.
-                String state = open ? ": accepts connections" : ": does not answer; the host or its Docker is down, or port 7946 is blocked";
-                checks.add(CheckResult.ofNode(
-                        Kind.OVERLAY, node.id(), open, "overlay network of " + node.name() + state));
+                String state = open
+                        ? ": accepts connections"
+                        : ": does not answer; the host or its Docker is down, or port 7946 is blocked";
+                checks.add(
+                        CheckResult.ofNode(Kind.OVERLAY, node.id(), open, "overlay network of " + node.name() + state));
             } else if (open && hostListedAsDown) {
                 // The daemon runs, but its heartbeats do not reach the leader.
                 String text = node.name()
@@ -148,9 +150,7 @@ public final class NetworkCheck {
             return List.of();
         }
         List<SwarmNode> absentFromGossip = snapshot.nodes().stream()
-                .filter(node -> node.isReady()
-                        && !snapshot.isOwnNode(node.id())
-                        && !node.isAtAnyOf(overlay.peers()))
+                .filter(node -> node.isReady() && !snapshot.isOwnNode(node.id()) && !node.isAtAnyOf(overlay.peers()))
                 .toList();
         // A worker may gossip from a different address than the leader lists, so each unknown peer may be one of the
         // absent workers. A manager has only one address.
