@@ -56,7 +56,7 @@ public final class Cli {
 
     /** The headings of the help, each with its commands. */
     private static final List<Map.Entry<String, List<String>>> HELP_GROUPS = List.of(
-            Map.entry("Every day", List.of("status", "history", "doctor", "maintenance", "set", "get")),
+            Map.entry("Every day", List.of("status", "history", "doctor", "pin", "maintenance", "set", "get")),
             Map.entry("Set-up", List.of("init", "token", "join", "forget", "address", "alerts", "check", "reload")),
             Map.entry("Failures", List.of("whatif", "handover", "heal", "dropped")),
             Map.entry("From keepalived", List.of("import", "sign")),
@@ -80,6 +80,7 @@ public final class Cli {
         commands.put("status", new StatusCommand(output));
         commands.put("history", new HistoryCommand(output));
         commands.put("whatif", new WhatIfCommand(output));
+        commands.put("pin", new PinCommand(output));
         commands.put("set", new SetCommand(output));
         commands.put("get", new GetCommand(output));
         commands.put("maintenance on", new MaintenanceCommand(output, /* on= */ true));

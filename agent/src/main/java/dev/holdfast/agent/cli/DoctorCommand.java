@@ -45,7 +45,7 @@ record DoctorCommand(Output output) implements Subcommand {
         } else {
             output.printText(format(result, cluster.isPresent(), parsed.hasMatchedOption("--verbose")));
         }
-        return result.findings().isEmpty() ? ExitCode.DONE : ExitCode.FAILED;
+        return result.findings().stream().anyMatch(Finding::isProblem) ? ExitCode.FAILED : ExitCode.DONE;
     }
 
     /**
@@ -118,7 +118,7 @@ record DoctorCommand(Output output) implements Subcommand {
     private static String format(Doctor.Result result, boolean agentRunning, boolean verbose) {
         StringBuilder text = new StringBuilder();
         text.append(TextFormat.findings(result.findings()));
-        if (!result.findings().isEmpty()) {
+        if (result.findings().stream().anyMatch(Finding::isProblem)) {
             text.append("Most of these commands need a root shell: sudo -i\n");
         } else {
             text.append("Nothing to complain about: ")

@@ -1,5 +1,8 @@
 package dev.holdfast.agent.cli;
 
+import dev.holdfast.agent.monitoring.status.ClusterReport;
+import dev.holdfast.swarm.core.finding.FindingCode;
+import dev.holdfast.agent.runtime.text.TextFormat;
 import dev.holdfast.agent.api.control.ControlClient;
 import dev.holdfast.agent.api.control.ControlServer;
 import dev.holdfast.agent.cluster.Maintenance;
@@ -29,8 +32,8 @@ record MaintenanceCommand(Output output, boolean on) implements Subcommand {
 
     @Override
     public ExitCode run(ParseResult parsed) throws ControlException {
-        new ControlClient(CommonOptions.runDir(parsed), HandoverCommand.TIMEOUT)
-                .send(
+        ControlClient agent = new ControlClient(CommonOptions.runDir(parsed), HandoverCommand.TIMEOUT);
+        agent.send(
                         "maintenance",
                         new Maintenance.Request(on, parsed.hasMatchedOption("--force")),
                         ControlServer.Empty.class);
@@ -38,6 +41,11 @@ record MaintenanceCommand(Output output, boolean on) implements Subcommand {
                 ? "This host is in maintenance and holds no address. To end that: sudo holdfast maintenance off"
                 : "This host is back in service.";
         output.out().println(message);
+        if (on) {
+            output.printText(TextFormat.findings(agent.send("status-all", ClusterReport.class).findings()
+                    .filter(finding -> finding.code() == FindingCode.DATA_NOT_PINNED)
+                    .toList()));
+        }
         return ExitCode.DONE;
     }
 }

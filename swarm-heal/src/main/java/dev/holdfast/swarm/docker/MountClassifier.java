@@ -97,6 +97,15 @@ final class MountClassifier {
                 : combine(orEmpty(service.container().getMounts()).stream().map(this::classifyServiceMount));
     }
 
+    /** Returns the volume names and host paths in which the service keeps data. */
+    List<String> dataSources(ServiceModel service) {
+        return orEmpty(service.container().getMounts()).stream()
+                .filter(mount -> classifyServiceMount(mount) != DataLocation.NONE)
+                .map(mount -> text(mount.getSource()))
+                .distinct()
+                .toList();
+    }
+
     /** Returns where a task container that runs on this host stores its data. */
     DataLocation classify(Container container) {
         return combine(orEmpty(container.getMounts()).stream().map(mount -> classifyContainerMount(container, mount)));

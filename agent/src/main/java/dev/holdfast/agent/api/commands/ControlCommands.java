@@ -81,6 +81,7 @@ public final class ControlCommands {
         Map<String, ControlServer.Handler> commands =
                 new HashMap<>(new HealCommandHandler(swarm::healer, swarm::status).handlers());
         commands.putAll(new DroppedHandler(swarm::healer).handlers());
+        commands.putAll(new PinHandler(swarm::healer).handlers());
         commands.put("status", _ -> requireStatus(statusService.localReport()));
         commands.put("history", _ -> history(statusService));
         commands.put("status-all", _ -> requireStatus(statusService.clusterReport()));

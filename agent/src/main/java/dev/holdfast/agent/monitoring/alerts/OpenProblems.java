@@ -93,7 +93,7 @@ final class OpenProblems {
         idsInLatestReport.clear();
         List<String> lostHosts = cluster.lostHosts();
         for (Finding cause : cluster.report().problems()) {
-            for (Finding finding : cause.flatten().toList()) {
+            for (Finding finding : cause.flatten().filter(Finding::isProblem).toList()) {
                 // A message that gets delivered need not report that deliveries fail.
                 if (finding.code() == FindingCode.ALERTS_FAILING || idsInLatestReport.contains(id(finding))) {
                     continue;

@@ -15,10 +15,11 @@ final class FindingLog {
 
     private Map<String, Finding> previous = Map.of();
 
-    /** Logs the changes since the previous call, and returns the findings of both lists without duplicates. */
+    /** Logs the changes since the previous call, and returns the problems of both lists without duplicates. */
     List<Finding> update(List<Finding> localFindings, List<Finding> clusterFindings) {
         Map<String, Finding> current = new LinkedHashMap<>();
         Stream.concat(localFindings.stream(), clusterFindings.stream())
+                .filter(Finding::isProblem)
                 .forEach(finding -> current.putIfAbsent(finding.key(), finding));
         current.forEach((key, finding) -> {
             if (!previous.containsKey(key)) {

@@ -43,6 +43,9 @@ public record SwarmService(
      */
     public static final String ABANDON_LABEL = "holdfast.abandon";
 
+    /** The label with which {@code holdfast pin} marks a stack's service. Its value is the added constraint. */
+    public static final String UNSAVED_LABEL = "holdfast.add-to-stack-file";
+
     /** The label that {@link #isMovable} reads. */
     public static final String DATA_LABEL = "holdfast.data";
     /** The label that {@link #isEssential} reads. */
@@ -144,6 +147,11 @@ public record SwarmService(
         return labels.containsKey(PIN_LABEL) && !isPinned();
     }
 
+    /** Returns whether {@code holdfast pin} has added a constraint since the service's stack was last deployed. */
+    public boolean hasUnsavedConstraint() {
+        return template.constraints().contains(labels.getOrDefault(UNSAVED_LABEL, ""));
+    }
+
     /** Returns whether an operator has abandoned the service's data on the host. */
     public boolean isDataAbandonedOn(String host) {
         String hosts = labels.get(ABANDON_LABEL);
@@ -158,7 +166,7 @@ public record SwarmService(
      */
     public SwarmService toPersistentForm(boolean hasLocalData, boolean finished) {
         Map<String, String> kept = new HashMap<>(labels);
-        kept.keySet().retainAll(Set.of(PIN_LABEL, ABANDON_LABEL, DATA_LABEL, ESSENTIAL_LABEL));
+        kept.keySet().retainAll(Set.of(PIN_LABEL, UNSAVED_LABEL, ABANDON_LABEL, DATA_LABEL, ESSENTIAL_LABEL));
         return new SwarmService(
                 id,
                 name,

@@ -45,7 +45,7 @@ public record DataRisk(TaskMap.Service service, List<String> dataHosts, Kind kin
                 .toList();
     }
 
-    private static boolean isAtRisk(TaskMap.Service service, TaskMap taskMap) {
+    static boolean isAtRisk(TaskMap.Service service, TaskMap taskMap) {
         SwarmService spec = service.spec();
         List<String> dataHosts = taskMap.dataNodesOf(service).current();
         // A global service, whose replica count is negative, has tasks that never move.
@@ -137,21 +137,12 @@ public record DataRisk(TaskMap.Service service, List<String> dataHosts, Kind kin
         return spec().name() + " " + kind.text;
     }
 
-    /** Returns the constraint that an operator can add to remove the risk, or empty if no single constraint helps. */
-    public Optional<String> constraint() {
-        return switch (kind) {
-            case SEVERAL_DATA_HOSTS -> Optional.empty();
-            case HOST_NAME_UNUSABLE -> Optional.of("node.id==" + dataHosts.getFirst());
-            default -> Optional.of(SwarmService.constraintFor(dataHosts.getFirst()));
-        };
-    }
-
     /** Returns the command or advice that removes the risk. The command needs a Swarm with a leader. */
     public String remedy() {
-        String name = spec().name();
-        return constraint()
-                .map(constraint -> "docker service update --constraint-add " + constraint + " " + name)
-                .orElseGet(() -> "make " + name + " global, or one service for each of " + Excerpt.join(", ", dataHosts)
-                        + "; or add :ro to bind mounts that it only reads");
+        if (kind != Kind.SEVERAL_DATA_HOSTS) {
+            return "sudo holdfast pin " + spec().name();
+        }
+        return "make " + spec().name() + " global, or one service for each of " + Excerpt.join(", ", dataHosts)
+                + "; or add :ro to bind mounts that it only reads";
     }
 }

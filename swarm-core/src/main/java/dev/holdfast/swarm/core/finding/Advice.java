@@ -66,7 +66,9 @@ public final class Advice {
                 "Check that the service listens on its port, and that no firewall blocks it.";
             case SERVICES_UNKNOWN, DATA_PINNED -> "Nothing: this ends by itself.";
             case WAITS_FOR_HOST -> "Switch on the host that has the data.";
-            case DATA_NOT_PINNED, DATA_LEFT_BEHIND ->
+            case DATA_NOT_PINNED -> "Run sudo holdfast pin --all on a manager.";
+            case PIN_NOT_IN_STACK_FILE -> "Add the lines that sudo holdfast pin prints on a manager, and deploy.";
+            case DATA_LEFT_BEHIND ->
                 "Tie the service to the host that has its data, with a placement constraint.";
             case PORT_NOT_AT_VIP -> "Make the service global, or give it an address of its own.";
             case ADDRESS_NOT_SERVED -> "Start a healthy container with that address in its holdfast.address label.";

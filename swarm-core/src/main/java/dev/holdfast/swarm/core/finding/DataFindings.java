@@ -1,5 +1,6 @@
 package dev.holdfast.swarm.core.finding;
 
+import dev.holdfast.swarm.core.cluster.SwarmService;
 import dev.holdfast.swarm.core.cluster.ApiReply;
 import dev.holdfast.swarm.core.cluster.Excerpt;
 import dev.holdfast.swarm.core.cluster.SwarmNode;
@@ -73,7 +74,8 @@ public final class DataFindings {
         }
         List<Finding> findings = new ArrayList<>(PlacementFindings.of(world, taskMap));
         findings.addAll(checkDrainedNodes(world, taskMap));
-        findings.addAll(checkUnpinnedServices(world, taskMap));
+        checkUnpinnedServices(world, taskMap).ifPresent(findings::add);
+        checkStackFiles(taskMap).ifPresent(findings::add);
         Map<FindingCode, List<Finding>> byCode =
                 findings.stream().collect(Collectors.groupingBy(Finding::code, TreeMap::new, Collectors.toList()));
         return byCode.values().stream().flatMap(DataFindings::truncate).toList();
@@ -95,17 +97,30 @@ public final class DataFindings {
                 .toList();
     }
 
-    private static List<Finding> checkUnpinnedServices(World world, TaskMap taskMap) {
+    private static Optional<Finding> checkUnpinnedServices(World world, TaskMap taskMap) {
         Set<String> aboutToBePinned = findServicesAboutToBePinned(world);
-        return DataRisk.findAll(taskMap).stream()
+        List<DataRisk> risks = DataRisk.findAll(taskMap).stream()
                 .filter(risk -> risk.mayMoveTo(taskMap.nodes().keySet(), taskMap))
                 .filter(risk -> !aboutToBePinned.contains(risk.spec().id()))
                 // For a service that has already moved, the remedy would constrain it to the empty volume.
                 .filter(risk -> taskMap.dataNodesOf(risk.service()).former().isEmpty())
-                // Unpinnable services block a heal. They sort first (false before true), so truncation keeps them.
-                .sorted(Comparator.comparing(risk -> risk.kind() == DataRisk.Kind.PINNABLE))
-                .map(DataFindings::notPinnedFinding)
                 .toList();
+        return risks.isEmpty() ? Optional.empty() : Optional.of(notPinnedFinding(risks));
+    }
+
+    private static Optional<Finding> checkStackFiles(TaskMap taskMap) {
+        List<SwarmService> unsaved = taskMap.services().stream()
+                .map(TaskMap.Service::spec)
+                .filter(SwarmService::hasUnsavedConstraint)
+                .toList();
+        if (unsaved.isEmpty()) {
+            return Optional.empty();
+        }
+        return Optional.of(new Finding(
+                FindingCode.PIN_NOT_IN_STACK_FILE,
+                Finding.SWARM,
+                "Add these pins to your stack files, or the next deploy removes them: " + names(unsaved.stream()) + ".",
+                "sudo holdfast pin   # prints the lines"));
     }
 
     private static Set<String> findServicesAboutToBePinned(World world) {
@@ -131,21 +146,17 @@ public final class DataFindings {
         return Stream.concat(findings.stream().limit(MAX_DETAILED_FINDINGS), Stream.of(summary));
     }
 
-    private static Finding notPinnedFinding(DataRisk risk) {
-        List<String> remedy = new ArrayList<>();
-        risk.constraint()
-                .ifPresent(constraint ->
-                        remedy.add("in the stack file: deploy: { placement: { constraints: [" + constraint + "] } }"));
-        remedy.add(risk.remedy());
-        remedy.add("or, if that data is shared or may go: deploy: { labels: [holdfast.data=movable] }");
-        String effect;
-        if (risk.kind() == DataRisk.Kind.PINNABLE) {
-            effect = " on " + risk.dataHosts().getFirst()
-                    + ". If that host fails while there is a quorum, Swarm starts it elsewhere without its data.";
-        } else {
-            effect = ". Swarm could start it without its data, so Holdfast may not heal a lost quorum by itself.";
+    private static Finding notPinnedFinding(List<DataRisk> risks) {
+        String text = "Any reboot, crash or update can start these without their data: "
+                + names(risks.stream().map(DataRisk::spec)) + ".";
+        String unpinnable = names(risks.stream().filter(risk -> risk.pin().isEmpty()).map(DataRisk::spec));
+        if (!unpinnable.isEmpty()) {
+            text += " A heal could not protect " + unpinnable + ", so Holdfast may not heal a lost quorum by itself.";
         }
-        return new Finding(
-                FindingCode.DATA_NOT_PINNED, risk.spec().name(), "Service " + risk.describe() + effect, remedy);
+        return new Finding(FindingCode.DATA_NOT_PINNED, Finding.SWARM, text, "sudo holdfast pin --all");
+    }
+
+    private static String names(Stream<SwarmService> services) {
+        return Excerpt.join(", ", services.map(SwarmService::name).toList());
     }
 }

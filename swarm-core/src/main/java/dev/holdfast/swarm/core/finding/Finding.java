@@ -50,6 +50,11 @@ public record Finding(
         return code.severity();
     }
 
+    /** Returns whether this is an error or a warning, rather than a note. */
+    public boolean isProblem() {
+        return severity() != FindingCode.Severity.NOTE;
+    }
+
     /** Returns this finding followed by all its effects, each without nested effects. */
     public Stream<Finding> flatten() {
         return Stream.concat(Stream.of(withEffects(List.of())), effects.stream().flatMap(Finding::flatten));

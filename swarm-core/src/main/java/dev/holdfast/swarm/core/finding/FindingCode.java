@@ -90,8 +90,10 @@ public enum FindingCode {
     SERVICES_DEGRADED("services-not-whole", Severity.ERROR, Scope.CLUSTER),
     /** A new leader still lacks heartbeats from some nodes, so it does not know whether their tasks run. */
     SERVICES_UNKNOWN(Severity.WARNING),
-    /** A service has data on its host and is not tied to it. */
+    /** Any reboot, crash or update can start some services without their data. */
     DATA_NOT_PINNED(Severity.WARNING),
+    /** You have pinned a service, and its stack file still lacks the constraint. */
+    PIN_NOT_IN_STACK_FILE(Severity.NOTE),
     /** Holdfast keeps a service on the host with its data, until a repair is over. */
     DATA_PINNED(Severity.WARNING),
     /** Holdfast keeps new tasks from a node, until its old ones have ended. */
@@ -184,7 +186,9 @@ public enum FindingCode {
         /** Something does not work, or will not when it is needed. */
         ERROR,
         /** Something may not work. */
-        WARNING;
+        WARNING,
+        /** A reminder. It is shown, but sends no message and fails no check. */
+        NOTE;
 
         /** Returns the lower-case name that appears in text and JSON output. */
         public String label() {

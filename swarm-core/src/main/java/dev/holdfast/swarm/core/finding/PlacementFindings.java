@@ -165,9 +165,7 @@ final class PlacementFindings {
     }
 
     private static String constraintOption(String host, TaskMap taskMap) {
-        // The task map uses the node ID in place of a host name that is ambiguous or unsafe.
-        boolean isNodeId = taskMap.nodes().containsKey(host);
-        return " --constraint-add " + (isNodeId ? "node.id==" + host : SwarmService.constraintFor(host));
+        return " --constraint-add " + taskMap.constraintFor(host);
     }
 
     /** Returns the option with which the operator gives up the data on the hosts, which ends the finding. */

@@ -29,7 +29,7 @@ import java.util.stream.Collectors;
  */
 public record DataNodes(List<String> current, List<String> former, boolean returned) {
 
-    static final DataNodes EMPTY = new DataNodes(List.of(), List.of(), false);
+    public static final DataNodes EMPTY = new DataNodes(List.of(), List.of(), false);
 
     private static final Set<TaskState> STARTED_STATES = Set.of(TaskState.RUNNING, TaskState.COMPLETE);
 

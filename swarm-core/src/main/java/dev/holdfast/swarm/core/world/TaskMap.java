@@ -152,6 +152,11 @@ public record TaskMap(
         return node == null ? id : node.host();
     }
 
+    /** Returns the constraint that selects a {@linkplain Node#host host}, which may be known only by its node id. */
+    public String constraintFor(String host) {
+        return nodes.containsKey(host) ? "node.id==" + host : SwarmService.constraintFor(host);
+    }
+
     public DataNodes dataNodesOf(Service service) {
         return dataNodes.getOrDefault(service.spec().name(), DataNodes.EMPTY);
     }

@@ -66,6 +66,7 @@ final class DataFixture {
     final Map<String, String> labels = new HashMap<>();
     final List<String> constraints = new ArrayList<>();
     final List<SwarmTask> tasks = new ArrayList<>();
+    final List<SwarmService.PublishedPort> ports = new ArrayList<>();
     String serviceId = "db";
     int replicas = 1;
     boolean localVolume = true;
@@ -176,7 +177,7 @@ final class DataFixture {
                 /* name= */ "db",
                 replicas,
                 labels,
-                /* ports= */ List.of(),
+                ports,
                 /* version= */ 1,
                 updating,
                 localVolume,
@@ -306,6 +307,12 @@ final class DataFixture {
         return plan instanceof Plan.Nothing
                 ? ""
                 : plan.kind() + " " + plan.detail().orElse("");
+    }
+
+    /** Polls, and returns db as {@code holdfast pin} sees it. */
+    PinCandidate pinCandidate() {
+        var details = new PinCandidate.Details(Optional.empty(), List.of(), /* startFirst= */ false);
+        return PinCandidate.of(dbService(), details, poll().builder.world().persistentState().taskMap());
     }
 
     Outage outage() {

@@ -151,7 +151,7 @@ class DataSafetyTest {
     @ValueSource(strings = {"HOST2", "a;reboot"})
     void refusesForceIfHostNameIsAmbiguousOrUnsafe(String hostName) {
         swarm.replaceWithWorker(/* hostNumber= */ 3, "m3", hostName).poll().loseLeader();
-        assertThat(forceRefusal()).contains("not unique", "node.id==m3");
+        assertThat(forceRefusal()).contains("not unique", "sudo holdfast pin db");
     }
 
     @Test
@@ -248,7 +248,7 @@ class DataSafetyTest {
                 .poll()
                 .advanceSeconds(secondsBothReady);
         swarm.nodeDown(3).poll().advanceSeconds(100).poll();
-        assertThat(swarm.findingText(FindingCode.DATA_NOT_PINNED)).contains(suggestedConstraint);
+        assertThat(swarm.pinCandidate().pin()).contains(suggestedConstraint);
     }
 
     @Test

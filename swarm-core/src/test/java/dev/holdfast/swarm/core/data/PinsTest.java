@@ -65,7 +65,9 @@ class PinsTest {
     void warnsButDoesNotPinInHealthySwarm() {
         assertThat(swarm.describePlan(Rules.PIN)).isEmpty();
         assertThat(swarm.findingText(FindingCode.DATA_NOT_PINNED))
-                .contains("constraints: [node.hostname==host3]", "holdfast.data=movable");
+                .isEqualTo("""
+                Any reboot, crash or update can start these without their data: db.
+                sudo holdfast pin --all""");
     }
 
     @Test

@@ -1,0 +1,104 @@
+package dev.holdfast.agent.api.commands;
+
+import dev.holdfast.swarm.core.cluster.ApiReply;
+import java.util.Comparator;
+import dev.holdfast.agent.runtime.ControlException;
+import dev.holdfast.agent.api.control.ControlServer;
+import dev.holdfast.swarm.docker.DockerClient;
+import dev.holdfast.swarm.docker.DockerUserPins;
+import java.util.List;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import java.util.Map;
+import java.util.Optional;
+import dev.holdfast.swarm.core.data.PinCandidate;
+import dev.holdfast.swarm.core.world.Query;
+import dev.holdfast.swarm.loop.Reconciler;
+import java.util.stream.Stream;
+import java.util.function.Supplier;
+import dev.holdfast.swarm.core.cluster.SwarmService;
+import dev.holdfast.swarm.core.cluster.SwarmState;
+import dev.holdfast.swarm.core.world.TaskMap;
+import dev.holdfast.swarm.core.cluster.Workload;
+/**
+ * Handles the control commands behind {@code holdfast pin}. They run in the agent because only its {@link TaskMap}
+ * knows whether Swarm has moved a service already.
+ *
+ * @param healer supplies the healing loop; empty if the Swarm is not monitored
+ */
+public record PinHandler(Supplier<Optional<Reconciler>> healer) {
+    private static final Logger LOG = LoggerFactory.getLogger(PinHandler.class);
+
+    /** The result of {@code pin-list}: all services, sorted by name. */
+    public record ListResponse(List<PinCandidate> services) {}
+
+    /** The arguments of {@code pin}: a service as the user has seen and confirmed it. */
+    public record Request(String serviceId, PinCandidate.Status status, String constraint) {
+        /** Returns the request for a service that {@linkplain PinCandidate#pin can be pinned}. */
+        public static Request of(PinCandidate service) {
+            return new Request(service.id(), service.status(), service.pin().orElseThrow());
+        }
+    }
+
+    Map<String, ControlServer.Handler> handlers() {
+        return Map.of(
+                "pin-list", _ -> new ListResponse(list(requireHealer())),
+                "pin", ControlServer.Handler.of(Request.class, this::pin));
+    }
+
+    private static List<PinCandidate> list(Reconciler reconciler) throws ControlException {
+        reconciler.query(new Query.PollDocker());
+        requireLeader(reconciler.world().docker().snapshot().orElseThrow().state());
+        reconciler.query(new Query.ListTaskContainers());
+        Workload workload = require(reconciler.query(new Query.ListServices()));
+        TaskMap taskMap = reconciler.world().persistentState().taskMap();
+        Map<String, PinCandidate.Details> detailsById = require(docker(reconciler).listDetails());
+        return workload.services().stream()
+                .sorted(Comparator.comparing(SwarmService::name))
+                .flatMap(spec -> Stream.ofNullable(detailsById.get(spec.id()))
+                        .map(details -> PinCandidate.of(spec, details, taskMap)))
+                .toList();
+    }
+
+    /** Looks again first, because the service may have moved while the user was reading the question. */
+    private ControlServer.Empty pin(Request request) throws ControlException {
+        Reconciler reconciler = requireHealer();
+        PinCandidate service = list(reconciler).stream()
+                .filter(candidate -> candidate.pin().isPresent() && Request.of(candidate).equals(request))
+                .findFirst()
+                .orElseThrow(() -> new ControlException("it has changed meanwhile. Run this command again"));
+        require(docker(reconciler).addConstraint(service.id(), request.constraint()));
+        LOG.info("Swarm: an operator has pinned service {} with {}", service.name(), request.constraint());
+        // A status right after this command must not repeat the warning.
+        reconciler.query(new Query.ListServices());
+        return new ControlServer.Empty();
+    }
+
+    private static void requireLeader(SwarmState state) throws ControlException {
+        if (state != SwarmState.HAS_LEADER) {
+            throw new ControlException(
+                    switch (state) {
+                        case WORKER -> "this host is a worker. Run this command on a manager";
+                        case INACTIVE -> "this host is in no Swarm, so it has no services to pin";
+                        case DOCKER_DOWN -> "Docker does not answer on this host";
+                        default -> "this host sees no Swarm leader, so it can't change a service. See: holdfast status";
+                    });
+        }
+    }
+
+    private static <T> T require(ApiReply<T> reply) throws ControlException {
+        if (reply instanceof ApiReply.Ok<T>(T value)) {
+            return value;
+        }
+        throw new ControlException("a request to Docker has failed: " + reply.describe());
+    }
+
+    private static DockerUserPins docker(Reconciler reconciler) {
+        return new DockerUserPins(new DockerClient(reconciler.world().config().dockerHost()));
+    }
+
+    private Reconciler requireHealer() throws ControlException {
+        return healer.get()
+                .orElseThrow(() -> new ControlException("the Swarm is not watched (swarm.enabled is false)"));
+    }
+}

@@ -1,0 +1,103 @@
+package dev.holdfast.swarm.core.data;
+
+import dev.holdfast.swarm.core.world.DataNodes;
+import dev.holdfast.swarm.core.reason.LabelledEnum;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.stream.Stream;
+import dev.holdfast.swarm.core.cluster.SwarmService;
+import dev.holdfast.swarm.core.world.TaskMap;
+/**
+ * A service as {@code holdfast pin} sees it. That command adds a constraint which belongs to the user from then on:
+ * unlike the pin of a heal, no rule removes it.
+ *
+ * @param id the Swarm service id
+ * @param hosts the hosts that have data of the service
+ * @param constraints the service's present placement constraints
+ * @param pin the constraint that would keep the service with its data; empty if none is needed, or none helps
+ */
+public record PinCandidate(
+        String id,
+        String name,
+        Status status,
+        List<String> hosts,
+        List<String> constraints,
+        Optional<String> pin,
+        Details details) {
+    /** All clients depend on a name server or a proxy, so waiting for a host may cost more than its data is worth. */
+    private static final Set<Integer> ENTRY_PORTS = Set.of(53, 80, 443);
+
+    /** Whether the service needs a pin, and what stands against one. */
+    public enum Status implements LabelledEnum {
+        /** Swarm cannot move the service away from any data. */
+        SAFE,
+        /** The service is pinned, but the next deployment of its stack may remove the constraint. */
+        NOT_IN_STACK_FILE,
+        /** The service needs a pin, and nothing stands against one. */
+        AT_RISK,
+        /** The service publishes an entry port or claims an address. It is pinned only if the user names it. */
+        ENTRY_POINT,
+        /** A pin would resume a paused update and cost its rollback. It is pinned only if the user names it. */
+        UPDATING,
+        /** The replicas have their own data on several hosts. */
+        SEVERAL_HOSTS,
+        /** Swarm has moved the service already, and the user has not chosen between its volumes. */
+        MOVED,
+        /** The service is scaled to zero, or no task of it has run. */
+        NOT_STARTED;
+
+        public boolean needsPin() {
+            return this != SAFE && this != NOT_IN_STACK_FILE;
+        }
+    }
+
+    /**
+     * The parts of a service's spec that are only shown to the user.
+     *
+     * @param stack the name of the stack that has deployed the service
+     * @param data the names of its volumes and the paths of its bind mounts
+     * @param startFirst whether an update starts the new task before it stops the old one
+     */
+    public record Details(Optional<String> stack, List<String> data, boolean startFirst) {}
+
+    /** Classifies a listed service. The task map must be built from the same listing. */
+    public static PinCandidate of(SwarmService spec, Details details, TaskMap taskMap) {
+        Optional<TaskMap.Service> service = taskMap.services().stream()
+                .filter(candidate -> candidate.spec().id().equals(spec.id()))
+                .findFirst();
+        DataNodes data = service.map(taskMap::dataNodesOf).orElse(DataNodes.EMPTY);
+        Status status = classify(spec, service.filter(placed -> isAtRisk(placed, taskMap)).isPresent(), data);
+        List<String> hosts = Stream.concat(data.current().stream(), data.former().stream()).toList();
+        Optional<String> pin = status.needsPin() && hosts.size() == 1
+                ? Optional.of(taskMap.constraintFor(hosts.getFirst()))
+                : Optional.empty();
+        return new PinCandidate(spec.id(), spec.name(), status, hosts, spec.template().constraints(), pin, details);
+    }
+
+    private static boolean isAtRisk(TaskMap.Service service, TaskMap taskMap) {
+        boolean hasEnded = service.spec().oneShot() && !taskMap.isRunning(service);
+        // The pin of a heal ends with the recovery.
+        return service.spec().isPinned() || (DataRisk.isAtRisk(service, taskMap) && !hasEnded);
+    }
+
+    private static Status classify(SwarmService spec, boolean atRisk, DataNodes data) {
+        if (!atRisk) {
+            if (spec.hasUnsavedConstraint()) {
+                return Status.NOT_IN_STACK_FILE;
+            }
+            boolean notStarted = spec.localData() && spec.replicas() >= 0 && data.current().isEmpty();
+            return notStarted ? Status.NOT_STARTED : Status.SAFE;
+        }
+        if (data.current().size() != 1) {
+            return data.current().isEmpty() ? Status.NOT_STARTED : Status.SEVERAL_HOSTS;
+        }
+        if (!data.former().isEmpty()) {
+            return Status.MOVED;
+        }
+        if (spec.addressLabel().isPresent() || spec.ports().stream().anyMatch(port -> ENTRY_PORTS.contains(port.port()))) {
+            return Status.ENTRY_POINT;
+        }
+        return spec.updating() ? Status.UPDATING : Status.AT_RISK;
+    }
+}
