@@ -16,7 +16,7 @@ soak() {
   local part=vrrp minutes=10 engine='' seed=$((RANDOM * 32768 * 32768 + RANDOM * 32768 + RANDOM))
   while [ $# -gt 0 ]; do
     case $1 in
-      vrrp | fuzz | simulation | faults | keepalived | attack | swarm | ingress | arm64 | release) part=$1 ;;
+      vrrp | fuzz | simulation | faults | keepalived | attack | swarm | week | ingress | arm64 | release) part=$1 ;;
       --minutes) minutes=$(positive "$1" "${2:-}") && shift || exit 2 ;;
       --seed) seed=$(positive "$1" "${2:-}") && shift || exit 2 ;;
       --engine)
@@ -29,7 +29,7 @@ soak() {
         esac
         ;;
       *)
-        say "dev: soak knows vrrp, fuzz, simulation, faults, keepalived, attack, swarm, shop, ingress, arm64, release, --minutes N, --seed N and --engine RELEASE, not '$1'"
+        say "dev: soak knows vrrp, fuzz, simulation, faults, keepalived, attack, swarm, shop, week, ingress, arm64, release, --minutes N, --seed N and --engine RELEASE, not '$1'"
         exit 2
         ;;
     esac
@@ -40,7 +40,7 @@ soak() {
     exit 2
   fi
   case $part in
-    vrrp | faults | keepalived | attack | swarm | ingress | arm64 | release)
+    vrrp | faults | keepalived | attack | swarm | week | ingress | arm64 | release)
       setup lab
       ;;
     *) setup ;;
@@ -53,6 +53,7 @@ soak() {
   case $part in keepalived) soak_schedules lab KeepalivedConfTest 200 $((minutes * 60)) "$seed" ;; esac
   case $part in attack) soak_attack "$minutes" ;; esac
   case $part in swarm) soak_swarm "$minutes" "$engine" "$seed" ;; esac
+  case $part in week) soak_week ;; esac
   case $part in ingress) soak_ingress ;; esac
   case $part in arm64) soak_arm64 ;; esac
   case $part in release) soak_release ;; esac
@@ -151,12 +152,12 @@ soak_faults() {
     log=$soak_logs/faults.$rounds.log
     status=0
     find . -path '*/target/surefire-reports' -prune -exec rm -rf {} +
-    maven test -Dgroups='soak & !swarm-matrix' "$soak_parallelism" -Dholdfast.tests.left-out=fuzz -Dholdfast.home="$root/$image" >"$log" 2>&1 || status=$?
+    maven test -Dgroups='soak & !swarm-matrix & !week' "$soak_parallelism" -Dholdfast.tests.left-out=fuzz -Dholdfast.home="$root/$image" >"$log" 2>&1 || status=$?
     ran=$(count_tests)
     [[ $ran != 0\ passed,\ 0\ failed,* ]] || { status=1; ran="no test ran; is any tagged soak?"; }
     if [ $status -ne 0 ]; then
       soak_note $status "faults, round $rounds: $ran" "$log" \
-        "./mvnw -Pe2e test -Dgroups='soak & !swarm-matrix' -Dholdfast.tests.left-out=fuzz -Dholdfast.home=$root/$image"
+        "./mvnw -Pe2e test -Dgroups='soak & !swarm-matrix & !week' -Dholdfast.tests.left-out=fuzz -Dholdfast.home=$root/$image"
       return
     fi
   done
@@ -205,6 +206,19 @@ soak_swarm() {
     soak_note $status "swarm, round $rounds: $ran" "$log" \
       "./mvnw -Pe2e test -pl lab -am -Dgroups=swarm-matrix -Dholdfast.tests.left-out=fuzz -Dholdfast.home=$root/$image -Dholdfast.engine.root=$engine_root"
   done
+}
+
+soak_week() {
+  local log=$soak_logs/week.log status=0
+  unpack_shop
+  say "dev: building Holdfast"
+  build
+  say "dev: a week passes in a quarter of an hour; its log is ${log#"$root"/}"
+  find . -path '*/target/surefire-reports' -prune -exec rm -rf {} +
+  maven test -pl lab -am -Dtest=WeekSoakTest -Dsurefire.failIfNoSpecifiedTests=false -Dholdfast.tests.left-out=fuzz \
+    -Dholdfast.home="$root/$image" >"$log" 2>&1 || status=$?
+  grep '^week: ' "$log" || status=1
+  soak_note $status "week: $(count_tests)" "$log" "./dev soak week"
 }
 
 # It has options and a summary of its own.

@@ -12,4 +12,4 @@ import org.junit.jupiter.api.extension.ExtendWith;
 @Retention(RetentionPolicy.RUNTIME)
 @Tag("e2e")
 @ExtendWith(LabExtension.class)
-@interface EndToEnd {}
+public @interface EndToEnd {}

@@ -6,6 +6,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.sun.net.httpserver.HttpServer;
 import java.net.InetSocketAddress;
 import java.nio.charset.StandardCharsets;
+import dev.holdfast.lab.AlertReceiver.Message;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -37,7 +38,6 @@ class IncidentsTest {
     private final List<AgentProcess> agents = new ArrayList<>();
     private final AgentCluster joined = new AgentCluster();
 
-    private record Message(String title, boolean urgent, String text) {}
 
     @Test
     void aPulledCableGivesTwoMessages(Lab lab) {
@@ -138,9 +138,9 @@ class IncidentsTest {
 
     @Test
     void twoDeadDnsContainersAreUrgent(Lab lab) {
-        receiveOn(lab.gateway(), lab);
+        AlertReceiver.start(lab.gateway(), lab, messages::add);
         List<Dockerd> engines = List.of(Dockerd.start(lab.host("a"), lab), Dockerd.start(lab.host("b"), lab));
-        engines.forEach(engine -> agents.add(joined.add(engine, alertKeys())));
+        engines.forEach(engine -> agents.add(joined.add(engine, AlertReceiver.KEYS)));
         awaitHealthy();
         assertQuiet(Duration.ofSeconds(15));
         agents.getFirst().command("address", "allow", Examples.ADDRESS);
@@ -167,8 +167,8 @@ class IncidentsTest {
 
     @Test
     void strayAdvertsFromManySendersGiveOneMessage(Lab lab) {
-        receiveOn(lab.gateway(), lab);
-        Stream.of("a", "b", "c").forEach(name -> agents.add(joined.add(lab.host(name), alertKeys())));
+        AlertReceiver.start(lab.gateway(), lab, messages::add);
+        Stream.of("a", "b", "c").forEach(name -> agents.add(joined.add(lab.host(name), AlertReceiver.KEYS)));
         awaitHealthy();
         JsonNode instance = agents.getFirst().status().at("/instances/0");
         List<Runnable> senders = new ArrayList<>();
@@ -194,36 +194,16 @@ class IncidentsTest {
 
     private SwarmCluster startSwarm(Lab lab) {
         SwarmCluster cluster = SwarmCluster.start(lab, 3, 0);
-        receiveOn(cluster.gateway(), lab);
+        AlertReceiver.start(cluster.gateway(), lab, messages::add);
         Dockerd first = cluster.managers().getFirst();
         first.docker("service", "rm", "web");
         Swarm.createWebService(first, "page", Swarm.AT_PORT_80_OF_EACH_HOST);
         for (Dockerd engine : cluster.engines()) {
-            agents.add(joined.add(engine, alertKeys() + "holdfast.swarm." + engine.restartSetting() + "\n"));
+            agents.add(joined.add(engine, AlertReceiver.KEYS + "holdfast.swarm." + engine.restartSetting() + "\n"));
         }
         lab.awaitSoleHolder(first.host(), AgentCluster.VIP, LIMIT);
         awaitHealthy();
         return cluster;
-    }
-
-    private static String alertKeys() {
-        return "holdfast.alerts { url = \"http://" + Lab.GATEWAY + ":8000/\", format = ntfy }\n";
-    }
-
-    private void receiveOn(Host host, Lab lab) {
-        HttpServer server = host.call(() -> HttpServer.create(new InetSocketAddress(8000), 0, "/", exchange -> {
-            try (exchange) {
-                Message message = new Message(
-                        exchange.getRequestHeaders().getFirst("X-Title"),
-                        "high".equals(exchange.getRequestHeaders().getFirst("X-Priority")),
-                        new String(exchange.getRequestBody().readAllBytes(), StandardCharsets.UTF_8));
-                System.out.println(Instant.now() + " " + message);
-                messages.add(message);
-                exchange.sendResponseHeaders(200, -1);
-            }
-        }));
-        server.start();
-        lab.closeWithLab(() -> server.stop(0));
     }
 
     private void awaitHealthy() {

@@ -1,5 +1,6 @@
 package dev.holdfast.lab.shop;
 
+import dev.holdfast.lab.Examples;
 import dev.holdfast.lab.AgentCluster;
 import dev.holdfast.lab.AgentProcess;
 import dev.holdfast.lab.Dockerd;
@@ -22,14 +23,15 @@ final class Machines {
     private final Map<Dockerd, AgentProcess> agents = new HashMap<>();
     private final Map<Dockerd, LabProcess> keepers = new HashMap<>();
 
-    Machines(SwarmCluster cluster, Keeper keeper) {
+    /** Starts the keepers. The keys are appended to what {@code init} and {@code join} write. */
+    Machines(SwarmCluster cluster, Keeper keeper, String keys) {
         this.cluster = cluster;
         this.keeper = keeper;
         AgentCluster joined = new AgentCluster();
         for (Dockerd engine : cluster.engines()) {
             if (keeper == Keeper.HOLDFAST) {
                 // All times and policies are the defaults.
-                agents.put(engine, joined.add(engine, ""));
+                agents.put(engine, joined.add(engine, keys));
                 keepers.put(engine, agent(engine).process());
             } else {
                 startKeeper(engine);
@@ -38,7 +40,7 @@ final class Machines {
         cluster.lab().awaitSoleHolder(cluster.managers().getFirst().host(), AgentCluster.VIP, LIMIT);
     }
 
-    private AgentProcess agent(Dockerd engine) {
+    AgentProcess agent(Dockerd engine) {
         return Objects.requireNonNull(agents.get(engine));
     }
 
@@ -84,7 +86,9 @@ final class Machines {
             keeperOf(engine).close();
             engine.kill();
             Host host = engine.host();
-            host.exec("ip", "addr", "flush", "dev", host.interfaceName(), "to", AgentCluster.VIP);
+            for (String address : List.of(AgentCluster.VIP, Examples.ADDRESS)) {
+                host.exec("ip", "addr", "flush", "dev", host.interfaceName(), "to", address);
+            }
             host.exec("rm", "-rf", "run");
         }
     }

@@ -1,5 +1,7 @@
 package dev.holdfast.lab.shop;
 
+import java.util.Map;
+import java.util.TreeMap;
 import dev.holdfast.lab.Await;
 import dev.holdfast.lab.Dockerd;
 import dev.holdfast.lab.Host;
@@ -31,6 +33,8 @@ public final class Shop {
     private static final Duration LIMIT = Duration.ofSeconds(90);
     private static final Path PACKAGES =
             Path.of(System.getProperty("holdfast.shop", "target/shop")).toAbsolutePath();
+
+    private static final String LIBRARY_PATH = "export LD_LIBRARY_PATH=$(echo /shop/usr/lib/*-linux-*)\n";
 
     private static final String NGINX = """
         cat >/nginx.conf <<'END'
@@ -147,12 +151,25 @@ public final class Shop {
     private static void create(Dockerd manager, String name, String script, String... options) {
         List<String> all = new ArrayList<>(List.of(options));
         all.addAll(List.of("--network=" + NETWORK, "--endpoint-mode=dnsrr", "--hostname={{.Node.Hostname}}"));
-        all.add("--mount=type=bind,readonly,dst=/shop,src=" + PACKAGES);
+        programMounts().forEach((target, source) -> all.add("--mount=type=bind,readonly,dst=" + target + ",src=" + source));
+        Swarm.createService(manager, name, all, "sh", "-ec", LIBRARY_PATH + script);
+    }
+
+    /** The read-only mounts that bring the programs into a container: the source for each target. */
+    static Map<String, String> programMounts() {
+        Map<String, String> mounts = new TreeMap<>(Map.of("/shop", PACKAGES.toString()));
         Stream.of("/usr", "/lib", "/lib64", "/etc/passwd", "/etc/group")
                 .filter(path -> Files.exists(Path.of(path)))
-                .forEach(path -> all.add("--mount=type=bind,readonly,dst=%1$s,src=%1$s".formatted(path)));
-        Swarm.createService(
-                manager, name, all, "sh", "-ec", "export LD_LIBRARY_PATH=$(echo /shop/usr/lib/*-linux-*)\n" + script);
+                .forEach(path -> mounts.put(path, path));
+        return mounts;
+    }
+
+    /** The shell scripts of the proxy and the stores, as variables for a stack file. */
+    static Map<String, String> scripts() {
+        return Map.of(
+                "PROXY", LIBRARY_PATH + NGINX.formatted(WEB),
+                "REDIS", LIBRARY_PATH + MARK_VOLUME + REDIS,
+                "POSTGRES", LIBRARY_PATH + MARK_VOLUME + POSTGRES);
     }
 
     /** When the store was started on this host, by the marks in its volume. */

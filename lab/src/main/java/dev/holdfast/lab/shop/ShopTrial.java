@@ -93,7 +93,7 @@ public final class ShopTrial {
             survivor.docker(update(
                     "redis", "--constraint-add=node.hostname==" + layout.redis().host()));
         }
-        machines = new Machines(cluster, setup.keeper());
+        machines = new Machines(cluster, setup.keeper(), "");
         catalog = new PageReader(near, AgentCluster.VIP, "/" + Shop.CATALOG, Duration.ofMillis(500));
         lab.closeWithLab(catalog);
         Stream.of(Store.values()).forEach(store -> orders.put(store, new Orders(store, List.of(near, far))));
