@@ -144,6 +144,9 @@ class ServiceAddressTest {
         Swarm.createWebService(manager, "slip", List.of("--replicas", "0", "--label", "holdfast.address=" + ADDRESS));
         awaitStatus(agents.getFirst(), "address-claimed-twice");
         awaitStatus(agents.getFirst(), "address-label-misplaced");
+        // The rival's containers count too, and would keep the address on a host without nginx.
+        manager.docker("service", "rm", "rival");
+        site.engines().forEach(engine -> Await.until("the rival to end", SOON, () -> engine.docker("ps", "-q", "--filter=name=rival").isBlank()));
 
         if (Browser.isInstalled()) {
             try (Browser browser = Browser.start(manager.host())) {

@@ -13,6 +13,7 @@ public final class ServiceBuilder {
     private List<String> constraints = List.of();
     private boolean localData;
     private boolean oneShot;
+    private boolean updating;
 
     public ServiceBuilder(String name) {
         this.name = name;
@@ -49,9 +50,13 @@ public final class ServiceBuilder {
         return this;
     }
 
+    public ServiceBuilder updating() {
+        updating = true;
+        return this;
+    }
+
     public SwarmService build() {
         long version = 1;
-        boolean updating = false;
         return new SwarmService(
                 name,
                 name,

@@ -98,7 +98,6 @@ final class DockerClaimants {
                 label,
                 isLabelFromImage(api, container, label),
                 readState(api, container, signals),
-                orZero(container.getCreated()),
                 !bindings.isEmpty() || isReachableOnlyByBindings(api, container),
                 bindings);
     }

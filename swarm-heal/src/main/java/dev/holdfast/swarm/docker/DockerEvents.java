@@ -26,7 +26,9 @@ public record DockerEvents(DockerClient client) implements DockerEventSource {
     /** The stream is reopened after this time, because a TCP connection can break without an error. */
     private static final Duration MAX_STREAM_DURATION = Duration.ofMinutes(10);
 
-    private static final Duration MAX_RETRY_DELAY = Duration.ofSeconds(6);
+    /** Short, because an address may be waiting for a container that starts with Docker. */
+    private static final Duration MAX_RETRY_DELAY = Duration.ofSeconds(2);
+
     private static final Duration MIN_RETRY_DELAY = Duration.ofMillis(500);
 
     /** Selects the relevant events. It excludes {@code exec} events, which every health check produces. */

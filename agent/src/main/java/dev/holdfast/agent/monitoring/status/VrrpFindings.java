@@ -219,12 +219,15 @@ final class VrrpFindings {
                         editCommand("weight, on all hosts")));
     }
 
-    /** Returns the priorities that the trackers can cause. A tracked file has no fixed effect, so it is left out. */
+    /**
+     * Returns the priorities that the configured weights can cause. A tracked file has no fixed effect. The Swarm's
+     * penalty is not configured, and comes with a hand-over.
+     */
     private static PriorityRange priorityRange(Member member) {
         return new PriorityRange(
                 member.instance().config().priority(),
                 member.instance().trackers().stream()
-                        .filter(tracker -> tracker.kind() != TrackerKind.FILE)
+                        .filter(tracker -> tracker.kind() != TrackerKind.FILE && tracker.kind() != TrackerKind.SWARM)
                         .map(InstanceReport.Tracker::weight)
                         .toList());
     }

@@ -137,13 +137,9 @@ final class SampleMessages {
         var claim = new AddressReport.Claim(
                 VIRTUAL_ADDRESS,
                 "web",
-                /* inSwarm= */ true,
-                /* owns= */ true,
-                Claimant.State.UNHEALTHY,
-                EPOCH_SECOND,
-                ports);
+Claimant.State.UNHEALTHY, ports, ports);
         var probe = new AddressReport.PortProbeResult("10.0.0.2", ports, /* closedPorts= */ List.of(443));
-        return new AddressReport(List.of(router), List.of(claim), Optional.of(ports), List.of(probe));
+        return new AddressReport(List.of(router), List.of(claim), Optional.of(ports), List.of(new AddressReport.UpdatingPort("cube02", 80)), List.of(probe));
     }
 
     static MemberList memberList() {

@@ -129,6 +129,20 @@ class ClusterFindingsTest {
         assertThat(codes(Reports.cluster(hosts, NOW))).isEqualTo(expectedCodes);
     }
 
+    @Test
+    void doesNotTakeThePenaltyForSilentPortsForAConfiguredWeight() {
+        ObjectNode cluster = cluster(backup("a", 100), master("b", 90));
+        cluster.withObject("/agents/1/status/instances/0").put("preempt", false);
+        cluster.withObject("/agents/0/status/instances/0")
+                .putArray("trackers")
+                .addObject()
+                .put("kind", "swarm")
+                .put("state", "DOWN")
+                .put("weight", -254);
+
+        assertThat(codes(Reports.cluster(cluster, NOW))).isEmpty();
+    }
+
     @ParameterizedTest
     @CsvSource(textBlock = """
             # Both hosts have the tracker, and b has priority 90. A failure on a must put a strictly below b.

@@ -29,28 +29,13 @@ import java.util.stream.Stream;
 
 /**
  * Works out, for one round of {@link AddressPolicy}, which local containers claim a virtual address and how
- * ready they are. A container claims an address with the label {@code holdfast.address}. If several services
- * claim the same address, one of them is chosen as the owner, and only the owner's containers count.
- *
- * <p>A {@link Router} is this host's VRRP instance for one address; its role is {@code HOLDER} while it is MASTER. An
- * owner is a {@code Timed<String>}: the service's name, and the time at which it last had a container.
+ * ready they are. A container claims an address with the label {@code holdfast.address}. Every such container counts,
+ * whichever service it belongs to.
  */
 final class AddressClaims {
-    /** The owner name that all containers outside a Swarm share; see {@link Claim#competitorKey}. */
-    private static final String STANDALONE_OWNER = "";
-
-    /**
-     * How long an owner without containers keeps its address, so that another service cannot take it during a
-     * restart.
-     */
-    private static final Duration OWNER_GRACE_PERIOD = Duration.ofSeconds(30);
-
     /** How long after the end of the event stream an unanswered request counts as a restart of Docker. */
     private static final Duration RESPONSE_TIMEOUT = Duration.ofMillis(1500);
 
-    private final World world;
-    /** The reports of the other reachable agents, by name. */
-    private final Map<String, AddressReport> peers;
     /** The local containers with the label; the last known ones while Docker does not respond. */
     private final List<Claimant> containers;
 
@@ -58,9 +43,7 @@ final class AddressClaims {
     /** The ids of the tasks that are about to stop, according to the leader's task list or a peer's warning. */
     private final Set<String> stoppingTaskIds = new HashSet<>();
 
-    AddressClaims(World world, Map<String, AddressReport> peers) {
-        this.world = world;
-        this.peers = peers;
+    AddressClaims(World world) {
         Optional<List<Claimant>> listed = world.successfulResult(new Query.ListClaimants());
         this.containers = listed.orElse(world.addressTracking().containers());
         this.dockerResponds = listed.isPresent() && !isRestarting(world);
@@ -117,16 +100,12 @@ final class AddressClaims {
     }
 
     /** Returns the claims of this host's containers on the router's address. */
-    List<Claim> localClaims(Router router, Optional<Timed<String>> owner) {
+    List<Claim> localClaims(Router router) {
         return claimingContainers(router)
                 .map(container -> new Claim(
                         router.address(),
                         container.service(),
-                        container.taskId().isPresent(),
-                        belongsToOwner(container, owner),
-                        effectiveState(container, router),
-                        container.created(),
-                        container.probedPorts()))
+effectiveState(container, router), container.probedPorts(), container.portsAt(InetAddress.ofLiteral(router.address()))))
                 .toList();
     }
 
@@ -150,59 +129,5 @@ final class AddressClaims {
                 .filter(container -> Claimant.parseAddresses(container.label()).contains(router.address()))
                 .filter(container -> !container.inherited() && container.state() != Claimant.State.DOWN)
                 .filter(container -> container.isReachableAt(InetAddress.ofLiteral(router.address())));
-    }
-
-    private static boolean belongsToOwner(Claimant container, Optional<Timed<String>> owner) {
-        String name = container.taskId().isPresent() ? container.service() : STANDALONE_OWNER;
-        return owner.isPresent() && owner.get().value().equals(name);
-    }
-
-    /**
-     * Chooses the service that owns the router's address. In order of preference, the owner is the service that
-     * another host already serves as MASTER, the previous owner, or the service with the oldest container.
-     *
-     * @return the owner's name, with the time at which it last had a container; empty if there is no owner
-     */
-    Optional<Timed<String>> chooseOwner(Router router, Optional<Timed<String>> previousOwner) {
-        if (router.kind() == Kind.CONFIGURED) {
-            return Optional.empty();
-        }
-        Optional<Claim> servedByPeer = findClaimServedByPeer(router);
-        if (servedByPeer.isPresent()) {
-            return Optional.of(Timed.at(world.now(), servedByPeer.get().competitorKey()));
-        }
-        List<Claim> claims = new ArrayList<>(localClaims(router, previousOwner));
-        peers.values().forEach(peer -> claims.addAll(claimsOf(peer, router)));
-        if (previousOwner.isPresent()) {
-            Timed<String> owner = previousOwner.get();
-            if (claims.stream().anyMatch(claim -> claim.competitorKey().equals(owner.value()))) {
-                return Optional.of(Timed.at(world.now(), owner.value()));
-            }
-            Timestamp lastHadContainer = owner.receivedAt();
-            if (lastHadContainer.isYoungerThan(OWNER_GRACE_PERIOD, world.now())) {
-                return previousOwner;
-            }
-        }
-        return claims.stream()
-                .min(Comparator.comparingLong(Claim::created).thenComparing(Claim::competitorKey))
-                .map(claim -> Timed.at(world.now(), claim.competitorKey()));
-    }
-
-    /** Returns the owner's claim on the peer that holds the address, unless this host holds the address too. */
-    private Optional<Claim> findClaimServedByPeer(Router router) {
-        if (router.role() == ElectionRole.HOLDER) {
-            return Optional.empty();
-        }
-        return peers.values().stream()
-                .filter(peer -> peer.roleFor(router.address()) == ElectionRole.HOLDER)
-                .flatMap(peer -> claimsOf(peer, router).stream())
-                .filter(Claim::owns)
-                .findFirst();
-    }
-
-    private static List<Claim> claimsOf(AddressReport peer, Router router) {
-        return peer.claims().stream()
-                .filter(claim -> claim.address().equals(router.address()))
-                .toList();
     }
 }

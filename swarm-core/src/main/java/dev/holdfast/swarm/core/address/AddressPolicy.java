@@ -73,7 +73,7 @@ public final class AddressPolicy {
     private AddressPolicy(World world) {
         this.world = world;
         this.peers = peerReports(world);
-        this.claims = new AddressClaims(world, peers);
+        this.claims = new AddressClaims(world);
         this.ports = new PortRanking(world, peers);
     }
 
@@ -119,9 +119,8 @@ public final class AddressPolicy {
         List<Claim> localClaims = new ArrayList<>();
         for (Router router : previous.routers()) {
             Assessment previousAssessment = previous.assessments().getOrDefault(router.address(), initialAssessment());
-            Optional<Timed<String>> owner = claims.chooseOwner(router, previousAssessment.owner());
-            localClaims.addAll(claims.localClaims(router, owner));
-            assessments.put(router.address(), assess(router, owner, previousAssessment));
+            localClaims.addAll(claims.localClaims(router));
+            assessments.put(router.address(), assess(router, previousAssessment));
         }
         return new AddressTracking(
                 previous.agentName(),
@@ -132,7 +131,7 @@ public final class AddressPolicy {
                 new AddressReport(
                         previous.routers(),
                         localClaims,
-                        PortRanking.clusterPortsFromLeader(world),
+                        ports.clusterPorts(), ServicePorts.updating(world),
                         ports.localProbeResults()));
     }
 
@@ -141,7 +140,7 @@ public final class AddressPolicy {
                 Fitness.UNPROVEN,
                 /* explanation= */ "",
                 /* lastHandOver= */ Optional.empty(),
-                /* owner= */ Optional.empty(),
+                /* lastClaimed= */ Optional.empty(),
                 PortRanking.initialState(world.now()));
     }
 
@@ -153,16 +152,18 @@ public final class AddressPolicy {
      */
     private record Verdict(Fitness fitness, String explanation, boolean handOver) {}
 
-    /** Rates this host, and adds the state that the next round needs. The owner is the service that has the address. */
-    private Assessment assess(Router router, Optional<Timed<String>> owner, Assessment previousAssessment) {
-        List<Claim> ownerClaims =
-                claims.localClaims(router, owner).stream().filter(Claim::owns).toList();
-        State state = AddressReport.bestState(ownerClaims.stream());
+    /** Rates this host, and adds the state that the next round needs. */
+    private Assessment assess(Router router, Assessment previousAssessment) {
+        List<Claim> localClaims = claims.localClaims(router);
+        Optional<Timestamp> lastClaimed = !localClaims.isEmpty() || isClaimedOnPeer(router)
+                ? Optional.of(world.now())
+                : previousAssessment.lastClaimed().filter(time -> time.isYoungerThan(REPLACEMENT_TIMEOUT, world.now()));
+        State state = AddressReport.bestState(localClaims.stream());
         List<Integer> claimedPorts =
-                AddressReport.limitPorts(ownerClaims.stream().flatMap(claim -> claim.ports().stream()));
-        Optional<List<Integer>> relevantPorts = owner.isPresent() ? Optional.of(claimedPorts) : ports.clusterPorts();
+                AddressReport.limitPorts(localClaims.stream().flatMap(claim -> claim.ports().stream()));
+        Optional<List<Integer>> relevantPorts = lastClaimed.isPresent() ? Optional.of(claimedPorts) : ports.clusterPorts();
         PortStatus portStatus = ports.compareWithPeers(router, relevantPorts, state, previousAssessment.portStatus());
-        Verdict verdict = rateByContainers(router, state, claimedPorts, owner, previousAssessment)
+        Verdict verdict = rateByContainers(router, state, claimedPorts, lastClaimed.isPresent(), previousAssessment)
                 .or(() -> rateByOverlay(router))
                 .orElseGet(() -> rateByPorts(router, portStatus));
         // The agent starts a hand-over whenever lastHandOver changes.
@@ -170,7 +171,12 @@ public final class AddressPolicy {
         if (isHandOverDue(router, verdict, previousAssessment)) {
             lastHandOver = Optional.of(world.now());
         }
-        return new Assessment(verdict.fitness(), verdict.explanation(), lastHandOver, owner, portStatus);
+        return new Assessment(verdict.fitness(), verdict.explanation(), lastHandOver, lastClaimed, portStatus);
+    }
+
+    private boolean isClaimedOnPeer(Router router) {
+        return router.kind() != Kind.CONFIGURED
+                && peers.values().stream().anyMatch(peer -> peer.claimStateFor(router.address()) != State.DOWN);
     }
 
     private boolean isHandOverDue(Router router, Verdict verdict, Assessment previous) {
@@ -191,14 +197,14 @@ public final class AddressPolicy {
             Router router,
             State state,
             List<Integer> claimedPorts,
-            Optional<Timed<String>> owner,
+boolean claimedLately,
             Assessment previousAssessment) {
         if (router.kind() == Kind.CONFIGURED || state == State.READY) {
             return Optional.empty();
         }
         // A SHARED address is also configured, so it must keep a MASTER even if no container runs.
         boolean needsContainer = router.kind() != Kind.SHARED;
-        if (needsContainer && state == State.DOWN && !awaitsReplacement(router, owner)) {
+        if (needsContainer && state == State.DOWN && !(claimedLately && hasNoSuccessor(router))) {
             return Optional.of(new Verdict(Fitness.UNFIT, describe(state), /* handOver= */ false));
         }
         if (needsContainer && (state == State.DOWN || peers.isEmpty())) {
@@ -217,10 +223,10 @@ public final class AddressPolicy {
 
     /** Returns whether a peer that could take the address has a better container, and ports that are no worse. */
     private boolean hasBetterPeer(Router router, State localState, List<Integer> claimedPorts) {
-        return peers.values().stream()
-                .anyMatch(peer -> peer.claimStateFor(router.address()).isBetterThan(localState)
-                        && peer.roleFor(router.address()).isCandidate()
-                        && !ports.hasBetterPortsThan(peer, router, claimedPorts));
+        return peers.entrySet().stream()
+                .anyMatch(peer -> peer.getValue().claimStateFor(router.address()).isBetterThan(localState)
+                        && peer.getValue().roleFor(router.address()).isCandidate()
+                        && !ports.hasBetterPortsThan(peer.getKey(), router, claimedPorts));
     }
 
     /**
@@ -237,18 +243,16 @@ public final class AddressPolicy {
         }
         AddressReport healerReport = healer.get().serving();
         if (healerReport.roleFor(router.address()) == ElectionRole.OUT
-                || ports.hasBetterPortsThan(healerReport, router, clusterPorts)) {
+                || ports.hasBetterPortsThan(healer.get().agent(), router, clusterPorts)) {
             return Optional.empty();
         }
         return Optional.of(
                 new Verdict(Fitness.OUTDONE, "a heal has cut it off from the overlay networks", /* handOver= */ true));
     }
 
-    /** Returns whether this MASTER has just lost its container, and no other host could take the address. */
-    private boolean awaitsReplacement(Router router, Optional<Timed<String>> owner) {
+    /** Returns whether this host is MASTER, and no other host could take the address. */
+    private boolean hasNoSuccessor(Router router) {
         return router.role() == ElectionRole.HOLDER
-                && owner.isPresent()
-                && owner.get().receivedAt().isYoungerThan(REPLACEMENT_TIMEOUT, world.now())
                 && peers.values().stream().allMatch(peer -> peer.roleFor(router.address()) == ElectionRole.OUT);
     }
 
@@ -263,14 +267,15 @@ public final class AddressPolicy {
         };
     }
 
-    private static Verdict rateByPorts(Router router, PortStatus portStatus) {
+    private Verdict rateByPorts(Router router, PortStatus portStatus) {
         if (!portStatus.missingPorts().isEmpty()) {
             String portList = portStatus.missingPorts().stream()
                     .map(port -> "port " + port)
                     .collect(Collectors.joining(", "));
+            String cause = ports.isUpdatingHere(portStatus.missingPorts()) ? "an update is replacing its task at " : "the other hosts get no answer at ";
             boolean stillWorse = portStatus.comparison() == PortComparison.BEHIND;
             return new Verdict(
-                    Fitness.OUTDONE, "the other hosts get no answer at " + portList, /* handOver= */ stillWorse);
+                    Fitness.OUTDONE, cause + portList, /* handOver= */ stillWorse);
         }
         if (portStatus.proven() || router.kind() == Kind.SERVICE) {
             return new Verdict(Fitness.FIT, "it can serve", /* handOver= */ false);

@@ -43,11 +43,8 @@ final class ClaimPolling {
     static List<PollRequest> pollRequests(World world) {
         boolean nothingClaimable =
                 world.addressTracking().routers().stream().allMatch(router -> router.kind() == Kind.CONFIGURED);
-        if (nothingClaimable) {
-            return List.of(new PollRequest(new Query.ListClaimants(), IDLE_POLL_INTERVAL));
-        }
         List<PollRequest> requests = new ArrayList<>();
-        requests.add(new PollRequest(new Query.ListClaimants(), containerPollInterval(world)));
+        requests.add(new PollRequest(new Query.ListClaimants(), nothingClaimable ? IDLE_POLL_INTERVAL : containerPollInterval(world)));
         var lastListing = world.queryResults().get(new Query.ListServices());
         if (mayBeStoppingTasks(world) && lastListing.isPresent()) {
             // Listing a large Swarm is slow, so the interval grows with the duration of the last request.
@@ -66,13 +63,13 @@ final class ClaimPolling {
         return world.successfulResult(new Query.ListClaimants()).isEmpty() ? RETRY_INTERVAL : IDLE_POLL_INTERVAL;
     }
 
-    /** Returns whether the leader may be about to stop tasks of a service that claims an address. */
+    /** Returns whether the leader may be about to stop tasks of a service that an address follows. */
     private static boolean mayBeStoppingTasks(World world) {
         boolean recentEvent = hasRecentEvent(world, Query.EventType.SERVICE, FAST_POLL_WINDOW)
                 || hasRecentEvent(world, Query.EventType.NODE, FAST_POLL_WINDOW);
         boolean recentUpdate = hasRecentEvent(world, Query.EventType.SERVICE, MAX_UPDATE_DURATION);
         return AddressClaims.services(world)
-                .filter(service -> service.addressLabel().isPresent())
+                .filter(service -> service.addressLabel().isPresent() || !ServicePorts.comparedInHostMode(service, world).isEmpty())
                 .anyMatch(service -> recentEvent || (service.updating() && recentUpdate));
     }
 

@@ -1,5 +1,6 @@
 package dev.holdfast.swarm.core.address;
 
+import dev.holdfast.swarm.core.peer.AddressReport.UpdatingPort;
 import dev.holdfast.swarm.core.cluster.AdvertiseAddress;
 import dev.holdfast.swarm.core.cluster.Claimant;
 import dev.holdfast.swarm.core.cluster.SwarmService;
@@ -65,6 +66,8 @@ final class PortRanking {
     private final List<PortProbeResult> allResults;
 
     private final Optional<List<Integer>> clusterPorts;
+    private final List<UpdatingPort> updatingPorts;
+    private final String localName;
 
     PortRanking(World world, Map<String, AddressReport> peers) {
         this.world = world;
@@ -73,25 +76,11 @@ final class PortRanking {
         this.allResults = Stream.concat(
                         localResults.stream(), peers.values().stream().flatMap(peer -> peer.portProbes().stream()))
                 .toList();
-        Optional<List<Integer>> portsFromPeers =
-                peers.values().stream().flatMap(peer -> peer.ports().stream()).findFirst();
-        this.clusterPorts =
-                clusterPortsFromLeader(world).or(() -> portsFromPeers).or(world.addressTracking()::expectedPorts);
-    }
-
-    /** Returns the TCP ports that should answer on every node. Only a manager with a leader knows them. */
-    static Optional<List<Integer>> clusterPortsFromLeader(World world) {
-        if (world.workload().isEmpty()) {
-            return Optional.empty();
-        }
-        Stream<Integer> ports = AddressClaims.services(world)
-                .filter(service ->
-                        service.wantsTasks() && service.addressLabel().isEmpty() && service.isEssential())
-                .flatMap(service -> service.ports().stream()
-                        .filter(port -> port.ingress() || service.replicas() == SwarmService.GLOBAL))
-                .filter(port -> port.protocol().equals("tcp"))
-                .map(SwarmService.PublishedPort::port);
-        return Optional.of(AddressReport.limitPorts(ports));
+        this.clusterPorts = ServicePorts.compared(world);
+        this.updatingPorts = world.workload().isPresent()
+                ? ServicePorts.updating(world)
+                : peers.values().stream().flatMap(peer -> peer.updatingPorts().stream()).toList();
+        this.localName = world.addressTracking().agentName().orElseThrow();
     }
 
     /** Returns the request to probe the peers' ports, or empty if there is nothing to probe. */
@@ -137,7 +126,7 @@ final class PortRanking {
                 .map(address -> new Query.ProbePublishedPorts.Target(address, List.copyOf(ports)));
     }
 
-    /** Returns the ports that should answer on every node, according to the leader, a peer or an earlier round. */
+    /** Returns the ports that count for an address that no container claims, if they are known. */
     Optional<List<Integer>> clusterPorts() {
         return clusterPorts;
     }
@@ -147,7 +136,7 @@ final class PortRanking {
     }
 
     static PortStatus initialState(Timestamp now) {
-        return new PortStatus(PortComparison.UNKNOWN, now, /* proven= */ false, /* missingPorts= */ List.of());
+        return new PortStatus(PortComparison.UNKNOWN, now, /* proven= */ false, /* missingPorts= */ List.of(), /* worseSince= */ Optional.empty());
     }
 
     /**
@@ -165,45 +154,50 @@ final class PortRanking {
         }
         List<Integer> relevantPorts = ports.orElse(List.of());
         List<Integer> missingPorts = findMissingPorts(router, relevantPorts);
-        boolean fullyProbed = ports.isPresent() && areThisHostAndMastersProbed(router, relevantPorts);
+        boolean betterThanMaster = isBetterThanMaster(router, relevantPorts, state);
+        ProbedPorts local = portsOf(localName, router);
+        // A MASTER without a container is not probed at the ports of this host's container.
+        boolean fullyProbed = ports.isPresent()
+                && local.covers(relevantPorts)
+                && (betterThanMaster || otherMasters(router).allMatch(master -> portsOf(master, router).covers(relevantPorts)));
         PortComparison latest = PortComparison.UNKNOWN;
         if (!missingPorts.isEmpty()) {
             latest = PortComparison.BEHIND;
         } else if (fullyProbed || expectsNoProbes(ports)) {
             latest = PortComparison.LEVEL;
         }
-        return debounce(latest, missingPorts, isBetterThanMaster(router, relevantPorts, state), previous);
+        // A returning host often serves before it can take the address. That time counts towards the delay.
+        boolean worse = peers.keySet().stream().anyMatch(peer -> portsOf(peer, router).isBetterThan(local, relevantPorts));
+        Optional<Timestamp> worseSince = worse ? Optional.of(previous.worseSince().orElse(now)) : Optional.empty();
+        return debounce(latest, missingPorts, worseSince, betterThanMaster, previous);
     }
 
     /** Returns the ports that are closed on this host, but open on a better peer that could take the address. */
     private List<Integer> findMissingPorts(Router router, List<Integer> ports) {
-        ProbedPorts local = probedPortsAt(router.hostAddress());
+        ProbedPorts local = portsOf(localName, router);
         SortedSet<Integer> missingPorts = new TreeSet<>();
-        for (AddressReport peer : peers.values()) {
-            ProbedPorts remote = probedPortsAt(peer.hostAddress(router.address()));
+        peers.forEach((name, peer) -> {
+            ProbedPorts remote = portsOf(name, router);
             if (peer.roleFor(router.address()).isCandidate() && remote.isBetterThan(local, ports)) {
                 missingPorts.addAll(remote.advantagesOver(local, ports));
             }
-        }
+        });
         return List.copyOf(missingPorts);
-    }
-
-    private boolean areThisHostAndMastersProbed(Router router, List<Integer> ports) {
-        return probedPortsAt(router.hostAddress()).covers(ports)
-                && otherMasters(router)
-                        .map(master -> probedPortsAt(master.hostAddress(router.address())))
-                        .allMatch(probed -> probed.covers(ports));
     }
 
     private boolean isBetterThanMaster(Router router, List<Integer> ports, Claimant.State containerState) {
         return otherMasters(router)
                 .anyMatch(master -> hasBetterPortsThan(master, router, ports)
-                        || containerState.isBetterThan(master.claimStateFor(router.address())));
+                        || containerState.isBetterThan(reportOf(master).claimStateFor(router.address())));
     }
 
     /** Returns the peers that are VRRP MASTER for the router's address; normally at most one. */
-    private Stream<AddressReport> otherMasters(Router router) {
-        return peers.values().stream().filter(peer -> peer.roleFor(router.address()) == ElectionRole.HOLDER);
+    private Stream<String> otherMasters(Router router) {
+        return peers.keySet().stream().filter(peer -> reportOf(peer).roleFor(router.address()) == ElectionRole.HOLDER);
+    }
+
+    private AddressReport reportOf(String host) {
+        return host.equals(localName) ? world.addressTracking().report() : peers.getOrDefault(host, AddressReport.EMPTY);
     }
 
     /** Returns whether no probe result will ever arrive, because this host has no peers, or no ports and no Swarm. */
@@ -215,29 +209,47 @@ final class PortRanking {
 
     /** Keeps the previous outcome until the latest comparison has been stable for long enough. */
     private PortStatus debounce(
-            PortComparison latest, List<Integer> missingPorts, boolean betterThanMaster, PortStatus previous) {
+            PortComparison latest, List<Integer> missingPorts, Optional<Timestamp> worseSince, boolean betterThanMaster, PortStatus previous) {
         Timestamp now = world.now();
         Timestamp since = latest == previous.comparison() ? previous.since() : now;
-        Duration delay = switch (latest) {
-            case BEHIND -> DOWNGRADE_DELAY;
+        boolean stable = switch (latest) {
+            case BEHIND -> worseSince.orElse(since).hasReachedAge(DOWNGRADE_DELAY, now)
+                    || isUpdatingHere(missingPorts);
             // There is no delay after a start, or if waiting would leave the address with a worse MASTER.
-            case LEVEL -> previous.proven() && !betterThanMaster ? RECOVERY_DELAY : Duration.ZERO;
-            case UNKNOWN -> PROBE_RESULT_TIMEOUT;
+            case LEVEL -> !previous.proven() || betterThanMaster || since.hasReachedAge(RECOVERY_DELAY, now);
+            case UNKNOWN -> since.hasReachedAge(PROBE_RESULT_TIMEOUT, now);
         };
-        boolean stable = since.hasReachedAge(delay, now);
         if (!stable) {
-            return new PortStatus(latest, since, previous.proven(), previous.missingPorts());
+            return new PortStatus(latest, since, previous.proven(), previous.missingPorts(), worseSince);
         }
-        return new PortStatus(latest, since, previous.proven() || missingPorts.isEmpty(), missingPorts);
+        return new PortStatus(latest, since, previous.proven() || missingPorts.isEmpty(), missingPorts, worseSince);
     }
 
-    boolean hasBetterPortsThan(AddressReport peer, Router router, List<Integer> ports) {
-        ProbedPorts remote = probedPortsAt(peer.hostAddress(router.address()));
-        return probedPortsAt(router.hostAddress()).isBetterThan(remote, ports);
+    boolean hasBetterPortsThan(String peer, Router router, List<Integer> ports) {
+        return portsOf(localName, router).isBetterThan(portsOf(peer, router), ports);
+    }
+
+    /** Returns whether an update is replacing this host's task at one of the ports. */
+    boolean isUpdatingHere(List<Integer> ports) {
+        return ports.stream().anyMatch(port -> isUpdating(localName, port));
+    }
+
+    private boolean isUpdating(String host, int port) {
+        return updatingPorts.contains(new UpdatingPort(host, port));
+    }
+
+    /** Returns whether the port belongs to a container with another address, such as a name server's web page. */
+    private boolean servesOtherAddress(String host, int port, Router router) {
+        List<String> addresses = reportOf(host).claims().stream()
+                .filter(claim -> claim.ports().contains(port))
+                .map(AddressReport.Claim::address)
+                .toList();
+        return !addresses.isEmpty() && !addresses.contains(router.address());
     }
 
     /** Merges all probe results for a host. A host that has no address in the network has no results. */
-    private ProbedPorts probedPortsAt(Optional<String> hostAddress) {
+    private ProbedPorts portsOf(String host, Router router) {
+        Optional<String> hostAddress = reportOf(host).hostAddress(router.address());
         Set<Integer> open = new HashSet<>();
         Set<Integer> closed = new HashSet<>();
         for (PortProbeResult result : allResults) {
@@ -246,6 +258,8 @@ final class PortRanking {
                 closed.addAll(result.closedPorts());
             }
         }
+        closed.addAll(open);
+        open.removeIf(port -> isUpdating(host, port) || servesOtherAddress(host, port, router));
         // One successful probe is enough, because the other prober may be at fault.
         closed.removeAll(open);
         return new ProbedPorts(open, closed);

@@ -1,5 +1,6 @@
 package dev.holdfast.swarm.core.address;
 
+import dev.holdfast.swarm.core.cluster.Excerpt;
 import dev.holdfast.swarm.core.cluster.Claimant;
 import dev.holdfast.swarm.core.peer.AddressReport;
 import dev.holdfast.swarm.core.peer.AddressReport.Claim;
@@ -19,9 +20,9 @@ import java.util.stream.Stream;
  * findings and the metrics read this record, and {@code holdfast status --json} prints it as it is.
  *
  * @param address the virtual IP address
- * @param service the service that owns the address; empty if no container claims the address
+ * @param service the names of the services that claim the address, for display; empty if there is none
  * @param holders the names of the hosts that currently hold the address
- * @param ready the names of the hosts that have a ready container of the service
+ * @param ready the names of the hosts that have a ready container
  */
 public record ServiceAddress(String address, Optional<String> service, List<String> holders, List<String> ready) {
     /** Returns the status of every claimable address, based on the reports of this host and its reachable peers. */
@@ -32,7 +33,7 @@ public record ServiceAddress(String address, Optional<String> service, List<Stri
                 .map(Router::address)
                 .map(address -> new ServiceAddress(
                         address,
-                        findOwner(world, address),
+                        serviceNames(world, address),
                         hostsMatching(reports, host -> host.roleFor(address) == ElectionRole.HOLDER),
                         hostsMatching(reports, host -> host.claimStateFor(address) == Claimant.State.READY)))
                 .toList();
@@ -45,8 +46,9 @@ public record ServiceAddress(String address, Optional<String> service, List<Stri
                 .filter(claim -> claim.address().equals(address));
     }
 
-    private static Optional<String> findOwner(World world, String address) {
-        return claimsOn(world, address).filter(Claim::owns).map(Claim::service).findFirst();
+    private static Optional<String> serviceNames(World world, String address) {
+        List<String> names = claimsOn(world, address).map(Claim::service).distinct().sorted().toList();
+        return names.isEmpty() ? Optional.empty() : Optional.of(Excerpt.join(", ", names));
     }
 
     private static Map<String, AddressReport> reportsByHost(World world) {

@@ -13,7 +13,6 @@ import java.util.stream.Stream;
  * @param taskId the Swarm task id; empty for a standalone container
  * @param label the label's raw value, a comma-separated list of addresses
  * @param inherited whether the label comes from the image, whose author must not be able to claim an address
- * @param created the container's creation time, in seconds since the Unix epoch
  * @param isolated whether clients can reach the container only through its bindings; false on the host network
  *     and the ingress network
  * @param bindings the published ports, in ascending order
@@ -24,7 +23,6 @@ public record Claimant(
         String label,
         boolean inherited,
         State state,
-        long created,
         boolean isolated,
         List<Binding> bindings) {
     /** The container label that lists the claimed addresses. */
@@ -96,6 +94,11 @@ public record Claimant(
                 .filter(binding -> binding.tcp() && binding.host().isAnyLocalAddress())
                 .map(Binding::port)
                 .toList();
+    }
+
+    /** Returns the TCP and UDP ports that are published at the address. */
+    public List<Integer> portsAt(InetAddress address) {
+        return bindings.stream().filter(binding -> binding.covers(address)).map(Binding::port).toList();
     }
 
     /**

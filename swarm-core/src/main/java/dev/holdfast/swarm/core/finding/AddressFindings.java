@@ -1,5 +1,6 @@
 package dev.holdfast.swarm.core.finding;
 
+import dev.holdfast.swarm.core.cluster.SwarmTask;
 import dev.holdfast.swarm.core.address.ServiceAddress;
 import dev.holdfast.swarm.core.cluster.AdvertiseAddress;
 import dev.holdfast.swarm.core.cluster.Claimant;
@@ -62,21 +63,8 @@ public final class AddressFindings {
     /** Checks the claims of all hosts' containers on one address. */
     private static Stream<Finding> checkAddress(ServiceAddress status, World world) {
         String address = status.address();
-        List<String> services = ServiceAddress.claimsOn(world, address)
-                .map(Claim::service)
-                .distinct()
-                .sorted()
-                .toList();
         Stream.Builder<Finding> findings = Stream.builder();
-        if (services.size() > 1) {
-            findings.add(
-                    new Finding(
-                            FindingCode.ADDRESS_CLAIMED_TWICE,
-                            address,
-                            String.join(" and ", services) + " claim the same address, " + address + ".",
-                            List.of(
-                                    "Give each service its own address in holdfast.address, after: sudo holdfast address allow ADDRESS")));
-        }
+        checkSamePorts(address, world).ifPresent(findings::add);
         State bestState = AddressReport.bestState(ServiceAddress.claimsOn(world, address));
         // A newly started agent has not yet received the claims of the other hosts.
         boolean agentJustStarted =
@@ -101,6 +89,23 @@ public final class AddressFindings {
                             "sudo holdfast address remove " + address + "   # if it is no longer needed")));
         }
         return findings.build();
+    }
+
+    /** Services may share an address if each can stand in for the others. Unknown ports are taken to match. */
+    private static Optional<Finding> checkSamePorts(String address, World world) {
+        List<Claim> claims = ServiceAddress.claimsOn(world, address)
+                .filter(claim -> claim.state().isBetterThan(State.STOPPING) && !claim.publishedPorts().isEmpty())
+                .toList();
+        List<String> services = claims.stream().map(Claim::service).distinct().sorted().toList();
+        if (services.size() < 2 || claims.stream().map(Claim::publishedPorts).distinct().count() < 2) {
+            return Optional.empty();
+        }
+        return Optional.of(new Finding(
+                FindingCode.ADDRESS_CLAIMED_TWICE,
+                address,
+                String.join(" and ", services) + " claim " + address
+                        + " but publish different ports. Clients reach only those on the host that holds it.",
+                List.of("Publish the same ports, or give each service its own address after: sudo holdfast address allow ADDRESS")));
     }
 
     /** Checks this host's VRRP instance for one address: whether it can run, and whether this host's ports answer. */
@@ -141,28 +146,29 @@ public final class AddressFindings {
 
     /** Returns whether the unreachable ports should answer on this host. */
     private static boolean isExpectedToServe(Router router, AddressTracking.Assessment assessment, World world) {
-        if (assessment.owner().isPresent()) {
-            // The address follows one service, whose ports answer only where it has a ready container.
+        if (assessment.lastClaimed().isPresent()) {
+            // The address follows containers, whose ports answer only where one is ready.
             return world.addressTracking().report().claimStateFor(router.address()) == State.READY;
         }
-        // Constraints may keep a global service off this node on purpose. Only a manager can read them.
-        if (world.docker().is(SwarmState.WORKER)) {
-            return false;
-        }
-        return assessment.portStatus().missingPorts().stream().anyMatch(port -> !isExcludedByConstraints(port, world));
+        // Only a manager with a leader knows where the tasks belong.
+        return assessment.portStatus().missingPorts().stream()
+                .anyMatch(port -> services(world).anyMatch(service -> shouldAnswerHere(service, port, world)));
     }
 
-    /** Returns whether services publish the port in host mode, but none of them may run on this node. */
-    private static boolean isExcludedByConstraints(int port, World world) {
-        Set<String> serviceIds = services(world)
-                .filter(service ->
-                        service.ports().contains(new SwarmService.PublishedPort("tcp", port, /* ingress= */ false)))
-                .map(SwarmService::id)
-                .collect(Collectors.toSet());
-        return !serviceIds.isEmpty()
-                && world.persistentState().taskMap().services().stream()
-                        .noneMatch(service -> serviceIds.contains(service.spec().id())
-                                && world.nodeId().map(service::isAllowedOn).orElse(service.isAllowedEverywhere()));
+    private static boolean shouldAnswerHere(SwarmService service, int port, World world) {
+        if (service.ports().contains(new SwarmService.PublishedPort("tcp", port, /* ingress= */ true))) {
+            return true;
+        }
+        return service.ports().contains(new SwarmService.PublishedPort("tcp", port, /* ingress= */ false))
+                && service.addressLabel().isEmpty()
+                && world.workload().stream()
+                        .flatMap(workload -> workload.tasks().stream())
+                        .filter(task -> task.serviceId().equals(service.id()) && task.nodeId().equals(world.nodeId()))
+                        .anyMatch(task -> service.updating() ? hasHadTimeToListen(task, world) : task.isWanted());
+    }
+
+    private static boolean hasHadTimeToListen(SwarmTask task, World world) {
+        return task.isRunning() && task.timestamp().plus(PORT_GRACE_PERIOD).isBefore(world.now().wall());
     }
 
     private static Stream<Finding> checkContainer(Claimant container, Set<String> allowed, String host) {

@@ -112,7 +112,7 @@ public enum FindingCode {
     ADDRESS_HIDES_CLIENT(Severity.WARNING),
     /** A container wants an address, but does not publish its main port there. */
     ADDRESS_NOT_PUBLISHED(Severity.WARNING),
-    /** Two services claim one address. */
+    /** Services with different ports claim one address. */
     ADDRESS_CLAIMED_TWICE(Severity.WARNING),
     /** No container is ready for an allowed address. */
     ADDRESS_NOT_SERVED(Severity.ERROR),

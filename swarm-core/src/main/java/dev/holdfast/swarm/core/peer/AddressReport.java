@@ -13,14 +13,14 @@ import java.util.stream.Stream;
  *
  * @param routers the virtual addresses that the host knows
  * @param claims the addresses that the host's containers claim by label
- * @param ports the ingress TCP ports, which should be open on every node; known only while the host sees a Swarm
- *     leader
+ * @param ports the TCP ports by which the hosts are compared, as the host last learned them
+ * @param updatingPorts the ports that an update is taking out of service; known only with a Swarm leader
  * @param portProbes the results of this host's probes of other hosts' ports
  */
 public record AddressReport(
-        List<Router> routers, List<Claim> claims, Optional<List<Integer>> ports, List<PortProbeResult> portProbes) {
+        List<Router> routers, List<Claim> claims, Optional<List<Integer>> ports, List<UpdatingPort> updatingPorts, List<PortProbeResult> portProbes) {
     /** The report of an agent that does not monitor Docker. */
-    public static final AddressReport EMPTY = new AddressReport(List.of(), List.of(), Optional.empty(), List.of());
+    public static final AddressReport EMPTY = new AddressReport(List.of(), List.of(), Optional.empty(), List.of(), List.of());
     /** The maximum number of routers, and of claims. */
     public static final int MAX_ADDRESSES = 64;
     /** The maximum number of ports that are considered for one address. */
@@ -33,6 +33,7 @@ public record AddressReport(
         routers = routers.stream().limit(MAX_ADDRESSES).toList();
         claims = claims.stream().limit(MAX_ADDRESSES).toList();
         ports = ports.map(list -> limitPorts(list.stream()));
+        updatingPorts = updatingPorts.stream().limit(MAX_PORTS).toList();
     }
 
     /** Returns the lowest {@value #MAX_PORTS} distinct valid ports, in ascending order. */
@@ -58,12 +59,9 @@ public record AddressReport(
         return bestState(claims.stream().filter(claim -> claim.address().equals(address)));
     }
 
-    /**
-     * Returns the best state among the claims of the service that owns the address. The states are declared best
-     * first.
-     */
+    /** Returns the best state among the claims. The states are declared best first. */
     public static Claimant.State bestState(Stream<Claim> claims) {
-        return claims.filter(Claim::owns)
+        return claims
                 .map(Claim::state)
                 .min(Comparator.naturalOrder())
                 .orElse(Claimant.State.DOWN);
@@ -116,31 +114,18 @@ public record AddressReport(
     /**
      * A container's claim to an allowed address. See {@link Claimant}.
      *
-     * @param inSwarm whether the container is a Swarm task
-     * @param owns whether the host considers the container's service the owner of the address
-     * @param created the container's creation time, in seconds since the Unix epoch
      * @param ports the container's TCP ports that other hosts can probe
+     * @param publishedPorts its TCP and UDP ports at the address; empty on the host network and the ingress network
      */
-    public record Claim(
-            String address,
-            String service,
-            boolean inSwarm,
-            boolean owns,
-            Claimant.State state,
-            long created,
-            List<Integer> ports) {
+    public record Claim(String address, String service, Claimant.State state, List<Integer> ports, List<Integer> publishedPorts) {
         public Claim {
             ports = limitPorts(ports.stream());
-        }
-
-        /**
-         * Returns a key that groups claims by competing service. All standalone containers share one key, because
-         * replicas on different hosts may have any names.
-         */
-        public String competitorKey() {
-            return inSwarm ? service : "";
+            publishedPorts = limitPorts(publishedPorts.stream());
         }
     }
+
+    /** A host-mode port on an agent's host, whose task a rolling update is replacing. */
+    public record UpdatingPort(String agent, int port) {}
 
     /** The ports that did and did not accept a connection at one address of another host. */
     public record PortProbeResult(String hostAddress, List<Integer> openPorts, List<Integer> closedPorts) {}

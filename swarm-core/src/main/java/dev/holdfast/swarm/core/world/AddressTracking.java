@@ -16,7 +16,7 @@ import java.util.Optional;
  * @param agentName this agent's name; empty until the agent has registered its routers
  * @param routers this host's VRRP routers
  * @param containers the local containers that claim an address, as Docker last listed them
- * @param expectedPorts the published ports that should accept connections on every node, if known
+ * @param expectedPorts the published ports by which the hosts are compared, if known
  * @param assessments the assessment of this host for each address
  * @param report the part of this state that is sent to the other agents
  */
@@ -47,14 +47,13 @@ public record AddressTracking(
      *
      * @param explanation the reason for the fitness, for display only
      * @param lastHandOver when this host last decided to hand the address over
-     * @param owner the {@linkplain AddressReport.Claim#competitorKey claimant} that owns the address, and when it was
-     *     last observed
+     * @param lastClaimed when a container on any host last claimed the address; empty if none has lately
      */
     public record Assessment(
             Fitness fitness,
             String explanation,
             Optional<Timestamp> lastHandOver,
-            Optional<Timed<String>> owner,
+            Optional<Timestamp> lastClaimed,
             PortStatus portStatus) {}
 
     /**
@@ -65,8 +64,9 @@ public record AddressTracking(
      * @param proven whether this host has had a stable result other than {@code BEHIND} since its router joined the
      *     election
      * @param missingPorts the ports that count as failed on this host
+     * @param worseSince since when another host has had better ports, whether or not it could take the address
      */
-    public record PortStatus(PortComparison comparison, Timestamp since, boolean proven, List<Integer> missingPorts) {}
+    public record PortStatus(PortComparison comparison, Timestamp since, boolean proven, List<Integer> missingPorts, Optional<Timestamp> worseSince) {}
 
     /** The result of comparing this host's reachable ports with those of the other hosts. */
     public enum PortComparison {

@@ -5,6 +5,8 @@ import static dev.holdfast.swarm.core.world.AddressTracking.Fitness.OUTDONE;
 import static dev.holdfast.swarm.core.world.AddressTracking.Fitness.UNFIT;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import org.junit.jupiter.params.provider.ValueSource;
+import java.util.stream.IntStream;
 import dev.holdfast.swarm.core.ForceFixtures;
 import dev.holdfast.swarm.core.NodeBuilder;
 import dev.holdfast.swarm.core.ServiceBuilder;
@@ -73,9 +75,6 @@ class AddressPolicyTest {
     /** How long the ports must answer again before the rating recovers. */
     private static final int RECOVERY_SECONDS = 30;
 
-    /** How long an address stays reserved for a service that has no container. */
-    private static final int OWNER_GRACE_SECONDS = 30;
-
     /** How long the holder keeps an address after the last container has gone. */
     private static final int REPLACEMENT_SECONDS = 5;
 
@@ -98,7 +97,7 @@ class AddressPolicyTest {
     private final Node c = new Node("c", 3, ElectionRole.STANDBY);
     private final List<Node> nodes = new ArrayList<>(List.of(a, b, c));
     private Kind kind = Kind.CONFIGURED;
-    private List<String> constraints = List.of();
+    private List<AddressReport.Router> otherRouters = List.of();
 
     /** One host with its agent's view of the cluster. */
     private final class Node {
@@ -180,7 +179,7 @@ class AddressPolicyTest {
                         .forEach(other ->
                                 builder.receiveReports(AgentReportFactory.create(other.name, other.builder.world())));
                 var router = new AddressReport.Router(VIP, kind, node.role, Optional.of(node.lanAddress));
-                builder.apply(new Observation.RoutersChanged(node.name, List.of(router)))
+                builder.apply(new Observation.RoutersChanged(node.name, Stream.concat(Stream.of(router), otherRouters.stream()).toList()))
                         .runRound();
                 builder.apply(new Observation.AddressesAssessed(AddressPolicy.evaluate(builder.world())));
             }
@@ -195,11 +194,32 @@ class AddressPolicyTest {
                 .replicas(replicas)
                 .labels(labels)
                 .ports(ports)
-                .constraints(constraints.toArray(String[]::new))
                 .build();
+        deploy(List.of(web), tasks);
+    }
+
+    private void deploy(List<SwarmService> services, SwarmTask... tasks) {
         a.builder.stub(
                 new Query.ListServices(),
-                new ApiReply.Ok<>(new Workload(List.of(web), List.of(tasks), /* includesEndedTasks= */ true)));
+                new ApiReply.Ok<>(new Workload(services, List.of(tasks), /* includesEndedTasks= */ true)));
+    }
+
+    private static ServiceBuilder inHostMode(String name, int replicas, int... ports) {
+        return new ServiceBuilder(name)
+                .replicas(replicas)
+                .ports(IntStream.of(ports)
+                        .mapToObj(port -> new PublishedPort("tcp", port, /* ingress= */ false))
+                        .toList());
+    }
+
+    private static TaskBuilder webTaskOn(String nodeId) {
+        return new TaskBuilder("on-" + nodeId, "web").nodeId(nodeId);
+    }
+
+    private void runOnlyProxyOnB() {
+        deploy(List.of(inHostMode("web", 1, 80, 443).build()), webTaskOn("m2").build());
+        a.openPorts = NO_PORTS;
+        c.openPorts = NO_PORTS;
     }
 
     private static Claimant standaloneContainer(String name) {
@@ -222,20 +242,18 @@ class AddressPolicyTest {
                 VIP,
                 /* inherited= */ false,
                 state,
-                /* created= */ 100,
                 /* isolated= */ true,
                 bindings);
     }
 
-    /** Returns a ready container on the host's network that is older than all other containers. */
-    private static Claimant olderContainer(String service, String taskId, String label, boolean labelFromImage) {
+    /** Returns a ready container on the host's network. */
+    private static Claimant onHostNetwork(String service, String taskId, String label, boolean labelFromImage) {
         return new Claimant(
                 service,
                 Optional.of(taskId),
                 label,
                 labelFromImage,
                 State.READY,
-                /* created= */ 1,
                 /* isolated= */ false,
                 List.of());
     }
@@ -256,7 +274,7 @@ class AddressPolicyTest {
     @BeforeEach
     void startHealthyCluster() {
         a.builder.withLeader(NodeBuilder.leader(1), NodeBuilder.worker(2), NodeBuilder.worker(3));
-        deployWeb(SwarmService.GLOBAL, /* ingress= */ false, Map.of());
+        deployWeb(SwarmService.GLOBAL, /* ingress= */ false, Map.of(), webTaskOn("m1").build());
         assertThat(runSeconds(STARTUP_SECONDS)).containsExactly(FIT, FIT, FIT);
     }
 
@@ -291,10 +309,10 @@ class AddressPolicyTest {
         assertThat(a.findings().contains(FindingCode.PORTS_UNREACHABLE)).isEqualTo(expected.getFirst() == OUTDONE);
     }
 
-    @Test
-    void downgradesWithoutWarningIfConstraintExcludesHost() {
-        constraints = List.of("node.labels.edge==true");
-        deployWeb(SwarmService.GLOBAL, /* ingress= */ false, Map.of());
+    @ParameterizedTest
+    @ValueSource(ints = {SwarmService.GLOBAL, 2})
+    void downgradesWithoutWarningIfHostHasNoTask(int replicas) {
+        deployWeb(replicas, /* ingress= */ false, Map.of(), webTaskOn("m2").build(), webTaskOn("m3").build());
         a.openPorts = NO_PORTS;
         assertThat(runSeconds(WARNING_SECONDS)).containsExactly(OUTDONE, FIT, FIT);
         assertThat(a.findings()).isEmpty();
@@ -305,16 +323,127 @@ class AddressPolicyTest {
         // replicas, ingress, essential, fitness of a host whose ports are closed
         "2, true, true, OUTDONE",
         SwarmService.GLOBAL + ", false, true, OUTDONE",
-        "2, false, true, FIT",
+        "2, false, true, OUTDONE",
         "0, true, true, FIT",
         "2, true, false, FIT"
     })
-    void comparesOnlyEssentialPortsThatShouldAnswerOnEveryNode(
+    void comparesWebPortsOfEssentialServicesHoweverTheyAreDeployed(
             int replicas, boolean ingress, String essential, Fitness expected) {
         deployWeb(replicas, ingress, Map.of("holdfast.essential", essential));
         a.openPorts = NO_PORTS;
         runSeconds(WARNING_SECONDS + PROPAGATION_SECONDS);
         assertThat(a.fitness()).isEqualTo(expected);
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {80, 443})
+    void ignoresAllOtherPortsWhileThereIsAWebServer(int webPort) {
+        int[] lowPorts = IntStream.rangeClosed(53, 53 + AddressReport.MAX_PORTS).toArray();
+        SwarmService dns = inHostMode("dns", SwarmService.GLOBAL, lowPorts).build();
+        a.openPorts = NO_PORTS;
+        b.openPorts = Set.of(webPort);
+        c.openPorts = Set.of(53);
+
+        deploy(List.of(dns, inHostMode("web", 1, webPort).build()));
+        assertThat(runSeconds(STEADY_STATE_SECONDS)).containsExactly(OUTDONE, FIT, OUTDONE);
+        assertThat(a.findings()).isEmpty();
+
+        deploy(List.of(dns, inHostMode("web", 0, webPort).build()));
+        assertThat(runSeconds(WARNING_SECONDS)).containsExactly(OUTDONE, OUTDONE, FIT);
+    }
+
+    @Test
+    void ignoresOtherHostModePortsOfReplicatedServices() {
+        deploy(List.of(inHostMode("db", 1, 5432).build()));
+        b.openPorts = Set.of(5432);
+
+        assertThat(runSeconds(STEADY_STATE_SECONDS)).containsOnly(FIT);
+    }
+
+    @Test
+    void followsWebServerWhoseLabelIsNotAllowed() {
+        deployWeb(/* replicas= */ 2, /* ingress= */ false, Map.of(SwarmService.CLAIM_KEY, VIP));
+        a.openPorts = NO_PORTS;
+
+        assertThat(runSeconds(WARNING_SECONDS)).containsExactly(OUTDONE, FIT, FIT);
+    }
+
+    @Test
+    void doesNotMistakeWebPageOfServiceWithItsOwnAddressForTheProxy() {
+        otherRouters = List.of(new AddressReport.Router("10.0.0.53", Kind.SERVICE, ElectionRole.STANDBY, Optional.empty()));
+        deploy(List.of(inHostMode("web", 1, 80).build()));
+        Claimant pihole = new Claimant("pihole", Optional.empty(), "10.0.0.53", /* inherited= */ false, State.READY, /* isolated= */ true, PORT_80);
+        a.setContainers(pihole);
+        c.setContainers(pihole);
+
+        assertThat(runSeconds(WARNING_SECONDS)).containsExactly(OUTDONE, FIT, OUTDONE);
+    }
+
+    @Test
+    void learnsPortsFromPeersAfterRestartWithoutLeader() {
+        runOnlyProxyOnB();
+        runSeconds(STARTUP_SECONDS);
+        a.builder.withDocker(SwarmState.NO_LEADER);
+        runSeconds(PROPAGATION_SECONDS);
+        b.builder.restartAgent();
+        c.builder.restartAgent();
+
+        assertThat(runSeconds(STARTUP_SECONDS)).containsExactly(OUTDONE, FIT, OUTDONE);
+        runSeconds(STEADY_STATE_SECONDS);
+        assertThat(a.findings()).isEmpty();
+    }
+
+    @Test
+    void handsOverAsSoonAsHostThatAlreadyServesJoinsElection() {
+        runOnlyProxyOnB();
+        b.role = ElectionRole.OUT;
+        runSeconds(STEADY_STATE_SECONDS);
+        assertThat(a.assessment().lastHandOver()).isEmpty();
+
+        b.role = ElectionRole.STANDBY;
+
+        // In each second, a has its round before b.
+        assertThat(runSeconds(2)).containsExactly(OUTDONE, FIT, OUTDONE);
+        assertThat(a.assessment().lastHandOver()).isPresent();
+    }
+
+    @Test
+    void onlyHostWithContainerIsFitForSharedAddressSoonAfterRestart() {
+        kind = Kind.SHARED;
+        deploy(List.of());
+        b.setContainers(standaloneContainer("web"));
+        runSeconds(STARTUP_SECONDS);
+        b.builder.restartAgent();
+
+        assertThat(runSeconds(PROPAGATION_SECONDS)).containsExactly(OUTDONE, FIT, OUTDONE);
+    }
+
+    @Test
+    void handsOverBeforeUpdateStopsUnlabelledTask() {
+        List<SwarmService> web = List.of(inHostMode("web", SwarmService.GLOBAL, 80).updating().build());
+        SwarmTask replacement = new TaskBuilder("new", "web").nodeId("m1").state(TaskState.READY).build();
+        deploy(web, webTaskOn("m1").desired(TaskState.SHUTDOWN).build(), replacement, webTaskOn("m3").build());
+        assertThat(runSeconds(1)).containsExactly(OUTDONE, FIT, FIT);
+        moveAddressTo(b);
+        runSeconds(WARNING_SECONDS);
+        assertThat(a.findings()).isEmpty();
+
+        // The worker hears of its turn from the manager, which need not wait for its own recovery.
+        deploy(web, webTaskOn("m2").desired(TaskState.SHUTDOWN).build(), webTaskOn("m3").build());
+        assertThat(runSeconds(1)).containsExactly(FIT, OUTDONE, FIT);
+        assertThat(b.assessment().lastHandOver()).isPresent();
+    }
+
+    @Test
+    void keepsAddressWhileOnlyReplicaIsUpdated() {
+        runOnlyProxyOnB();
+        moveAddressTo(b);
+        runSeconds(STARTUP_SECONDS);
+        deploy(List.of(inHostMode("web", 1, 80, 443).updating().build()), webTaskOn("m2").desired(TaskState.SHUTDOWN).build());
+
+        runSeconds(STEADY_STATE_SECONDS);
+
+        assertThat(b.assessment().lastHandOver()).isEmpty();
     }
 
     @Test
@@ -481,21 +610,36 @@ class AddressPolicyTest {
     }
 
     @Test
-    void givesAddressToSecondServiceOnlyAfterFirstIsGone() {
-        claimAddressOnAllHosts(Kind.SERVICE);
-        // Host c forgets the owner and has the oldest container, but must still accept the owner that a serves.
-        c.builder.restartAgent();
-        c.setContainers(olderContainer("other", "c", VIP, /* labelFromImage= */ false));
-        assertThat(runSeconds(STEADY_STATE_SECONDS)).containsExactly(FIT, FIT, UNFIT);
-        assertThat(a.findings()).containsExactly(FindingCode.ADDRESS_CLAIMED_TWICE);
+    void countsContainersOfAllServicesWithTheLabel() {
+        kind = Kind.SERVICE;
+        a.setContainers(container("dns1", Optional.of("a"), State.READY, PORT_80));
+        b.setContainers(container("dns2", Optional.of("b"), State.READY, PORT_80));
+        c.setContainers(onHostNetwork("dns3", "c", VIP, /* labelFromImage= */ false));
+        assertThat(runSeconds(STARTUP_SECONDS)).containsOnly(FIT);
+        assertThat(a.findings()).isEmpty();
+
         a.removeContainers();
-        b.removeContainers();
-        assertThat(runSeconds(OWNER_GRACE_SECONDS - 10)).containsExactly(UNFIT, UNFIT, UNFIT);
-        assertThat(runSeconds(15)).as("after the grace period").containsExactly(UNFIT, UNFIT, FIT);
+        assertThat(runSeconds(1)).containsExactly(UNFIT, FIT, FIT);
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void warnsIfServicesWithOneAddressPublishDifferentPorts(boolean tcp) {
+        claimAddressOnAllHosts(Kind.SERVICE);
+        var port53 = new Claimant.Binding(InetAddress.ofLiteral("0.0.0.0"), 53, tcp);
+        c.setContainers(container("dns", Optional.empty(), State.READY, List.of(port53)));
+
+        assertThat(runSeconds(STARTUP_SECONDS)).containsOnly(FIT);
+        assertThat(AddressFindings.of(a.builder.world()))
+                .containsExactly(new Finding(
+                        FindingCode.ADDRESS_CLAIMED_TWICE,
+                        VIP,
+                        "dns and web claim 10.0.0.70 but publish different ports. Clients reach only those on the host that holds it.",
+                        List.of("Publish the same ports, or give each service its own address after: sudo holdfast address allow ADDRESS")));
     }
 
     @Test
-    void treatsAllStandaloneContainersAsOneOwner() {
+    void countsStandaloneContainersOfAnyName() {
         kind = Kind.SERVICE;
         a.setContainers(standaloneContainer("pihole1"));
         b.setContainers(standaloneContainer("pihole2"));
@@ -609,7 +753,7 @@ class AddressPolicyTest {
     @Test
     void ignoresLabelInheritedFromImage() {
         claimAddressOnAllHosts(Kind.SERVICE);
-        a.setContainers(olderContainer("web", "a", VIP + ",10.0.0.1", /* labelFromImage= */ true));
+        a.setContainers(onHostNetwork("web", "a", VIP + ",10.0.0.1", /* labelFromImage= */ true));
         assertThat(runSeconds(1)).containsExactly(UNFIT, FIT, FIT);
         assertThat(a.findings()).containsExactly(FindingCode.ADDRESS_LABEL_MISPLACED);
     }

@@ -1,0 +1,118 @@
+package dev.holdfast.swarm.core.address;
+
+import dev.holdfast.swarm.core.cluster.Claimant;
+import dev.holdfast.swarm.core.cluster.SwarmService;
+import dev.holdfast.swarm.core.cluster.SwarmService.PublishedPort;
+import dev.holdfast.swarm.core.cluster.SwarmTask;
+import dev.holdfast.swarm.core.cluster.TaskState;
+import dev.holdfast.swarm.core.peer.AddressReport;
+import dev.holdfast.swarm.core.peer.AddressReport.Kind;
+import dev.holdfast.swarm.core.peer.AddressReport.UpdatingPort;
+import dev.holdfast.swarm.core.peer.AgentReport;
+import dev.holdfast.swarm.core.world.KnownPeers;
+import dev.holdfast.swarm.core.world.World;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.BiPredicate;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/** Reads from the Swarm's services which ports {@link PortRanking} compares for an address that no container claims. */
+final class ServicePorts {
+    private static final Set<Integer> WEB_PORTS = Set.of(80, 443);
+
+    private ServicePorts() {}
+
+    /** Returns the ports to compare, from the freshest source. Only a manager with a leader can list the services. */
+    static Optional<List<Integer>> compared(World world) {
+        if (world.workload().isPresent()) {
+            return Optional.of(choose(world));
+        }
+        List<AgentReport> peers = world.peerReports(KnownPeers.PRESENCE_TIMEOUT);
+        return firstReported(peers.stream().filter(AgentReport::seesLeader))
+                .or(world.addressTracking()::expectedPorts)
+                .or(() -> firstReported(peers.stream()));
+    }
+
+    private static Optional<List<Integer>> firstReported(Stream<AgentReport> peers) {
+        return peers.flatMap(peer -> peer.serving().ports().stream()).findFirst();
+    }
+
+    /** Chooses the ports of a web server. Without one, it chooses those that should answer on every node. */
+    private static List<Integer> choose(World world) {
+        List<Integer> webPorts = tcpPorts(world, (_, port) -> WEB_PORTS.contains(port.port()));
+        return webPorts.isEmpty()
+                ? tcpPorts(world, (service, port) -> port.ingress() || service.replicas() == SwarmService.GLOBAL)
+                : webPorts;
+    }
+
+    private static List<Integer> tcpPorts(World world, BiPredicate<SwarmService, PublishedPort> counts) {
+        return AddressReport.limitPorts(AddressClaims.services(world)
+                .filter(service -> service.wantsTasks() && service.isEssential() && !claimsAddress(service, world))
+                .flatMap(service -> service.ports().stream().filter(port -> counts.test(service, port)))
+                .filter(port -> port.protocol().equals("tcp"))
+                .map(PublishedPort::port));
+    }
+
+    /** A label has no effect until its address is allowed. */
+    private static boolean claimsAddress(SwarmService service, World world) {
+        List<String> addresses = service.addressLabel().map(Claimant::parseAddresses).orElse(List.of());
+        return world.addressTracking().routers().stream()
+                .anyMatch(router -> router.kind() != Kind.CONFIGURED && addresses.contains(router.address()));
+    }
+
+    /** Returns the compared ports that the service publishes in host mode. */
+    static List<PublishedPort> comparedInHostMode(SwarmService service, World world) {
+        return world.addressTracking().expectedPorts().orElse(List.of()).stream()
+                .map(port -> new PublishedPort("tcp", port, /* ingress= */ false))
+                .filter(port -> service.ports().contains(port) && !claimsAddress(service, world))
+                .toList();
+    }
+
+    /** Returns the ports whose task an update is replacing. The leader knows that seconds before a probe does. */
+    static List<UpdatingPort> updating(World world) {
+        return AddressClaims.services(world)
+                .filter(SwarmService::updating)
+                .flatMap(service -> comparedInHostMode(service, world).stream())
+                .distinct()
+                .flatMap(port -> nodesBetweenTasks(port, world)
+                        .flatMap(node -> agentOn(node, world).stream())
+                        .map(agent -> new UpdatingPort(agent, port.port())))
+                .toList();
+    }
+
+    private static Stream<String> nodesBetweenTasks(PublishedPort port, World world) {
+        Set<String> serviceIds = AddressClaims.services(world)
+                .filter(service -> service.ports().contains(port))
+                .map(SwarmService::id)
+                .collect(Collectors.toSet());
+        List<SwarmTask> tasks = world.workload().orElseThrow().tasks().stream()
+                .filter(task -> serviceIds.contains(task.serviceId()))
+                .filter(task -> task.isWanted() || task.state() == TaskState.RUNNING)
+                .toList();
+        Set<String> servingNodes = tasks.stream()
+                .filter(SwarmTask::isRunning)
+                .flatMap(task -> task.nodeId().stream())
+                .collect(Collectors.toSet());
+        if (servingNodes.isEmpty()) {
+            // A task that is stopping or starting is the best there is, so the probes alone decide.
+            return Stream.empty();
+        }
+        return tasks.stream()
+                .flatMap(task -> task.nodeId().stream())
+                .filter(node -> !servingNodes.contains(node))
+                .distinct()
+                .sorted();
+    }
+
+    private static Optional<String> agentOn(String node, World world) {
+        if (world.nodeId().equals(Optional.of(node))) {
+            return world.addressTracking().agentName();
+        }
+        return world.peerReports(KnownPeers.PRESENCE_TIMEOUT).stream()
+                .filter(peer -> peer.nodeId().equals(Optional.of(node)))
+                .map(AgentReport::agent)
+                .findFirst();
+    }
+}
