@@ -37,7 +37,7 @@ import dev.holdfast.agent.monitoring.history.VrrpEventDispatcher;
 import dev.holdfast.agent.monitoring.metrics.AgentTimers;
 import dev.holdfast.agent.monitoring.status.AgentStatus;
 import dev.holdfast.agent.monitoring.status.HoldfastVersion;
-import dev.holdfast.agent.monitoring.status.MaintenanceStatus;
+import dev.holdfast.agent.monitoring.status.PlannedWork;
 import dev.holdfast.agent.monitoring.views.ClusterMonitor;
 import dev.holdfast.agent.monitoring.views.StatusService;
 import dev.holdfast.agent.runtime.ConfigSupplier;
@@ -651,7 +651,7 @@ public final class Agent {
                     peers.peersStatus(),
                     alerts.status(),
                     settings.status(),
-                    maintenanceStatus(),
+                    plannedWork(),
                     processCounters(),
                     serviceRouters));
         } catch (ExecutionException | TimeoutException e) {
@@ -676,10 +676,8 @@ public final class Agent {
                 current.file(), warnings, configWatcher.fault().or(current::reloadError));
     }
 
-    private MaintenanceStatus maintenanceStatus() {
-        return new MaintenanceStatus(
-                maintenance.isOn(),
-                members().members().stream().filter(Member::maintenance).toList());
+    private PlannedWork plannedWork() {
+        return new PlannedWork(maintenance.isOn(), members().entries(), history.plannedAbsences());
     }
 
     private AgentStatus.ProcessCounters processCounters() {

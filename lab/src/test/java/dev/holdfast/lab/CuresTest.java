@@ -154,7 +154,7 @@ class CuresTest {
                     SwarmTrial.pass(SwarmTrial.SOON);
                     trial.manager(2).host().link().cut();
                     trial.agent(master).process().awaitLine("[services-run]", CURE);
-                    assertThat(trial.agent(master).command("heal", "status"))
+                    assertThat(trial.agent(master).command("status", "localhost"))
                             .containsPattern(
                                     "Services: +\\d services ran before, and all run; a force would stop \\d container");
 

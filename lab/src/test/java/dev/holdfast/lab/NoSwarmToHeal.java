@@ -118,14 +118,14 @@ enum NoSwarmToHeal implements SwarmTrial.Story {
             host.exec("ip", "addr", "add", "10.77.0.98/24", "dev", host.interfaceName());
             String step = "ip addr add " + host.address() + "/24 dev " + host.interfaceName();
             Await.until("the agent to name it", SwarmTrial.SOON, () -> {
-                String status = trial.agent(engine).command("heal", "status");
+                String status = trial.agent(engine).command("status", "localhost");
                 return status.contains("[address-changed]") && status.contains(step);
             });
             host.exec(step.split(" "));
             Await.until(
                     "the agent to be content",
                     SwarmTrial.SOON,
-                    () -> !trial.agent(engine).command("heal", "status").contains("address-changed"));
+                    () -> !trial.agent(engine).command("status", "localhost").contains("address-changed"));
         }
     },
     /** A force would lose what was made since the backup. The other manager still has it. */

@@ -60,8 +60,8 @@ class OperatorTest {
         Await.until("b to hold the address", SOON, () -> b.holds(Router.VIP));
         agentB.awaitSwarmState("NO_LEADER", RAFT);
         Await.until(
-                "b only to watch", RAFT, () -> agentB.command("heal", "status").contains("would force"));
-        assertThat(agentB.command("heal", "status"))
+                "b only to watch", RAFT, () -> agentB.command("status", "localhost").contains("would force"));
+        assertThat(agentB.command("status", "localhost"))
                 .contains(
                         "This host: MASTER",
                         "Policy: observe (set by an operator",
@@ -78,7 +78,7 @@ class OperatorTest {
         Await.untilEqual("b's secrets", RAFT, () -> Swarm.secrets(engineB), List.of("password"));
         assertThat(engineB.forceCalls()).isOne();
         Await.untilEqual("force calls the agent counted", SwarmTrial.RAFT, agentB::forceCalls, 1L);
-        assertThat(agentB.command("heal", "status")).contains("the last one", "success", "an operator's order");
+        assertThat(agentB.command("status", "localhost")).contains("the last one", "success", "an operator's order");
     }
 
     @Test
@@ -131,7 +131,7 @@ class OperatorTest {
         Await.until(
                 "b only to watch",
                 RAFT,
-                () -> agents.getLast().command("heal", "status").contains("would force"));
+                () -> agents.getLast().command("status", "localhost").contains("would force"));
         engines.getLast().docker("swarm", "init", "--force-new-cluster", "--advertise-addr", b.address());
         Await.untilEqual(
                 "b's epoch",
@@ -145,7 +145,7 @@ class OperatorTest {
                     "the finding",
                     RAFT,
                     () -> agent.status().findValuesAsText("code").contains("forced-by-others"));
-            assertThat(agent.command("heal", "status")).contains("somebody else");
+            assertThat(agent.command("status", "localhost")).contains("somebody else");
         }
         assertThat(engines.getFirst().forceCalls()).isZero();
     }

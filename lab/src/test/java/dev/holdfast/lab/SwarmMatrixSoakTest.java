@@ -219,7 +219,7 @@ class SwarmMatrixSoakTest {
                     "m3 to wait for the newer copy, or to force",
                     SwarmTrial.REUNION,
                     () -> trial.cluster().forceCalls() > 1
-                            || trial.agent(last).command("heal", "status").contains("newer-copy-away"));
+                            || trial.agent(last).command("status", "localhost").contains("newer-copy-away"));
             // Meanwhile m2 may try to join m1, and break. Its agent then needs two minutes to join again.
             SwarmTrial.pass(Duration.ofMinutes(1));
             trial.assertForces(1);
@@ -263,7 +263,7 @@ class SwarmMatrixSoakTest {
                     SwarmTrial.REUNION,
                     () -> trial.managers().stream()
                             .anyMatch(engine -> trial.agent(engine)
-                                    .tryCommand("heal", "status")
+                                    .tryCommand("status", "localhost")
                                     .out()
                                     .contains("they differ in node")));
             first.docker("node", "update", "--label-rm", "disk", first.host().name());
@@ -356,7 +356,7 @@ class SwarmMatrixSoakTest {
             Await.until(
                     "m1 to expect m2 back",
                     SwarmTrial.REUNION,
-                    () -> trial.agent(survivor).command("heal", "status").contains("was shut down"));
+                    () -> trial.agent(survivor).command("status", "localhost").contains("was shut down"));
             trial.giveForcesTheirTime();
             leaving.host().link().mend();
             trial.powerOn(List.of(leaving));

@@ -278,10 +278,10 @@ final class SwarmTrial {
         return agent;
     }
 
-    /** Runs the commands that {@code heal status} prints for this host, as its operator would. */
+    /** Runs the commands that {@code status} prints for this host, as its operator would. */
     void followAdvice(Dockerd engine) {
         List<String> steps = agent(engine)
-                .command("heal", "status")
+                .command("status", "localhost")
                 .lines()
                 .map(String::strip)
                 .filter(line -> line.matches("(systemctl|docker|cp|mv|rm) .*"))

@@ -59,7 +59,7 @@ class SwitchFromKeepalivedTest {
             Await.until(
                     "the agent to see the Swarm",
                     SOON,
-                    () -> host.run("holdfast", "heal", "status").out().contains("HAS_LEADER"));
+                    () -> host.run("holdfast", "status", "localhost").out().contains("HAS_LEADER"));
         }
         lab.awaitSoleHolder(first.host(), Router.VIP, SOON);
         assertThat(swarm.awaitWhole(SOON)).isEqualTo(first);
@@ -90,7 +90,7 @@ class SwitchFromKeepalivedTest {
             Await.until("app to run on the last host", HEALED, () -> runsApp(third) && Swarm.leads(third));
         } catch (LabException e) {
             throw new LabException(
-                    hosts.getLast().run("holdfast", "heal", "status").out(), e);
+                    hosts.getLast().run("holdfast", "status", "localhost").out(), e);
         }
         assertThat(swarm.forceCalls()).isOne();
         assertThat(SwarmCluster.Contents.of(third)).isEqualTo(before);
@@ -125,7 +125,7 @@ class SwitchFromKeepalivedTest {
         Await.until(
                 "the agent to see the Swarm",
                 SOON,
-                () -> host.run("holdfast", "heal", "status").out().contains("HAS_LEADER"));
+                () -> host.run("holdfast", "status", "localhost").out().contains("HAS_LEADER"));
         assertThat(host.run("journalctl", "--unit", "holdfast").out())
                 .contains("Entering MASTER")
                 .doesNotContain("Entering FAULT");

@@ -47,7 +47,7 @@ record AlertsTestCommand(Output output) implements Subcommand {
         }
         cluster.findings()
                 .filter(AlertsTestCommand::isUntestedAlertProblem)
-                .forEach(finding -> output.err().println("warning: " + TextFormat.textWithHost(finding)));
+                .forEach(finding -> output.err().println("warning: " + finding.text()));
         if (cluster.peers().isEmpty()) {
             output.err().println("warning: no other host has joined, so nobody would tell you that this one is lost");
         }

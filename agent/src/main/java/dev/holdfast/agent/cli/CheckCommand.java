@@ -81,7 +81,7 @@ record CheckCommand(Output output) implements Subcommand {
         }
         List<Finding> risks = findRedundancyRisks(CommonOptions.runDir(parsed), file);
         risks.forEach(
-                risk -> output.err().println("warning: in the running cluster, " + TextFormat.textWithHost(risk)));
+                risk -> output.err().println("warning: " + risk.text()));
         printSummary(file, loaded, warnings, risks);
         return ExitCode.DONE;
     }

@@ -91,7 +91,6 @@ public final class Cli {
         commands.put("address allow", new AddressCommand(output, /* allows= */ true));
         commands.put("address remove", new AddressCommand(output, /* allows= */ false));
         commands.put("alerts test", new AlertsTestCommand(output));
-        commands.put("heal status", new HealStatusCommand(output));
         commands.put("heal now", new HealNowCommand(output));
         commands.put("completion bash", new CompletionCommand(output, this::buildRootSpec));
     }

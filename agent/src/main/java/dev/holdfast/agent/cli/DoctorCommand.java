@@ -32,7 +32,7 @@ record DoctorCommand(Output output) implements Subcommand {
                 .addArgGroup(ConfigFileOptions.options())
                 .addOption(ConfigFileOptions.configIdOption())
                 .addOption(CommonOptions.jsonOption())
-                .addOption(CommonOptions.flag("--verbose", "also lists what could not be checked"))
+                .addOption(CommonOptions.flag("--verbose", "also lists what could not be checked, and the commands that open a firewall"))
                 .addOption(CommonOptions.runDirOption());
     }
 
@@ -43,7 +43,7 @@ record DoctorCommand(Output output) implements Subcommand {
         if (parsed.hasMatchedOption("--json")) {
             output.printJson(result);
         } else {
-            output.printText(format(result, cluster.isPresent(), parsed.hasMatchedOption("--verbose")));
+            output.printText(format(result, cluster, parsed.hasMatchedOption("--verbose")));
         }
         return result.findings().stream().anyMatch(Finding::isProblem) ? ExitCode.FAILED : ExitCode.DONE;
     }
@@ -115,7 +115,7 @@ record DoctorCommand(Output output) implements Subcommand {
         }
     }
 
-    private static String format(Doctor.Result result, boolean agentRunning, boolean verbose) {
+    private static String format(Doctor.Result result, Optional<ClusterReport> cluster, boolean verbose) {
         StringBuilder text = new StringBuilder();
         text.append(TextFormat.findings(result.findings()));
         if (result.findings().stream().anyMatch(Finding::isProblem)) {
@@ -123,11 +123,14 @@ record DoctorCommand(Output output) implements Subcommand {
         } else {
             text.append("Nothing to complain about: ")
                     .append(result.checks())
-                    .append(agentRunning ? " checks.\n" : " checks. But no agent is running here.\n");
+                    .append(cluster.isPresent() ? " checks.\n" : " checks. But no agent is running here.\n");
         }
         result.untestedTraffic()
                 .forEach(check -> text.append("not measured: ").append(check).append('\n'));
-        if (!result.firewallCommands().isEmpty()) {
+        boolean portBlocked = cluster.filter(ClusterReport::hasOneWayHost).isPresent();
+if (!result.firewallCommands().isEmpty() && !verbose && !portBlocked) {
+text.append("If you suspect a firewall, --verbose prints the commands that open it.\n");
+} else if (!result.firewallCommands().isEmpty()) {
             String lines = String.join("\n", result.firewallCommands());
             text.append("If the hosts have a firewall, one of these lines opens it. Run it on each host");
             if (lines.contains(Doctor.SUBNET_PLACEHOLDER)) {

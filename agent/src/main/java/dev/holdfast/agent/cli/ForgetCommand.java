@@ -1,5 +1,13 @@
 package dev.holdfast.agent.cli;
 
+import dev.holdfast.swarm.core.finding.Advice;
+import dev.holdfast.agent.monitoring.status.ClusterReport;
+import java.time.Duration;
+import dev.holdfast.swarm.core.finding.Finding;
+import dev.holdfast.swarm.core.finding.FindingCode;
+import java.util.List;
+import java.util.Optional;
+import dev.holdfast.agent.runtime.text.TextFormat;
 import dev.holdfast.agent.api.commands.ControlCommands;
 import dev.holdfast.agent.api.control.ControlClient;
 import dev.holdfast.agent.api.control.ControlServer;
@@ -9,6 +17,8 @@ import picocli.CommandLine.ParseResult;
 
 /** Implements {@code holdfast forget}, which removes a decommissioned host from the agents' shared member list. */
 record ForgetCommand(Output output) implements Subcommand {
+    private static final Duration TIMEOUT = Duration.ofSeconds(10);
+
     @Override
     public CommandSpec spec() {
         return CommonOptions.command("forget", "Removes a host that is gone from the cluster, on all hosts.")
@@ -19,9 +29,29 @@ record ForgetCommand(Output output) implements Subcommand {
     @Override
     public ExitCode run(ParseResult parsed) throws ControlException {
         String host = parsed.matchedPositionalValue(0, "");
-        new ControlClient(CommonOptions.runDir(parsed))
-                .send("forget", new ControlCommands.ForgetRequest(host), ControlServer.Empty.class);
+        ControlClient agent = new ControlClient(CommonOptions.runDir(parsed), TIMEOUT);
+        ClusterReport cluster = agent.send("status-all", ClusterReport.class);
+        agent.send("forget", new ControlCommands.ForgetRequest(host), ControlServer.Empty.class);
         output.out().println(host + " is forgotten. The other hosts learn that from this one.");
+        findSwarmNode(host, cluster).ifPresent(node -> output.out().print(
+                "It is still a node of the Swarm. To finish, run this on a manager that has a leader:\n" + String.join("\n", Advice.removeNode(node)).indent(4)));
+        List<Finding> waiting = cluster.findings().filter(finding -> finding.code() == FindingCode.WAITS_FOR_HOST).toList();
+        output.printText(TextFormat.prefixIfPresent("These services also need your decision:\n", TextFormat.findings(waiting)));
         return ExitCode.DONE;
+    }
+
+    /** Returns the Swarm's name for the host, if that is safe in a command. */
+    private static Optional<String> findSwarmNode(String host, ClusterReport cluster) {
+        List<String> addresses = cluster.agents().stream()
+                .filter(agent -> agent.name().equals(host) || agent.addresses().contains(host))
+                .flatMap(agent -> agent.addresses().stream())
+                .toList();
+        return cluster.agents().stream()
+                .flatMap(agent -> agent.swarm().stream())
+                .flatMap(swarm -> swarm.membership().nodes().stream())
+                .filter(node -> node.hostname().equals(Optional.of(host)) || node.address().filter(addresses::contains).isPresent())
+                .flatMap(node -> node.hostname().stream())
+                .filter(name -> name.matches("\\w[\\w.-]*"))
+                .findFirst();
     }
 }

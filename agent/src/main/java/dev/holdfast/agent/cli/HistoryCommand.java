@@ -1,5 +1,6 @@
 package dev.holdfast.agent.cli;
 
+import dev.holdfast.swarm.core.finding.Finding;
 import dev.holdfast.agent.api.commands.ControlCommands;
 import dev.holdfast.agent.api.control.ControlClient;
 import dev.holdfast.agent.monitoring.history.Event;
@@ -34,7 +35,7 @@ record HistoryCommand(Output output) implements Subcommand {
             output.printJson(history);
         } else {
             output.printText(formatEvents(history.events())
-                    + TextFormat.prefixIfPresent("\nStill open:\n", TextFormat.findings(history.problems())));
+                    + TextFormat.prefixIfPresent("\nStill open:\n", TextFormat.foldedFindings(history.problems().stream().filter(Finding::isProblem).toList())));
         }
         return ExitCode.DONE;
     }

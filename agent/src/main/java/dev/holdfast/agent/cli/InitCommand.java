@@ -1,5 +1,6 @@
 package dev.holdfast.agent.cli;
 
+import dev.holdfast.agent.runtime.text.TextFormat;
 import dev.holdfast.agent.cli.init.ConfigDraft;
 import dev.holdfast.agent.cli.init.InitConfigFile;
 import dev.holdfast.agent.cluster.survey.HostSurvey;
@@ -282,11 +283,7 @@ record InitCommand(Output output, Path keepalivedConf) implements Subcommand {
 
     /** Warns about Swarm services whose data would stay behind if their tasks moved to another node. */
     private void warnAboutDataAtRisk() {
-        for (Finding finding : HostSurvey.findDataAtRisk(dockerHost())) {
-            output.err()
-                    .print("warning: " + finding.text() + "\n"
-                            + String.join("\n", finding.remedy()).indent(4));
-        }
+        output.err().print(TextFormat.findings(HostSurvey.findDataAtRisk(dockerHost())));
     }
 
     private static URI dockerHost() {

@@ -43,7 +43,7 @@ record MaintenanceCommand(Output output, boolean on) implements Subcommand {
         output.out().println(message);
         if (on) {
             output.printText(TextFormat.findings(agent.send("status-all", ClusterReport.class).findings()
-                    .filter(finding -> finding.code() == FindingCode.DATA_NOT_PINNED)
+                    .filter(finding -> finding.code() == FindingCode.DATA_NOT_PINNED || finding.code() == FindingCode.HOST_IN_MAINTENANCE)
                     .toList()));
         }
         return ExitCode.DONE;

@@ -32,12 +32,13 @@ record StatusCommand(Output output) implements Subcommand {
     public CommandSpec spec() {
         return CommonOptions.command("status", "Shows who holds each address, who is next, and the state of each host.")
                 .addPositional(CommonOptions.argument(
-                        "HOST", "0..1", "details of one host: its name, its address, or " + THIS_HOST))
+                        "HOST", "0..1", "details of one host, with what its healing waits for: its name, its address, or " + THIS_HOST))
                 .addOption(CommonOptions.flag(
                         "--all", "all hosts (the default for text); with --json, the status of each"))
                 .addOption(CommonOptions.flag("--json", "the same as /api/v1/status"))
                 .addOption(CommonOptions.flag(
                         "--check", "exit with 1 if there is an error on any host, or on HOST; warnings don't count"))
+                .addOption(CommonOptions.flag("--verbose", "also lists every consequence of a problem"))
                 .addOption(CommonOptions.flag("--watch", "refreshes every second until Ctrl-C; needs a terminal"))
                 .addOption(CommonOptions.runDirOption());
     }
@@ -54,7 +55,7 @@ record StatusCommand(Output output) implements Subcommand {
             output.printText(view.text().get());
         }
         boolean hasError =
-                view.problems().stream().anyMatch(finding -> finding.severity() == FindingCode.Severity.ERROR);
+                view.problems().stream().anyMatch(Finding::isError);
         return hasError && parsed.hasMatchedOption("--check") ? ExitCode.FAILED : ExitCode.DONE;
     }
 
@@ -110,7 +111,7 @@ record StatusCommand(Output output) implements Subcommand {
         Clock clock = Clock.system(ZoneId.systemDefault());
         if (showsAllHosts(parsed)) {
             ClusterReport cluster = fetchClusterStatus(parsed);
-            return new View(cluster, cluster.problems(), () -> ClusterStatusText.format(cluster, clock));
+            return new View(cluster, cluster.problems(), () -> ClusterStatusText.format(cluster, parsed.hasMatchedOption("--verbose"), clock));
         }
         HostReport host = fetchHostStatus(parsed, parsed.matchedPositionalValue(0, THIS_HOST));
         return new View(host, host.problems(), () -> HostStatusText.format(host, clock));

@@ -79,9 +79,11 @@ public final class ControlCommands {
             Maintenance maintenance,
             Supplier<ReloadResult> reload) {
         Map<String, ControlServer.Handler> commands =
-                new HashMap<>(new HealCommandHandler(swarm::healer, swarm::status).handlers());
-        commands.putAll(new DroppedHandler(swarm::healer).handlers());
-        commands.putAll(new PinHandler(swarm::healer).handlers());
+                new HashMap<>();
+commands.put("heal-preview", _ -> HealNow.Preview.of(swarm.requireHealer().healRequests().preview()));
+commands.put("heal-now", _ -> HealNow.Outcome.healAndWait(swarm.requireHealer().healRequests()));
+        commands.putAll(new DroppedHandler(swarm).handlers());
+        commands.putAll(new PinHandler(swarm).handlers());
         commands.put("status", _ -> requireStatus(statusService.localReport()));
         commands.put("history", _ -> history(statusService));
         commands.put("status-all", _ -> requireStatus(statusService.clusterReport()));

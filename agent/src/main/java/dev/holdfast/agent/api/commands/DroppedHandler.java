@@ -1,5 +1,6 @@
 package dev.holdfast.agent.api.commands;
 
+import dev.holdfast.agent.cluster.heal.SwarmSupervisor;
 import dev.holdfast.agent.api.control.ControlServer;
 import dev.holdfast.agent.runtime.ControlException;
 import dev.holdfast.swarm.core.cluster.ApiReply;
@@ -15,10 +16,8 @@ import java.util.function.Supplier;
 /**
  * Handles the control commands behind {@code holdfast dropped}. They give access to the {@link DroppedChange}s
  * that this host saved: changes to the Swarm that were lost when another manager forced a new cluster.
- *
- * @param healer supplies the healing loop; empty if the Swarm is not monitored
  */
-public record DroppedHandler(Supplier<Optional<Reconciler>> healer) {
+public record DroppedHandler(SwarmSupervisor swarm) {
 
     /** The saved changes, in an order in which an operator can apply them again. */
     public record ListResponse(List<DroppedChange> changes) {}
@@ -50,8 +49,7 @@ public record DroppedHandler(Supplier<Optional<Reconciler>> healer) {
     }
 
     private DroppedChanges requireDroppedChanges() throws ControlException {
-        return healer.get()
-                .orElseThrow(() -> new ControlException("the Swarm is not watched (swarm.enabled is false)"))
+        return swarm.requireHealer()
                 .droppedChanges();
     }
 }

@@ -1,5 +1,6 @@
 package dev.holdfast.agent.api.commands;
 
+import dev.holdfast.agent.cluster.heal.SwarmSupervisor;
 import dev.holdfast.swarm.core.cluster.ApiReply;
 import java.util.Comparator;
 import dev.holdfast.agent.runtime.ControlException;
@@ -23,10 +24,8 @@ import dev.holdfast.swarm.core.cluster.Workload;
 /**
  * Handles the control commands behind {@code holdfast pin}. They run in the agent because only its {@link TaskMap}
  * knows whether Swarm has moved a service already.
- *
- * @param healer supplies the healing loop; empty if the Swarm is not monitored
  */
-public record PinHandler(Supplier<Optional<Reconciler>> healer) {
+public record PinHandler(SwarmSupervisor swarm) {
     private static final Logger LOG = LoggerFactory.getLogger(PinHandler.class);
 
     /** The result of {@code pin-list}: all services, sorted by name. */
@@ -42,7 +41,7 @@ public record PinHandler(Supplier<Optional<Reconciler>> healer) {
 
     Map<String, ControlServer.Handler> handlers() {
         return Map.of(
-                "pin-list", _ -> new ListResponse(list(requireHealer())),
+                "pin-list", _ -> new ListResponse(list(swarm.requireHealer())),
                 "pin", ControlServer.Handler.of(Request.class, this::pin));
     }
 
@@ -62,7 +61,7 @@ public record PinHandler(Supplier<Optional<Reconciler>> healer) {
 
     /** Looks again first, because the service may have moved while the user was reading the question. */
     private ControlServer.Empty pin(Request request) throws ControlException {
-        Reconciler reconciler = requireHealer();
+        Reconciler reconciler = swarm.requireHealer();
         PinCandidate service = list(reconciler).stream()
                 .filter(candidate -> candidate.pin().isPresent() && Request.of(candidate).equals(request))
                 .findFirst()
@@ -97,8 +96,4 @@ public record PinHandler(Supplier<Optional<Reconciler>> healer) {
         return new DockerUserPins(new DockerClient(reconciler.world().config().dockerHost()));
     }
 
-    private Reconciler requireHealer() throws ControlException {
-        return healer.get()
-                .orElseThrow(() -> new ControlException("the Swarm is not watched (swarm.enabled is false)"));
-    }
 }

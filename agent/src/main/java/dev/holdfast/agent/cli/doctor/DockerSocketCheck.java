@@ -48,7 +48,7 @@ record DockerSocketCheck(HoldfastConfig config, CheckResults results, Consumer<S
                     FindingCode.DOCKER_SOCKET_REFUSED,
                     socket.toString(),
                     "the Swarm is watched, and Docker does not run: nobody listens at " + socket,
-                    "systemctl start docker   # if it stops again: journalctl -u docker, and holdfast heal status")));
+                    "systemctl start docker   # if it stops again: journalctl -u docker, and holdfast status")));
         } else {
             results.addCheck(List.of());
         }

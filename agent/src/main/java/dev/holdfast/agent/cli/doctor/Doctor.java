@@ -203,7 +203,7 @@ public final class Doctor {
                     default -> true;
                 })
                 .toList();
-        List<Finding> problems = HostFindings.ofWarnings(warnings, fix.file().toString());
+        List<Finding> problems = HostFindings.ofWarnings(warnings, fix.file().toString(), config.node());
         results.addCheck(problems);
         // The remaining warnings are too minor to be findings, so they are only counted.
         if (warnings.size() > problems.size()) {

@@ -1,5 +1,6 @@
 package dev.holdfast.agent.cluster.heal;
 
+import dev.holdfast.agent.runtime.ControlException;
 import dev.holdfast.agent.failover.vrrp.ArpProbes;
 import dev.holdfast.agent.failover.vrrp.MasterStateTracker;
 import dev.holdfast.swarm.SwarmHealer;
@@ -143,6 +144,11 @@ public final class SwarmSupervisor implements AutoCloseable {
     /** Returns the running reconciler, or empty if Swarm support is disabled. */
     public Optional<Reconciler> healer() {
         return Optional.ofNullable(running).map(current -> current.healer().reconciler());
+    }
+
+    /** Returns the healing loop for a command that cannot do without it. */
+    public Reconciler requireHealer() throws ControlException {
+        return healer().orElseThrow(() -> new ControlException("the Swarm is not watched (swarm.enabled is false)"));
     }
 
     /**

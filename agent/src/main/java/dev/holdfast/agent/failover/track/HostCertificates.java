@@ -29,20 +29,13 @@ public final class HostCertificates {
     private HostCertificates() {}
 
     /** Returns trust managers for the host's bundle, which is read once and then cached. */
-    static synchronized TrustManager[] trustManagers() throws IOException, GeneralSecurityException {
+    public static synchronized TrustManager[] trustManagers() throws IOException, GeneralSecurityException {
         if (cached == null) {
-            cached = loadTrustManagers();
+            cached = trustManagers(BUNDLES);
         }
         return cached;
     }
 
-    /**
-     * Reads the host's bundle without caching it. This suits rare connections: it holds no memory between them, and
-     * picks up new authorities immediately.
-     */
-    public static TrustManager[] loadTrustManagers() throws IOException, GeneralSecurityException {
-        return trustManagers(BUNDLES);
-    }
 
     /** Trusts the first of these PEM files that exists, or else Java's own list. */
     static TrustManager[] trustManagers(List<Path> bundles) throws IOException, GeneralSecurityException {

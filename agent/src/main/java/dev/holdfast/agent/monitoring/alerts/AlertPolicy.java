@@ -105,7 +105,7 @@ final class AlertPolicy {
                 idsSentByThisHost == null ? history.lastReceipt().problems() : idsSentByThisHost;
         List<Finding> ongoing = firing.stream().filter(problems::isOngoing).toList();
         List<Finding> ongoingErrors =
-                ongoing.stream().filter(OpenProblems::isError).toList();
+                ongoing.stream().filter(Finding::isError).toList();
 
         boolean hasNewError = !idsKnownToReceiver.containsAll(ids(ongoingErrors));
         boolean urgent = hasNewError || !history.notices().isEmpty();
@@ -129,7 +129,7 @@ final class AlertPolicy {
     }
 
     private static DeliveryReceipt problemReceipt(List<Finding> ongoing, AlertHistory history) {
-        boolean hasErrors = ongoing.stream().anyMatch(OpenProblems::isError);
+        boolean hasErrors = ongoing.stream().anyMatch(Finding::isError);
         return new DeliveryReceipt(ids(ongoing), noticeIds(history), hasErrors);
     }
 
@@ -150,7 +150,7 @@ final class AlertPolicy {
 
     private boolean isDue(List<Finding> firing, AlertHistory history, Timestamp now) {
         // Errors tend to clear one by one while the cluster recovers. Waiting avoids a message for each of them.
-        boolean errorsMayClear = history.recovering() && firing.stream().anyMatch(OpenProblems::isError);
+        boolean errorsMayClear = history.recovering() && firing.stream().anyMatch(Finding::isError);
         boolean settled = problems.isSettled() && !now.isBefore(settledAfter) && !errorsMayClear;
         return hasLasted(urgentSince, GROUP_WAIT, now)
                 || hasLasted(changedSince, settled ? GROUP_WAIT : MAX_SETTLE_TIME, now);

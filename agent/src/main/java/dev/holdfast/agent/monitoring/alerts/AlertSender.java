@@ -155,7 +155,7 @@ final class AlertSender {
         }
         if (http instanceof HttpsURLConnection https) {
             SSLContext context = SSLContext.getInstance("TLS");
-            context.init(null, HostCertificates.loadTrustManagers(), null);
+            context.init(null, HostCertificates.trustManagers(), null);
             https.setSSLSocketFactory(context.getSocketFactory());
         }
         return http;

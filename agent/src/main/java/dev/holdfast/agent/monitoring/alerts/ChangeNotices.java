@@ -1,5 +1,7 @@
 package dev.holdfast.agent.monitoring.alerts;
 
+import dev.holdfast.agent.monitoring.history.Description;
+import dev.holdfast.agent.monitoring.history.PlannedAbsences;
 import dev.holdfast.agent.cluster.peers.Membership;
 import dev.holdfast.agent.monitoring.history.HistoryRecorder;
 import dev.holdfast.config.AlertsConfig;
@@ -21,7 +23,7 @@ import java.util.stream.Stream;
  * key.
  */
 public final class ChangeNotices {
-    private static final String SECURITY_ADVICE = " If that was not you, change the token.";
+    private static final String SECURITY_ADVICE = "If that was not you, change the token.";
     private static final int MAX_JOIN_NOTICES = 10;
 
     private ChangeNotices() {}
@@ -38,12 +40,12 @@ public final class ChangeNotices {
         formerWebhook.ifPresent(former -> alerts.notifyFormerReceiver(
                 former,
                 config.node(),
-                describe(change.after().setting(SettingKey.ALERTS).orElseThrow())));
+                describe(change.after().setting(SettingKey.ALERTS).orElseThrow()).text()));
     }
 
     /** Returns the text of each notice, under a key that is the same on all hosts. */
-    static Map<String, String> noticesByKey(Membership.Change change) {
-        Map<String, String> notices = new LinkedHashMap<>();
+    static Map<String, Description> noticesByKey(Membership.Change change) {
+        Map<String, Description> notices = new LinkedHashMap<>();
         // One message can add a whole list of members, and must not flood the history.
         List<Member> joined = change.after().members().stream()
                 .filter(member -> isNewRemoteMember(change, member))
@@ -52,8 +54,8 @@ public final class ChangeNotices {
         for (Member member : joined) {
             String address = member.details().addresses().stream().findFirst().orElse("an unknown address");
             notices.put(
-                    "joined/" + member.name() + "/" + member.generation(),
-                    member.name() + " has joined the cluster. It is at " + address + "." + SECURITY_ADVICE);
+                    PlannedAbsences.JOIN_KEY_PREFIX + member.name() + "/" + member.generation(),
+                    Description.of(member.name(), member.name() + " has joined the cluster").and("It is at " + address + ".").withRemedy(SECURITY_ADVICE));
         }
         changedSettings(change)
                 .forEach(setting ->
@@ -102,7 +104,7 @@ public final class ChangeNotices {
         });
     }
 
-    private static String describe(ClusterSetting setting) {
+    private static Description describe(ClusterSetting setting) {
         String summary = switch (setting.key()) {
             case POLICY -> "The healing policy is now " + setting.value();
             case WITNESSES -> "The witnesses have changed: " + setting.value();
@@ -111,6 +113,6 @@ public final class ChangeNotices {
                         ? "The alert URL was removed"
                         : "The alert URL has changed";
         };
-        return summary + ". That was set on " + setting.setBy() + "." + SECURITY_ADVICE;
+        return Description.of(setting.key().label(), summary).and("That was set on " + setting.setBy() + ".").withRemedy(SECURITY_ADVICE);
     }
 }

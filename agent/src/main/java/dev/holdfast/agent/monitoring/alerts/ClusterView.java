@@ -1,5 +1,6 @@
 package dev.holdfast.agent.monitoring.alerts;
 
+import java.time.Duration;
 import dev.holdfast.agent.monitoring.history.AlertHistory;
 import dev.holdfast.agent.monitoring.status.ClusterReport;
 import dev.holdfast.agent.monitoring.status.ForceStatus;
@@ -26,13 +27,8 @@ record ClusterView(ClusterReport report, boolean linkDown) {
         return report.agents().getFirst().name();
     }
 
-    /** Returns the sorted names of the cluster members that unexpectedly do not respond. */
     List<String> lostHosts() {
-        return report.findings()
-                .filter(finding -> finding.code() == FindingCode.HOST_UNREACHABLE)
-                .map(Finding::subject)
-                .sorted()
-                .toList();
+        return report.lostHosts();
     }
 
     /** Returns the reports of the responding hosts, including this host, sorted by name. */
@@ -84,7 +80,7 @@ record ClusterView(ClusterReport report, boolean linkDown) {
                 && !lostHosts().isEmpty()
                 && Stream.of(
                                 FindingCode.SWARM_NO_LEADER,
-                                FindingCode.TWO_LEADERS,
+                                FindingCode.REPAIR_RUNNING, FindingCode.TWO_LEADERS,
                                 FindingCode.DOCKER_DOWN,
                                 FindingCode.NETWORK_BROKEN)
                         .noneMatch(this::hasFinding);
@@ -99,17 +95,13 @@ record ClusterView(ClusterReport report, boolean linkDown) {
         return findHealerReport().filter(swarm -> !swarm.isAboutToForce()).isPresent();
     }
 
-    /** Returns whether the lost hosts cost the Swarm its quorum. Docker itself takes up to 45 s to notice that. */
-    boolean lacksQuorum() {
-        List<String> lost = lostHosts();
-        List<ClusterReport.Agent> lostAgents = report.agents().stream()
-                .filter(agent -> lost.contains(agent.name()))
-                .toList();
-        return swarmReports().map(swarm -> swarm.membership().managers()).anyMatch(managers -> {
-            long remaining = managers.stream()
-                    .filter(manager -> lostAgents.stream().noneMatch(agent -> agent.hostsManager(manager)))
-                    .count();
-            return remaining > 0 && !new Quorum(managers.size(), (int) remaining).hasMajority();
-        });
+    /** Returns whether a host is away for a reboot or an upgrade. */
+    boolean hasPlannedAbsence() {
+        return report.findings().anyMatch(finding -> finding.code() == FindingCode.HOST_UNREACHABLE && !finding.isProblem());
+    }
+
+    /** Returns whether Docker has stopped, started or found a leader on some host within the given time. */
+    boolean hasDockerChangedWithin(Duration time) {
+        return swarmReports().flatMap(swarm -> swarm.lastPoll().since().stream()).anyMatch(since -> report.at().isBefore(since.plus(time)));
     }
 }

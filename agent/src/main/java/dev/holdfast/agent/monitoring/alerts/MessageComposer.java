@@ -25,18 +25,17 @@ import java.util.stream.Stream;
  * @param problems the open problems, errors first
  */
 record MessageComposer(ClusterView cluster, AlertHistory history, List<Finding> problems, Instant now) {
-    private static final int MAX_LISTED = 3;
     private static final int MAX_LINE_LENGTH = 300;
     private static final String NOTHING_TO_DO = "There is nothing to do.";
 
     /** Returns a notice, a resolution or a problem report, depending on what has changed since the last message. */
     AlertMessage compose() {
-        boolean hasErrors = problems.stream().anyMatch(OpenProblems::isError);
+        boolean hasErrors = problems.stream().anyMatch(Finding::isError);
         Optional<Finding> newProblem = problems.stream()
                 .filter(finding -> !history.lastReceipt().problems().contains(OpenProblems.id(finding)))
                 .findFirst();
         List<String> lines =
-                new ArrayList<>(toSentences(history.notices().stream().map(Event::text)));
+                new ArrayList<>(toLines(history.notices().stream().map(Event::text)));
         if (!history.notices().isEmpty() && newProblem.isEmpty()) {
             return composeNotice(lines);
         }
@@ -49,8 +48,8 @@ record MessageComposer(ClusterView cluster, AlertHistory history, List<Finding> 
         appendProblems(mainProblem, lines);
         return newMessage(
                 AlertMessage.Kind.PROBLEM,
-                OpenProblems.isError(mainProblem) ? Event.Level.ERROR : Event.Level.WARNING,
-                (newProblem.isEmpty() ? "Partly resolved, but " : "") + title(mainProblem),
+                mainProblem.isError() && newProblem.isPresent() ? Event.Level.ERROR : Event.Level.WARNING,
+                newProblem.isEmpty() ? "Some problems are over, but not all" : title(mainProblem),
                 lines);
     }
 
@@ -59,7 +58,7 @@ record MessageComposer(ClusterView cluster, AlertHistory history, List<Finding> 
         if (!problems.isEmpty()) {
             appendProblems(problems.getFirst(), lines);
         }
-        String title = findForce().isPresent() ? notice.host() + " is repairing the Swarm" : firstClause(notice.text());
+        String title = findForce().isPresent() ? notice.host() + " is repairing the Swarm" : notice.description().title();
         return newMessage(AlertMessage.Kind.NOTICE, notice.kind().level(), title, lines);
     }
 
@@ -75,17 +74,16 @@ record MessageComposer(ClusterView cluster, AlertHistory history, List<Finding> 
             lines.add(TextFormat.joinWithAnd(cutOff) + (cutOff.size() == 1 ? " was" : " were")
                     + " cut off from the network.");
         }
-        lines.addAll(toSentences(history.endings().stream().map(Event::text)));
+        lines.addAll(toLines(history.endings().stream().map(Event::text)));
         lines.addAll(describeAddresses());
         // An error may have affected clients in a way that was not measured, so "no outage" requires that none ended.
         boolean onlyHostsReturned = !history.endings().isEmpty()
                 && history.endings().stream().noneMatch(event -> event.kind() == Event.Kind.ERROR_OVER);
-        if (history.clientWait().isPositive()) {
-            lines.add("Clients waited up to " + formatClientWait() + ".");
-        } else if (onlyHostsReturned) {
+        lines.addAll(toLines(history.clientWaits().entrySet().stream().map(wait -> "Clients of " + wait.getKey() + " waited up to " + TextFormat.duration(wait.getValue().plusMillis(999)) + ".")));
+if (history.clientWaits().isEmpty() && onlyHostsReturned) {
             lines.add("Holdfast saw no outage for clients.");
         }
-        lines.addAll(toSentences(problems.stream().map(finding -> "Still open: " + TextFormat.textWithHost(finding))));
+        lines.addAll(toLines(problems.stream().map(finding -> "Still open: " + finding.text())));
         lines.add(problems.isEmpty() ? NOTHING_TO_DO : describeNextStep(problems.getFirst()));
         return newMessage(
                 AlertMessage.Kind.RESOLVED,
@@ -94,10 +92,6 @@ record MessageComposer(ClusterView cluster, AlertHistory history, List<Finding> 
                 lines);
     }
 
-    /** Formats the duration of the outage, rounded up to whole seconds. */
-    private String formatClientWait() {
-        return TextFormat.duration(history.clientWait().plusMillis(999));
-    }
 
     /** Appends the lost hosts, the other problems, the impact on clients, the planned repair and the next step. */
     private void appendProblems(Finding mainProblem, List<String> lines) {
@@ -110,10 +104,10 @@ record MessageComposer(ClusterView cluster, AlertHistory history, List<Finding> 
             lines.add("To do: Check the cable of " + cluster.self() + ", the switch and the router.");
             return;
         }
-        lines.addAll(toSentences(Stream.concat(Stream.of(mainProblem), problems.stream())
+        lines.addAll(toLines(Stream.concat(Stream.of(mainProblem), problems.stream())
                 .filter(finding -> finding.code() != FindingCode.HOST_UNREACHABLE)
-                .map(TextFormat::textWithHost)));
-        List<String> impacts = toSentences(problems.stream().flatMap(finding -> Advice.impact(finding).stream()));
+                .map(Finding::text)));
+        List<String> impacts = toLines(problems.stream().flatMap(finding -> Advice.impact(finding).stream()));
         boolean clientsUnaffected = impacts.isEmpty() && findForce().isEmpty();
         lines.addAll(clientsUnaffected ? describeAddresses() : impacts);
         describeRepair().ifPresent(lines::add);
@@ -121,10 +115,10 @@ record MessageComposer(ClusterView cluster, AlertHistory history, List<Finding> 
     }
 
     private List<String> describeAddresses() {
-        return toSentences(cluster.report().addresses().stream()
+        return toLines(cluster.report().addresses().stream()
                 .filter(group -> group.holder().isPresent())
                 .map(group -> "Clients reach " + Excerpt.join(", ", group.addresses()) + " on "
-                        + group.holder().get()));
+                        + group.holder().get() + "."));
     }
 
     /** Returns what Holdfast does about a lost quorum, or empty if no repair is needed or under way. */
@@ -135,9 +129,9 @@ record MessageComposer(ClusterView cluster, AlertHistory history, List<Finding> 
         }
         if (findForce().isPresent()) {
             return Optional.of(
-                    "Services stop meanwhile, and should be back within a minute. Those with data on a lost host wait for it.");
+                    "Services stop meanwhile, and come back by themselves. Those with data on a lost host wait for it.");
         }
-        if (cluster.findHealerReport().isEmpty() && !cluster.lacksQuorum()) {
+        if (cluster.findHealerReport().isEmpty() && !ClusterReport.lacksQuorum(cluster.report().agents())) {
             return Optional.empty();
         }
         List<String> lost = cluster.lostHosts();
@@ -157,10 +151,9 @@ record MessageComposer(ClusterView cluster, AlertHistory history, List<Finding> 
         Optional<String> delay = healer.flatMap(this::formatDelay);
         if (cluster.isHealWithheld()) {
             String period = delay.map(time -> "for the next " + time).orElse("for now");
-            return toSentence("Holdfast does not repair it " + period + ": "
-                    + healer.orElseThrow().forcePlan().explanation());
+            return Printable.shortLine("Holdfast does not repair it " + period + ": " + healer.orElseThrow().forcePlan().explanation() + ".");
         }
-        return "Holdfast will repair it in " + delay.orElse("about a minute")
+        return "Holdfast will repair it" + TextFormat.prefixIfPresent(" in ", delay)
                 + ", if services were lost and a repair is safe.";
     }
 
@@ -171,19 +164,17 @@ record MessageComposer(ClusterView cluster, AlertHistory history, List<Finding> 
     }
 
     /**
-     * Returns the operator's next step. A single host's finding gets general advice, because its exact commands may
-     * be stale by the time the message is read.
+     * Returns the operator's next step. A remedy with several commands gets general advice, because they may be stale
+     * and harmful by the time the message is read.
      */
     private String describeNextStep(Finding mainProblem) {
         // For an error, the advice addresses its root cause, such as the lost host behind a missing service.
-        Finding cause = OpenProblems.isError(mainProblem) ? findRootCause(mainProblem) : mainProblem;
-        // A finding without a host comes from the comparison of all hosts' reports.
-        boolean betweenHosts = cause.host().isEmpty()
-                || cause.effects().stream().anyMatch(effect -> effect.code() == FindingCode.HOST_UNREACHABLE);
-        if (betweenHosts && cause.remedy().size() == 1) {
-            return "To do: " + cause.remedy().getFirst();
+        Finding cause = mainProblem.isError() ? findRootCause(mainProblem) : mainProblem;
+        boolean aboutLostHost = cause.flatten().anyMatch(finding -> finding.code() == FindingCode.HOST_UNREACHABLE && finding.isError());
+        if (cause.remedy().size() == 1 || (aboutLostHost && cause.code() != FindingCode.TWO_LEADERS)) {
+            return "To do: " + String.join("\n", cause.remedy());
         }
-        return "To do: " + Advice.remedy(cause.code(), cause.host().orElse(cluster.self()));
+        return cause.remedy().isEmpty() ? NOTHING_TO_DO : "To do: " + Advice.remedy(cause.code(), cause.host().orElse(cluster.self()));
     }
 
     private Finding findRootCause(Finding problem) {
@@ -207,40 +198,14 @@ record MessageComposer(ClusterView cluster, AlertHistory history, List<Finding> 
             return "The Swarm is repaired, but " + Excerpt.join(", ", missing) + (missing.size() == 1 ? " is" : " are")
                     + " not back";
         }
-        if (mainProblem.code() != FindingCode.HOST_UNREACHABLE) {
-            return firstClause(mainProblem.text());
-        }
-        if (cluster.report().agents().stream()
-                .anyMatch(agent -> agent.isUnreachableBecause(ClusterReport.UnreachableReason.ONE_WAY))) {
-            return cluster.self() + " can't reach " + TextFormat.joinWithAnd(cluster.lostHosts());
-        }
-        int lost = cluster.lostHosts().size();
-        return lost == 1
-                ? mainProblem.subject() + " is down"
-                : lost + " of " + cluster.report().agents().size() + " hosts are down";
+        return cluster.report().lostHostsTitle().filter(_ -> mainProblem.code() == FindingCode.HOST_UNREACHABLE).orElse(mainProblem.title());
     }
 
-    /** Shortens a sentence to a title by cutting it at the first period, colon, semicolon or subordinate clause. */
-    private static String firstClause(String text) {
-        return text.replaceFirst("([.:;]|, (so|because|which))( .*)?$", "");
+
+    private static List<String> toLines(Stream<String> sentences) {
+        return TextFormat.firstFew(sentences.map(text -> Printable.line(Printable.truncate(text, MAX_LINE_LENGTH))));
     }
 
-    /** Returns the first few distinct texts as sentences, followed by the number of omitted texts. */
-    private static List<String> toSentences(Stream<String> texts) {
-        List<String> sentences =
-                texts.map(MessageComposer::toSentence).distinct().toList();
-        if (sentences.size() <= MAX_LISTED) {
-            return sentences;
-        }
-        return Stream.concat(
-                        sentences.stream().limit(MAX_LISTED),
-                        Stream.of("And " + (sentences.size() - MAX_LISTED) + " more."))
-                .toList();
-    }
-
-    private static String toSentence(String text) {
-        return Printable.line(Printable.truncate(text.endsWith(".") ? text : text + ".", MAX_LINE_LENGTH));
-    }
 
     private AlertMessage newMessage(AlertMessage.Kind kind, Event.Level level, String title, List<String> lines) {
         return new AlertMessage(

@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
  * Debounces the cluster's findings for {@link AlertPolicy}. As in Prometheus, a problem goes through stages:
  * <ol>
  * <li>It is <em>pending</em> from the first report that has it. While it is <em>silenced</em>, usually because
- * it is a mere effect of another problem, it stays pending.
+ * it is a mere effect of another problem, it stays pending, and its delay does not run.
  * <li>It <em>fires</em>, and so belongs in a message, once it has lasted for a delay that depends on its type.
  * <li>It is <em>absent</em> while the reports lack it. It keeps firing, so that flapping causes no messages.
  * <li>It is <em>resolved</em>, and forgotten, once it has been absent for {@link #RESOLVE_DELAY}.
@@ -42,12 +42,15 @@ final class OpenProblems {
     /** The firing delay for warnings, and for errors while the cluster is recovering. */
     private static final Duration LONG_DELAY = Duration.ofMinutes(2);
 
+    private static final Set<FindingCode> FOLLOW_DOCKER_RESTART = Set.of(FindingCode.DOCKER_DOWN, FindingCode.SWARM_NO_LEADER, FindingCode.NODE_DOWN,
+            FindingCode.NETWORK_BROKEN, FindingCode.SERVICES_DEGRADED, FindingCode.SERVICE_UNREACHED, FindingCode.WAITS_FOR_HOST);
+
     private final Map<Integer, Problem> problems = new LinkedHashMap<>();
     private final Set<Integer> idsInLatestReport = new HashSet<>();
 
     /** The debounce state of one finding. */
     private static final class Problem {
-        private final Timestamp since;
+        private Timestamp since;
         private Finding finding;
         private boolean silenced;
         private boolean firing;
@@ -82,18 +85,29 @@ final class OpenProblems {
 
     /** Advances all problems with the cluster's latest report. */
     void update(ClusterView cluster, AlertHistory history, Timestamp now) {
+        List<String> reportedHosts = firingHosts();
         trackReportedProblems(cluster, history, now);
         trackAbsentProblems(cluster.lostHosts(), now);
         if (cluster.isRepaired(history) && !cluster.hasFinding(FindingCode.SERVICES_UNKNOWN)) {
             fireMissingServices(now);
         }
+        if (!reportedHosts.containsAll(firingHosts())) {
+            // The message about a lost host names the services that already wait for it, so none follows for them.
+            problems.values().stream()
+                    .filter(problem -> problem.finding.code() == FindingCode.WAITS_FOR_HOST && !problem.silenced && !problem.isAbsent())
+                    .forEach(problem -> problem.firing = true);
+        }
+    }
+
+    private List<String> firingHosts() {
+        return firing().stream().filter(finding -> finding.code() == FindingCode.HOST_UNREACHABLE).map(Finding::subject).toList();
     }
 
     private void trackReportedProblems(ClusterView cluster, AlertHistory history, Timestamp now) {
         idsInLatestReport.clear();
         List<String> lostHosts = cluster.lostHosts();
         for (Finding cause : cluster.report().problems()) {
-            for (Finding finding : cause.flatten().filter(Finding::isProblem).toList()) {
+            for (Finding finding : cause.flatten().toList()) {
                 // A message that gets delivered need not report that deliveries fail.
                 if (finding.code() == FindingCode.ALERTS_FAILING || idsInLatestReport.contains(id(finding))) {
                     continue;
@@ -102,7 +116,11 @@ final class OpenProblems {
                 Problem problem = problems.computeIfAbsent(id(finding), _ -> new Problem(finding, now));
                 problem.finding = finding;
                 problem.absentSince = null;
-                problem.silenced = isSilenced(finding, cause, lostHosts, history);
+                problem.silenced = isExpected(finding, cluster) || isSilenced(finding, cause, lostHosts, history);
+                if (problem.silenced) {
+                    // An effect outlasts its cause by some seconds, and must not fire then.
+                    problem.since = now;
+                }
                 // After a restart, a problem in the last message fires at once. Otherwise it would look resolved.
                 boolean alreadySent = history.lastReceipt().problems().contains(id(finding));
                 boolean delayElapsed = problem.since.hasReachedAge(firingDelay(finding, cluster, history), now);
@@ -116,7 +134,7 @@ final class OpenProblems {
     private void trackAbsentProblems(List<String> lostHosts, Timestamp now) {
         problems.forEach((id, problem) -> {
             // While hosts are lost, a warning may be missing only because no host can detect it, so keep it open.
-            boolean undetectable = problem.firing && !isError(problem.finding) && !lostHosts.isEmpty();
+            boolean undetectable = problem.firing && !problem.finding.isError() && !lostHosts.isEmpty();
             if (!idsInLatestReport.contains(id) && !undetectable && !problem.isAbsent()) {
                 problem.absentSince = now;
             }
@@ -157,9 +175,14 @@ final class OpenProblems {
                 && (cause.code() == FindingCode.HOST_UNREACHABLE || cause.code() == FindingCode.NODE_DOWN);
         boolean isRootCause = id(finding) == id(cause);
         if (isRootCause || needsOperator) {
-            return !isError(finding) && !lostHosts.isEmpty() && history.recovering();
+            return !finding.isError() && !lostHosts.isEmpty() && history.recovering();
         }
         return !addsErrorToCause(finding, cause, lostHosts);
+    }
+
+    /** While a host reboots, services on other hosts may fail too, because they need one that waits for it. */
+    private static boolean isExpected(Finding finding, ClusterView cluster) {
+        return !finding.isProblem() || (finding.code().isServiceFault() && cluster.hasPlannedAbsence());
     }
 
     /** Returns whether an effect is an error that means an outage for clients, or that concerns a further subject. */
@@ -169,7 +192,7 @@ final class OpenProblems {
                 || cause.effects().stream()
                         .anyMatch(other ->
                                 other.code().isOutage() && other.subject().equals(finding.subject()));
-        return isError(finding) && (finding.code().isOutage() || !subjectIsCovered);
+        return finding.isError() && (finding.code().isOutage() || !subjectIsCovered);
     }
 
     private static Duration firingDelay(Finding finding, ClusterView cluster, AlertHistory history) {
@@ -179,13 +202,11 @@ final class OpenProblems {
         boolean quorumStaysLost = finding.code() == FindingCode.SWARM_NO_LEADER
                 && cluster.isHealWithheld()
                 && !cluster.lostHosts().isEmpty();
-        boolean mayBeTransient = history.recovering() && !quorumStaysLost;
-        return isError(finding) && !mayBeTransient ? ERROR_DELAY : LONG_DELAY;
+        boolean followsDockerRestart = FOLLOW_DOCKER_RESTART.contains(finding.code()) && cluster.hasDockerChangedWithin(LONG_DELAY);
+        boolean mayBeTransient = (history.recovering() || followsDockerRestart) && !quorumStaysLost;
+        return finding.isError() && !mayBeTransient ? ERROR_DELAY : LONG_DELAY;
     }
 
-    static boolean isError(Finding finding) {
-        return finding.severity() == FindingCode.Severity.ERROR;
-    }
 
     /** Returns the problems that a message would list, errors first. */
     List<Finding> firing() {
@@ -212,6 +233,6 @@ final class OpenProblems {
     /** Returns whether no problem is about to fire or to be resolved. */
     boolean isSettled() {
         return problems.values().stream()
-                .allMatch(problem -> !problem.isAbsent() && (problem.firing || problem.silenced));
+                .allMatch(problem -> problem.firing ? !problem.isAbsent() : problem.silenced);
     }
 }

@@ -1,5 +1,6 @@
 package dev.holdfast.agent.monitoring.history;
 
+import dev.holdfast.agent.runtime.text.TextFormat;
 import dev.holdfast.vrrp.engine.spec.VipAddress;
 import dev.holdfast.vrrp.fsm.TransitionReason;
 import dev.holdfast.vrrp.net.IpAddress;
@@ -86,7 +87,7 @@ public record AddressMove(
             // Clients wait only if a known MASTER has stopped advertising. A planned hand-over leaves no gap.
             boolean failover = first.reason == TransitionReason.MASTER_DOWN && peer.isPresent();
             Duration clientWait = failover ? first.sinceLastAdvert : Duration.ZERO;
-            String text = self + " takes " + vipText + first.describeTakeOver(peer);
+            Description text = first.describeTakeOver(self, vipText, peer);
             return List.of(new LocalEvent(
                     LocalEvent.Phase.ONE_OFF,
                     Event.Kind.ADDRESS_MOVED,
@@ -111,11 +112,11 @@ public record AddressMove(
             String self, Optional<String> peer, String vipText, String key, Duration age) {
         List<LocalEvent> events = new ArrayList<>();
         describeReleaseCause().ifPresent(cause -> {
-            String text = self + " gives up " + vipText + ": " + cause;
+            Description text = Description.of(vipText, self + " gives up " + vipText).because(cause);
             events.add(new LocalEvent(LocalEvent.Phase.ONE_OFF, Event.Kind.ADDRESS_RELEASED, key, text, age));
         });
         if (peer.isPresent() && YIELD_REASONS.contains(reason)) {
-            String text = self + " leaves " + vipText + " to " + peer.get();
+            Description text = Description.of(vipText, self + " leaves " + vipText + " to " + peer.get());
             events.add(new LocalEvent(LocalEvent.Phase.YIELD, Event.Kind.ADDRESS_MOVED, key, text, age));
         }
         return List.copyOf(events);
@@ -134,20 +135,18 @@ public record AddressMove(
         };
     }
 
-    private String describeTakeOver(Optional<String> previousMaster) {
+    private Description describeTakeOver(String self, String vipText, Optional<String> previousMaster) {
+        String title = self + " takes " + vipText + TextFormat.prefixIfPresent(" from ", previousMaster);
+        Description text = Description.of(vipText, title);
         if (previousMaster.isEmpty()) {
-            return reason == TransitionReason.MASTER_DOWN ? ": it hears no other holder" : ": " + reason.text();
+            return reason == TransitionReason.MASTER_DOWN ? text.and("It hears no other holder.") : text.because(reason.text());
         }
-        return " from " + previousMaster.get()
-                + switch (reason) {
-                    case MASTER_DOWN ->
-                        String.format(
-                                Locale.ROOT,
-                                ", which fell silent; clients waited up to %.1f s",
-                                sinceLastAdvert.toMillis() / 1e3);
-                    case MASTER_RESIGNED -> ", which hands over";
-                    case PREEMPTED_LOWER_PRIORITY -> ", which has a lower priority";
-                    default -> ": " + reason.text();
-                };
+        return switch (reason) {
+            case MASTER_DOWN -> Description.of(vipText, title + ", which fell silent")
+                    .and(String.format(Locale.ROOT, "Clients of %s waited up to %.1f s.", vipText, sinceLastAdvert.toMillis() / 1e3));
+            case MASTER_RESIGNED -> Description.of(vipText, title + ", which hands over");
+            case PREEMPTED_LOWER_PRIORITY -> Description.of(vipText, title + ", which has a lower priority");
+            default -> text.because(reason.text());
+        };
     }
 }

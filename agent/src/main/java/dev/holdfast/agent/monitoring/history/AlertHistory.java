@@ -1,5 +1,9 @@
 package dev.holdfast.agent.monitoring.history;
 
+import java.util.function.BinaryOperator;
+import java.util.stream.Collectors;
+import java.util.Map;
+import java.util.TreeMap;
 import java.time.Duration;
 import java.util.Comparator;
 import java.util.EnumSet;
@@ -20,7 +24,7 @@ import java.util.Set;
  * @param endings the events of the current incident in which a host returned or an error ended, excluding
  *     outages
  * @param cutOffHosts the hosts that were isolated from the network during the current incident
- * @param clientWait the longest outage for clients during the current incident; zero if none was measured
+ * @param clientWaits the longest measured outage of each address or service during the current incident
  * @param unreportedOutage whether a failover or a network outage has ended since the latest message
  * @param recovering whether a host was lost or returned, or the Swarm was repaired, in the last two minutes
  * @param recentlyForced whether Holdfast has forced a new cluster in the last five minutes
@@ -32,7 +36,7 @@ public record AlertHistory(
         List<Event> notices,
         List<Event> endings,
         List<String> cutOffHosts,
-        Duration clientWait,
+        Map<String, Duration> clientWaits,
         boolean unreportedOutage,
         boolean recovering,
         boolean recentlyForced,
@@ -47,7 +51,7 @@ public record AlertHistory(
     static final Duration FORCE_EFFECT_WINDOW = Duration.ofMinutes(5);
 
     private static final Set<Event.Kind> DISTURBANCES =
-            EnumSet.of(Event.Kind.HOST_LOST, Event.Kind.HOST_BACK, Event.Kind.FORCED, Event.Kind.ACTED);
+            EnumSet.of(Event.Kind.MAINTENANCE, Event.Kind.HOST_LOST, Event.Kind.HOST_BACK, Event.Kind.FORCED, Event.Kind.ACTED);
 
     /**
      * A summary of the messages to one receiver. The times are on the logical clock, and 0 before the first message.
@@ -96,7 +100,7 @@ public record AlertHistory(
                 findUnsentNotices(timeline.itemsAfter(oldest), deliveries.sentNoticeIds()),
                 findEndings(incident, cutOffHosts),
                 cutOffHosts,
-                longestClientWait(incident),
+                longestClientWaits(incident),
                 unreportedOutage,
                 recovering,
                 recentlyForced,
@@ -133,11 +137,12 @@ public record AlertHistory(
                 .toList();
     }
 
-    private static Duration longestClientWait(List<Timeline.Item> incident) {
+    private static Map<String, Duration> longestClientWaits(List<Timeline.Item> incident) {
         return incident.stream()
-                .map(Timeline.Item::clientWait)
-                .max(Comparator.naturalOrder())
-                .orElse(Duration.ZERO);
+                .filter(item -> item.clientWait().isPositive())
+                .collect(Collectors.toMap(
+                        item -> item.event().kind() == Event.Kind.HOST_BACK ? "all hosts" : item.event().description().subject(),
+                        Timeline.Item::clientWait, BinaryOperator.maxBy(Comparator.naturalOrder()), TreeMap::new));
     }
 
     private static boolean isNotice(Timeline.Item item) {

@@ -1,5 +1,7 @@
 package dev.holdfast.agent.monitoring.history;
 
+import com.fasterxml.jackson.annotation.JsonProperty;
+import com.fasterxml.jackson.annotation.JsonUnwrapped;
 import dev.holdfast.swarm.core.reason.LabelledEnum;
 import java.time.Instant;
 
@@ -10,9 +12,14 @@ import java.time.Instant;
  * @param at when the event happened, by the wall clock of {@code host}
  * @param key identifies the subject, such as {@code host/cube01}; the start and the end of a problem share a key
  * @param host the host that caused or observed the event
- * @param text a self-contained sentence for operators; not meant to be parsed
  */
-public record Event(Instant at, Kind kind, String key, String host, String text) {
+public record Event(Instant at, Kind kind, String key, String host, @JsonUnwrapped Description description) {
+    /** Returns the whole description in one line. */
+    @JsonProperty
+    public String text() {
+        return description.text();
+    }
+
     /** The severity of an event. */
     public enum Level implements LabelledEnum {
         ERROR,

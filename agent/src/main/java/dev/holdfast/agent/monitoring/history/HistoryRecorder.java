@@ -1,5 +1,6 @@
 package dev.holdfast.agent.monitoring.history;
 
+import java.util.Set;
 import dev.holdfast.agent.runtime.schedule.Scheduler;
 import dev.holdfast.swarm.api.Peers;
 import dev.holdfast.swarm.core.finding.Finding;
@@ -137,18 +138,15 @@ public final class HistoryRecorder implements AutoCloseable {
      * Announces something once, in the history and in a message. Any number of hosts may announce the same thing.
      *
      * @param key identifies the occurrence; further notices with this key are ignored
-     * @param text one sentence, without secrets
+     * @param text the announcement, without secrets
      */
-    public void recordNotice(String key, String text) {
+    public void recordNotice(String key, Description text) {
         write(LocalEvent.notice(key, text));
     }
 
     /** Records that this host has entered or left maintenance. Unlike a notice, this causes no alert. */
     public void recordMaintenance(boolean on) {
-        String host = hostName.get();
-        String text = (on ? "Maintenance begins on " : "Maintenance ends on ") + host;
-        write(new LocalEvent(
-                LocalEvent.Phase.ONE_OFF, Event.Kind.MAINTENANCE, "maintenance/" + host, text, Duration.ZERO));
+        write(LocalEvent.maintenance(hostName.get(), on));
     }
 
     /** Records a delivered message, so that no host repeats it. */
@@ -164,6 +162,11 @@ public final class HistoryRecorder implements AutoCloseable {
     /** Returns what was last sent to an alert receiver, and what has happened since. */
     public AlertHistory alertHistory(String receiver) {
         return log.alertHistory(receiver);
+    }
+
+    /** Returns the hosts whose silence is expected for a few minutes. */
+    public Set<String> plannedAbsences() {
+        return PlannedAbsences.find(log, peers.get().hosts(), HealClock.system().timestamp());
     }
 
     /** Returns whether the agent of that host is known to have run. */
@@ -226,14 +229,14 @@ public final class HistoryRecorder implements AutoCloseable {
         List<LocalEvent> events = new ArrayList<>();
         if (state == State.CATCHING_UP) {
             state = State.RECORDING;
-            events.add(startEvent(host, now.since(started)));
+            events.add(LocalEvent.agentStarted(host, BootClock.nanos() < RECENT_BOOT.toNanos()).backdatedBy(now.since(started)));
         }
         while (!moves.isEmpty() && (stopTime.isPresent() || moves.element().isDue(now.nanos()))) {
             List<AddressMove> batch = removeOldestBatchOfMoves();
             events.addAll(AddressMove.toEvents(batch, host, peers.get().hosts().byAddress(), now.nanos()));
         }
         if (stopTime.isPresent()) {
-            events.add(stopEvent(host, now.since(stopTime.get())));
+            events.add(LocalEvent.agentStopped(host).backdatedBy(now.since(stopTime.get())));
         } else if (snapshot != null) {
             Duration snapshotAge = now.since(snapshot.now());
             for (LocalEvent event : detector.detect(snapshot, log.timeline())) {
@@ -252,16 +255,7 @@ public final class HistoryRecorder implements AutoCloseable {
         return batch;
     }
 
-    private static LocalEvent startEvent(String host, Duration age) {
-        boolean justBooted = BootClock.nanos() < RECENT_BOOT.toNanos();
-        String text = "Holdfast starts on " + host + (justBooted ? ", which has just booted" : "");
-        return new LocalEvent(LocalEvent.Phase.ONE_OFF, Event.Kind.AGENT_STARTED, "agent/" + host, text, age);
-    }
 
-    private static LocalEvent stopEvent(String host, Duration age) {
-        String text = "Holdfast is stopped on " + host;
-        return new LocalEvent(LocalEvent.Phase.ONE_OFF, Event.Kind.AGENT_STOPPED, "agent/" + host, text, age);
-    }
 
     private void saveAndReplicate() {
         Timeline timeline = log.timeline();

@@ -11,7 +11,7 @@ import java.util.Optional;
  * {@link Timeline} merges those of all hosts into the {@link Event}s that operators see.
  *
  * @param key identifies the subject, as {@code TYPE/NAME}; the start and the end of a problem share a key
- * @param text the sentence for the history; empty if the event is hidden, which means only tracked and replicated
+ * @param description the texts for the history; empty if the event is hidden, which means only tracked and replicated
  * @param age the time between the event and its being written to the log
  * @param clientWait for a failover, how long the virtual address was unreachable; otherwise zero
  * @param receipt present if the event records the delivery of an alert to the receiver named by {@code key}
@@ -20,7 +20,7 @@ record LocalEvent(
         Phase phase,
         Event.Kind kind,
         String key,
-        Optional<String> text,
+        Optional<Description> description,
         Duration age,
         Duration clientWait,
         Optional<DeliveryReceipt> receipt) {
@@ -32,7 +32,6 @@ record LocalEvent(
     /** The key of an outage of services. */
     static final String SERVICE_OUTAGE_KEY = "services";
 
-    private static final int MAX_TEXT_LENGTH = 400;
     private static final int MAX_KEY_LENGTH = 300;
 
     /** How an event relates to other events with the same key. */
@@ -49,19 +48,34 @@ record LocalEvent(
 
     LocalEvent {
         key = Printable.line(Printable.truncate(key, MAX_KEY_LENGTH));
-        text = text.map(sentence -> Printable.line(Printable.truncate(sentence, MAX_TEXT_LENGTH)));
     }
 
-    LocalEvent(Phase phase, Event.Kind kind, String key, String text, Duration age) {
-        this(phase, kind, key, Optional.of(text), age);
+    LocalEvent(Phase phase, Event.Kind kind, String key, Description description, Duration age) {
+        this(phase, kind, key, Optional.of(description), age);
     }
 
-    LocalEvent(Phase phase, Event.Kind kind, String key, Optional<String> text, Duration age) {
-        this(phase, kind, key, text, age, Duration.ZERO, Optional.empty());
+    LocalEvent(Phase phase, Event.Kind kind, String key, Optional<Description> description, Duration age) {
+        this(phase, kind, key, description, age, Duration.ZERO, Optional.empty());
     }
 
-    static LocalEvent notice(String key, String text) {
-        return new LocalEvent(Phase.ONE_OFF, Event.Kind.NOTICE, key, text, Duration.ZERO);
+    static LocalEvent notice(String key, Description description) {
+        return new LocalEvent(Phase.ONE_OFF, Event.Kind.NOTICE, key, description, Duration.ZERO);
+    }
+
+    static LocalEvent agentStarted(String host, boolean justBooted) {
+        return aboutHost(Event.Kind.AGENT_STARTED, host, "Holdfast starts on " + host + (justBooted ? ", which has just booted" : ""));
+    }
+
+    static LocalEvent agentStopped(String host) {
+        return aboutHost(Event.Kind.AGENT_STOPPED, host, "Holdfast is stopped on " + host);
+    }
+
+    static LocalEvent maintenance(String host, boolean on) {
+        return aboutHost(Event.Kind.MAINTENANCE, host, (on ? "Maintenance begins on " : "Maintenance ends on ") + host);
+    }
+
+    private static LocalEvent aboutHost(Event.Kind kind, String host, String title) {
+        return new LocalEvent(Phase.ONE_OFF, kind, "agent/" + host, Description.of(host, title), Duration.ZERO);
     }
 
     static LocalEvent delivered(String receiver, DeliveryReceipt receipt) {
@@ -69,7 +83,7 @@ record LocalEvent(
                 Phase.ONE_OFF,
                 Event.Kind.NOTICE,
                 receiver,
-                /* text= */ Optional.empty(),
+                /* description= */ Optional.empty(),
                 /* age= */ Duration.ZERO,
                 /* clientWait= */ Duration.ZERO,
                 Optional.of(receipt));
@@ -86,7 +100,7 @@ record LocalEvent(
     }
 
     boolean isHidden() {
-        return text.isEmpty();
+        return description.isEmpty();
     }
 
     boolean isAboutLossOf(String host) {
@@ -107,10 +121,6 @@ record LocalEvent(
         return clientWait.isPositive();
     }
 
-    /** Returns the TYPE part of the key. For a finding, that is the label of its code. */
-    String keyType() {
-        return key.replaceFirst("/.*", "");
-    }
 
     /** Returns the NAME part of the key, such as a host or a service. */
     String subject() {
@@ -119,10 +129,10 @@ record LocalEvent(
 
     /** Returns the code of the finding that the key names, or {@link FindingCode#OTHER}. */
     FindingCode code() {
-        return FindingCode.fromLabel(keyType());
+        return FindingCode.fromLabel(key.replaceFirst("/.*", ""));
     }
 
     LocalEvent backdatedBy(Duration time) {
-        return new LocalEvent(phase, kind, key, text, age.plus(time), clientWait, receipt);
+        return new LocalEvent(phase, kind, key, description, age.plus(time), clientWait, receipt);
     }
 }

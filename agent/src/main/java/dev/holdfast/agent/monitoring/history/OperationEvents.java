@@ -49,8 +49,7 @@ final class OperationEvents {
                 String pinKey = key + "/" + pin.serviceId();
                 recentKeys.add(pinKey);
                 if (isNew(pinKey, timeline)) {
-                    String text = snapshot.self() + " pins " + Operation.ServicePin.describe(List.of(pin)) + ": "
-                            + Reason.KEEP_WITH_DATA.text();
+                    Description text = Description.of(snapshot.self(), snapshot.self() + " pins " + Operation.ServicePin.describe(List.of(pin))).because(Reason.KEEP_WITH_DATA.text());
                     Duration age = snapshot.now().since(entry.endedAt());
                     events.add(new LocalEvent(LocalEvent.Phase.ONE_OFF, Event.Kind.ACTED, pinKey, text, age));
                 }
@@ -67,9 +66,8 @@ final class OperationEvents {
         LocalEvent event =
                 new LocalEvent(LocalEvent.Phase.ONE_OFF, kind, key, describeEntry(snapshot.self(), entry, world), age);
         if (entry.operation() instanceof Operation.Force force && force.hasUnnamedVolumes()) {
-            String text = snapshot.self()
-                    + " keeps its tasks' old unnamed volumes in stopped containers. List them with docker ps -a -f label="
-                    + ServiceGateway.KEPT_LABEL + "; that label has the command that deletes them";
+            Description text = Description.of(snapshot.self(), snapshot.self() + " keeps its tasks' old unnamed volumes in stopped containers").withRemedy("List them with docker ps -a -f label="
+                    + ServiceGateway.KEPT_LABEL + "; that label has the command that deletes them.");
             return List.of(
                     event, new LocalEvent(LocalEvent.Phase.ONE_OFF, Event.Kind.ACTED, key + "/volumes", text, age));
         }
@@ -125,7 +123,7 @@ final class OperationEvents {
     }
 
     /** Returns the history's sentence for a journal entry, or empty. */
-    private static Optional<String> describeEntry(String self, ActionHistory.Entry entry, World world) {
+    private static Optional<Description> describeEntry(String self, ActionHistory.Entry entry, World world) {
         Optional<String> description = describeOperation(entry.operation(), world);
         // The later steps of a repair are retried at once, and a lasting failure is reported as a refusal.
         boolean willBeRetried =
@@ -133,12 +131,12 @@ final class OperationEvents {
         if (description.isEmpty() || willBeRetried) {
             return Optional.empty();
         }
-        String outcome = switch (entry.result()) {
-            case FAILURE -> ", but the call fails: " + entry.message();
-            case UNKNOWN -> "; the agent ends before it learns the result";
-            default -> ": " + entry.act().reason().text();
-        };
-        return Optional.of(self + " " + description.get() + outcome);
+        Description text = Description.of(self, self + " " + description.get());
+        return Optional.of(switch (entry.result()) {
+            case FAILURE -> text.and("The call fails: " + entry.message() + ".");
+            case UNKNOWN -> text.and("The agent ends before it learns the result.");
+            default -> text.because(entry.act().reason().text());
+        });
     }
 
     /** Returns a verb phrase for the operation, or empty for a minor step. */
@@ -146,11 +144,7 @@ final class OperationEvents {
         String subject = operation.subject();
         String node = world.persistentState().taskMap().hostOf(subject);
         return switch (operation) {
-            case Operation.Force force
-            when force.pins().isEmpty() -> Optional.of("forces a new cluster, which restarts its tasks");
-            case Operation.Force force ->
-                Optional.of("forces a new cluster, which restarts its tasks and needs pins for "
-                        + Operation.ServicePin.describe(force.pins()));
+            case Operation.Force _ -> Optional.of("forces a new cluster, which restarts its tasks");
             case Operation.RestartDocker _ -> Optional.of("restarts Docker");
             case Operation.StopContainer _ -> Optional.of("stops the container " + containerName(subject, world));
             case Operation.StartContainer _ -> Optional.of("starts the container " + containerName(subject, world));

@@ -136,27 +136,24 @@ final class ProblemDetector {
         return starts;
     }
 
-    private void addProblem(Kind kind, String key, String text, Duration age, Duration debounce) {
+    private void addProblem(Kind kind, String key, Description text, Duration age, Duration debounce) {
         addProblem(kind, key, Optional.of(text), age, debounce);
     }
 
-    private void addProblem(Kind kind, String key, Optional<String> text, Duration age, Duration debounce) {
+    private void addProblem(Kind kind, String key, Optional<Description> text, Duration age, Duration debounce) {
         LocalEvent event = new LocalEvent(LocalEvent.Phase.START, kind, key, text, age);
         detectedProblems.putIfAbsent(event.key(), new Change(event, debounce));
     }
 
     private void detectLostHosts() {
         if (hasLostAllHostsAtOnce()) {
-            String text = self + " has lost contact with all other hosts (" + Excerpt.join(", ", unreachableHosts)
-                    + "): they are down, or it is cut off";
+            Description text = Description.of(self, self + " has lost contact with " + Excerpt.join(", ", unreachableHosts)).and("They are down, or it is cut off.");
             addLostHost(LocalEvent.allHostsLostKey(self), unreachableHosts.getFirst(), text);
             return;
         }
         for (String host : unreachableHosts) {
-            String state = wasStopped(host)
-                    ? " is away: its agent was stopped"
-                    : " is lost: " + self + " hears nothing from it";
-            addLostHost(LocalEvent.hostLostKey(host), host, host + state);
+            Description text = wasStopped(host) ? Description.of(host, host + " is away").and("Its agent was stopped.") : Description.of(host, host + " is lost").and(self + " hears nothing from it.");
+            addLostHost(LocalEvent.hostLostKey(host), host, text);
         }
     }
 
@@ -169,7 +166,7 @@ final class ProblemDetector {
                         .noneMatch(host -> recordedProblems.containsKey(LocalEvent.hostLostKey(host)));
     }
 
-    private void addLostHost(String key, String host, String text) {
+    private void addLostHost(String key, String host, Description text) {
         if (wasStopped(host)) {
             // The debounce hides a quick restart of the agent, as in an upgrade.
             addProblem(Kind.HOST_LOST, key, text, Duration.ZERO, MEDIUM_DEBOUNCE);
@@ -236,7 +233,7 @@ final class ProblemDetector {
         addProblem(
                 Kind.QUORUM_LOST,
                 QUORUM_KEY,
-                "the Swarm has lost its quorum, as far as " + self + " can see",
+                Description.of(Finding.SWARM, "The Swarm has lost its quorum, as far as " + self + " can see"),
                 age,
                 debounce);
         detectHealRefusal(round.plan(Rules.FORCE));
@@ -302,7 +299,7 @@ final class ProblemDetector {
             addProblem(
                     Kind.SERVICES_DOWN,
                     LocalEvent.SERVICE_OUTAGE_KEY,
-                    "services have lost tasks: " + Excerpt.join(", ", unreported),
+                    Description.of(Excerpt.join(", ", unreported), "Services have lost tasks: " + Excerpt.join(", ", unreported)),
                     age,
                     debounce);
         }
@@ -310,7 +307,8 @@ final class ProblemDetector {
 
     /** Returns whether the service is reported as a separate problem, and so is left out of the general outage. */
     private boolean hasOwnError(String service) {
-        return hasFinding(FindingCode.WAITS_FOR_HOST, service)
+        boolean expected = snapshot.findings().stream().anyMatch(finding -> !finding.isProblem() && finding.code().isServiceFault() && finding.subject().equals(service));
+ return expected || hasFinding(FindingCode.WAITS_FOR_HOST, service)
                 || LEADER_ONLY_CODES.stream()
                         .anyMatch(code -> recordedProblems.containsKey(code.label() + "/" + service));
     }
@@ -324,11 +322,11 @@ final class ProblemDetector {
     private void detectHealRefusal(Plan plan) {
         switch (plan) {
             case Plan.Refuse _ ->
-                addRefusal(plan, "does not heal the Swarm: " + plan.labelledExplanation(), SHORT_DEBOUNCE);
+                addRefusal(plan, "does not heal the Swarm", SHORT_DEBOUNCE);
             case Plan.WouldAct _ -> addRefusal(plan, "would heal the Swarm, but its policy is observe", SHORT_DEBOUNCE);
             case Plan.Wait _
             when !isRoutineWait(plan) ->
-                addRefusal(plan, "does not heal the Swarm yet: " + plan.labelledExplanation(), MEDIUM_DEBOUNCE);
+                addRefusal(plan, "does not heal the Swarm yet", MEDIUM_DEBOUNCE);
             default -> {}
         }
     }
@@ -339,7 +337,8 @@ final class ProblemDetector {
 
     private void addRefusal(Plan plan, String verbPhrase, Duration debounce) {
         String key = "heal/" + plan.reasonLabel() + "@" + self;
-        addProblem(Kind.REFUSED, key, self + " " + verbPhrase, Duration.ZERO, debounce);
+        Description text = Description.of(self, self + " " + verbPhrase);
+ addProblem(Kind.REFUSED, key, plan instanceof Plan.WouldAct ? text : text.because(plan.explanation()), Duration.ZERO, debounce);
     }
 
     private void addFinding(Finding finding) {
@@ -354,14 +353,13 @@ final class ProblemDetector {
         String key = isWarning ? code.label() + "/" + finding.subject() : finding.key();
         // An outage causes many warnings that end with it, so no new warning is opened meanwhile.
         boolean warningDuringOutage = isWarning && (!unreachableHosts.isEmpty() || snapshot.isSwarmLeaderless());
-        if ((isCoveredByOtherEvent(finding) || warningDuringOutage) && !recordedProblems.containsKey(key)) {
+        if ((!finding.isProblem() || isCoveredByOtherEvent(finding) || warningDuringOutage) && !recordedProblems.containsKey(key)) {
             return;
         }
-        String text = code == FindingCode.SWARM_NO_LEADER
-                ? self + " has no contact with a leader of the Swarm"
-                : TextFormat.textWithHost(finding);
+        Description text = code == FindingCode.SWARM_NO_LEADER
+                ? Description.of(self, self + " has no contact with a leader of the Swarm") : new Description(finding.subject(), finding.title(), finding.detail(), Optional.empty());
         Duration debounce = isWarning ? LONG_DEBOUNCE : debounceFor(finding);
-        addProblem(kind, key, text + " [" + code.label() + "]", ageOf(finding), debounce);
+        addProblem(kind, key, text, ageOf(finding), debounce);
     }
 
     private Duration ageOf(Finding finding) {
@@ -403,7 +401,7 @@ final class ProblemDetector {
         return switch (start.kind()) {
             case HOST_LOST -> endHostLoss(start);
             case QUORUM_LOST -> endQuorumLoss(key);
-            case SERVICES_DOWN -> snapshot.isSwarmLeaderless() ? Optional.empty() : endServiceOutage();
+            case SERVICES_DOWN -> snapshot.isSwarmLeaderless() ? Optional.empty() : endServiceOutage(start);
             case FORCED ->
                 key.equals(MANAGERS_REMOVED_KEY)
                         ? endManagerRemoval()
@@ -417,9 +415,9 @@ final class ProblemDetector {
     private Optional<Change> endHostLoss(LocalEvent start) {
         String key = start.key();
         if (start.isAboutLossOfAllHosts()) {
-            Optional<String> text = unreachableHosts.equals(snapshot.members())
+            Optional<Description> text = unreachableHosts.equals(snapshot.members())
                     ? Optional.empty()
-                    : Optional.of(self + " hears other hosts again");
+                    : Optional.of(Description.of(self, self + " hears other hosts again"));
             // A starting agent has no members until its peer channel is open.
             return ended(Kind.HOST_BACK, key, text, snapshot.members().isEmpty() ? MEDIUM_DEBOUNCE : Duration.ZERO);
         }
@@ -428,7 +426,7 @@ final class ProblemDetector {
         if (removedFromCluster) {
             return ended(Kind.HOST_BACK, key, /* text= */ Optional.empty(), MEDIUM_DEBOUNCE);
         }
-        return ended(Kind.HOST_BACK, key, host + " is back", Duration.ZERO);
+        return ended(Kind.HOST_BACK, key, Description.of(host, host + " is back"), Duration.ZERO);
     }
 
     private Optional<Change> endQuorumLoss(String key) {
@@ -438,8 +436,8 @@ final class ProblemDetector {
         boolean hasLeader = snapshot.anyPeerReports(SwarmState.HAS_LEADER)
                 || snapshot.world().filter(World::hasLeader).isPresent();
         // If no host has a leader, this host has left the Swarm, which ends the problem without a recovery.
-        Optional<String> text =
-                hasLeader ? Optional.of("the Swarm has a leader again, as " + self + " sees") : Optional.empty();
+        Optional<Description> text =
+                hasLeader ? Optional.of(Description.of(Finding.SWARM, "The Swarm has a leader again, as " + self + " sees")) : Optional.empty();
         return ended(Kind.QUORUM_BACK, key, text, Duration.ZERO);
     }
 
@@ -450,7 +448,7 @@ final class ProblemDetector {
         return ended(
                 Kind.DONE,
                 start.key(),
-                "the warning " + start.keyType() + " is over (" + start.subject() + ")",
+                describeEnd(start),
                 LONG_DEBOUNCE);
     }
 
@@ -461,14 +459,13 @@ final class ProblemDetector {
         String key = start.key();
         String subject = start.subject();
         if (!start.isAboutWaitForDataNode()) {
-            String text = "the error " + start.keyType() + " is over (" + subject.replace("@", " on ") + ")";
-            return ended(Kind.ERROR_OVER, key, text, MEDIUM_DEBOUNCE);
+            return ended(Kind.ERROR_OVER, key, describeEnd(start), MEDIUM_DEBOUNCE);
         }
         if (hasFinding(FindingCode.SERVICES_DEGRADED, subject)) {
             // The service no longer waits for its node, but still lacks tasks, so its clients are still waiting.
             return Optional.empty();
         }
-        return ended(Kind.ERROR_OVER, key, "the service " + subject + " no longer waits for its host", MEDIUM_DEBOUNCE);
+        return ended(Kind.ERROR_OVER, key, Description.of(subject, subject + " no longer waits for its host"), MEDIUM_DEBOUNCE);
     }
 
     /** Ends the problem that a force has opened, once every node with the manager role is a healthy Raft member. */
@@ -483,13 +480,13 @@ final class ProblemDetector {
         }
         String names = Excerpt.join(
                 ", ", managers.stream().map(SwarmNode::name).sorted().toList());
-        Optional<String> text =
-                managers.size() < 2 ? Optional.empty() : Optional.of("all managers are back (" + names + ")");
+        Optional<Description> text =
+                managers.size() < 2 ? Optional.empty() : Optional.of(Description.of(names, "All managers are back (" + names + ")"));
         return ended(Kind.MANAGERS_BACK, MANAGERS_REMOVED_KEY, text, MEDIUM_DEBOUNCE);
     }
 
     /** Ends the outage once the services run again, apart from those that are reported as separate problems. */
-    private Optional<Change> endServiceOutage() {
+    private Optional<Change> endServiceOutage(LocalEvent start) {
         Optional<ServiceHealth> checked =
                 snapshot.world().filter(World::hasLeader).flatMap(ServiceHealth::of);
         if (checked.isEmpty()) {
@@ -513,15 +510,19 @@ final class ProblemDetector {
         return ended(
                 Kind.SERVICES_BACK,
                 LocalEvent.SERVICE_OUTAGE_KEY,
-                "all services" + exceptions + " run again",
+                Description.of(start.description().map(Description::subject).orElse("the services on " + self), "All services" + exceptions + " run again"),
                 MEDIUM_DEBOUNCE);
     }
 
-    private static Optional<Change> ended(Kind kind, String key, String text, Duration debounce) {
+    private static Optional<Change> ended(Kind kind, String key, Description text, Duration debounce) {
         return ended(kind, key, Optional.of(text), debounce);
     }
 
-    private static Optional<Change> ended(Kind kind, String key, Optional<String> text, Duration debounce) {
+    private static Optional<Change> ended(Kind kind, String key, Optional<Description> text, Duration debounce) {
         return Optional.of(new Change(new LocalEvent(LocalEvent.Phase.END, kind, key, text, Duration.ZERO), debounce));
+    }
+
+    private static Optional<Description> describeEnd(LocalEvent start) {
+        return start.description().map(problem -> Description.of(problem.subject(), "No longer true: \"" + problem.title() + "\""));
     }
 }

@@ -1,5 +1,6 @@
 package dev.holdfast.agent.monitoring.history;
 
+import java.util.function.UnaryOperator;
 import dev.holdfast.agent.runtime.text.TextFormat;
 import java.time.Duration;
 import java.time.Instant;
@@ -117,14 +118,11 @@ final class Timeline {
         }
     }
 
-    /** Shows the entry, unless it is hidden, with a suffix appended to its text. */
-    private void addItem(LogEntry entry, String suffix, Duration clientWait) {
+    /** Shows the entry, unless it is hidden. What the other entries reveal may complete its description. */
+    private void addItem(LogEntry entry, UnaryOperator<Description> complete, Duration clientWait) {
         LocalEvent event = entry.event();
-        if (event.text().isPresent()) {
-            String text = event.text().get() + suffix;
-            items.add(new Item(
-                    entry, new Event(wallTimeOf(entry), event.kind(), event.key(), entry.host(), text), clientWait));
-        }
+        event.description().map(complete).ifPresent(description -> items.add(new Item(
+                entry, new Event(wallTimeOf(entry), event.kind(), event.key(), entry.host(), description), clientWait)));
     }
 
     /** Returns the isolation of the entry's writer during which the event happened, if there was one. */
@@ -152,7 +150,7 @@ final class Timeline {
             return;
         }
         LocalEvent event = entry.event();
-        String suffix = "";
+        UnaryOperator<Description> complete = UnaryOperator.identity();
         switch (event.kind()) {
             case NOTICE -> {
                 boolean isFirstCopy = noticeKeys.add(event.key());
@@ -164,7 +162,7 @@ final class Timeline {
             case AGENT_STARTED -> {
                 boolean wasStopped = runningAgents.add(entry.host());
                 if (!wasStopped) {
-                    suffix = "; its last run ended without a stop, as in a power loss or a crash";
+                    complete = text -> text.and("Its last run ended without a stop, as in a power loss or a crash.");
                 }
             }
             case ADDRESS_MOVED -> {
@@ -175,7 +173,7 @@ final class Timeline {
             }
             default -> {}
         }
-        addItem(entry, suffix, event.clientWait());
+        addItem(entry, complete, event.clientWait());
     }
 
     private boolean isOtherSideOfLastMove(LogEntry entry) {
@@ -202,9 +200,9 @@ final class Timeline {
         }
         if (Isolation.isAboutTotalContactLoss(entry) && isolationOf(entry).isPresent()) {
             // The writer could not know whether the others were down. Their entries have since shown that they ran.
-            addItem(entry, entry.host() + " is cut off from the other hosts", Duration.ZERO);
+            addItem(entry, _ -> Description.of(entry.host(), entry.host() + " is cut off from the other hosts"), Duration.ZERO);
         } else if (isFirstReport && !isArtifactOfIsolation(entry)) {
-            addItem(entry, /* suffix= */ "", Duration.ZERO);
+            addItem(entry, UnaryOperator.identity(), Duration.ZERO);
         }
     }
 
@@ -238,11 +236,11 @@ final class Timeline {
         boolean clocksDisagree =
                 duration.isNegative() || Math.abs(logicalMillis - duration.toMillis()) > CLOCK_TOLERANCE_MILLIS;
         if (clocksDisagree) {
-            addItem(end, /* suffix= */ "", Duration.ZERO);
+            addItem(end, UnaryOperator.identity(), Duration.ZERO);
         } else if (endsOutage(end)) {
-            addItem(end, "; clients waited up to " + TextFormat.duration(duration), duration);
+            addItem(end, text -> text.and("Clients of " + text.subject() + " waited up to " + TextFormat.duration(duration) + "."), duration);
         } else {
-            addItem(end, ", after " + TextFormat.duration(duration), Duration.ZERO);
+            addItem(end, text -> text.and("That took " + TextFormat.duration(duration) + "."), Duration.ZERO);
         }
     }
 

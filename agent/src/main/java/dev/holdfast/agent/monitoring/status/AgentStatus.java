@@ -31,7 +31,7 @@ import java.util.Optional;
  * @param peers the state of the channel to the other agents
  * @param alerts the delivery statistics of alert messages
  * @param settings the cluster-wide settings as this host uses them
- * @param maintenance the hosts that an operator has taken out of service
+ * @param plannedWork the hosts that are away on purpose
  * @param process the agent's own counters
  * @param serviceRouters the VRRP instances that the agent has created for {@link #serviceAddresses()}
  */
@@ -48,7 +48,7 @@ public record AgentStatus(
         PeersStatus peers,
         AlertStatus alerts,
         List<SettingStatus> settings,
-        MaintenanceStatus maintenance,
+        PlannedWork plannedWork,
         ProcessCounters process,
         List<InstanceStatus> serviceRouters) {
     /** Copies the collections. */

@@ -44,11 +44,13 @@ public final class ClusterFindings {
     /** The agents that should be running, whether they respond or not. */
     private final List<Agent> agents;
 
+    private final boolean lacksQuorum;
     private final Instant now;
     private final List<Finding> findings = new ArrayList<>();
 
-    private ClusterFindings(List<Agent> agents, Instant now) {
+    private ClusterFindings(List<Agent> agents, boolean lacksQuorum, Instant now) {
         this.agents = agents;
+ this.lacksQuorum = lacksQuorum;
         this.now = now;
     }
 
@@ -58,10 +60,10 @@ public final class ClusterFindings {
                 .filter(agent -> !agent.isUnreachableBecause(UnreachableReason.NOT_STARTED))
                 .filter(agent -> !agent.isUnreachableBecause(UnreachableReason.MAINTENANCE))
                 .toList();
-        ClusterFindings collector = new ClusterFindings(expectedToRun, now);
+        ClusterFindings collector = new ClusterFindings(expectedToRun, ClusterReport.lacksQuorum(agents), now);
         collector.compareHosts();
         agents.forEach(collector::addReported);
-        if (agents.stream().anyMatch(Agent::isInMaintenance)) {
+        if (agents.stream().anyMatch(agent -> agent.isInMaintenance() || agent.isUnreachableBecause(UnreachableReason.EXPECTED_BACK))) {
             // An operator who takes a host out of service accepts that an address may have no standby host.
             collector.findings.removeIf(finding -> finding.code() == FindingCode.NOBODY_TAKES_OVER);
         }
@@ -100,27 +102,17 @@ public final class ClusterFindings {
                     .flatMap(swarm -> swarm.membership().leader())
                     .isPresent();
             if (seesLeader) {
-                String text = host + " has no contact with the Swarm's leader, which " + agent.name() + " sees";
-                return noLeader.withSubjectAndText(host, text);
+                return noLeader.reworded(host, host + " has no contact with the Swarm's leader", Optional.of(agent.name() + " sees one."));
             }
         }
         return noLeader;
     }
 
-    /**
-     * Replaces the Swarm's name for a node with the name of its agent. If that agent responds, "node is down" is
-     * reworded, because only Docker is affected.
-     */
+    /** Replaces the Swarm's name for a node with the name of its agent, so that the finding joins that host's others. */
     private Finding withAgentName(Finding finding, Agent reporter) {
-        Optional<Agent> agent = findAgentOfNode(finding.subject(), reporter);
-        if (agent.isEmpty()) {
-            return finding;
-        }
-        String host = agent.get().name();
-        boolean onlyDockerIsDown =
-                finding.code() == FindingCode.NODE_DOWN && agent.get().isResponding();
-        return finding.withSubjectAndText(
-                host, onlyDockerIsDown ? "the Swarm's leader does not hear Docker on " + host : finding.text());
+        return findAgentOfNode(finding.subject(), reporter)
+                .map(agent -> finding.reworded(agent.name(), finding.title(), finding.detail()))
+                .orElse(finding);
     }
 
     private Optional<Agent> findAgentOfNode(String hostname, Agent reporter) {
@@ -149,77 +141,66 @@ public final class ClusterFindings {
         findings.addAll(VrrpFindings.of(agents, now));
     }
 
-    private void add(FindingCode code, String subject, String text, String remedy) {
-        findings.add(new Finding(code, subject, Printable.shortLine(text), remedy));
+    private void add(FindingCode code, String subject, String title, String detail, String remedy) {
+        findings.add(new Finding(code, subject, Printable.shortLine(title), Printable.shortLine(detail), remedy));
     }
 
     private void addUnreachable(Agent agent) {
         String host = agent.name();
+        FindingCode code = FindingCode.HOST_UNREACHABLE;
+        String firewall = "a firewall blocks the agents' port (usually 9652).";
         if (agent.self()) {
-            add(
-                    FindingCode.HOST_UNREACHABLE,
-                    host,
-                    "the agent here hangs: " + agent.error().orElse(""),
-                    "sudo systemctl restart holdfast");
-            return;
+            add(code, host, "The agent on " + host + " hangs", "Its event loop does not answer.", "sudo systemctl restart holdfast");
+        } else if (!isMember(agent)) {
+            add(FindingCode.HOST_NOT_JOINED, host, host + " has not joined",
+                    (isHeardAsMaster(agent) ? "It is MASTER. It runs keepalived, or " : "It is down, Holdfast does not run there, or ") + firewall,
+                    "Install Holdfast on " + host + " and let it join. If it is gone for good, remove it from the Swarm and from the configuration.");
+        } else if (agent.isUnreachableBecause(UnreachableReason.EXPECTED_BACK) && !lacksQuorum) {
+            findings.add(new Finding(code, host, host + " is away, and expected back",
+                    "Its agent was stopped, as in a reboot or an upgrade, or it has just joined.", List.of()).asNote());
+        } else if (agent.isUnreachableBecause(UnreachableReason.ONE_WAY)) {
+            add(code, host, agents.getFirst().name() + " can't reach " + host,
+                    "It reported a moment ago. So Holdfast has just stopped there, or " + firewall, "sudo holdfast doctor");
+        } else {
+            String cause = isHeardAsMaster(agent) ? "It is still MASTER, so it runs keepalived, or " : "It is off or cut off, Holdfast does not run there, or ";
+            add(code, host, host + " is down", cause + firewall, remedyForLostHosts());
         }
-        String text = host + " is " + agent.describeDowntime(now) + ": " + explainUnreachable(agent)
-                + ", or a firewall blocks the agents' port (usually 9652)";
-        if (!isMember(agent)) {
-            add(
-                    FindingCode.HOST_NOT_JOINED,
-                    host,
-                    text,
-                    "Install Holdfast on " + host
-                            + " and let it join. If it is gone for good, remove it from the Swarm and from the configuration.");
-            return;
-        }
+    }
+
+    private String remedyForLostHosts() {
         List<String> lost = agents.stream()
                 .filter(other -> !other.isResponding() && isMember(other))
                 .map(Agent::name)
                 .sorted()
                 .toList();
-        boolean noneInService =
-                agents.stream().filter(other -> other.isResponding()).allMatch(Agent::isInMaintenance);
-        add(
-                FindingCode.HOST_UNREACHABLE,
-                host,
-                text,
-                (noneInService ? END_MAINTENANCE + ". " : "") + "Switch on " + TextFormat.joinWithAnd(lost)
-                        + ", or check the cable and that Holdfast runs there. For a host that is gone for good: sudo holdfast forget "
-                        + (lost.size() == 1 ? host : "HOST"));
+        boolean noneInService = agents.stream().filter(Agent::isResponding).allMatch(Agent::isInMaintenance);
+        return (noneInService ? END_MAINTENANCE + "\n" : "") + "Switch on " + TextFormat.joinWithAnd(lost)
+                + ", or check the cable and that Holdfast runs there.\n"
+                + TextFormat.lines(lost, host -> "sudo holdfast forget " + host + "   # only if it is gone for good");
     }
 
     /**
      * Returns whether the host has joined the cluster. Of any other host, only the name or only the address is
      * known.
      */
-    private static boolean isMember(Agent agent) {
+    static boolean isMember(Agent agent) {
         return agent.node().isPresent() && agent.address().isPresent();
     }
 
-    private String explainUnreachable(Agent agent) {
-        if (agent.isUnreachableBecause(UnreachableReason.ONE_WAY)) {
-            // Requests to the agent fail, although its last heartbeat is only a second old.
-            return "it reported a moment ago, so Holdfast has just stopped there";
-        }
-        boolean advertises = agents.getFirst().instances().stream()
+    private boolean isHeardAsMaster(Agent agent) {
+        return agents.getFirst().instances().stream()
                 // An instance in FAULT still remembers the last MASTER, which may be gone.
                 .filter(instance -> instance.state() != VrrpState.FAULT)
                 .flatMap(instance -> instance.master().stream())
                 .anyMatch(master -> agent.address().equals(Optional.of(master.address())));
-        if (advertises) {
-            return "it is MASTER, but it runs keepalived or has not joined";
-        }
-        return "it is down, Holdfast does not run there" + (isMember(agent) ? "" : " or has not joined");
     }
 
     private void checkClock(Agent agent) {
         long skew = agent.clockSkewSeconds();
         if (Math.abs(skew) > TOLERATED_SKEW_SECONDS) {
-            String text = "the clock of " + agent.name() + " is " + Math.abs(skew) + " s "
-                    + (skew > 0 ? "ahead of" : "behind") + " this host's";
-            add(FindingCode.CLOCK_SKEW, agent.name(), text, "sudo timedatectl set-ntp true   # on both hosts");
+            String title = "The clocks of " + agent.name() + " and " + agents.getFirst().name() + " differ";
+String detail = "That of " + agent.name() + " is " + Math.abs(skew) + " s " + (skew > 0 ? "ahead." : "behind.");
+            add(FindingCode.CLOCK_SKEW, agent.name(), title, detail, "sudo timedatectl set-ntp true   # on both hosts");
         }
     }
 
@@ -230,8 +211,8 @@ public final class ClusterFindings {
             add(
                     FindingCode.ALERTS_MISSING,
                     "alerts",
-                    "alerts are not set on " + String.join(" and ", withoutAlerts)
-                            + ", so no message would tell you of the loss of " + String.join(" and ", withAlerts),
+                    "Alerts are not set on " + String.join(" and ", withoutAlerts)
+                            , "No message would tell you of the loss of " + String.join(" and ", withAlerts) + ".",
                     "Give all hosts a URL with sudo holdfast set alerts URL, or copy alerts.command into the file of each.");
         }
     }
@@ -271,11 +252,10 @@ public final class ClusterFindings {
             add(
                     FindingCode.SETTING_DIFFERS,
                     key.label(),
-                    "the file on " + TextFormat.joinWithAnd(overridingHosts) + " overrides the cluster's " + key.label()
-                            + ": " + values,
+                    "The file on " + TextFormat.joinWithAnd(overridingHosts) + " overrides the cluster's " + key.label()
+                            , "It is " + values + ".",
                     "Remove " + key.path() + " from the file on " + TextFormat.joinWithAnd(overridingHosts)
-                            + ", and reload there. To choose for all hosts: sudo holdfast set " + key.label()
-                            + " VALUE");
+                            + ", and reload there. Then holdfast set chooses for all hosts.");
         }
     }
 
@@ -294,9 +274,8 @@ public final class ClusterFindings {
             boolean readyOnlyInMaintenance =
                     !address.ready().isEmpty() && hostsInMaintenance.containsAll(address.ready());
             if (address.holders().isEmpty() && readyOnlyInMaintenance) {
-                String text = "no host holds " + address.address() + ", because it has a container only on "
-                        + TextFormat.joinWithAnd(address.ready());
-                add(FindingCode.NO_MASTER, address.address(), text, END_MAINTENANCE);
+                String detail = "It has a container only on " + TextFormat.joinWithAnd(address.ready()) + ".";
+                add(FindingCode.NO_MASTER, address.address(), "No host holds " + address.address(), detail, END_MAINTENANCE);
             }
         }
     }
@@ -319,8 +298,8 @@ public final class ClusterFindings {
                         FindingCode.TWO_LEADERS,
                         Finding.SWARM,
                         String.join(" and ", leaders.values())
-                                + " each say that they lead this Swarm. An old leader stops that within a minute."
-                                + " Otherwise the Swarm is split and its tasks may run twice",
+                                + " each say that they lead this Swarm", "An old leader stops that within a minute."
+                                + " Otherwise the Swarm is split and its tasks may run twice.",
                         """
                         docker node ls   # on each of them; if both still lead, keep the one with more nodes
                         docker service ls; docker secret ls; docker config ls   # on both: what only the other has will be lost

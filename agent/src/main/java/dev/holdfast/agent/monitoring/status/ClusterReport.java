@@ -1,5 +1,8 @@
 package dev.holdfast.agent.monitoring.status;
 
+import dev.holdfast.swarm.core.finding.FindingCode;
+import dev.holdfast.swarm.core.cluster.Quorum;
+import java.util.StringJoiner;
 import static com.fasterxml.jackson.annotation.JsonInclude.Include.NON_ABSENT;
 
 import com.fasterxml.jackson.annotation.JsonInclude;
@@ -166,6 +169,8 @@ public record ClusterReport(
         NOT_STARTED,
         /** An operator has taken the host out of service. */
         MAINTENANCE,
+        /** The agent was stopped in the last minutes, or its host has just joined. */
+        EXPECTED_BACK,
         /** This host cannot connect to the agent, but the agent's heartbeats still arrive. */
         ONE_WAY
     }
@@ -187,6 +192,57 @@ public record ClusterReport(
         List<AddressHolder> holders =
                 AddressGroup.of(agents).stream().map(AddressHolder::of).toList();
         return new ClusterReport(agents, ClusterFindings.of(agents, now), holders, /* complete= */ true, now);
+    }
+
+    /** Returns whether the silent hosts cost the Swarm its quorum. Docker itself takes up to 45 s to notice that. */
+    public static boolean lacksQuorum(List<Agent> agents) {
+        List<Agent> silent = agents.stream()
+                .filter(agent -> !agent.isResponding() && ClusterFindings.isMember(agent) && !agent.isUnreachableBecause(UnreachableReason.NOT_STARTED))
+                .toList();
+        return agents.stream().flatMap(agent -> agent.swarm().stream()).map(swarm -> swarm.membership().managers()).anyMatch(managers -> {
+            long remaining = managers.stream()
+                    .filter(manager -> silent.stream().noneMatch(agent -> agent.hostsManager(manager)))
+                    .count();
+            return remaining > 0 && !new Quorum(managers.size(), (int) remaining).hasMajority();
+        });
+    }
+
+    /** Returns the sorted names of the members that unexpectedly do not respond. */
+    public List<String> lostHosts() {
+        return lostHostFindings().map(Finding::subject).sorted().toList();
+    }
+
+    private Stream<Finding> lostHostFindings() {
+        return findings().filter(finding -> finding.code() == FindingCode.HOST_UNREACHABLE && finding.isError());
+    }
+
+    /** Returns one title for all {@link #lostHosts}, or empty if there is none. */
+    public Optional<String> lostHostsTitle() {
+        int lost = lostHosts().size();
+        return lost > 1 && !hasOneWayHost() ? Optional.of(lost + " of " + agents.size() + " hosts are down") : lostHostFindings().findFirst().map(Finding::title);
+    }
+
+    /** Returns whether a host is heard but can't be reached, which points to a firewall. */
+    public boolean hasOneWayHost() {
+        return agents.stream().anyMatch(agent -> agent.isUnreachableBecause(UnreachableReason.ONE_WAY));
+    }
+
+    /** Returns the sentences with which the status and the page begin: what is down, and what to do. Empty without errors. */
+    @JsonProperty
+    public Optional<String> summary() {
+        List<String> others = problems.stream()
+                .flatMap(cause -> Stream.concat(Stream.of(cause), cause.effects().stream().filter(cause::leavesVisible)))
+                .filter(finding -> finding.code() != FindingCode.HOST_UNREACHABLE)
+                .filter(finding -> finding.isError() || finding.code() == FindingCode.REPAIR_RUNNING)
+                .map(finding -> finding.title() + ".")
+                .toList();
+        StringJoiner text = new StringJoiner(" ");
+        lostHostsTitle().ifPresent(title -> text.add(title + "."));
+        TextFormat.firstFew(others.stream()).forEach(text::add);
+        if (!lostHosts().isEmpty() && !hasOneWayHost() && agents.getFirst().isResponding()) {
+            text.add("Switch on " + TextFormat.joinWithAnd(lostHosts()) + ".");
+        }
+        return Optional.of(text.toString()).filter(sentences -> !sentences.isEmpty());
     }
 
     /** Returns all agents except the local one. */

@@ -26,8 +26,8 @@ public final class ClusterStatusText {
 
     private ClusterStatusText() {}
 
-    /** Returns the report as lines of text, with times in the clock's time zone. */
-    public static String format(ClusterReport report, Clock clock) {
+    /** Returns the report as lines of text, with times in the clock's time zone. Only the verbose form has all effects. */
+    public static String format(ClusterReport report, boolean verbose, Clock clock) {
         Stream<List<String>> hosts = report.agents().stream()
                 .sorted(Comparator.comparing(ClusterStatusText::address, AddressGroup.BY_ADDRESS))
                 .map(agent -> List.of(agent.name(), address(agent), formatState(agent, clock)));
@@ -37,13 +37,14 @@ public final class ClusterStatusText {
                 .map(HostStatusText::formatServiceAddresses)
                 .orElse("");
         String swarm = selectSwarmSource(report.agents(), clock.instant())
-                .map(source -> formatSwarm(source, report.agents()))
+                .map(source -> formatSwarm(source, report.agents(), clock.instant()))
                 .orElse("");
-        return TextFormat.table(List.of("ADDRESS", "HOST", "SINCE", "NEXT"), addressRows(report.agents(), clock))
+        String problems = verbose ? TextFormat.findings(report.problems()) : TextFormat.foldedFindings(report.problems());
+ return report.summary().map(summary -> summary + "\n\n").orElse("") + TextFormat.table(List.of("ADDRESS", "HOST", "SINCE", "NEXT"), addressRows(report.agents(), clock))
                 + serviceAddresses + "\n"
                 + TextFormat.table(List.of("HOST", "ADDRESS", "STATE"), hosts)
                 + formatJoinHint(report)
-                + TextFormat.prefixIfPresent("\n", TextFormat.findings(report.problems())) + swarm;
+                + TextFormat.prefixIfPresent("\n", problems) + swarm;
     }
 
     /** Explains why no other host is listed. Returns nothing if others are listed, or if a problem explains it. */
@@ -102,6 +103,9 @@ public final class ClusterStatusText {
             }
             return "in maintenance; to end it, run there: sudo holdfast maintenance off";
         }
+        if (agent.isUnreachableBecause(ClusterReport.UnreachableReason.EXPECTED_BACK)) {
+            return "away, and expected back";
+        }
         if (agent.isUnreachableBecause(ClusterReport.UnreachableReason.NOT_STARTED)) {
             return agent.error().orElse("");
         }
@@ -145,21 +149,21 @@ public final class ClusterStatusText {
         return !swarm.is(SwarmState.WORKER) && !namesStaleLeader;
     }
 
-    private static String formatSwarm(Agent source, List<Agent> agents) {
+    private static String formatSwarm(Agent source, List<Agent> agents, Instant now) {
         SwarmReport swarm = source.swarm().orElseThrow();
-        String plan = formatPlan(source, swarm);
+        String plan = formatPlan(source, swarm, now);
         if (swarm.membership().leader().isEmpty()) {
             return "\nSwarm, as " + source.name() + " sees it: " + HealText.formatState(swarm) + "\n" + plan;
         }
         return "\nSwarm: leader " + swarm.membership().leader().get() + "\n" + plan + formatManagers(swarm, agents);
     }
 
-    private static String formatPlan(Agent source, SwarmReport swarm) {
+    private static String formatPlan(Agent source, SwarmReport swarm, Instant now) {
         if (swarm.forcePlan().isIdle()) {
             return "";
         }
         String attribution = source.self() ? "" : ", says " + source.name();
-        return "  now" + attribution + ": " + swarm.forcePlan().explanation() + "; more: sudo holdfast heal status\n";
+        return "  now" + attribution + ": " + swarm.forcePlan().explanation() + "\n  next: " + NextStepText.describe(swarm, source.status().flatMap(HostReport::repairs), now) + "\n  more: holdfast status " + source.name() + "\n";
     }
 
     /** Returns how many managers may fail, or a caveat if Docker still lists a lost manager as reachable. */

@@ -14,30 +14,14 @@ import java.util.Optional;
 import java.util.StringJoiner;
 import java.util.stream.Stream;
 
-/**
- * Formats the state of the Swarm and of its healer for a terminal: in full for {@code holdfast heal status}, and
- * as a summary for {@code holdfast status}. A <em>force</em> is {@code docker swarm init --force-new-cluster}.
- */
-public final class HealText {
-    /**
-     * The journal events that get their own wording. ATTEMPT and RESULT enclose a force, BEFORE and AFTER any other
-     * operation.
-     */
-    private enum JournalEvent implements LabelledEnum {
-        DECISION,
-        ATTEMPT,
-        RESULT,
-        BEFORE,
-        AFTER,
-        OTHER
-    }
-
+/** Formats the state of the Swarm and of its healer for {@code holdfast status}. */
+final class HealText {
     private HealText() {}
 
-    /** Returns the output of {@code holdfast heal status}. */
-    public static String formatStatus(HealReport report, Instant now) {
+    /** Returns the Swarm section of one host's status. */
+    static String formatStatus(HostReport report, Instant now) {
         if (report.swarm().isEmpty()) {
-            return "Swarm: not watched (swarm.enabled is false)\n";
+            return "Swarm: not watched (no Docker here yet, or swarm.enabled is false)\n";
         }
         SwarmReport swarm = report.swarm().get();
         PlanReport plan = swarm.forcePlan();
@@ -51,7 +35,7 @@ public final class HealText {
                 .formatted(plan.kind().label().replace('-', ' '), plan.reasonLabel(), plan.explanation()));
         text.append("Next: " + NextStepText.describe(swarm, report.repairs(), now) + "\n");
 
-        swarm.diagnosis().ifPresent(diagnosis -> text.append(formatDiagnosis(diagnosis)));
+        swarm.diagnosis().ifPresent(diagnosis -> text.append("Problem on this host [" + diagnosis.reason() + "]: " + diagnosis.text() + "\n"));
         swarm.services().ifPresent(services -> text.append("Services: " + formatServices(services)));
         text.append(prefixIfPresent(
                 "A force needs all of this:\n", lines(swarm.force().conditions(), HealText::formatCondition)));
@@ -61,30 +45,13 @@ public final class HealText {
 
         swarm.membership().leader().ifPresent(leader -> text.append("Leader: " + leader + "\n"));
         text.append(lines(swarm.membership().managers(), manager -> "Manager: " + formatManager(manager)));
+        text.append(formatFaultTolerance(Stream.of(swarm)));
         report.repairs()
-                .ifPresent(repairs -> text.append(prefixIfPresent("Maintenance tasks:\n", formatRulePlans(repairs))));
-        text.append(
-                prefixIfPresent("\nLatest journal entries:\n", lines(report.journal(), HealText::formatJournalLine)));
+                .ifPresent(repairs -> text.append(prefixIfPresent("Repairs:\n", formatRulePlans(repairs))));
+        
         return text.toString();
     }
 
-    /** Returns the Swarm section of one host's status. */
-    static String formatSummary(SwarmReport swarm, Instant now) {
-        StringBuilder text = new StringBuilder("Swarm: " + formatState(swarm));
-        text.append(prefixIfPresent(", ", swarm.lastPoll().detail()) + "\n");
-        text.append(formatStaleWarning(swarm, now));
-        text.append("  policy: " + swarm.policy().label() + "\n");
-        text.append("  now: " + formatPlan(swarm.forcePlan()) + "\n");
-        swarm.services().ifPresent(services -> text.append("  services: " + formatServices(services)));
-        swarm.diagnosis()
-                .ifPresent(diagnosis -> text.append("  problem on this host: " + diagnosis.text()
-                        + "; for the fix, see: sudo holdfast heal status\n"));
-        swarm.forcePlan().waitingUntil().ifPresent(until -> text.append("  waits until: " + utc(until) + "\n"));
-        swarm.membership().leader().ifPresent(leader -> text.append("  leader: " + leader + "\n"));
-        text.append(lines(swarm.membership().managers(), manager -> "  manager: " + formatManager(manager)));
-        text.append(formatFaultTolerance(Stream.of(swarm)));
-        return text.toString();
-    }
 
     static String formatState(SwarmReport swarm) {
         return swarm.lastPoll().state().map(SwarmState::toString).orElse("not checked yet");
@@ -107,7 +74,7 @@ public final class HealText {
     }
 
     /** Returns a line for each rule that acts, waits or refuses. */
-    static String formatRulePlans(RepairReport repairs) {
+    private static String formatRulePlans(RepairReport repairs) {
         StringBuilder text = new StringBuilder();
         for (RepairReport.RuleStatus rule : repairs.rules()) {
             if (!rule.decision().isIdle()) {
@@ -135,9 +102,9 @@ public final class HealText {
         List<String> faults = checks.faults().orElse(List.of());
         String summary = services.text();
         if (!faults.isEmpty()) {
-            summary = checks.failed() ? "not whole" : "not known yet";
+            summary = checks.failed() ? "some don't work" : "not known yet";
         }
-        String repair = checks.repair().map(plan -> "    cure: " + plan + "\n").orElse("");
+        String repair = checks.repair().map(plan -> "    repair: " + plan + "\n").orElse("");
         return summary + "\n" + lines(faults, fault -> "    " + fault) + repair;
     }
 
@@ -150,10 +117,6 @@ public final class HealText {
         return text.toString();
     }
 
-    private static String formatDiagnosis(SwarmReport.NodeDiagnosis diagnosis) {
-        return "Problem on this host [" + diagnosis.reason() + "]: " + diagnosis.text()
-                + ". To fix it, in this order:\n" + lines(diagnosis.steps(), step -> "  " + step);
-    }
 
     private static String formatCondition(ForceStatus.ConditionStatus condition) {
         String objection = condition.objection().map(text -> " Now: " + text).orElse("");
@@ -167,18 +130,6 @@ public final class HealText {
         return text.toString();
     }
 
-    private static String formatJournalLine(HealReport.JournalLine line) {
-        JournalEvent event =
-                LabelledEnum.parse(JournalEvent.class, line.event()).orElse(JournalEvent.OTHER);
-        String action = line.action().orElse("");
-        String summary = switch (event) {
-            case DECISION -> line.decision().orElse("") + " [" + line.reason().orElse("") + "]";
-            case ATTEMPT, BEFORE -> action + " begins";
-            case RESULT, AFTER -> action + ": " + line.result().orElse("");
-            case OTHER -> line.event();
-        };
-        return "  " + utc(line.at()) + " " + summary + prefixIfPresent(": ", line.detail());
-    }
 
     private static String formatAge(Instant time, Instant now) {
         return TextFormat.roughDuration(time.until(now).toSeconds());

@@ -1,5 +1,6 @@
 package dev.holdfast.agent.monitoring.status;
 
+import dev.holdfast.swarm.core.world.TaskMap;
 import dev.holdfast.agent.cluster.heal.HealerStatus;
 import dev.holdfast.agent.cluster.peers.PeersStatus;
 import dev.holdfast.agent.failover.track.TrackerEffect;
@@ -92,12 +93,12 @@ public final class HostFindings {
         checkProcess(status.process());
         status.healing().ifPresent(this::checkSwarm);
 
-        List<SwarmNode> nodes = status.healing()
-                .flatMap(healing -> healing.round().world().docker().snapshot())
-                .map(SwarmSnapshot::nodes)
-                .orElse(List.of());
-        return problems.stream()
-                .filter(problem -> !status.maintenance().explains(problem, nodes))
+        TaskMap taskMap = status.healing()
+                .map(healing -> healing.round().world())
+                .filter(World::hasLeader)
+                .map(world -> world.persistentState().taskMap())
+                .orElse(TaskMap.EMPTY);
+        return status.plannedWork().applyTo(problems, taskMap).stream()
                 .map(problem -> problem.asLocal(status.node()))
                 .sorted(Comparator.comparing(Finding::severity))
                 .toList();
@@ -105,30 +106,30 @@ public final class HostFindings {
 
     private void checkHooksAndAlerts() {
         for (var hook : status.hooks().failing()) {
-            add(FindingCode.HOOK_FAILED, hook.subject(), hook.text(), "journalctl -u holdfast | grep hook");
+            add(FindingCode.HOOK_FAILED, hook.subject(), "A hook has failed on " + status.node(), "Seen: " + hook.text() + ".", "journalctl -u holdfast | grep hook");
         }
         status.alerts().failing().forEach((receiver, error) -> {
-            String text = status.node() + " could not send its last message by " + receiver + ": " + error;
-            add(FindingCode.ALERTS_FAILING, receiver, text, Advice.remedy(FindingCode.ALERTS_FAILING));
+            String title = status.node() + " could not send its last message by " + receiver;
+            add(FindingCode.ALERTS_FAILING, receiver, title, "The reason: " + error + ".", Advice.remedy(FindingCode.ALERTS_FAILING));
         });
     }
 
     private void checkProcess(AgentStatus.ProcessCounters process) {
         for (String task : process.failingTasks()) {
-            String text = "Holdfast's task " + task + " fails on " + status.node();
-            add(FindingCode.CHECK_FAILED, task, text, Advice.remedy(FindingCode.CHECK_FAILED));
+            String title = "A part of Holdfast fails on " + status.node();
+            add(FindingCode.CHECK_FAILED, task, title, "It is the task " + task + ".", Advice.remedy(FindingCode.CHECK_FAILED));
         }
         if (!process.httpOpen()) {
             add(
                     FindingCode.HTTP_CLOSED,
                     status.node(),
-                    "the port for metrics and the page can't be opened; another program may have it",
+                    "The port for metrics and the page can't be opened on " + status.node(), "Another program may have it.",
                     "sudo ss -ltnp   # look for the port of http.listen, usually 9651");
         }
     }
 
-    private void add(FindingCode code, String subject, String text, String remedy) {
-        problems.add(new Finding(code, subject, text, remedy));
+    private void add(FindingCode code, String subject, String title, String detail, String remedy) {
+        problems.add(new Finding(code, subject, title, detail, remedy));
     }
 
     private void checkAdvertSigning() {
@@ -139,7 +140,7 @@ public final class HostFindings {
             add(
                     FindingCode.ADVERTS_UNSIGNED,
                     "adverts",
-                    "adverts need no signature yet, so any device on the network can take the address",
+                    "Adverts need no signature yet", "Any device on the network can take the address.",
                     "sudo holdfast sign   # on one host, once no keepalived is left and all hosts have run holdfast join");
         }
     }
@@ -150,9 +151,9 @@ public final class HostFindings {
             boolean isFirstForAddress = reported.add(conflict.address());
             if (isFirstForAddress) {
                 String address = conflict.address().toString();
-                String text = address + " is also held by another host, with the MAC " + conflict.mac()
-                        + ": the two don't hear each other";
-                add(FindingCode.ADDRESS_CONFLICT, address, text, Advice.remedy(FindingCode.ADDRESS_CONFLICT));
+                String title = status.node() + " and another host both hold " + address;
+String detail = "The two don't hear each other. The other has the MAC " + conflict.mac() + ".";
+                add(FindingCode.ADDRESS_CONFLICT, address, title, detail, Advice.remedy(FindingCode.ADDRESS_CONFLICT));
             }
         }
     }
@@ -173,8 +174,8 @@ public final class HostFindings {
                 .findFirst()
                 .ifPresent(sender -> addRefusedAdverts(vrrp.spec(), sender));
         if (vrrp.clock().isPresent()) {
-            String text = vrrp.clock().get().toString();
-            add(FindingCode.CLOCK_SKEW, vrrp.spec().name(), text, "sudo timedatectl set-ntp true   # on both hosts");
+            String title = "The clocks of " + status.node() + " and another host differ";
+            add(FindingCode.CLOCK_SKEW, vrrp.spec().name(), title, "Seen: " + vrrp.clock().get() + ".", "sudo timedatectl set-ntp true   # on both hosts");
         }
     }
 
@@ -185,34 +186,32 @@ public final class HostFindings {
                 .filter(TrackerEffect::fault)
                 .flatMap(effect -> effect.tracker().detail().stream())
                 .collect(Collectors.joining("; "));
-        String text = name + " can't hold " + summarize(vrrp.spec().addresses()) + " on " + status.node() + ": " + cause
-                + TextFormat.parenthesized(details);
-        add(FindingCode.INSTANCE_FAULT, name, text, Advice.remedy(FindingCode.INSTANCE_FAULT));
+        String title = status.node() + " can't hold " + summarize(vrrp.spec().addresses());
+String detail = "The reason: " + cause + TextFormat.parenthesized(details) + ".";
+        add(FindingCode.INSTANCE_FAULT, name, title, detail, Advice.remedy(FindingCode.INSTANCE_FAULT));
     }
 
     private void addNatProblem(InstanceSpec spec, RefusedSender sender) {
-        String text = "adverts for " + spec.name() + " arrive from " + sender.host() + " and are refused ("
-                + sender.reason().label()
-                + "): most likely a NAT rule (SNAT or MASQUERADE) on the sender changes their source, so both hosts may hold "
-                + summarize(spec.addresses());
-        String iptables = sender.host().family() == IpFamily.IPV6 ? "ip6tables" : "iptables";
+        String title = status.node() + " refuses the adverts for " + spec.name() + " from " + sender.host();
+String detail = "Most likely a NAT rule (SNAT or MASQUERADE) on the sender changes their source, so both hosts may hold "
+                + summarize(spec.addresses()) + ".";
+ String iptables = sender.host().family() == IpFamily.IPV6 ? "ip6tables" : "iptables";
         // The remedy disables connection tracking, because a new NAT rule would not apply to an already tracked flow.
         String remedy = "for chain in OUTPUT PREROUTING; do sudo " + iptables
                 + " -t raw -I $chain -p 112 -j CT --notrack; done   # on each host: exempts VRRP from NAT. Add it to your saved rules too";
-        add(FindingCode.ADVERTS_REWRITTEN, spec.name(), text, remedy);
+        add(FindingCode.ADVERTS_REWRITTEN, spec.name(), title, detail, remedy);
     }
 
     private void addRefusedAdverts(InstanceSpec spec, RefusedSender sender) {
-        String text = describeRefusal(sender, spec.name()) + ", so " + status.node()
-                + " does not hear it and both may hold " + summarize(spec.addresses());
+        String detail = status.node() + " does not hear it, so both may hold " + summarize(spec.addresses()) + ".";
         String remedy;
         if (status.peers().enabled() && WRONG_KEY_REASONS.contains(sender.reason())) {
-            remedy = "sudo holdfast join THIS_HOST   # on " + sender.host()
+            remedy = "sudo holdfast join " + ownAddress() + "   # on " + sender.host()
                     + ", if that host is yours; otherwise give that device another virtual router id";
         } else {
             remedy = "sudoedit " + status.configuration().file() + "   # use the same settings on both hosts";
         }
-        add(FindingCode.ADVERTS_REFUSED, spec.name(), text, remedy);
+        add(FindingCode.ADVERTS_REFUSED, spec.name(), describeRefusal(sender, spec.name()), detail, remedy);
     }
 
     /**
@@ -232,6 +231,14 @@ public final class HostFindings {
         };
     }
 
+    private String ownAddress() {
+        return status.plannedWork().members().stream()
+                .filter(member -> member.name().equals(status.node()))
+                .flatMap(member -> member.details().addresses().stream())
+                .findFirst()
+                .orElse(status.node());
+    }
+
     private static String describeRefusal(RefusedSender sender, String instance) {
         String host = sender.host() + " ";
         return switch (sender.reason()) {
@@ -247,10 +254,9 @@ public final class HostFindings {
             case DESTINATION -> host + "sends to another group, or by unicast, for " + instance;
             case TTL -> host + "is heard through a router (its TTL is not 255) for " + instance;
             case OWN_ADDRESS ->
-                host + "is this host's own address, and somebody else sends adverts from it for " + instance;
+                host + "is used by two hosts that send adverts for " + instance;
             default ->
-                host + "sends adverts for " + instance + " that can't be read ("
-                        + sender.reason().label() + ")";
+                host + "sends adverts for " + instance + " that can't be read";
         };
     }
 
@@ -264,22 +270,23 @@ public final class HostFindings {
 
     private void checkConfiguration(AgentStatus.Configuration configuration) {
         if (configuration.reloadError().isPresent()) {
-            String text = "the configuration on disk is not used, and the next start would fail, because it is wrong: "
+            String title = "The configuration file on " + status.node() + " is wrong";
+String detail = "It is not used, and the next start would fail: "
                     + configuration.reloadError().get();
             String remedy = "sudoedit " + configuration.file() + " && sudo holdfast reload";
-            add(FindingCode.CONFIGURATION_REFUSED, configuration.file(), text, remedy);
+            add(FindingCode.CONFIGURATION_REFUSED, configuration.file(), title, detail, remedy);
         }
-        problems.addAll(ofWarnings(configuration.warnings(), configuration.file()));
+        problems.addAll(ofWarnings(configuration.warnings(), configuration.file(), status.node()));
     }
 
     /** Returns a finding for each configuration warning that counts as a problem. */
-    public static List<Finding> ofWarnings(List<ConfigWarning> warnings, String file) {
+    public static List<Finding> ofWarnings(List<ConfigWarning> warnings, String file, String host) {
         return warnings.stream()
                 .filter(warning -> PROBLEM_WARNINGS.contains(warning.reason()))
                 .map(warning -> new Finding(
                         codeFor(warning.reason()),
                         warning.position().toString(),
-                        warning.message(),
+                        "The configuration on " + host + " needs a change", warning.message(),
                         "sudoedit " + file + " && sudo holdfast reload"))
                 .toList();
     }
@@ -328,7 +335,7 @@ public final class HostFindings {
                         !awaitsFirstContainer(finding, healing.round().world()))
                 .forEach(problems::add);
         if (!status.peers().enabled() && healing.round().world().managers().size() > 1) {
-            add(FindingCode.NO_TOKEN, "", PeersStatus.NO_TOKEN_WARNING, PeersStatus.HOW_TO_JOIN);
+            add(FindingCode.NO_TOKEN, status.node(), status.node() + " has not joined the other hosts", PeersStatus.NO_TOKEN_WARNING + ".", PeersStatus.HOW_TO_JOIN);
         }
     }
 }

@@ -80,7 +80,7 @@ public record HostReport(
                 status.peers(),
                 Optional.of(status.alerts()),
                 status.settings(),
-                status.maintenance().includesThisHost(),
+                status.plannedWork().inMaintenance(),
                 Optional.of(status.process()),
                 network);
     }

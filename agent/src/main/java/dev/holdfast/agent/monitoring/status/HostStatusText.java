@@ -49,10 +49,7 @@ public final class HostStatusText {
                         counts(reasons))));
 
         text.append("\n");
-        text.append(report.swarm()
-                .map(swarm -> HealText.formatSummary(swarm, clock.instant()))
-                .orElse("Swarm: not watched (no Docker here yet, or swarm.enabled is false)\n"));
-        report.repairs().ifPresent(repairs -> text.append(HealText.formatRulePlans(repairs)));
+        text.append(HealText.formatStatus(report, clock.instant()));
         if (report.peers().enabled()) {
             text.append(formatPeers(report.peers()));
         }

@@ -11,7 +11,7 @@ import java.time.Instant;
 import java.util.Optional;
 
 /**
- * Words the "Next:" line of {@code holdfast heal status}: what the healer will do next about a Swarm without a
+ * Words the "Next:" line of {@code holdfast status}: what the healer will do next about a Swarm without a
  * quorum, or what the operator has to do. To <em>force</em> is to run
  * {@code docker swarm init --force-new-cluster}.
  */
@@ -23,7 +23,7 @@ final class NextStepText {
     static String describe(SwarmReport swarm, Optional<RepairReport> repairs, Instant now) {
         boolean rejoining = repairs.filter(RepairReport::isRejoining).isPresent();
         if (rejoining && swarm.diagnosis().isPresent() && swarm.policy() != HealMode.OBSERVE) {
-            return "unless swarm.heal.rejoin is off, the agent tries to leave and join again by itself; see rejoin below";
+            return "unless swarm.heal.rejoin is off, the agent tries to leave and join again by itself";
         }
         if (!swarm.master()) {
             return "nothing here; this host only heals when it is MASTER";
@@ -120,7 +120,7 @@ final class NextStepText {
                     DOCKER_STUCK,
                     RAFT_STATE_DAMAGED,
                     DISK_FULL,
-                    LIVE_RESTORE -> "nothing, until you follow the steps below";
+                    LIVE_RESTORE -> "nothing, until you follow the steps above";
             case STATE_NOT_SAVED -> "the agent checks every 2 s; free some space in the state directory";
             default -> CHECKS_AGAIN;
         };

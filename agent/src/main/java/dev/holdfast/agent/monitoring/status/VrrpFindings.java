@@ -1,5 +1,6 @@
 package dev.holdfast.agent.monitoring.status;
 
+import dev.holdfast.swarm.core.world.KnownPeers;
 import dev.holdfast.agent.monitoring.status.AddressGroup.Member;
 import dev.holdfast.agent.monitoring.status.ClusterReport.Agent;
 import dev.holdfast.agent.monitoring.status.ClusterReport.UnreachableReason;
@@ -48,11 +49,10 @@ final class VrrpFindings {
     private final long unreachableCount;
     private final Map<Template, List<String>> addressesByProblem = new LinkedHashMap<>();
 
-    /** A finding without its addresses, which go between {@code textBefore} and {@code textAfter}. */
-    private record Template(FindingCode code, String textBefore, String textAfter, String remedy) {
+    /** A finding without its addresses, with which its title ends. */
+    private record Template(FindingCode code, String title, String detail, String remedy) {
         Finding toFinding(List<String> addresses) {
-            String text = textBefore + AddressGroup.summarize(addresses) + textAfter;
-            return new Finding(code, addresses.getFirst(), Printable.shortLine(text), remedy);
+            return new Finding(code, addresses.getFirst(), Printable.shortLine(title + AddressGroup.summarize(addresses)), Printable.shortLine(detail), remedy);
         }
     }
 
@@ -82,8 +82,8 @@ final class VrrpFindings {
         return findings;
     }
 
-    private void add(FindingCode code, String textBefore, AddressGroup group, String textAfter, String remedy) {
-        Template template = new Template(code, textBefore, textAfter, remedy);
+    private void add(FindingCode code, String title, AddressGroup group, String detail, String remedy) {
+        Template template = new Template(code, title, detail, remedy);
         if (addressesByProblem.size() < MAX_FINDINGS || addressesByProblem.containsKey(template)) {
             addressesByProblem.computeIfAbsent(template, _ -> new ArrayList<>()).addAll(group.addresses());
         }
@@ -94,7 +94,7 @@ final class VrrpFindings {
         List<Member> settled = masters.stream().filter(this::isSettled).toList();
         if (settled.size() > 1) {
             String prefix = hostNames(settled) + (settled.size() == 2 ? " both hold " : " all hold ");
-            String explanation = ", because they don't hear each other" + describeMismatch(settled);
+            String explanation = "They don't hear each other" + describeMismatch(settled) + ".";
             add(FindingCode.TWO_MASTERS, prefix, group, explanation, Advice.remedy(FindingCode.TWO_MASTERS));
         }
     }
@@ -102,16 +102,20 @@ final class VrrpFindings {
     private void checkNoMaster(AddressGroup group) {
         boolean hasMaster = !group.membersIn(VrrpState.MASTER).isEmpty()
                 || group.advertisingMaster().isPresent();
-        boolean settled = group.members().stream().allMatch(this::isSettled);
+        // A host that this agent has never heard may well hold the address.
+        boolean heardAll = agents.stream().allMatch(agent -> agent.isResponding() || agent.answeredAt().isPresent())
+                && agents.getFirst().status().filter(local -> local.peers().configured() > 0).isPresent();
+        Duration settleTime = heardAll ? SETTLE_TIME : KnownPeers.FIRST_CONTACT_TIMEOUT;
+        boolean settled = group.members().stream().noneMatch(member -> now.isBefore(member.since().plus(settleTime)));
         boolean otherHostsUnknown = agents.getFirst().lacksPeerChannel();
         if (hasMaster || !settled || otherHostsUnknown) {
             return;
         }
-        String prefix = unreachableCount == 0 ? "no host holds " : "no host that responds holds ";
+        String prefix = unreachableCount == 0 ? "No host holds " : "No host that responds holds ";
         String remedy = agents.stream().anyMatch(Agent::isInMaintenance)
                 ? ClusterFindings.END_MAINTENANCE
                 : Advice.remedy(FindingCode.NO_MASTER);
-        add(FindingCode.NO_MASTER, prefix, group, "", remedy);
+        add(FindingCode.NO_MASTER, prefix, group, "None of them is fit to take it.", remedy);
     }
 
     private void checkSuccessor(AddressGroup group) {
@@ -121,7 +125,7 @@ final class VrrpFindings {
         if (group.membersIn(VrrpState.MASTER).size() == 1 && agents.size() > 1 && !mayHaveSuccessor) {
             add(
                     FindingCode.NOBODY_TAKES_OVER,
-                    "nobody would take over ",
+                    "Nobody would take over ",
                     group,
                     explainMissingSuccessor(group),
                     Advice.remedy(FindingCode.NOBODY_TAKES_OVER));
@@ -132,11 +136,11 @@ final class VrrpFindings {
         int membersBesidesMaster = group.members().size() - 1;
         long unavailable = membersBesidesMaster + unreachableCount;
         if (unavailable == 0) {
-            return ": only " + hostNames(group.membersIn(VrrpState.MASTER)) + " is configured for it";
+            return "Only " + hostNames(group.membersIn(VrrpState.MASTER)) + " is configured for it.";
         }
         String verb = unavailable == 1 ? "is" : "are";
         String caveat = unreachableCount == 0 ? "" : ", unless keepalived runs there";
-        return ": " + unavailable + " of " + (unavailable + 1) + " hosts " + verb + " not available" + caveat;
+        return unavailable + " of " + (unavailable + 1) + " hosts " + verb + " not available" + caveat + ".";
     }
 
     private boolean isSettled(Member member) {
@@ -164,10 +168,10 @@ final class VrrpFindings {
                 hostNames(group.membersWhere(instance -> instance.config().transport() == TransportMode.MULTICAST));
         if (group.membersIn(VrrpState.MASTER).size() < 2 && !unicast.isEmpty() && !multicast.isEmpty()) {
             String explanation =
-                    " may not hear each other after a take-over: unicast on " + unicast + ", multicast on " + multicast;
+                    "They may not hear each other after a take-over: unicast on " + unicast + ", multicast on " + multicast + ".";
             add(
                     FindingCode.CONFIGURATION,
-                    "the hosts of ",
+                    "The hosts mix unicast and multicast for ",
                     group,
                     explanation,
                     editCommand("use unicast on all hosts or on none"));
@@ -184,7 +188,7 @@ final class VrrpFindings {
                     group.membersWhere(instance -> instance.config().priority() == priority);
             if (equal.size() > 1) {
                 String prefix = hostNames(equal) + " have the same priority for ";
-                String explanation = ", " + priority + ": their addresses decide which of them takes over";
+                String explanation = "It is " + priority + ", so their addresses decide which of them takes over.";
                 add(
                         FindingCode.DUPLICATE_PRIORITY,
                         prefix,
@@ -213,9 +217,9 @@ final class VrrpFindings {
                         second.instance().config().preempt())
                 .ifPresent(explanation -> add(
                         FindingCode.WEIGHT_TOO_SMALL,
-                        "a failed check can never move ",
+                        "A failed check can never move ",
                         group,
-                        ": " + explanation,
+                        "The reason: " + explanation + ".",
                         editCommand("weight, on all hosts")));
     }
 

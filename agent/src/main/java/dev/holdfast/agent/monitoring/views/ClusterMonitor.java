@@ -68,7 +68,7 @@ public final class ClusterMonitor {
         List<Finding> findings = log.update(
                 HostFindings.of(status), statusService.crossHostFindings().orElse(List.of()));
         healthy = members.stream().allMatch(ClusterStatusCollector::isReporting)
-                && findings.stream().noneMatch(finding -> finding.severity() == FindingCode.Severity.ERROR);
+                && findings.stream().noneMatch(Finding::isError);
         history.submitSnapshot(
                 members.stream().flatMap(peer -> peer.name().stream()).toList(),
                 status.healing().map(HealerStatus::round),

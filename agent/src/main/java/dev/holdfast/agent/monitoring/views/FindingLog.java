@@ -15,14 +15,13 @@ final class FindingLog {
 
     private Map<String, Finding> previous = Map.of();
 
-    /** Logs the changes since the previous call, and returns the problems of both lists without duplicates. */
+    /** Logs the changes since the previous call, and returns the findings of both lists without duplicates. */
     List<Finding> update(List<Finding> localFindings, List<Finding> clusterFindings) {
         Map<String, Finding> current = new LinkedHashMap<>();
         Stream.concat(localFindings.stream(), clusterFindings.stream())
-                .filter(Finding::isProblem)
                 .forEach(finding -> current.putIfAbsent(finding.key(), finding));
         current.forEach((key, finding) -> {
-            if (!previous.containsKey(key)) {
+            if (finding.isProblem() && !hasProblem(previous, key)) {
                 LOG.warn(
                         "Problem: {} [{}]",
                         Printable.line(finding.text()),
@@ -30,7 +29,7 @@ final class FindingLog {
             }
         });
         previous.forEach((key, finding) -> {
-            if (!current.containsKey(key)) {
+            if (finding.isProblem() && !hasProblem(current, key)) {
                 LOG.info(
                         "Problem over: {} [{}]",
                         Printable.line(finding.subject()),
@@ -39,5 +38,10 @@ final class FindingLog {
         });
         previous = current;
         return List.copyOf(current.values());
+    }
+
+    private static boolean hasProblem(Map<String, Finding> findings, String key) {
+        Finding finding = findings.get(key);
+        return finding != null && finding.isProblem();
     }
 }

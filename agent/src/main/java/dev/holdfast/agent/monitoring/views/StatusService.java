@@ -119,21 +119,10 @@ public final class StatusService implements StatusSource {
 
     private List<ClusterReport.Agent> pollPeers(AgentStatus status) {
         return collector.collect(status.instances().size(), expectedPeers(status)).stream()
-                .map(this::withMaintenance)
+                .map(status.plannedWork()::applyTo)
                 .toList();
     }
 
-    /** Marks an unresponsive agent as being in maintenance if the member list has that flag for it. */
-    private ClusterReport.Agent withMaintenance(ClusterReport.Agent agent) {
-        boolean inMaintenance = agent.node()
-                .flatMap(members.get()::entry)
-                .filter(Member::maintenance)
-                .isPresent();
-        if (inMaintenance && !agent.isResponding()) {
-            return agent.withUnreachableReason(ClusterReport.UnreachableReason.MAINTENANCE);
-        }
-        return agent;
-    }
 
     /**
      * Returns the known peers, plus the hosts that are named in the configured VRRP priorities but have never

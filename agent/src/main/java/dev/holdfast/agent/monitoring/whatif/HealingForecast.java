@@ -18,7 +18,7 @@ import java.util.function.BiFunction;
  *
  * @param host the host that would decide; empty if no host would hold a virtual address
  * @param plan that host's decision
- * @param reason the reason that {@code holdfast heal status} would show; empty if the host gave no forecast
+ * @param reason the reason that {@code holdfast status} would show; empty if the host gave no forecast
  * @param afterSeconds the time from the loss to the forced new cluster
  * @param text the forecast as a sentence for operators
  */

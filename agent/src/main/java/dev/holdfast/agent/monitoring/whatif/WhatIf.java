@@ -145,7 +145,7 @@ public record WhatIf(
                     agent.swarm().flatMap(swarm -> swarm.membership().nodeId()).isPresent();
             // Managers are listed only while some agent sees a leader.
             if (managers.isEmpty() && isInSwarm) {
-                notes.add("No agent sees a leader of the Swarm now. Ask a manager: sudo holdfast heal status");
+                notes.add("No agent sees a leader of the Swarm now. Ask a manager: holdfast status");
             }
             if (agent.instances().stream()
                     .flatMap(instance -> instance.trackers().stream())
@@ -171,15 +171,10 @@ public record WhatIf(
                 case TWO_MASTERS, ADDRESS_CONFLICT, ADVERTS_REFUSED ->
                     notes.add(
                             "Some hosts don't hear each other now, so this forecast may be wrong. See: holdfast status");
-                case DATA_NOT_PINNED -> notes.add(withRemedy(finding.text(), finding));
-                case HEALING_BLOCKED ->
-                    notes.add(withRemedy(finding.host().orElse("") + ": " + finding.text(), finding));
+                case DATA_NOT_PINNED, HEALING_BLOCKED -> notes.add(finding.text() + " To fix it: " + String.join("; ", finding.remedy()));
                 default -> {}
             }
         });
     }
 
-    private static String withRemedy(String text, Finding finding) {
-        return finding.remedy().isEmpty() ? text : text + " To fix it: " + String.join("; ", finding.remedy());
-    }
 }

@@ -157,33 +157,34 @@ public final class JsonCodec {
         Optional<String> service();
     }
 
-    /** The JSON form of a {@link Finding}, as documented for users. */
+    /** The JSON form of a {@link Finding}, as documented for users. {@code folded} has the keys of the minor effects. */
     record Problem(
             String code,
             String severity,
             String key,
             String subject,
-            String text,
-            String remedy,
+            String title, Optional<String> detail, String remedy,
             @AbsentAsEmptyString Optional<String> host,
             boolean remote,
-            List<Finding> effects) {
+            List<Finding> effects,
+ List<String> folded) {
         static Problem of(Finding finding) {
             return new Problem(
                     finding.code().label(),
                     finding.severity().label(),
                     finding.key(),
                     finding.subject(),
-                    finding.text(),
+                    finding.title(), finding.detail(),
                     String.join("\n", finding.remedy()),
                     finding.host(),
                     finding.remote(),
-                    finding.effects());
+                    finding.effects(), finding.effects().stream().filter(effect -> !finding.leavesVisible(effect)).map(Finding::key).toList());
         }
 
         Finding finding() {
-            return new Finding(
-                    FindingCode.fromLabel(code), subject, text, remedy.lines().toList(), host, remote, effects);
+            FindingCode known = FindingCode.fromLabel(code);
+Finding finding = new Finding(known, known.severity(), subject, title, detail, remedy.lines().toList(), host, remote, effects);
+return severity.equals(FindingCode.Severity.NOTE.label()) ? finding.asNote() : finding;
         }
     }
 

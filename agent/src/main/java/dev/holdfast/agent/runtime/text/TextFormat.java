@@ -1,5 +1,6 @@
 package dev.holdfast.agent.runtime.text;
 
+import java.util.function.BiPredicate;
 import dev.holdfast.swarm.core.finding.Finding;
 import java.time.Clock;
 import java.time.Duration;
@@ -20,35 +21,52 @@ import java.util.stream.Stream;
 
 /** Formats tables, lists, durations, times and findings as plain text for the command line and for alerts. */
 public final class TextFormat {
+    private static final int MAX_SENTENCES = 3;
+
     private TextFormat() {}
 
-    /** Formats each finding with its remedy, followed by its indented effects. A remedy is printed once per group. */
+    /** Formats each finding with its remedy, followed by all its effects, indented. */
     public static String findings(List<Finding> findings) {
+        return format(findings, (_, _) -> true);
+    }
+
+    /** Like {@link #findings}, but only counts the effects that add nothing to their cause. */
+    public static String foldedFindings(List<Finding> findings) {
+        return format(findings, Finding::leavesVisible);
+    }
+
+    private static String format(List<Finding> findings, BiPredicate<Finding, Finding> showsEffect) {
         StringBuilder text = new StringBuilder();
         for (Finding cause : findings) {
-            Set<List<String>> printedRemedies = new HashSet<>();
-            text.append(cause.severity().label() + ": " + formatFinding(cause, printedRemedies));
-            cause.effects()
-                    .forEach(effect -> text.append(("also: " + formatFinding(effect, printedRemedies)).indent(2)));
+            Set<List<String>> printed = new HashSet<>();
+            text.append(cause.severity().label() + ": " + formatFinding(cause, printed));
+            List<Finding> shown = cause.effects().stream().filter(effect -> showsEffect.test(cause, effect)).toList();
+            shown.forEach(effect -> text.append(("also: " + formatFinding(effect, printed)).indent(2)));
+            int folded = cause.effects().size() - shown.size();
+            if (folded > 0) {
+                text.append("  " + folded + (folded == 1 ? " more consequence" : " more consequences") + ": holdfast status --verbose\n");
+            }
         }
         return text.toString();
     }
 
-    private static String formatFinding(Finding finding, Set<List<String>> printedRemedies) {
-        String headline = textWithHost(finding) + " [" + finding.code().label() + "]\n";
-        boolean isNewRemedy = printedRemedies.add(finding.remedy());
-        return isNewRemedy ? headline + String.join("\n", finding.remedy()).indent(4) : headline;
+    /** Leaves out a detail or a remedy that was printed already. */
+    private static String formatFinding(Finding finding, Set<List<String>> printed) {
+        String source = finding.remote() ? ", reported by " + finding.host().orElseThrow() : "";
+        String body = Stream.of(finding.detail().stream().toList(), finding.remedy())
+                .filter(printed::add)
+                .flatMap(List::stream)
+                .collect(Collectors.joining("\n"));
+        return finding.title() + " [" + finding.code().label() + source + "]\n" + body.indent(4);
     }
 
-    /** Returns a finding's text, prefixed with its host unless the text names the host or concerns the whole Swarm. */
-    public static String textWithHost(Finding finding) {
-        String host = finding.host().orElse("");
-        if (finding.remote()) {
-            return host + " says: " + finding.text();
+    /** Returns the first few distinct sentences, followed by the number of those left out. */
+    public static List<String> firstFew(Stream<String> sentences) {
+        List<String> all = sentences.distinct().toList();
+        if (all.size() <= MAX_SENTENCES) {
+            return all;
         }
-        return finding.text().contains(host) || finding.subject().equals(Finding.SWARM)
-                ? finding.text()
-                : host + ": " + finding.text();
+        return Stream.concat(all.stream().limit(MAX_SENTENCES), Stream.of("And " + (all.size() - MAX_SENTENCES) + " more.")).toList();
     }
 
     /** Formats a table with left-aligned columns. */

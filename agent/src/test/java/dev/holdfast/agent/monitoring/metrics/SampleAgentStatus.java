@@ -9,7 +9,7 @@ import dev.holdfast.agent.failover.track.TrackerStatus;
 import dev.holdfast.agent.monitoring.status.AgentStatus;
 import dev.holdfast.agent.monitoring.status.AlertStatus;
 import dev.holdfast.agent.monitoring.status.HttpRefusal;
-import dev.holdfast.agent.monitoring.status.MaintenanceStatus;
+import dev.holdfast.agent.monitoring.status.PlannedWork;
 import dev.holdfast.agent.monitoring.status.Reports;
 import dev.holdfast.agent.monitoring.status.WorldFixtures;
 import dev.holdfast.config.TrackerKind;
@@ -94,7 +94,7 @@ final class SampleAgentStatus {
                 peers(),
                 AlertStatus.OFF,
                 /* settings= */ List.of(),
-                new MaintenanceStatus(/* includesThisHost= */ false, /* members= */ List.of()),
+                new PlannedWork(/* includesThisHost= */ false, /* members= */ List.of()),
                 new AgentStatus.ProcessCounters(
                         /* reloads= */ 1,
                         /* reloadsRefused= */ 2,

@@ -446,7 +446,7 @@ class ClusterFindingsTest {
         "INSTANCE_FAULT, true"
     })
     void suppressesOnlyLocalProblemsDuringMaintenance(FindingCode code, boolean hidden) {
-        var maintenance = new MaintenanceStatus(/* includesThisHost= */ true, /* members= */ List.of());
+        var maintenance = new PlannedWork(/* includesThisHost= */ true, /* members= */ List.of());
         Finding finding = new Finding(code, "subject", "text", "remedy");
 
         assertThat(maintenance.explains(finding, /* nodes= */ List.of())).isEqualTo(hidden);

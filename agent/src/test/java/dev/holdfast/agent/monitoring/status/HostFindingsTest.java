@@ -136,7 +136,7 @@ class HostFindingsTest {
                 PeersStatus.OFF,
                 AlertStatus.OFF,
                 /* settings= */ List.of(),
-                new MaintenanceStatus(/* includesThisHost= */ false, /* members= */ List.of()),
+                new PlannedWork(/* includesThisHost= */ false, /* members= */ List.of()),
                 new AgentStatus.ProcessCounters(
                         /* reloads= */ 0,
                         /* reloadsRefused= */ 0,

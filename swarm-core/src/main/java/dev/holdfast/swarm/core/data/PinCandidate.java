@@ -63,9 +63,7 @@ public record PinCandidate(
 
     /** Classifies a listed service. The task map must be built from the same listing. */
     public static PinCandidate of(SwarmService spec, Details details, TaskMap taskMap) {
-        Optional<TaskMap.Service> service = taskMap.services().stream()
-                .filter(candidate -> candidate.spec().id().equals(spec.id()))
-                .findFirst();
+        Optional<TaskMap.Service> service = taskMap.findService(spec.name());
         DataNodes data = service.map(taskMap::dataNodesOf).orElse(DataNodes.EMPTY);
         Status status = classify(spec, service.filter(placed -> isAtRisk(placed, taskMap)).isPresent(), data);
         List<String> hosts = Stream.concat(data.current().stream(), data.former().stream()).toList();

@@ -68,21 +68,21 @@ public final class AddressFindings {
         State bestState = AddressReport.bestState(ServiceAddress.claimsOn(world, address));
         // A newly started agent has not yet received the claims of the other hosts.
         boolean agentJustStarted =
-                world.transientState().startedAt().isYoungerThan(KnownPeers.PRESENCE_TIMEOUT, world.now());
+                world.transientState().startedAt().isYoungerThan(world.peers().hasHeardAll() ? KnownPeers.PRESENCE_TIMEOUT : KnownPeers.FIRST_CONTACT_TIMEOUT, world.now());
         // The states below UNHEALTHY: stopping, published on another address, or down.
         boolean noContainerCanServe = State.UNHEALTHY.isBetterThan(bestState);
         if (bestState == State.UNHEALTHY) {
             findings.add(new Finding(
                     FindingCode.HEALTH_CHECK_FAILS,
                     address,
-                    "The health check of " + status.service().orElse("its service") + " fails on every host. " + address
+                    "The health check of " + status.service().orElse("its service") + " fails on every host", address
                             + " stays on a host where it runs, but clients may get no answer.",
-                    List.of("docker inspect --format '{{json .State.Health}}' CONTAINER   # shows why it fails")));
+                    List.of("docker inspect --format '{{json .State.Health}}' $(docker ps -qf health=unhealthy)   # there; shows why it fails")));
         } else if (noContainerCanServe && !agentJustStarted) {
             findings.add(new Finding(
                     FindingCode.ADDRESS_NOT_SERVED,
                     address,
-                    "No container is ready for " + address + ".",
+                    "No container is ready for " + address,
                     List.of(
                             "docker ps -a --filter label=holdfast.address=" + address
                                     + "   # one must run and be healthy",
@@ -104,8 +104,8 @@ public final class AddressFindings {
                 FindingCode.ADDRESS_CLAIMED_TWICE,
                 address,
                 String.join(" and ", services) + " claim " + address
-                        + " but publish different ports. Clients reach only those on the host that holds it.",
-                List.of("Publish the same ports, or give each service its own address after: sudo holdfast address allow ADDRESS")));
+                        + " but publish different ports", "Clients reach only those on the host that holds it.",
+                List.of("Publish the same ports, or give each service its own address.")));
     }
 
     /** Checks this host's VRRP instance for one address: whether it can run, and whether this host's ports answer. */
@@ -117,7 +117,7 @@ public final class AddressFindings {
                     FindingCode.ADDRESS_UNUSABLE,
                     router.address(),
                     router.address() + " can't follow a label on " + host
-                            + ": another instance has the address or its router id, or none has its IP version.",
+                            , "Another instance has the address or its router id, or none has its IP version.",
                     List.of(
                             "sudo holdfast address remove " + router.address(),
                             "sudo holdfast address allow " + router.address() + "   # on " + host)));
@@ -131,7 +131,7 @@ public final class AddressFindings {
         return Stream.of(new Finding(
                 FindingCode.PORTS_UNREACHABLE,
                 host,
-                host + " leaves " + router.address() + " to another host: " + assessment.explanation() + ".",
+                host + " leaves " + router.address() + " to another host", "The reason: " + assessment.explanation() + ".",
                 List.of(
                         "docker ps   # on " + host + ": does the task run?",
                         "sysctl net.ipv4.ip_forward   # must be 1; also check the firewall")));
@@ -179,7 +179,7 @@ public final class AddressFindings {
             return claimedAddresses.map(address -> new Finding(
                     FindingCode.ADDRESS_LABEL_MISPLACED,
                     name,
-                    name + " does not get " + address + ", because its label holdfast.address comes from its image.",
+                    name + " does not get " + address , "Its label holdfast.address comes from its image.",
                     List.of("Build the image without that label. If it should get the address, label the container.")));
         }
         return Stream.concat(
@@ -196,7 +196,7 @@ public final class AddressFindings {
             return Optional.empty();
         }
         String port = missingPort.map(String::valueOf).orElse("PORT");
-        String problem = missingPort.isPresent() ? "port " + port + " is not" : "no port is";
+        String problem = missingPort.isPresent() ? "Port " + port + " is not" : "No port is";
         String remedy = "Under ports, write { target: TARGET, published: " + port + ", mode: host }";
         boolean isStandaloneContainer = container.taskId().isEmpty();
         if (isStandaloneContainer) {
@@ -205,8 +205,7 @@ public final class AddressFindings {
         return Optional.of(new Finding(
                 FindingCode.ADDRESS_NOT_PUBLISHED,
                 container.service(),
-                "Clients can't reach " + container.service() + " on " + host + " at " + address + ": "
-                        + problem
+                "Clients can't reach " + container.service() + " on " + host + " at " + address, problem
                         + " published there.",
                 List.of(remedy)));
     }
@@ -222,13 +221,13 @@ public final class AddressFindings {
             return new Finding(
                     FindingCode.ADDRESS_NOT_ALLOWED,
                     service,
-                    "The label holdfast.address of " + service + " is not an IP address.",
+                    "The label holdfast.address of " + service + " is not an IP address",
                     List.of("Write it without a prefix length or a port, as in holdfast.address: 10.0.0.53"));
         }
         return new Finding(
                 FindingCode.ADDRESS_NOT_ALLOWED,
                 service,
-                service + " claims " + address + ", which is not allowed.",
+                service + " claims " + address + ", which is not allowed",
                 List.of("sudo holdfast address allow " + address + "   # if it is free; otherwise change the label"));
     }
 
@@ -242,7 +241,7 @@ public final class AddressFindings {
             return Stream.of(new Finding(
                     FindingCode.ADDRESS_LABEL_MISPLACED,
                     name,
-                    name + " has holdfast.address under deploy.labels, where workers can't see it.",
+                    name + " has holdfast.address under deploy.labels", "Workers can't see it there.",
                     List.of("Move it to labels, beside image. With docker service create, use --container-label.")));
         }
         List<String> ingressPortRemedies = service.ports().stream()
@@ -258,7 +257,7 @@ public final class AddressFindings {
         Finding hidesClients = new Finding(
                 FindingCode.ADDRESS_HIDES_CLIENT,
                 name,
-                name + " has its own address, but an ingress port hides its clients' addresses.",
+                name + " has its own address, but an ingress port hides its clients' addresses",
                 ingressPortRemedies);
         return Stream.concat(labelFindings, Stream.of(hidesClients));
     }

@@ -1,5 +1,6 @@
 package dev.holdfast.swarm.core.finding;
 
+import java.util.List;
 import java.util.Optional;
 
 /**
@@ -12,6 +13,9 @@ public final class Advice {
 
     /** Describes the impact on clients, or returns empty if the finding does not affect clients directly. */
     public static Optional<String> impact(Finding finding) {
+        if (!finding.isError() || finding.subject().equals(Finding.SWARM)) {
+            return Optional.empty();
+        }
         String clients = "Clients of " + finding.subject();
         if (finding.code().isOutage()) {
             return Optional.of(clients + " get no answer.");
@@ -58,13 +62,14 @@ public final class Advice {
             case DOCKER_DOWN -> "Start Docker on that host.";
             case SWARM_NODE_UNHEALTHY -> "Repair that host's Swarm node, or make it join again.";
             case NODE_DOWN -> "Start that host and its Docker, and check that it reaches the managers on port 2377.";
+            case NODE_NOT_REMOVED -> "Demote and remove that node on a manager.";
             case NETWORK_BROKEN ->
                 "If that host is up, allow ports 7946 (TCP and UDP) and 4789 (UDP) between the hosts. If they are open, restart Docker on that host.";
             case SERVICES_DEGRADED ->
-                "Remove what keeps its tasks from starting; docker service ps --no-trunc SERVICE names it.";
+                "Find out what keeps its tasks from running.";
             case SERVICE_UNREACHED, PORTS_UNREACHABLE ->
                 "Check that the service listens on its port, and that no firewall blocks it.";
-            case SERVICES_UNKNOWN, DATA_PINNED -> "Nothing: this ends by itself.";
+            case DATA_PINNED -> "Nothing: this ends by itself.";
             case WAITS_FOR_HOST -> "Switch on the host that has the data.";
             case DATA_NOT_PINNED -> "Run sudo holdfast pin --all on a manager.";
             case PIN_NOT_IN_STACK_FILE -> "Add the lines that sudo holdfast pin prints on a manager, and deploy.";
@@ -79,7 +84,6 @@ public final class Advice {
                 "Correct the label holdfast.address, and deploy again.";
             case ADDRESS_HIDES_CLIENT -> "Publish its ports with mode: host.";
             case REPAIR_REFUSED, HEALING_BLOCKED -> "Remove that obstacle. Holdfast then goes on by itself.";
-            case NODE_DRAINED -> "Nothing: Holdfast makes the node active again by itself.";
             case RESTART_PENDING -> "Not urgent: restart Docker on that host once all managers are back.";
             case ADDRESS_UNUSABLE -> "Remove the address, and allow it again on that host.";
             case SCRIPT_NOT_RUN -> "Remove the force from that hook: Holdfast repairs the Swarm itself.";
@@ -88,5 +92,10 @@ public final class Advice {
                 "This is a bug in Holdfast. Please report it, with the output of journalctl -u holdfast.";
             default -> "Correct this on the host that reports it.";
         };
+    }
+
+    /** Returns the commands that take a dead host out of the Swarm. The caller has validated the name. */
+    public static List<String> removeNode(String node) {
+        return List.of("docker node demote " + node, "docker node rm --force " + node);
     }
 }

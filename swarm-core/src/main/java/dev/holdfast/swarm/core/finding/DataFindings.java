@@ -91,8 +91,8 @@ public final class DataFindings {
                 .map(node -> new Finding(
                         FindingCode.NODE_DRAINED,
                         node.name(),
-                        "Holdfast has drained node " + node.name()
-                                + " until its old tasks have ended, so that no volume gets two writers.",
+                        "Holdfast has drained " + node.name()
+                                , "That lasts until its old tasks have ended, so that no volume gets two writers.",
                         List.of()))
                 .toList();
     }
@@ -119,7 +119,7 @@ public final class DataFindings {
         return Optional.of(new Finding(
                 FindingCode.PIN_NOT_IN_STACK_FILE,
                 Finding.SWARM,
-                "Add these pins to your stack files, or the next deploy removes them: " + names(unsaved.stream()) + ".",
+                "Some pins are not in your stack files yet", "The next deploy removes them from: " + names(unsaved.stream()) + ".",
                 "sudo holdfast pin   # prints the lines"));
     }
 
@@ -142,7 +142,7 @@ public final class DataFindings {
         Finding last = findings.get(MAX_DETAILED_FINDINGS - 1);
         String text =
                 "What is said of " + last.subject() + " also holds for " + Excerpt.join(", ", omittedSubjects) + ".";
-        Finding summary = new Finding(last.code(), Finding.SWARM, text, List.of());
+        Finding summary = new Finding(last.code(), Finding.SWARM, omittedSubjects.size() + " more are affected", text, List.of());
         return Stream.concat(findings.stream().limit(MAX_DETAILED_FINDINGS), Stream.of(summary));
     }
 
@@ -153,7 +153,7 @@ public final class DataFindings {
         if (!unpinnable.isEmpty()) {
             text += " A heal could not protect " + unpinnable + ", so Holdfast may not heal a lost quorum by itself.";
         }
-        return new Finding(FindingCode.DATA_NOT_PINNED, Finding.SWARM, text, "sudo holdfast pin --all");
+        return new Finding(FindingCode.DATA_NOT_PINNED, Finding.SWARM, "Some services are not tied to their data", text, "sudo holdfast pin --all");
     }
 
     private static String names(Stream<SwarmService> services) {

@@ -25,32 +25,29 @@ final class DockerFindings {
     /**
      * Returns the findings for the latest poll of Docker.
      *
-     * @param forcePlan the current decision on whether to force a new cluster, which is quoted if there is no leader
      * @param host the name of this host
      */
-    static List<Finding> of(World world, Plan forcePlan, String host) {
+    static List<Finding> of(World world, String host) {
         return world.docker()
                 .lastPoll()
-                .map(poll -> checkState(poll, world, forcePlan, host))
+                .map(poll -> checkState(poll, world, host))
                 .orElse(List.of());
     }
 
     private static List<Finding> checkState(
-            Timed<DockerState.PollResult> poll, World world, Plan forcePlan, String host) {
+            Timed<DockerState.PollResult> poll, World world, String host) {
         SwarmSnapshot snapshot = poll.value().snapshot();
         boolean changedRecently = poll.unchangedSince().isYoungerThan(STARTUP_GRACE_PERIOD, poll.receivedAt());
         return switch (snapshot.state()) {
             case HAS_LEADER -> checkFaultTolerance(Quorum.ofReachable(world.managers()));
-            case NO_LEADER ->
-                noLeader("the Swarm has no leader, so nothing can be started or moved"
-                        + (world.responsibilities().isMaster() ? "; healing: " + forcePlan.explanation() : ""));
+            case NO_LEADER -> noLeader("The Swarm has no leader", "Nothing can be started or moved.");
             case ELECTING -> leaderUnknown(host);
             case STARTING -> changedRecently ? List.of() : leaderUnknown(host);
             case LOCKED ->
                 List.of(new Finding(
                         FindingCode.SWARM_NODE_UNHEALTHY,
                         host,
-                        "the Swarm on " + host + " is locked, so it runs no tasks",
+                        "The Swarm is locked on " + host, "That host runs no tasks.",
                         "docker swarm unlock"));
             case BROKEN -> brokenNode(world, host);
             case DOCKER_DOWN -> dockerDown(world, snapshot, host);
@@ -66,18 +63,18 @@ final class DockerFindings {
         return List.of(new Finding(
                 FindingCode.SWARM_NODE_UNHEALTHY,
                 host,
-                "the Swarm node on " + host + " reports an error",
+                "The Swarm node on " + host + " reports an error",
                 "docker info; journalctl -u docker"));
     }
 
     private static List<Finding> leaderUnknown(String host) {
         return noLeader(
-                "Docker on " + host + " can't tell whether the Swarm has a leader; during an election that is normal");
+                "Docker on " + host + " can't tell whether the Swarm has a leader", "During an election that is normal.");
     }
 
-    private static List<Finding> noLeader(String text) {
+    private static List<Finding> noLeader(String title, String detail) {
         return List.of(new Finding(
-                FindingCode.SWARM_NO_LEADER, Finding.SWARM, text, Advice.remedy(FindingCode.SWARM_NO_LEADER)));
+                FindingCode.SWARM_NO_LEADER, Finding.SWARM, title, detail, Advice.remedy(FindingCode.SWARM_NO_LEADER)));
     }
 
     private static List<Finding> dockerDown(World world, SwarmSnapshot snapshot, String host) {
@@ -85,26 +82,19 @@ final class DockerFindings {
             return List.of(new Finding(
                     FindingCode.DOCKER_DOWN,
                     host,
-                    "the agent on " + host + " may not use Docker's socket, so it neither watches nor heals the Swarm",
+                    "The agent on " + host + " may not use Docker's socket", "It neither watches nor heals the Swarm.",
                     "Run the agent as root, or add its user to the group docker."));
         }
         if (!world.persistentState().everInSwarm()) {
             // A host that has never been in a Swarm may not use Docker at all.
             return List.of();
         }
-        if (Recovery.isInProgress(world)) {
-            return List.of(new Finding(
-                    FindingCode.SWARM_NO_LEADER,
-                    Finding.SWARM,
-                    "Holdfast restarts Docker on " + host + " to finish its repair of the Swarm",
-                    List.of()));
-        }
         boolean master = world.responsibilities().isMaster();
         return List.of(new Finding(
                 FindingCode.DOCKER_DOWN,
                 host,
                 "Docker does not answer on " + host
-                        + (master ? ", which is MASTER. Without track.swarm the address stays here" : ""),
+                        , master ? "That host is MASTER. Without track.swarm, the address stays there." : "It runs no tasks.",
                 "sudo systemctl start docker"
                         + (master ? "   # to move the address now: sudo holdfast handover" : "")));
     }
@@ -117,10 +107,9 @@ final class DockerFindings {
         return List.of(new Finding(
                 FindingCode.NO_MANAGER_MAY_FAIL,
                 Finding.SWARM,
-                "no manager of the Swarm may fail now: " + quorum.requiredVotes() + " of " + quorum.members()
-                        + " are needed, and no more are reachable",
+                "No manager of the Swarm may fail now", quorum.requiredVotes() + " of " + quorum.members()
+                        + " are needed, and no more are reachable.",
                 List.of(
-                        "docker node ls   # bring back a manager that is unreachable",
-                        "docker node promote NODE   # makes a worker a manager; aim for three or five")));
+                        "docker node ls   # bring back an unreachable manager, or add one; aim for three or five")));
     }
 }

@@ -3,56 +3,70 @@ package dev.holdfast.swarm.core.finding;
 import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
+import dev.holdfast.swarm.core.finding.FindingCode.Severity;
 
 /**
  * A current problem and its remedy. The status, the web page, {@code holdfast doctor}, the log, the alerts and
- * the metrics all present findings.
+ * the metrics all present findings. They show its texts whole: no code may parse or cut them.
  *
  * @param code the kind of problem
- * @param subject the name of the affected address, instance, host, service or file, or {@link #SWARM} or
- *     {@link #THIS_HOST}
- * @param text a description for users, which no code may parse
+ * @param severity that of the code, or {@link Severity#NOTE} if the problem is expected. No effect is more severe
+ * @param subject the name of the affected address, instance, host, service or file, or {@link #SWARM}
+ * @param title a short statement without a final period, which is understood alone and on any host
+ * @param detail whole sentences that follow the title
  * @param remedy the steps to take, one per line; empty if the problem resolves itself
  * @param host the host that reported the problem; empty if the problem only shows when hosts are compared
- * @param remote whether the text was received from another host
+ * @param remote whether the texts were received from another host
  * @param effects the findings that this problem causes; see {@link RootCauses}
  */
-public record Finding(
-        FindingCode code,
-        String subject,
-        String text,
-        List<String> remedy,
-        Optional<String> host,
-        boolean remote,
-        List<Finding> effects) {
+public record Finding(FindingCode code, Severity severity, String subject, String title, Optional<String> detail,
+        List<String> remedy, Optional<String> host, boolean remote, List<Finding> effects) {
     /** The subject of a finding about the whole Swarm. */
     public static final String SWARM = "swarm";
 
-    /** The subject of a finding about the local host. {@link #asLocal} replaces it with the host's name. */
-    public static final String THIS_HOST = "";
-
-    public Finding(FindingCode code, String subject, String text, List<String> remedy) {
-        this(code, subject, text, remedy, Optional.empty(), false, List.of());
+    public Finding(FindingCode code, String subject, String title, List<String> remedy) {
+        this(code, code.severity(), subject, title, Optional.empty(), remedy, Optional.empty(), false, List.of());
     }
 
-    public Finding(FindingCode code, String subject, String text, String remedy) {
-        this(code, subject, text, remedy.lines().toList());
+    public Finding(FindingCode code, String subject, String title, String detail, List<String> remedy) {
+        this(code, code.severity(), subject, title, Optional.of(detail), remedy, Optional.empty(), false, List.of());
     }
 
-    /** Returns an identifier that is the same on all hosts and stays stable while the text changes. */
+    public Finding(FindingCode code, String subject, String title, String remedy) {
+        this(code, subject, title, remedy.lines().toList());
+    }
+
+    public Finding(FindingCode code, String subject, String title, String detail, String remedy) {
+        this(code, subject, title, detail, remedy.lines().toList());
+    }
+
+    /** Returns an identifier that is the same on all hosts and stays stable while the texts change. */
     public String key() {
         String key = code.label() + "/" + subject;
         return code.scope() == FindingCode.Scope.HOST && host.isPresent() ? key + "@" + host.get() : key;
     }
 
-    /** Returns the severity of the code. None of the {@link #effects} is more severe. */
-    public FindingCode.Severity severity() {
-        return code.severity();
+    /** Returns the title and the detail as sentences. */
+    public String text() {
+        return title + "." + detail.map(sentences -> " " + sentences).orElse("");
+    }
+
+    public boolean isError() {
+        return severity == Severity.ERROR;
     }
 
     /** Returns whether this is an error or a warning, rather than a note. */
     public boolean isProblem() {
-        return severity() != FindingCode.Severity.NOTE;
+        return severity != Severity.NOTE;
+    }
+
+    /** Returns whether one of the effects tells the operator more than this cause does. The others are folded away. */
+    public boolean leavesVisible(Finding effect) {
+        return switch (effect.code) {
+            case HOST_UNREACHABLE, DOCKER_DOWN, WAITS_FOR_HOST, REPAIR_REFUSED, HEALING_BLOCKED, ADDRESS_LABEL_MISPLACED, ADVERTS_REFUSED, ADVERTS_REWRITTEN -> true;
+            case SERVICES_DEGRADED -> flatten().noneMatch(other -> other.code == FindingCode.WAITS_FOR_HOST && other.subject.equals(effect.subject));
+            default -> effect.code == code;
+        };
     }
 
     /** Returns this finding followed by all its effects, each without nested effects. */
@@ -62,8 +76,7 @@ public record Finding(
 
     /** Returns a copy that is attributed to the local host, which has the given name. */
     public Finding asLocal(String hostName) {
-        String resolvedSubject = subject.equals(THIS_HOST) ? hostName : subject;
-        return new Finding(code, resolvedSubject, text, remedy, Optional.of(hostName), false, effects);
+        return new Finding(code, severity, subject, title, detail, remedy, Optional.of(hostName), false, effects);
     }
 
     /**
@@ -71,19 +84,24 @@ public record Finding(
      * operators paste remedies into a shell and the other host may be compromised.
      */
     public Finding asRemote(String hostName) {
-        List<String> safeRemedy = List.of(Advice.remedy(code, hostName));
-        return new Finding(code, subject, text, safeRemedy, Optional.of(hostName), true, List.of());
+        List<String> safeRemedy = remedy.isEmpty() ? List.of() : List.of(Advice.remedy(code, hostName));
+        return new Finding(code, severity, subject, title, detail, safeRemedy, Optional.of(hostName), true, List.of());
     }
 
-    public Finding withSubjectAndText(String newSubject, String newText) {
-        return new Finding(code, newSubject, newText, remedy, host, remote, effects);
+    /** Returns a copy that is shown, but raises no alarm. */
+    public Finding asNote() {
+        return new Finding(code, Severity.NOTE, subject, title, detail, remedy, host, remote, effects);
     }
 
-    Finding withRemedy(List<String> newRemedy) {
-        return new Finding(code, subject, text, newRemedy, host, remote, effects);
+    public Finding reworded(String newSubject, String newTitle, Optional<String> newDetail) {
+        return new Finding(code, severity, newSubject, newTitle, newDetail, remedy, host, remote, effects);
+    }
+
+    public Finding withRemedy(List<String> newRemedy) {
+        return new Finding(code, severity, subject, title, detail, newRemedy, host, remote, effects);
     }
 
     Finding withEffects(List<Finding> newEffects) {
-        return new Finding(code, subject, text, remedy, host, remote, List.copyOf(newEffects));
+        return new Finding(code, severity, subject, title, detail, remedy, host, remote, List.copyOf(newEffects));
     }
 }

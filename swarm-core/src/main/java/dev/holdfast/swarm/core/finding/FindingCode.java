@@ -29,6 +29,10 @@ public enum FindingCode {
     HOST_UNREACHABLE("host-silent", Severity.ERROR, Scope.CLUSTER),
     /** The Swarm or the configuration names a host whose agent has never answered. */
     HOST_NOT_JOINED(Severity.WARNING),
+    /** Some services can run only on a host that is in maintenance. */
+    HOST_IN_MAINTENANCE(Severity.NOTE),
+    /** You have forgotten a host, but the Swarm still lists its node. */
+    NODE_NOT_REMOVED(Severity.WARNING),
     /** Two hosts have the same priority. */
     DUPLICATE_PRIORITY(Severity.WARNING),
     /** The weights of the checks are too small to move an address. */
@@ -67,6 +71,8 @@ public enum FindingCode {
     HTTP_CLOSED(Severity.WARNING),
     /** The Swarm has no leader. */
     SWARM_NO_LEADER(Severity.ERROR),
+    /** A host forces a new cluster, or restarts Docker afterwards. */
+    REPAIR_RUNNING(Severity.NOTE),
     /** Two managers lead the same Swarm. */
     TWO_LEADERS(Severity.ERROR),
     /** The managers have a quorum, but a manager across a network partition may force a new cluster. */
@@ -89,15 +95,15 @@ public enum FindingCode {
     /** A service lacks tasks. */
     SERVICES_DEGRADED("services-not-whole", Severity.ERROR, Scope.CLUSTER),
     /** A new leader still lacks heartbeats from some nodes, so it does not know whether their tasks run. */
-    SERVICES_UNKNOWN(Severity.WARNING),
+    SERVICES_UNKNOWN(Severity.NOTE),
     /** Any reboot, crash or update can start some services without their data. */
     DATA_NOT_PINNED(Severity.WARNING),
     /** You have pinned a service, and its stack file still lacks the constraint. */
     PIN_NOT_IN_STACK_FILE(Severity.NOTE),
     /** Holdfast keeps a service on the host with its data, until a repair is over. */
-    DATA_PINNED(Severity.WARNING),
+    DATA_PINNED(Severity.NOTE),
     /** Holdfast keeps new tasks from a node, until its old ones have ended. */
-    NODE_DRAINED(Severity.WARNING),
+    NODE_DRAINED(Severity.NOTE),
     /** A service does not run, because the host with its data is away. */
     WAITS_FOR_HOST(Severity.ERROR),
     /** A service was moved away from its data. */
@@ -187,7 +193,7 @@ public enum FindingCode {
         ERROR,
         /** Something may not work. */
         WARNING,
-        /** A reminder. It is shown, but sends no message and fails no check. */
+        /** A reminder, or something expected. It is shown, but sends no message and fails no check. */
         NOTE;
 
         /** Returns the lower-case name that appears in text and JSON output. */
@@ -230,6 +236,11 @@ public enum FindingCode {
     /** Returns whether clients of the subject get no answer for as long as such a finding lasts. */
     public boolean isOutage() {
         return this == NO_MASTER || this == ADDRESS_NOT_SERVED || this == WAITS_FOR_HOST;
+    }
+
+    /** Returns whether the subject is a service that does not work, or only in part. */
+    public boolean isServiceFault() {
+        return this == SERVICES_DEGRADED || this == SERVICE_UNREACHED || this == WAITS_FOR_HOST;
     }
 
     public Scope scope() {

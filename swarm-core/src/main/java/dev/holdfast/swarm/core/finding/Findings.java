@@ -1,5 +1,10 @@
 package dev.holdfast.swarm.core.finding;
 
+import dev.holdfast.swarm.core.plan.Action;
+import java.util.stream.Collectors;
+import dev.holdfast.swarm.core.services.Recovery;
+import java.util.Set;
+import dev.holdfast.swarm.core.cluster.SwarmService;
 import dev.holdfast.swarm.core.cluster.OwnNode;
 import dev.holdfast.swarm.core.gate.Round;
 import dev.holdfast.swarm.core.plan.Plan;
@@ -21,6 +26,10 @@ public final class Findings {
     /** How long a rule must refuse a repair before that is reported. Most refusals end with an election or restart. */
     private static final Duration REFUSAL_GRACE_PERIOD = Duration.ofMinutes(1);
 
+    /** Every force and its recovery cause these for a while. They are reported if the recovery ends or stalls. */
+    private static final Set<FindingCode> SIDE_EFFECTS_OF_REPAIR = Set.of(FindingCode.DOCKER_DOWN, FindingCode.SWARM_NO_LEADER,
+            FindingCode.SWARM_NODE_UNHEALTHY, FindingCode.NETWORK_BROKEN, FindingCode.SERVICE_UNREACHED, FindingCode.SERVICES_DEGRADED);
+
     private Findings() {}
 
     /** Returns the findings of the round. {@code host} is the name of the local host. */
@@ -28,11 +37,11 @@ public final class Findings {
         World world = round.world();
         List<Finding> findings = new ArrayList<>();
         List<Function<World, List<Finding>>> checks = List.of(
-                _ -> DockerFindings.of(world, round.plan(Rules.FORCE), host),
+                _ -> DockerFindings.of(world, host),
                 AddressFindings::of,
-                ServiceFindings::of,
+                _ -> ServiceFindings.of(world, host),
                 DataFindings::of,
-                ForceFindings::of,
+                _ -> ForceFindings.of(world, host),
                 _ -> ForceFindings.restartPending(world, host),
                 PartitionFindings::of);
         for (var check : checks) {
@@ -41,18 +50,31 @@ public final class Findings {
             } catch (RuntimeException e) {
                 findings.add(new Finding(
                         FindingCode.CHECK_FAILED,
-                        Finding.THIS_HOST,
-                        "Some problems may be missing here: "
-                                + Plan.internalError(e).explanation(),
+                        host, "Holdfast can't check for some problems on " + host, "The reason: " + Plan.internalError(e).explanation() + ".",
                         List.of()));
             }
         }
-        round.plans().forEach((rule, plan) -> checkRefusal(rule, plan, world).ifPresent(findings::add));
+        round.plans().forEach((rule, plan) -> checkRefusal(rule, plan, world, host).ifPresent(findings::add));
+        Set<String> inessential = world.workload().stream()
+                .flatMap(workload -> workload.services().stream())
+                .filter(service -> !service.isEssential())
+                .map(SwarmService::name)
+                .collect(Collectors.toSet());
+        findings.replaceAll(finding -> finding.code().isServiceFault() && inessential.contains(finding.subject()) ? finding.asNote() : finding);
+        if (isRepairing(world)) {
+            findings.removeIf(finding -> SIDE_EFFECTS_OF_REPAIR.contains(finding.code()));
+            findings.add(new Finding(FindingCode.REPAIR_RUNNING, Finding.SWARM, host + " is repairing the Swarm",
+                    "That restarts Docker and the services there.", List.of()));
+        }
         return findings;
     }
 
+    private static boolean isRepairing(World world) {
+        return Recovery.isInProgress(world) || world.history().running().filter(entry -> entry.action() == Action.FORCE).isPresent();
+    }
+
     /** Reports a rule that keeps refusing its repair. */
-    private static Optional<Finding> checkRefusal(Rules rule, Plan plan, World world) {
+    private static Optional<Finding> checkRefusal(Rules rule, Plan plan, World world, String host) {
         // A refused force is already explained in the finding about the missing leader.
         if (rule == Rules.FORCE || !(plan instanceof Plan.Refuse)) {
             return Optional.empty();
@@ -64,7 +86,7 @@ public final class Findings {
         return Optional.of(new Finding(
                 FindingCode.REPAIR_REFUSED,
                 rule.label(),
-                "Holdfast leaves a repair to you (" + rule.label() + "): " + plan.explanation(),
+                "Holdfast leaves a repair on " + host + " to you", "The reason: " + plan.explanation() + ".",
                 remedy(plan.reason(), world)));
     }
 

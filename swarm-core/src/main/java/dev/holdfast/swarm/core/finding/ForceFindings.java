@@ -29,21 +29,21 @@ public final class ForceFindings {
 
     private ForceFindings() {}
 
-    public static List<Finding> of(World world) {
+    public static List<Finding> of(World world, String host) {
         List<Finding> findings = new ArrayList<>();
-        Diagnosis.find(world).map(ForceFindings::brokenNodeFinding).ifPresent(findings::add);
-        findings.addAll(checkBlockers(world));
-        checkDiskSpace(world).ifPresent(findings::add);
+        Diagnosis.find(world).map(diagnosis -> brokenNodeFinding(diagnosis, host)).ifPresent(findings::add);
+        findings.addAll(checkBlockers(world, host));
+        checkDiskSpace(world, host).ifPresent(findings::add);
         checkManualForce(world).ifPresent(findings::add);
         return findings;
     }
 
-    private static Finding brokenNodeFinding(Diagnosis diagnosis) {
+    private static Finding brokenNodeFinding(Diagnosis diagnosis, String host) {
         return new Finding(
-                FindingCode.SWARM_NODE_UNHEALTHY, Finding.THIS_HOST, toSentence(diagnosis.text()), diagnosis.steps());
+                FindingCode.SWARM_NODE_UNHEALTHY, host, "The Swarm node on " + host + " needs a repair", "The reason: " + diagnosis.text() + ".", diagnosis.steps());
     }
 
-    private static List<Finding> checkBlockers(World world) {
+    private static List<Finding> checkBlockers(World world, String host) {
         List<Finding> findings = new ArrayList<>();
         // A single manager has no quorum to lose, but its other repairs still need a writable journal.
         boolean mayHaveToHeal = (world.hasLeader() || world.docker().is(SwarmState.NO_LEADER))
@@ -55,7 +55,7 @@ public final class ForceFindings {
                 findings.add(new Finding(
                         FindingCode.HEALING_BLOCKED,
                         blocker.reasonLabel(),
-                        "This host could not heal the Swarm: " + blocker.explanation() + ".",
+                        host + " could not heal the Swarm if it had to", "The reason: " + blocker.explanation() + ".",
                         List.of(remedy(blocker.reason()))));
             }
         }
@@ -63,13 +63,13 @@ public final class ForceFindings {
     }
 
     /** Warns if the disk is full, so that the journal is using up the space that it has reserved. */
-    private static Optional<Finding> checkDiskSpace(World world) {
+    private static Optional<Finding> checkDiskSpace(World world, String host) {
         return world.result(new Query.CheckStorage())
                 .filter(disk -> disk.state() == StorageStatus.State.ON_RESERVE)
                 .map(disk -> new Finding(
                         FindingCode.HEALING_BLOCKED,
                         Reason.STATE_NOT_SAVED.label(),
-                        disk.detail() + ". Healing ends when the journal's reserve is used up.",
+                        "The disk of " + host + " is full", disk.detail() + ". Healing ends when the journal's reserve is used up.",
                         List.of("Free some space there.")));
     }
 
@@ -81,9 +81,9 @@ public final class ForceFindings {
                 .map(force -> new Finding(
                         FindingCode.FORCED_BY_OTHERS,
                         force.host(),
-                        toSentence(force.describe()),
+                        "A new cluster was forced on " + force.host() + ", but not by Holdfast", "Seen: " + force.describe() + ".",
                         List.of(
-                                "Check the services: docker service ls",
+                                "docker service ls   # check the services",
                                 "If a script did it, remove that script. By hand, use: holdfast heal now")));
     }
 
@@ -106,8 +106,7 @@ public final class ForceFindings {
         return List.of(new Finding(
                 FindingCode.RESTART_PENDING,
                 host,
-                "Restart Docker on " + host
-                        + " once the other managers are back: it was forced, and until then a disk error makes it force again.",
+                "Docker on " + host + " needs a restart once the other managers are back", "That is not urgent. Until then, a disk error could make it repeat its force.",
                 List.of(
                         "sudo holdfast handover   # if this host holds the address",
                         "sudo systemctl restart docker   # stops this host's tasks once more",
@@ -131,7 +130,4 @@ public final class ForceFindings {
         };
     }
 
-    private static String toSentence(String text) {
-        return Character.toUpperCase(text.charAt(0)) + text.substring(1) + ".";
-    }
 }

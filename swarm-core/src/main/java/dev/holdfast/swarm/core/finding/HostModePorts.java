@@ -25,7 +25,7 @@ import java.util.stream.Collectors;
 final class HostModePorts {
     private HostModePorts() {}
 
-    static Optional<Finding> check(World world, SwarmSnapshot snapshot) {
+    static Optional<Finding> check(World world, SwarmSnapshot snapshot, String host) {
         Optional<Workload> workload = world.successfulResult(new Query.ListServices());
         if (workload.isEmpty() || !holdsAllAddresses(world)) {
             return Optional.empty();
@@ -36,13 +36,10 @@ final class HostModePorts {
         }
         return Optional.of(new Finding(
                 FindingCode.PORT_NOT_AT_VIP,
-                Finding.THIS_HOST,
-                Excerpt.join("; ", remotePorts) + " (host mode), but "
-                        + snapshot.self().map(SwarmNode::name).orElse("this host")
-                        + " holds the virtual address: its clients get no answer there",
-                List.of(
-                        "sudo holdfast address allow ADDRESS   # an address for that service; or make it global, or tie it to its nodes",
-                        "docker service update --container-label-add holdfast.address=ADDRESS SERVICE")));
+                host,
+                "Some ports don't answer at the virtual address",
+                host + " holds it, but " + Excerpt.join("; ", remotePorts) + " (host mode).",
+                "Make that service global, tie it to its host, or give it an address of its own with the label holdfast.address."));
     }
 
     /** Returns whether this host is the only MASTER. Otherwise, a port may be meant for another host's address. */

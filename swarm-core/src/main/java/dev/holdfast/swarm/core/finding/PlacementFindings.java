@@ -61,9 +61,8 @@ final class PlacementFindings {
         return new Finding(
                 FindingCode.DATA_PINNED,
                 spec.name(),
-                "Holdfast has pinned service " + spec.name() + " to "
-                        + spec.labels().get(SwarmService.PIN_LABEL)
-                        + ", which has its data, until the repair is over. That costs its docker service rollback. A docker stack deploy removes the pin too early.",
+                "Holdfast has pinned " + spec.name() + " to " + spec.labels().get(SwarmService.PIN_LABEL),
+                "That keeps it with its data until the repair is over, and costs its docker service rollback. A docker stack deploy removes the pin too early.",
                 List.of("docker service update --force " + spec.name()
                         + "   # only if it stays Pending although its host is back"));
     }
@@ -88,14 +87,14 @@ final class PlacementFindings {
 
     private static Finding waitingFinding(SwarmService spec, String dataHost, TaskMap taskMap) {
         List<String> remedy = new ArrayList<>(stepsToMakeAvailable(dataHost, taskMap));
-        remedy.add("or start it elsewhere without its data:");
+        remedy.add("# or start it elsewhere without its data:");
         remedy.add(updateCommand(spec, hostConstraints(spec), abandonOption(List.of(dataHost))));
-        String text = "Service " + spec.name() + " waits for " + dataHost + ", which has its data.";
+        String text = "That host has its data.";
         if (spec.isPinned()) {
             text +=
                     " Holdfast has pinned it there, which costs its docker service rollback. A docker stack deploy removes the pin.";
         }
-        return new Finding(FindingCode.WAITS_FOR_HOST, spec.name(), text, remedy);
+        return new Finding(FindingCode.WAITS_FOR_HOST, spec.name(), spec.name() + " waits for " + dataHost, text, remedy);
     }
 
     /** Reports a service that is back with its original data, but has written to another host's volume meanwhile. */
@@ -105,10 +104,9 @@ final class PlacementFindings {
         return new Finding(
                 FindingCode.DATA_LEFT_BEHIND,
                 spec.name(),
-                "Service " + spec.name() + " is back with its data on " + dataHost
-                        + ". What it wrote meanwhile is in a volume on " + String.join(", ", dataHosts.former()) + ".",
+                spec.name() + " is back with its data on " + dataHost, "What it wrote meanwhile is in a volume on " + String.join(", ", dataHosts.former()) + ".",
                 List.of(
-                        "copy what you need from there, then:",
+                        "# copy what you need from there, then:",
                         updateCommand(spec, /* constraintsToRemove= */ List.of(), options)));
     }
 
@@ -123,19 +121,19 @@ final class PlacementFindings {
 
         if (dataHosts.current().size() == 1) {
             String dataHost = dataHosts.former().getFirst();
-            remedy.add("to go back to the data on " + dataHost + ", without what was written since:");
+            remedy.add("# to go back to the data on " + dataHost + ", without what was written since:");
             remedy.addAll(stepsToMakeAvailable(dataHost, taskMap));
             remedy.add(updateCommand(spec, hostConstraints(spec), constraintOption(dataHost, taskMap)));
             stayOption = optionToStayOn(dataHosts.current().getFirst(), spec, taskMap);
         }
-        remedy.add("to go on without the data on " + formerHosts + ":");
+        remedy.add("# to go on without the data on " + formerHosts + ":");
         remedy.add(updateCommand(
                 spec, /* constraintsToRemove= */ List.of(), stayOption + abandonOption(dataHosts.former())));
         return new Finding(
                 FindingCode.DATA_LEFT_BEHIND,
                 spec.name(),
-                (spec.replicas() > 1 ? "A replica of service " : "Service ") + spec.name() + " was moved to "
-                        + String.join(" or ", dataHosts.current()) + " without its data. The old volume is on "
+                (spec.replicas() > 1 ? "A replica of " : "") + spec.name() + " was moved to "
+                        + String.join(" or ", dataHosts.current()) + " without its data", "The old volume is on "
                         + formerHosts + ".",
                 remedy);
     }
@@ -144,7 +142,7 @@ final class PlacementFindings {
     private static List<String> stepsToMakeAvailable(String host, TaskMap taskMap) {
         Optional<TaskMap.Node> node = findLiveNode(host, taskMap);
         if (node.isEmpty()) {
-            return List.of("bring " + host + " back");
+            return List.of("# bring " + host + " back");
         }
         return node.get().active() ? List.of() : List.of("docker node update --availability active " + host);
     }

@@ -118,7 +118,7 @@ public final class RootCauses {
             new Link(Set.of(WAITS_FOR_HOST), Match.SAME_SUBJECT, SERVICES_DEGRADED),
             new Link(Set.of(NODE_DOWN), Match.SAME_SUBJECT, NODE_DRAINED),
             new Link(Set.of(NODE_DOWN), Match.IF_ALONE, WAITS_FOR_HOST, DATA_PINNED),
-            new Link(Set.of(HOST_UNREACHABLE), Match.ALWAYS, WAITS_FOR_HOST, DATA_PINNED),
+            new Link(Set.of(HOST_UNREACHABLE), Match.ALWAYS, WAITS_FOR_HOST, DATA_PINNED, NODE_DRAINED),
             new Link(Set.of(NODE_DOWN), Match.ALWAYS, LOST_NODE_SYMPTOMS),
             new Link(HOST_FAILURES, Match.ALWAYS, NO_MANAGER_MAY_FAIL, SERVICES_UNKNOWN),
             // A manual --force-new-cluster is listed under the damage that it has done.
@@ -190,7 +190,7 @@ public final class RootCauses {
                     effects.stream().map(effect -> effect.withRemedy(List.of())).toList());
         }
         Optional<Finding> lostHost = Stream.concat(Stream.of(cause), effects.stream())
-                .filter(finding -> finding.code() == HOST_UNREACHABLE)
+                .filter(finding -> finding.code() == HOST_UNREACHABLE && finding.isError())
                 .findFirst();
         if (lostHost.isEmpty()) {
             return cause.withEffects(effects);
@@ -228,7 +228,7 @@ public final class RootCauses {
      * each of its own findings separately.
      */
     private static boolean isSameFailure(Finding first, Finding second) {
-        if (first.code() != second.code() || first.code().scope() == FindingCode.Scope.DOCTOR) {
+        if (first.code() != second.code() || first.severity() != second.severity() || first.code().scope() == FindingCode.Scope.DOCTOR) {
             return false;
         }
         return first.subject().equals(second.subject()) || first.code() == HOST_UNREACHABLE;

@@ -145,8 +145,8 @@ public record Diagnosis(Reason reason, Optional<String> detail, List<String> ste
         }
         if (facts.agentWithNewerState().isPresent()) {
             steps.add(
-                    "holdfast heal status   # on " + facts.agentWithNewerState().get()
-                            + ": that manager runs, and its copy may be newer. Heal there, then run holdfast heal status here again");
+                    "holdfast status   # on " + facts.agentWithNewerState().get()
+                            + ": that manager runs, and its copy may be newer. Heal there, then run holdfast status here again");
             return steps;
         }
         steps.addAll(forceWithNewCertificateSteps(facts, swarmFolder));

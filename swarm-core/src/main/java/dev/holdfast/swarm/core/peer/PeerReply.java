@@ -178,7 +178,7 @@ public sealed interface PeerReply {
             Optional<Reason> delay,
             Optional<String> delegate)
             implements PeerReply {
-        /** The predicted decision. The labels match the plans in {@code holdfast heal status}. */
+        /** The predicted decision. The labels match the plans in {@code holdfast status}. */
         public enum Verdict implements LabelledEnum {
             /** The peer would force a new cluster. */
             FORCE,

@@ -151,7 +151,7 @@ public record TaskCheck(Map<String, SwarmNode> unreadyNodes, Set<SwarmTask> stop
                 .count();
         long scheduled = tasks.stream().filter(SwarmTask::isWanted).count();
         long betweenRuns = tasks.stream()
-                .filter(task -> isBetweenRuns(task, slotOf.apply(task)))
+                .filter(task -> isBetweenRuns(task, slotOf.apply(task), service))
                 .count();
         // A job's replica count is a negative marker, so it has no desired tasks.
         long desired = global ? countDesiredGlobalTasks(tasks, scheduled) : Math.max(0, service.replicas());
@@ -311,15 +311,17 @@ public record TaskCheck(Map<String, SwarmNode> unreadyNodes, Set<SwarmTask> stop
     }
 
     /**
-     * Returns whether the task waits out its restart delay after a successful predecessor, as in a periodic service.
+     * Returns whether the task waits out its restart delay after a successful run, as in a periodic service. Each restart
+     * of Docker replaces the waiting task without running it, until Swarm's short history has no run left.
      */
-    private boolean isBetweenRuns(SwarmTask next, List<SwarmTask> slot) {
+    private boolean isBetweenRuns(SwarmTask next, List<SwarmTask> slot, SwarmService service) {
         return next.state() == TaskState.WAITING
                 && slot.stream()
-                        .filter(task -> !task.isWanted())
+                        .filter(task -> task.state() == TaskState.COMPLETE || stoppedByHealing.contains(task)
+                                || (task.hasFailedSince(Instant.EPOCH) && !task.hasLostContainer()))
                         .max(Comparator.comparing(SwarmTask::timestamp))
-                        .filter(this::hasCompleted)
-                        .isPresent();
+                        .map(this::hasCompleted)
+                        .orElse(service.ports().isEmpty());
     }
 
     /** Returns the age of the task's error as a text to append. The text is empty for a fresh error. */

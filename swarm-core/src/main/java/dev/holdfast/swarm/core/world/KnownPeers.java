@@ -37,6 +37,9 @@ public record KnownPeers(
     /** A peer counts as present if it has reported within this time. Agents report every second. */
     public static final Duration PRESENCE_TIMEOUT = Duration.ofSeconds(5);
 
+    /** After a boot, the network and the other hosts may need this long. Until then, their silence proves nothing. */
+    public static final Duration FIRST_CONTACT_TIMEOUT = Duration.ofMinutes(2);
+
     private static final Duration MAX_TRANSIT_TIME = Duration.ofSeconds(1);
 
     /** A host can take several minutes to shut down, mainly because Docker is slow to stop. */
@@ -146,6 +149,11 @@ public record KnownPeers(
     /** Returns the peer that runs at the manager's address. */
     public Optional<Peer> findByManager(Manager manager) {
         return manager.endpoint().flatMap(this::agentAt).flatMap(this::findByName);
+    }
+
+    /** Returns whether every other member has reported since this agent started. */
+    public boolean hasHeardAll() {
+        return channelDisabled || (memberCount > 0 && all.size() + 1 >= memberCount);
     }
 
     public boolean isMember(String agent) {

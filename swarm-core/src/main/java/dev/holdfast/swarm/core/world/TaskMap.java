@@ -45,7 +45,7 @@ import java.util.stream.Collectors;
 public record TaskMap(
         Optional<String> nodeId, Map<String, Node> nodes, List<Service> services, Map<String, DataNodes> dataNodes) {
 
-    static final TaskMap EMPTY = new TaskMap(Optional.empty(), Map.of(), List.of(), Map.of());
+    public static final TaskMap EMPTY = new TaskMap(Optional.empty(), Map.of(), List.of(), Map.of());
 
     /** If a leader has not started a lost node's service in this time, a new leader won't either. */
     private static final Duration RESCHEDULE_TIMEOUT = Duration.ofMinutes(10);
@@ -155,6 +155,10 @@ public record TaskMap(
     /** Returns the constraint that selects a {@linkplain Node#host host}, which may be known only by its node id. */
     public String constraintFor(String host) {
         return nodes.containsKey(host) ? "node.id==" + host : SwarmService.constraintFor(host);
+    }
+
+    public Optional<Service> findService(String name) {
+        return services.stream().filter(service -> service.spec().name().equals(name)).findFirst();
     }
 
     public DataNodes dataNodesOf(Service service) {

@@ -307,7 +307,7 @@ class DiagnosisTest {
     @Test
     void doesNotRecommendForceIfAnotherManagerMayHaveNewerState() {
         assertThat(commands(broken(EXPIRED_CERTIFICATE), manager().withNewerStateAt("b")))
-                .containsExactly("ls /data/swarm/raft", "holdfast heal status");
+                .containsExactly("ls /data/swarm/raft", "holdfast status");
     }
 
     @Test
