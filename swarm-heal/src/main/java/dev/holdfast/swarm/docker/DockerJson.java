@@ -86,7 +86,6 @@ final class DockerJson {
                             "Labels",
                             "Image",
                             "ImageID",
-                            "Created",
                             "Ports",
                             "NetworkSettings")),
             entry(SwarmSpec.class, Set.of()),

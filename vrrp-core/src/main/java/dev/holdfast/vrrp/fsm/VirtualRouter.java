@@ -34,6 +34,9 @@ import org.jspecify.annotations.Nullable;
  * #ANNOUNCEMENT_TIMEOUT_NANOS} ns. During this time it neither advertises nor announces.
  */
 public final class VirtualRouter {
+    /** The time over which the take-overs of routers in doubt are spread. It fits into the margin of a hand-over. */
+    private static final long DOUBT_SPREAD_NANOS = 200_000_000;
+
     /**
      * The time from the successor's announcement to the release. Meanwhile this host still serves neighbours that
      * missed the announcement or had just asked, and the successor can repeat it.
@@ -351,7 +354,7 @@ public final class VirtualRouter {
 
     /**
      * Sets whether this host doubts that it could serve, for example before its first health check. It then does not preempt. If a MASTER that it
-     * heard goes away, it waits as long as the lowest priority would, so that other BACKUPs come first.
+     * heard goes away, it waits longer than the lowest priority would, so that other BACKUPs come first.
      */
     public void setInDoubt(boolean inDoubt) {
         this.inDoubt = inDoubt;
@@ -742,9 +745,14 @@ public final class VirtualRouter {
         return TimerMath.skewNanos(settings.version(), effectivePriority(), activeIntervalNanos);
     }
 
-    /** What {@link #setInDoubt} adds to Skew_Time. */
+    /** What {@link #setInDoubt} adds to Skew_Time. Routers in doubt keep their order, or all would take over at once. */
     private long doubtNanos() {
-        return inDoubt ? TimerMath.skewNanos(settings.version(), 1, activeIntervalNanos) - skewNanos() : 0;
+        if (!inDoubt) {
+            return 0;
+        }
+        long lowestSkew = TimerMath.skewNanos(settings.version(), 1, activeIntervalNanos);
+        long spread = Math.min(activeIntervalNanos, DOUBT_SPREAD_NANOS);
+        return lowestSkew - skewNanos() + TimerMath.skewNanos(VrrpVersion.V3, settings.priority(), spread);
     }
 
     /** The only place that changes the state. It emits the actions for leaving and entering. */

@@ -65,7 +65,21 @@ class VirtualRouterTest {
             advert(router, T0 + SECOND, 100, SECOND);
             advert(router, T0 + 2 * SECOND, lastAdvert, SECOND);
         }
-        assertThat(doubting.deadlineNanos() - healthy.deadlineNanos()).isCloseTo(79 * SECOND / 256, within(1L));
+        assertThat(doubting.deadlineNanos() - healthy.deadlineNanos()).isCloseTo(79 * SECOND / 256 + 106 * (SECOND / 5) / 256, within(1L));
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {0, 110})
+    void lastResortsTakeOverInTheOrderOfTheirConfiguredPriorities(int lastAdvert) {
+        VirtualRouter first = started(v3(100));
+        VirtualRouter second = started(v3(90));
+        for (VirtualRouter router : List.of(first, second)) {
+            router.setInDoubt(true);
+            router.priorityChanged(T0, 1);
+            advert(router, T0 + SECOND, 110, SECOND);
+            advert(router, T0 + 2 * SECOND, lastAdvert, SECOND);
+        }
+        assertThat(second.deadlineNanos() - first.deadlineNanos()).isEqualTo(7_812_500);
     }
 
     @Test
