@@ -36,20 +36,20 @@ tests:
     interval: 15s
     input_series:
       - series: up{job="holdfast", instance="a:9651"}
-        values: 1x4 0x8 1x8
+        values: 1x4 0x24 1x8
     alert_rule_test:
       - alertname: HoldfastAgentDown
-        eval_time: 1m30s
+        eval_time: 5m30s
         exp_alerts: []
       - alertname: HoldfastAgentDown
-        eval_time: 2m30s
+        eval_time: 6m30s
         exp_alerts:
           - exp_labels: {severity: critical, job: holdfast, instance: "a:9651"}
             exp_annotations:
               summary: "The agent at a:9651 can't be asked"
               description: "The host is down or cut off, or its agent has ended: systemctl status holdfast, journalctl -u holdfast."
       - alertname: HoldfastAgentDown
-        eval_time: 4m
+        eval_time: 8m
         exp_alerts: []
 
   - name: an agent that hangs

@@ -24,7 +24,7 @@ groups:
       # What agents cannot see by themselves, or not without a token, and what is no finding.
       - alert: HoldfastAgentDown
         expr: up{job="holdfast"} == 0
-        for: 1m
+        for: 5m # outlasts a reboot; the other agents report a dead host sooner, as HoldfastError
         labels:
           severity: critical
         annotations:

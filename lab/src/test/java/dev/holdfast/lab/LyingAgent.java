@@ -44,7 +44,7 @@ final class LyingAgent {
 
     private static final String NOTES = """
             {"clock": 9223372036854775807, "entries": [{"host": "%s", "runId": "1", "logicalTime": 9223372036854775807, "writtenAt": "2026-01-02T03:04:05Z",
-              "clockStep": 0, "event": {"phase": "one-off", "kind": "acted", "key": "%s", "text": "%s", "age": 0, "clientWait": 0}}]}
+              "clockStep": 0, "event": {"phase": "one-off", "kind": "acted", "key": "%s", "description": {"subject": "%s", "title": "%s", "detail": "%s", "remedy": "%s"}, "age": 0, "clientWait": 0}}]}
             """.replace("%s", EVIL);
 
     private static final String OWN_ADDRESS = "liar.address";

@@ -88,7 +88,7 @@ record DoctorCommand(Output output) implements Subcommand {
         Finding stopped = new Finding(
                 FindingCode.AGENT_NOT_RUNNING,
                 file.toString(),
-                "the agent is not running, so this host can't hold an address",
+                "The agent is not running", "This host can't hold an address.",
                 ControlClient.START_COMMAND);
         return new Doctor.Result(
                 result.checks() + 1,

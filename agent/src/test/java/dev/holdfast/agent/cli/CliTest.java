@@ -267,8 +267,6 @@ class CliTest {
                 "status",
                 "status --json",
                 "status --all",
-                "heal status",
-                "heal status --json",
                 "set policy observe",
                 "set alerts.url off",
                 "get",

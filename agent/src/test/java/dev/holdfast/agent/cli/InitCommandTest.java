@@ -150,7 +150,7 @@ class InitCommandTest {
         assertThat(file).doesNotExist();
         assertThat(check.run(new CommandLine(check.spec()).parseArgs(keepalived.toString())))
                 .isEqualTo(ExitCode.CONFIGURATION);
-        assertThat(HostFindings.ofWarnings(ConfigLoader.loadForCheck(keepalived).warningsOnThisHost(), ""))
+        assertThat(HostFindings.ofWarnings(ConfigLoader.loadForCheck(keepalived).warningsOnThisHost(), "", "a"))
                 .anyMatch(problem -> problem.code() == FindingCode.SCRIPT_ADDRESSES_KEEPALIVED);
     }
 

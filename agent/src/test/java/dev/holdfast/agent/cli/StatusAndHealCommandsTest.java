@@ -67,8 +67,7 @@ class StatusAndHealCommandsTest {
               {"name": "VI_1", "state": "MASTER", "since": "2020-01-01T00:00:00Z", "reason": "r", "priority": 100,
                "effectivePriority": 90, "vrid": 51, "addresses": ["10.0.0.70/24"], "heldAddresses": ["10.0.0.70/24"]}]}""";
     private static final String HEAL_STATUS = """
-            {"swarm": %s, "managers": %s, "journal": [
-              {"at": "2020-01-01T00:00:00Z", "event": "decision", "decision": "wait", "reason": "hold", "detail": "d"}]}
+            {"node": "a", "swarm": %s, "managers": %s}
             """.formatted(SWARM, MANAGERS);
     /** This host "a" and its peer "b" are both MASTER, and a third host is unreachable. */
     private static final String CLUSTER_STATUS = """
@@ -94,7 +93,8 @@ class StatusAndHealCommandsTest {
     private final StringWriter err = new StringWriter();
     private final List<String> receivedCommands = new ArrayList<>();
     private String preview = PREVIEW_WOULD_FORCE;
-    private String outcome = OUTCOME_HEALED;
+    private String hostStatus = HOST_STATUS;
+private String outcome = OUTCOME_HEALED;
     private RunDir runDir;
     private ControlServer server;
 
@@ -106,8 +106,8 @@ class StatusAndHealCommandsTest {
                 Map.of(
                         "heal-preview", _ -> respond("heal-preview", preview),
                         "heal-now", _ -> respond("heal-now", outcome),
-                        "heal", _ -> respond("heal", HEAL_STATUS),
-                        "status", _ -> respond("status", HOST_STATUS),
+                        
+                        "status", _ -> respond("status", hostStatus),
                         "status-all", _ -> respond("status-all", CLUSTER_STATUS)));
     }
 
@@ -123,7 +123,7 @@ class StatusAndHealCommandsTest {
         try {
             JsonNode tree = json.readTree(text);
             return switch (command) {
-                case "status", "heal" -> Reports.withHostDefaults(tree);
+                case "status" -> Reports.withHostDefaults(tree);
                 case "status-all" -> Reports.cluster(tree, Instant.now());
                 default -> Reports.withSwarmDefaults(tree);
             };
@@ -210,8 +210,9 @@ class StatusAndHealCommandsTest {
     }
 
     @Test
-    void healStatusPrintsReadableSummary() {
-        assertThat(run(Terminal.NON_INTERACTIVE, "heal", "status")).isEqualTo(ExitCode.DONE);
+    void statusOfOneHostExplainsItsHealing() {
+hostStatus = HEAL_STATUS;
+        assertThat(run(Terminal.NON_INTERACTIVE, "status", "localhost")).isEqualTo(ExitCode.DONE);
         assertThat(out.toString())
                 .contains(
                         "Swarm: NO_LEADER for ",
@@ -219,11 +220,10 @@ class StatusAndHealCommandsTest {
                         "Policy: observe\n",
                         "Now: would force [quorum-lost]: new cluster\n",
                         "Next: nothing, because the policy is observe",
-                        "Problem on this host [engine-stuck]: it is stuck. To fix it, in this order:\n  systemctl restart docker\n",
+                        "Problem on this host [engine-stuck]: it is stuck\n",
                         "Forces: 1 in a row; the last one ",
                         "Refused since the start: witness-silent 2\n",
-                        "Maintenance tasks:\n  rejoin: wait, two minutes [grace]\n    until: 2020-01-01T00:02:00Z\n",
-                        "  2020-01-01T00:00:00Z wait [hold]: d\n");
+                        "Repairs:\n  rejoin: wait, two minutes [grace]\n    until: 2020-01-01T00:02:00Z\n");
     }
 
     @Test
@@ -250,7 +250,7 @@ class StatusAndHealCommandsTest {
         List<ClusterReport.Agent> agents =
                 Reports.cluster(cluster, Instant.EPOCH).agents();
         assertThat(ClusterStatusText.format(
-                        new ClusterReport(agents, List.of(), List.of(), true, Instant.EPOCH), CLOCK))
+                        new ClusterReport(agents, List.of(), List.of(), true, Instant.EPOCH), /* verbose= */ false, CLOCK))
                 .isEqualTo("""
                 ADDRESS    HOST  SINCE                           NEXT
                 10.0.0.9   a     9 min ago (12:50:00)            b
@@ -272,12 +272,12 @@ class StatusAndHealCommandsTest {
     void statusPrintsProblemOfSeveralHostsOnceWithRemedy() throws IOException {
         String problem = """
                 "problems": [{"code": "swarm-no-leader", "severity": "error", "subject": "swarm",
-                              "text": "the Swarm has no leader", "remedy": "holdfast doctor"}]""";
+                              "title": "the Swarm has no leader", "remedy": "holdfast doctor"}]""";
         JsonNode cluster = json.readTree("""
                 {"agents": [{"address": "this host", "status": {"node": "a", %1$s}}, {"address": "b", "status": {"node": "b", %1$s}}]}
                 """.formatted(problem));
 
-        assertThat(ClusterStatusText.format(Reports.cluster(cluster, CLOCK.instant()), CLOCK))
+        assertThat(ClusterStatusText.format(Reports.cluster(cluster, CLOCK.instant()), /* verbose= */ false, CLOCK))
                 .endsWith("""
 
                         error: the Swarm has no leader [swarm-no-leader]

@@ -250,18 +250,6 @@ public final class Journal {
         return Map.copyOf(counts);
     }
 
-    /**
-     * Returns the last {@code count} lines, oldest first.
-     *
-     * @throws IOException if a file exists but cannot be read
-     */
-    public synchronized List<String> tail(int count) throws IOException {
-        flushNotes();
-        // Rotation copies entries, so a line can be in both files.
-        List<String> lines = JournalCodec.validLines(readText()).distinct().toList();
-        return List.copyOf(lines.subList(Math.max(0, lines.size() - count), lines.size()));
-    }
-
     /** Reads both files. Invalid UTF-8 is tolerated, because a truncated line may end within a character. */
     private String readText() throws IOException {
         StringBuilder text = new StringBuilder();

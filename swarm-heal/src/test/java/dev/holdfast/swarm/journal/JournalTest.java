@@ -1,5 +1,6 @@
 package dev.holdfast.swarm.journal;
 
+import java.nio.charset.StandardCharsets;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIOException;
 
@@ -103,7 +104,7 @@ class JournalTest {
             journal.note("policy", "line " + i);
             journal.flushNotes();
         });
-        assertThat(openJournal().tail(1000)).hasSize(150);
+        assertThat(JournalCodec.validLines(Files.readString(directory.resolve(Journal.FILE)))).hasSize(150);
     }
 
     @Test
@@ -242,11 +243,12 @@ class JournalTest {
     @Test
     void flushesPendingNotesInOneWriteBeforeOperation() throws IOException {
         AtomicInteger writes = new AtomicInteger();
-        Journal journal = new Journal(new InMemoryStateFolder(writes::incrementAndGet), clock, _ -> {});
-        IntStream.range(0, 5).forEach(i -> journal.note("policy", "line " + i));
+        StateFolder folder = new InMemoryStateFolder(writes::incrementAndGet);
+Journal journal = new Journal(folder, clock, _ -> {});
+IntStream.range(0, 5).forEach(i -> journal.note("policy", "line " + i));
         journal.begin(1, DEMOTION);
         assertThat(writes).as("one write for the notes, one for the operation").hasValue(2);
-        assertThat(journal.tail(10)).hasSize(6);
+        assertThat(JournalCodec.validLines(new String(folder.read(Journal.FILE).orElseThrow(), StandardCharsets.UTF_8))).hasSize(6);
     }
 
     @Test

@@ -1,5 +1,6 @@
 package dev.holdfast.swarm.loop;
 
+import java.nio.charset.StandardCharsets;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -81,7 +82,7 @@ class HealRequestsAndEpochsTest {
         // The request itself forces despite those precautions.
         assertThat(healNow().entry().orElseThrow().result()).isEqualTo(Result.SUCCESS);
         assertThat(fixture.forceRequests).hasSize(1);
-        assertThat(fixture.reconciler.journal().tail(20).toString()).contains("ordered", "overruled: not-master");
+        assertThat(journalLines().toString()).contains("ordered", "overruled: not-master");
     }
 
     @Test
@@ -90,7 +91,7 @@ class HealRequestsAndEpochsTest {
         // Each round of probes checks m2 and then the witness, so m2 is unreachable from the second round on.
         fixture.onWitnessProbe = fixture.reachableEndpoints::clear;
         assertThat(healNow().plan().reason()).isEqualTo(Reason.QUORUM_STILL_POSSIBLE);
-        assertThat(fixture.reconciler.journal().tail(5).toString()).contains("not carried out");
+        assertThat(journalLines().toString()).contains("not carried out");
         // The refused request must not take effect later, although m2 is now down.
         assertThat(fixture.master(false).runSeconds(100).forceRequests).isEmpty();
     }
@@ -137,7 +138,7 @@ class HealRequestsAndEpochsTest {
         // An operator forces with Docker's CLI, which the journal calls a foreign force.
         fixture.dockerReplies = () -> SwarmFixtures.soleManager();
         fixture.runSeconds(10).restart().runSeconds(10);
-        assertThat(fixture.reconciler.journal().tail(50))
+        assertThat(journalLines())
                 .filteredOn(line -> line.contains("foreign-force"))
                 .hasSize(1);
     }
@@ -160,4 +161,9 @@ class HealRequestsAndEpochsTest {
         assertThatThrownBy(() -> fixture.reconciler.healRequests().heal()).isInstanceOf(CancellationException.class);
         assertThat(fixture.runSeconds(10).forceRequests).isEmpty();
     }
+
+private List<String> journalLines() throws IOException {
+fixture.reconciler.journal().flushNotes();
+return new String(fixture.folder.read(Journal.FILE).orElseThrow(), StandardCharsets.UTF_8).lines().toList();
+}
 }

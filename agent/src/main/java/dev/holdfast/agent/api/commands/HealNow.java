@@ -82,7 +82,7 @@ public final class HealNow {
                 return new Outcome(
                         Result.CANCELLED,
                         /* networkWorks= */ false,
-                        outcome.plan().labelledExplanation());
+                        outcome.plan().explanation());
             }
             ActionHistory.Entry entry = outcome.entry().get();
             boolean networkWorks = entry.result() == Result.SUCCESS && requests.awaitNetwork();

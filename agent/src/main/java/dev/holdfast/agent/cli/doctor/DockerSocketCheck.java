@@ -35,19 +35,19 @@ record DockerSocketCheck(HoldfastConfig config, CheckResults results, Consumer<S
             results.addCheck(List.of(new Finding(
                     FindingCode.DOCKER_SOCKET_MISSING,
                     socket.toString(),
-                    "the Swarm is watched, and " + socket + " is not there",
+                    socket + " is not there", "Holdfast needs it to watch the Swarm.",
                     "systemctl start docker")));
         } else if (!Files.isReadable(socket) || !Files.isWritable(socket)) {
             results.addCheck(List.of(new Finding(
                     FindingCode.DOCKER_SOCKET_REFUSED,
                     socket.toString(),
-                    "this user may not use " + socket,
+                    "This user may not use " + socket,
                     "sudo holdfast doctor   # or: usermod -aG docker USER, which gives that user root access")));
         } else if (!acceptsConnections(socket)) {
             results.addCheck(List.of(new Finding(
                     FindingCode.DOCKER_SOCKET_REFUSED,
                     socket.toString(),
-                    "the Swarm is watched, and Docker does not run: nobody listens at " + socket,
+                    "Docker does not run", "Nobody listens at " + socket + ".",
                     "systemctl start docker   # if it stops again: journalctl -u docker, and holdfast status")));
         } else {
             results.addCheck(List.of());

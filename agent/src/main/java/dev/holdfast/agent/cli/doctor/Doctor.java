@@ -83,7 +83,7 @@ public final class Doctor {
         Finding missing = new Finding(
                 FindingCode.CONFIGURATION_MISSING,
                 file.toString(),
-                "there is no " + file + ", and no other file was given with -c",
+                "There is no " + file, "No other file was given with -c.",
                 remedy);
         return new Result(/* checks= */ 1, List.of(missing), List.of(), List.of(), List.of());
     }
@@ -219,7 +219,7 @@ public final class Doctor {
             results.addCheck(List.of(new Finding(
                     FindingCode.PASSWORD_READABLE,
                     file.toString(),
-                    "everybody may read " + file + ", which holds a password",
+                    "Everybody may read " + file + ", which holds a password",
                     "chmod o= " + file)));
         } else {
             results.addCheck(List.of());

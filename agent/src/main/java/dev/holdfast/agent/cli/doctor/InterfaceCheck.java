@@ -40,7 +40,7 @@ final class InterfaceCheck {
             return List.of(new Finding(
                     FindingCode.INTERFACE_MISSING,
                     name,
-                    spec.name() + ": this host has no interface " + name + "; it has " + available,
+                    "This host has no interface " + name, "It has " + available + ".",
                     "ip link show   # then set the key interface of " + spec.name()));
         }
         InterfaceInfo nic = found.get();
@@ -48,14 +48,14 @@ final class InterfaceCheck {
             return List.of(new Finding(
                     FindingCode.INTERFACE_DOWN,
                     name,
-                    spec.name() + ": the interface " + name + " is down",
+                    "The interface " + name + " is down",
                     "ip link set " + name + " up"));
         }
         if (!nic.carrier()) {
             return List.of(new Finding(
                     FindingCode.NO_CARRIER,
                     name,
-                    spec.name() + ": the interface " + name + " has no link; check the cable and the switch",
+                    "The interface " + name + " has no link", "Check the cable and the switch.",
                     "ip link show " + name));
         }
         List<Finding> findings = new ArrayList<>();
@@ -86,7 +86,7 @@ final class InterfaceCheck {
             return Optional.of(new Finding(
                     FindingCode.NO_ADDRESS_IN_PREFIX,
                     spec.name(),
-                    spec.name() + ": " + nic.name() + " has no address of its own in the network of " + vip,
+                    nic.name() + " has no address of its own in the network of " + vip,
                     "ip address add ADDRESS/" + vip.prefixLength() + " dev " + nic.name()));
         }
         if (sameSubnet.stream().anyMatch(address -> address.prefixLength() == vip.prefixLength())) {
@@ -96,8 +96,8 @@ final class InterfaceCheck {
         return Optional.of(new Finding(
                 FindingCode.PREFIX_MISMATCH,
                 spec.name(),
-                spec.name() + ": the virtual address is " + vip + ", and " + nic.name() + " has " + ownAddress
-                        + ", with a different prefix length",
+                "The prefix lengths on " + nic.name() + " differ", "The virtual address is " + vip + ", and " + nic.name() + " has " + ownAddress
+                        + ".",
                 fix.editCommand("write " + vip.address() + "/" + ownAddress.prefixLength())));
     }
 
@@ -157,8 +157,8 @@ final class InterfaceCheck {
         return new Finding(
                 FindingCode.VIP_IS_SOURCE,
                 vip.address().toString(),
-                "this host's own connections start from the virtual address " + vip.address()
-                        + " and break when it moves, because " + ownAddress + " was added to " + device + " after it",
+                "This host's own connections start from the virtual address " + vip.address()
+                        , "They break when it moves. " + ownAddress + " was added to " + device + " after it.",
                 "sysctl -w net/ipv4/conf/" + device + "/promote_secondaries=1 && ip address del " + vip.address() + "/"
                         + vip.prefixLength() + " dev " + device
                         + "   # the agent puts it back at once. As a /32 it is never the source");
@@ -171,9 +171,9 @@ final class InterfaceCheck {
         return new Finding(
                 FindingCode.VIP_LIFETIME_ADVERTISED,
                 vip.address().toString(),
-                spec.name() + ": " + vip + " is the only address of its prefix here, and has a lifetime of "
+                "Clients may inherit the short lifetime of " + vip, "It is the only address of its prefix here, and has a lifetime of "
                         + spec.vipLifetime().toSeconds()
-                        + " s. If dnsmasq sends router advertisements for it, clients get that lifetime and keep losing their addresses",
+                        + " s. If dnsmasq sends router advertisements for it, clients get that lifetime and keep losing their addresses.",
                 remedy);
     }
 
@@ -189,7 +189,7 @@ final class InterfaceCheck {
                 .map(master -> new Finding(
                         FindingCode.INTERFACE_IS_PORT,
                         name,
-                        spec.name() + ": " + name + " is a port of " + master + ", which receives all its packets",
+                        name + " is a port of " + master + ", which receives all its packets",
                         fix.editCommand("write " + master + " as interface of " + spec.name())))
                 .toList();
     }
@@ -199,12 +199,12 @@ final class InterfaceCheck {
      * address.
      */
     static List<Finding> checkWireless(InstanceSpec spec, ConfigFix fix) {
-        String messagePrefix = spec.name() + ": " + spec.interfaceName() + " is Wi-Fi, ";
+        
         if (spec.virtualMac().isPresent()) {
             return List.of(new Finding(
                     FindingCode.WIFI_SETTINGS,
                     spec.interfaceName(),
-                    messagePrefix + "where a virtual MAC does not work",
+                    spec.interfaceName() + " is Wi-Fi, where a virtual MAC does not work",
                     fix.editCommand("remove the virtual MAC of " + spec.name())));
         }
         if (spec.transport() instanceof Transport.Multicast
@@ -212,8 +212,7 @@ final class InterfaceCheck {
             return List.of(new Finding(
                     FindingCode.WIFI_SETTINGS,
                     spec.interfaceName(),
-                    messagePrefix
-                            + "which often loses multicast, so this host may take over without need; use unicast, or wait for more adverts",
+                    spec.interfaceName() + " is Wi-Fi, which often loses multicast", "This host may take over without need. Use unicast, or wait for more adverts.",
                     fix.setKeyCommand(spec.name(), "down-timer-adverts", WIFI_DOWN_TIMER_ADVERTS)));
         }
         return List.of();

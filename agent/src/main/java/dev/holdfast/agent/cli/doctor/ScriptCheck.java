@@ -86,7 +86,7 @@ final class ScriptCheck {
         String path = program.path().toString();
         if (!program.exists()) {
             return List.of(
-                    new Finding(FindingCode.SCRIPT_MISSING, path, "this host has no file " + path, "ls -l " + path));
+                    new Finding(FindingCode.SCRIPT_MISSING, path, "This host has no file " + path, "ls -l " + path));
         }
         if (!program.executable()) {
             return List.of(new Finding(
@@ -96,7 +96,7 @@ final class ScriptCheck {
                 .map(unsafe -> new Finding(
                         FindingCode.SCRIPT_WRITABLE_BY_OTHERS,
                         path,
-                        unsafe.describeConsequence(program.writePolicy()),
+                        "Other users may change " + path, "Seen: " + unsafe.describeConsequence(program.writePolicy()) + ".",
                         unsafe.remedy()))
                 .toList();
     }

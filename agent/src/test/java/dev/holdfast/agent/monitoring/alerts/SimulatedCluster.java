@@ -175,7 +175,7 @@ final class SimulatedCluster {
         for (Fault fault : faults) {
             if (fault instanceof Problem(FindingCode code, String subject, List<String> hosts)
                     && hosts.contains(host)) {
-                findings.add(new Finding(code, subject, code.label(), "").asLocal(host));
+                findings.add(new Finding(code, subject, code.label(), "Repair it.").asLocal(host));
             }
         }
         return findings;

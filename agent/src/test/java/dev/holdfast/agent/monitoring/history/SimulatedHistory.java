@@ -61,7 +61,7 @@ public final class SimulatedHistory {
 
     /** Records that this host has forced a new Swarm cluster. */
     public void recordForce() {
-        write(new LocalEvent(LocalEvent.Phase.ONE_OFF, Event.Kind.FORCED, "force/1", self + " forces", Duration.ZERO));
+        write(new LocalEvent(LocalEvent.Phase.ONE_OFF, Event.Kind.FORCED, "force/1", Description.of(self, self + " forces"), Duration.ZERO));
     }
 
     /** Records that this host has taken over the virtual address after an outage of 3.6 s. */
@@ -70,14 +70,14 @@ public final class SimulatedHistory {
                 LocalEvent.Phase.ONE_OFF,
                 Event.Kind.ADDRESS_MOVED,
                 "address",
-                Optional.of(self + " takes over"),
+                Optional.of(Description.of("10.0.0.70", self + " takes over")),
                 Duration.ZERO,
                 Duration.ofMillis(3_600),
                 Optional.empty()));
     }
 
     public void recordNotice(String text) {
-        write(LocalEvent.notice(text, text));
+        write(LocalEvent.notice(text, Description.of(self, text)));
     }
 
     public void recordDelivery(String receiver, DeliveryReceipt receipt) {

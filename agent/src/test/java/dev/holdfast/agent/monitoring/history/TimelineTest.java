@@ -166,7 +166,7 @@ class TimelineTest {
     }
 
     private void append(String host, LocalEvent.Phase phase, String key, String text) {
-        LocalEvent event = new LocalEvent(phase, Event.Kind.ERROR, key, Optional.ofNullable(text), Duration.ZERO);
+        LocalEvent event = new LocalEvent(phase, Event.Kind.ERROR, key, Optional.ofNullable(text).map(title -> Description.of(key, title)), Duration.ZERO);
         log.add(entry(host, log.size() * ENTRY_SPACING_MILLIS, event));
     }
 

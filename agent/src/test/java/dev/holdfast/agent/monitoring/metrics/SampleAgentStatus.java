@@ -1,5 +1,6 @@
 package dev.holdfast.agent.monitoring.metrics;
 
+import java.util.Set;
 import dev.holdfast.agent.Fixtures;
 import dev.holdfast.agent.cluster.heal.HealerStatus;
 import dev.holdfast.agent.cluster.peers.PeersStatus;
@@ -94,7 +95,7 @@ final class SampleAgentStatus {
                 peers(),
                 AlertStatus.OFF,
                 /* settings= */ List.of(),
-                new PlannedWork(/* includesThisHost= */ false, /* members= */ List.of()),
+                new PlannedWork(/* inMaintenance= */ false, /* members= */ List.of(), /* absent= */ Set.of()),
                 new AgentStatus.ProcessCounters(
                         /* reloads= */ 1,
                         /* reloadsRefused= */ 2,

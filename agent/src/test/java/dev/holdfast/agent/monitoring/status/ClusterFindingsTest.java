@@ -272,7 +272,7 @@ class ClusterFindingsTest {
         }
 
         assertThat(JsonCodec.write(Reports.cluster(cluster, NOW)).length()).isLessThan(MEBIBYTE);
-        assertThat(ClusterStatusText.format(Reports.cluster(cluster, NOW), Clock.systemUTC())
+        assertThat(ClusterStatusText.format(Reports.cluster(cluster, NOW), /* verbose= */ false, Clock.systemUTC())
                         .length())
                 .isLessThan(2 * MEBIBYTE);
     }
@@ -312,7 +312,7 @@ class ClusterFindingsTest {
         ClusterReport cluster = twoHosts("{\"enabled\": true, \"leader\": \"a\"}", """
                 {"status": {"node": "b", "swarm": {"enabled": true, "master": true, "state": "NO_LEADER"},
                  "problems": [{"code": "swarm-no-leader", "severity": "error", "subject": "swarm", "text": "the Swarm has no leader"}]}}""");
-        assertThat(ClusterStatusText.format(cluster, Clock.systemUTC()))
+        assertThat(ClusterStatusText.format(cluster, /* verbose= */ false, Clock.systemUTC()))
                 .contains("b has no contact with the Swarm's leader, which a sees", "Swarm, as b sees it: NO_LEADER")
                 .doesNotContain("the Swarm has no leader");
     }
@@ -323,7 +323,7 @@ class ClusterFindingsTest {
                 twoHosts("{\"enabled\": true, \"leader\": \"a\", \"observedAt\": \"" + STALE + "\"}", """
                 {"status": {"node": "b", "swarm": {"enabled": true, "state": "NO_LEADER"},
                  "problems": [{"code": "swarm-no-leader", "severity": "error", "subject": "swarm", "text": "the Swarm has no leader"}]}}""");
-        assertThat(ClusterStatusText.format(cluster, Clock.fixed(NOW, ZoneOffset.UTC)))
+        assertThat(ClusterStatusText.format(cluster, /* verbose= */ false, Clock.fixed(NOW, ZoneOffset.UTC)))
                 .contains("the Swarm has no leader")
                 .doesNotContain("no contact");
     }
@@ -337,7 +337,7 @@ class ClusterFindingsTest {
         ClusterReport cluster = twoHosts(
                 view.formatted(true, "reachable"),
                 "{\"status\": {\"node\": \"b\", \"swarm\": " + view.formatted(false, "unreachable") + "}}");
-        assertThat(ClusterStatusText.format(cluster, Clock.systemUTC()))
+        assertThat(ClusterStatusText.format(cluster, /* verbose= */ false, Clock.systemUTC()))
                 .contains("no manager may fail")
                 .doesNotContain("managers that may fail");
     }
@@ -359,7 +359,7 @@ class ClusterFindingsTest {
         String staleView = viewOfLeader("a", /* vrrpMaster= */ true, STALE);
         String freshView = viewOfLeader("b", /* vrrpMaster= */ false, NOW);
         ClusterReport cluster = twoHosts(staleView, "{\"status\": {\"node\": \"b\", \"swarm\": " + freshView + "}}");
-        assertThat(ClusterStatusText.format(cluster, Clock.fixed(NOW, ZoneOffset.UTC)))
+        assertThat(ClusterStatusText.format(cluster, /* verbose= */ false, Clock.fixed(NOW, ZoneOffset.UTC)))
                 .contains("Swarm: leader b")
                 .doesNotContain("two-leaders");
     }
@@ -368,7 +368,7 @@ class ClusterFindingsTest {
     void showsTheLeaderEvenIfTheMasterIsAWorker() throws Exception {
         ClusterReport cluster = twoHosts("{\"enabled\": true, \"master\": true, \"state\": \"WORKER\"}", """
                 {"status": {"node": "b", "swarm": {"enabled": true, "state": "HAS_LEADER", "leader": "b"}}}""");
-        assertThat(ClusterStatusText.format(cluster, Clock.systemUTC())).contains("Swarm: leader b");
+        assertThat(ClusterStatusText.format(cluster, /* verbose= */ false, Clock.systemUTC())).contains("Swarm: leader b");
     }
 
     @Test
@@ -376,7 +376,7 @@ class ClusterFindingsTest {
         ClusterReport cluster = twoHosts("{\"enabled\": true, \"state\": \"DOCKER_DOWN\"}", """
                 {"status": {"node": "b", "swarm": {"enabled": true, "master": true, "leader": "a", "managers": [{"reachability": "reachable"},
                  {"reachability": "reachable"}, {"hostname": "a", "reachability": "reachable"}]}}}""");
-        assertThat(ClusterStatusText.format(cluster, Clock.systemUTC()))
+        assertThat(ClusterStatusText.format(cluster, /* verbose= */ false, Clock.systemUTC()))
                 .contains("may be out of date", "no answer from a,")
                 .doesNotContain("managers that may fail");
     }
@@ -387,7 +387,7 @@ class ClusterFindingsTest {
                 {"enabled": true, "leader": "b", "managers": [{"reachability": "reachable"}, {"reachability": "reachable"},
                  {"endpoint": "10.0.0.2:2377", "hostname": "b", "reachability": "reachable"}]}""", """
                 {"address": "10.0.0.2", "node": "b", "error": "no answer"}""");
-        assertThat(ClusterStatusText.format(cluster, Clock.systemUTC()))
+        assertThat(ClusterStatusText.format(cluster, /* verbose= */ false, Clock.systemUTC()))
                 .contains("may be out of date", "no answer from b,")
                 .doesNotContain("managers that may fail");
     }
@@ -414,7 +414,7 @@ class ClusterFindingsTest {
     void doesNotNameBackupWithoutPeerChannelAsSuccessor() throws Exception {
         ObjectNode cluster = cluster(backup("c", 80));
         cluster.withObject("/agents/0/status/peers").put("enabled", false);
-        assertThat(ClusterStatusText.format(Reports.cluster(cluster, NOW), Clock.systemUTC()))
+        assertThat(ClusterStatusText.format(Reports.cluster(cluster, NOW), /* verbose= */ false, Clock.systemUTC()))
                 .contains("none known");
         assertThat(Reports.cluster(cluster, NOW).addresses().getFirst().next()).isEmpty();
     }
@@ -432,7 +432,7 @@ class ClusterFindingsTest {
                 NOW);
 
         assertThat(cluster.problems()).extracting(Finding::key).containsExactly("two-leaders/swarm");
-        assertThat(ClusterStatusText.format(cluster, Clock.systemUTC()))
+        assertThat(ClusterStatusText.format(cluster, /* verbose= */ false, Clock.systemUTC()))
                 .contains("\n  also: 2 says: the Swarm's leader does not hear Docker on 1 [node-down]\n")
                 .doesNotContain("is down");
     }

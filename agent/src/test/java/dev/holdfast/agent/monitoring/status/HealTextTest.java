@@ -9,7 +9,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** Tests the text of {@code holdfast heal status} for Swarm reports that are given as partial JSON. */
+/** Tests the text of {@code holdfast status HOST} for Swarm reports that are given as partial JSON. */
 class HealTextTest {
     @ParameterizedTest
     @CsvSource({
@@ -20,7 +20,7 @@ class HealTextTest {
         "-60, This host: MASTER"
     })
     void warnsBelowTheStateIfLastPollIsStale(int ageSeconds, String secondLine) {
-        HealReport report = reportOf("""
+        HostReport report = reportOf("""
                 {"enabled": true, "master": true, "state": "HAS_LEADER", "observedAt": "1970-01-01T00:00:00Z"}""");
 
         String text = HealText.formatStatus(report, Instant.EPOCH.plusSeconds(ageSeconds));
@@ -30,8 +30,8 @@ class HealTextTest {
 
     @Test
     void showsNewClusterThatWasForcedWithoutHoldfast() {
-        HealReport report = reportOf("""
-                {"foreignForce": {"host": "b"}}""");
+        HostReport report = reportOf("""
+                {"enabled": true, "foreignForce": {"host": "b"}}""");
 
         assertThat(HealText.formatStatus(report, Instant.EPOCH))
                 .contains("somebody else forced a new cluster on b")
@@ -40,14 +40,13 @@ class HealTextTest {
 
     @Test
     void toleratesPlanAndReasonOfNewerAgent() {
-        HealReport report = reportOf("""
-                {"plan": "new-action", "reason": "new-reason", "explanation": "something new"}""");
+        HostReport report = reportOf("""
+                {"enabled": true, "plan": "new-action", "reason": "new-reason", "explanation": "something new"}""");
 
         assertThat(HealText.formatStatus(report, Instant.EPOCH)).contains("Now: unknown [unknown]: something new");
     }
 
-    private static HealReport reportOf(String swarmJson) {
-        SwarmReport swarm = Reports.read(Reports.withSwarmDefaults(Reports.parse(swarmJson)), SwarmReport.class);
-        return new HealReport(Optional.of(swarm), Optional.empty(), List.of());
+    private static HostReport reportOf(String swarmJson) {
+        return Reports.read(Reports.withHostDefaults(Reports.parse("{\"swarm\": " + swarmJson + "}")), HostReport.class);
     }
 }

@@ -90,22 +90,6 @@ final class SampleReports {
                 TIME);
     }
 
-    static HealReport fullHeal() {
-        var line = new HealReport.JournalLine(
-                TIME,
-                "after",
-                Optional.of("rejoin"),
-                Optional.of("NO_LEADER"),
-                Optional.of("wait"),
-                Optional.of("demote"),
-                Optional.of("n2"),
-                Optional.of("quorum-lost"),
-                Optional.of("success"),
-                "done");
-        var note = HealReport.JournalLine.note(TIME, "journal", "a note");
-        return new HealReport(Optional.of(swarm()), Optional.of(repairs()), List.of(line, note));
-    }
-
     /** Returns a problem with one effect. */
     static Finding problem() {
         Finding effect = new Finding(FindingCode.NODE_DOWN, "cube03", "node cube03 is down", "start it");

@@ -1,5 +1,6 @@
 package dev.holdfast.agent.monitoring.status;
 
+import dev.holdfast.agent.monitoring.history.Description;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.holdfast.agent.api.commands.ControlCommands;
@@ -24,8 +25,6 @@ class StatusFormatTest {
         return Stream.of(
                 Arguments.of("status.json", SampleReports.fullHost()),
                 Arguments.of("status-all.json", SampleReports.cluster()),
-                Arguments.of("heal-status.json", SampleReports.fullHeal()),
-                Arguments.of("heal-status-disabled.json", HealReport.DISABLED),
                 Arguments.of("history.json", historyWithEveryKindOfEvent()));
     }
 
@@ -38,17 +37,9 @@ class StatusFormatTest {
         assertThat(JsonCodec.read(golden.read(), sample.getClass())).isEqualTo(sample);
     }
 
-    @Test
-    void omitsEmptyValuesFromJournalLine() throws IOException {
-        HealReport.JournalLine line = JsonCodec.read("""
-                {"at": "2026-03-01T12:00:00Z", "event": "attempt", "subject": "", "detail": ""}""", HealReport.JournalLine.class);
-
-        assertThat(JsonCodec.write(line)).doesNotContain("subject", "detail");
-    }
-
     private static ControlCommands.HistoryResponse historyWithEveryKindOfEvent() {
         List<Event> events = Stream.of(Event.Kind.values())
-                .map(kind -> new Event(SampleReports.TIME, kind, "host/cube02", "cube01", "a sentence"))
+                .map(kind -> new Event(SampleReports.TIME, kind, "host/cube02", "cube01", Description.of("cube02", "A title").and("A detail.")))
                 .toList();
         return new ControlCommands.HistoryResponse(events, List.of(SampleReports.problem()));
     }

@@ -125,7 +125,7 @@ class ClusterStatusCollectorTest {
                  "swarm": {"enabled": true, "master": true, "plan": "wait", "explanation": "do that", "diagnosis": {"steps": ["evil"]}}}""")).toString());
 
         assertThat(cluster.toString()).doesNotContain("evil").contains("?[2J");
-        assertThat(ClusterStatusText.format(Reports.read(cluster, ClusterReport.class), Clock.systemUTC()))
+        assertThat(ClusterStatusText.format(Reports.read(cluster, ClusterReport.class), /* verbose= */ false, Clock.systemUTC()))
                 .contains("b says: b?    do it", "holdfast status on b", "now, says b: do that");
     }
 }

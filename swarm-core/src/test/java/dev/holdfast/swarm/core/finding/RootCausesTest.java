@@ -203,7 +203,7 @@ class RootCausesTest {
         for (int i = 0; i < 500; i++) {
             List<Finding> findings = Stream.of(FindingCode.values())
                     .filter(_ -> random.nextBoolean())
-                    .map(code -> reportedBy("a", code, random.nextBoolean() ? Finding.SWARM : Finding.THIS_HOST))
+                    .map(code -> reportedBy("a", code, random.nextBoolean() ? Finding.SWARM : "a"))
                     .toList();
             List<Finding> grouped = RootCauses.group(findings);
             assertThat(grouped.stream().flatMap(Finding::flatten)).containsExactlyInAnyOrderElementsOf(findings);

@@ -171,7 +171,7 @@ class ForecasterTest {
     /** Asserts that the problem is reported in advance, is predicted, and really prevents the force. */
     private static void assertRefusalPredicted(FakeCluster cluster, Reason reason) {
         cluster.letAgentsObserve();
-        assertThat(ForceFindings.of(cluster.host1.world()))
+        assertThat(ForceFindings.of(cluster.host1.world(), "m1"))
                 .extracting(Finding::text)
                 .singleElement()
                 .asString()

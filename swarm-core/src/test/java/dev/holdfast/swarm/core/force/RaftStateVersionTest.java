@@ -58,7 +58,7 @@ class RaftStateVersionTest {
 
         rejoinHost2(cluster);
         assertThat(cluster.host2.version()).isEqualTo(new StateVersion(/* epoch= */ 1, INDEX_AFTER_REJOIN));
-        assertThat(ForceFindings.of(cluster.host1.world())).isEmpty();
+        assertThat(ForceFindings.of(cluster.host1.world(), "m1")).isEmpty();
     }
 
     @ClusterTest(managers = 5)
@@ -147,7 +147,7 @@ class RaftStateVersionTest {
         rejoinHost2(cluster);
         assertReportsManualForce(cluster.host2, /* epoch= */ 1);
         assertThat(ForceFindings.of(
-                        cluster.host1.builder.advanceClock(Duration.ofDays(1)).world()))
+                        cluster.host1.builder.advanceClock(Duration.ofDays(1)).world(), "m1"))
                 .isEmpty();
     }
 
@@ -172,7 +172,7 @@ class RaftStateVersionTest {
         cluster.host1.becomeOnlyManager();
         cluster.host1.roleOfNonMembers = NodeRole.WORKER;
         cluster.letAgentsObserve();
-        assertThat(ForceFindings.of(cluster.host1.world())).isEmpty();
+        assertThat(ForceFindings.of(cluster.host1.world(), "m1")).isEmpty();
     }
 
     /** The agent would not have forced, because hosts 2 and 3 still report a leader. */
@@ -247,7 +247,7 @@ class RaftStateVersionTest {
     }
 
     private static void assertReportsManualForce(FakeCluster.Host host, long epoch) {
-        assertThat(ForceFindings.of(host.world()))
+        assertThat(ForceFindings.of(host.world(), "m1"))
                 .extracting(finding -> finding.code().label() + " " + finding.subject())
                 .containsExactly("forced-by-others host1");
         assertThat(host.version().epoch()).isEqualTo(epoch);

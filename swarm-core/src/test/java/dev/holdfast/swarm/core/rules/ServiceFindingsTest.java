@@ -47,7 +47,7 @@ class ServiceFindingsTest {
 
     /** Lets the time pass, and returns the code and the subject of each finding. */
     private List<String> findingsAfterSeconds(int seconds) {
-        return ServiceFindings.of(host.builder.runSeconds(seconds).world()).stream()
+        return ServiceFindings.of(host.builder.runSeconds(seconds).world(), "m1").stream()
                 .map(finding -> (finding.code().label() + " " + finding.subject()).strip())
                 .toList();
     }
@@ -187,7 +187,7 @@ class ServiceFindingsTest {
     }
 
     private String findingsText() {
-        return ServiceFindings.of(host.builder.world()).stream()
+        return ServiceFindings.of(host.builder.world(), "m1").stream()
                 .map(Finding::text)
                 .collect(Collectors.joining());
     }
