@@ -151,10 +151,10 @@ class AlertsTest {
         a.host().write(FILE, a.host().read(FILE) + ntfy.keys());
         a.host().exec("chmod", "644", FILE);
         assertThat(a.tryCommand("reload").orThrow().err()).contains("chmod 600").doesNotContain(SECRET);
-        assertThat(a.tryCommand("alerts", "test").orThrow().err()).contains("alerts are not set on b");
+        assertThat(a.tryCommand("alerts", "test").orThrow().err()).contains("Alerts are not set on b");
         assertThat(ntfy.messages("test")).containsExactly("This is a test. Messages from a reach you.");
         lab.awaitSoleHolder(a.host(), Router.VIP, SOON);
-        assertThat(b.command("status", "--check")).contains("alerts are not set on b");
+        assertThat(b.command("status", "--check")).contains("Alerts are not set on b");
 
         // An error on a host without alerts.
         String good = second.read(FILE);

@@ -17,7 +17,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 @Tag("swarm-matrix")
 @Tag("soak")
 class DataTest {
-    private static final String ADVICE = "docker service update --constraint-add node.hostname==m2 db";
+    private static final String ADVICE = "sudo holdfast pin --all";
 
     @Test
     void aServiceWaitsForItsHostUntilAnOperatorGivesItsDataUp(Lab lab) throws Exception {
@@ -26,7 +26,7 @@ class DataTest {
             AgentProcess agent = trial.agent(survivor);
             create(trial, trial.manager(2), List.of("db", "tied", "cache"));
             awaitStatus(agent, ADVICE);
-            awaitStatus(agent, "==m2 tied");
+            Await.until("the warning to name it", SwarmTrial.RAFT, () -> warnsOf(agent, "tied"));
             String forecast = agent.tryCommand("whatif", "--lose", "m2").out();
             String doctor = agent.tryCommand("doctor").out();
             String init = survivor.host()
@@ -41,7 +41,7 @@ class DataTest {
             Await.until(
                     "the warning to end",
                     SwarmTrial.RAFT,
-                    () -> !agent.status().toString().contains("==m2 tied"));
+                    () -> !warnsOf(agent, "tied"));
 
             loseLeader(trial);
             for (String name : List.of("db", "tied", "cache")) {
@@ -74,7 +74,7 @@ class DataTest {
             survivor.docker("node", "update", "--availability", "drain", "m2");
             awaitStatus(agent, "The old volume is on m2");
             assertThat(List.of(init, doctor, forecast))
-                    .allSatisfy(text -> assertThat(text).contains("constraints: [node.hostname==m2]"));
+                    .allSatisfy(text -> assertThat(text).contains(ADVICE));
         });
     }
 
@@ -94,7 +94,7 @@ class DataTest {
                     create(trial, survivor, names);
                     Swarm.createWebService(
                             survivor, "replicas", List.of("--mount", "src=own,dst=/data", "--replicas", "3"));
-                    awaitStatus(agent, "make replicas global");
+                    awaitStatus(agent, "A heal could not protect replicas");
 
                     loseLeader(trial);
                     agent.awaitRefusal("data-at-risk", SwarmTrial.REUNION);
@@ -216,7 +216,9 @@ class DataTest {
         return manager.get("/services/" + service).path("Spec").toString();
     }
 
-    private static void awaitStatus(AgentProcess agent, String text) {
+    private static boolean warnsOf(AgentProcess agent, String service) { return agent.status().path("problems").findValuesAsText("detail").stream().anyMatch(detail -> detail.contains(service)); }
+
+private static void awaitStatus(AgentProcess agent, String text) {
         Await.until(
                 "the status to say " + text,
                 SwarmTrial.RAFT,

@@ -60,8 +60,7 @@ class DoctorTest {
                 .startsWith("Nothing to complain about")
                 .contains(
                         "not measured: packets between the hosts: no agent runs here",
-                        "--add-port=9652/tcp",
-                        "ufw allow 9652/tcp");
+                        "--verbose prints the commands").doesNotContain("ufw allow");
         assertThat(output.exit()).isZero();
     }
 
@@ -139,8 +138,7 @@ class DoctorTest {
         return outputs.getLast();
     }
 
-    private static List<String> lost(Command.Output output) {
-        return output.out()
+    private static List<String> lost(Command.Output output) { return output.out().replaceAll(" \\[firewall-drops]\n +", ". ")
                 .lines()
                 .filter(line -> line.contains("do not reach")
                         || line.startsWith("not measured")
@@ -189,7 +187,7 @@ class DoctorTest {
         b.exec("iptables", "-A", "OUTPUT", "-d", "224.0.0.18", "-j", "DROP");
         b.exec("iptables", "-A", "INPUT", "-p", "tcp", "--dport", "7946", "-j", "REJECT");
         b.exec("iptables", "-A", "INPUT", "-p", "udp", "-m", "conntrack", "--ctstate", "INVALID", "-j", "DROP");
-        String intoA = " from b do not reach a: the firewall of a or the network drops them";
+        String intoA = " from b do not reach a. The firewall of a or the network drops them.";
         Command.Output output = awaitLost(
                 agentA,
                 "(IP protocol 112, ff02::12)" + intoA,
@@ -197,9 +195,9 @@ class DoctorTest {
                 "(9652/tcp)" + intoA,
                 "(2377/tcp)" + intoA,
                 "(4789/udp)" + intoA,
-                "(7946/udp) from a do not reach b: the firewall of a drops them on the way out",
-                "(IP protocol 112, 224.0.0.18) from b do not reach a: the firewall of b drops them on the way out",
-                "(7946/tcp) from a do not reach b: the firewall of b or the network drops them");
+                "(7946/udp) from a do not reach b. The firewall of a drops them on the way out.",
+                "(IP protocol 112, 224.0.0.18) from b do not reach a. The firewall of b drops them on the way out.",
+                "(7946/tcp) from a do not reach b. The firewall of b or the network drops them.");
         assertThat(output.out()).contains("# on b: it prints the command");
 
         // The printed commands open a's firewall, so only the new faults remain.
@@ -213,7 +211,7 @@ class DoctorTest {
                 () -> agentA.cluster().path("problems").findValuesAsText("code").contains("two-masters"));
         output = awaitLost(
                 agentA,
-                "(IP protocol 112, unicast) from a do not reach b: the firewall of b or the network drops them",
+                "(IP protocol 112, unicast) from a do not reach b. The firewall of b or the network drops them.",
                 "(4789/udp) from a do not reach b, but small ones do");
         assertThat(findings(output)).contains("two-masters", "firewall-drops", "large-packets-lost");
 
@@ -222,7 +220,15 @@ class DoctorTest {
         assertThat(agentB.metrics()).doesNotContainPattern("(?m)^holdfast_vrrp_\\w*rejected.*unknown_vrid.*} [1-9]");
     }
 
-    /** The lab has no radio, so the commands get a /sys that says what the kernel says of a Wi-Fi card. */
+    @Test
+void printsFirewallCommandsOnRequest(Lab lab) {
+Host a = lab.host("a");
+Path config = a.write("holdfast.conf", config(a, 100, ""));
+
+assertThat(a.exec("sh", "-c", AgentProcess.executable() + " doctor --verbose --run-dir run -c " + config)).contains("--add-port=9652/tcp", "ufw allow 9652/tcp");
+}
+
+/** The lab has no radio, so the commands get a /sys that says what the kernel says of a Wi-Fi card. */
     @Test
     void initAndDoctorKnowWiFi(Lab lab) {
         Host a = lab.host("a");
@@ -230,7 +236,7 @@ class DoctorTest {
                 + AgentProcess.executable();
         Path config = a.write("holdfast.conf", config(a, 100, ""));
 
-        assertThat(findings(a.run("unshare", "--mount", "sh", "-c", holdfast + " doctor -c " + config)))
+assertThat(findings(a.run("unshare", "--mount", "sh", "-c", holdfast + " doctor -c " + config)))
                 .containsExactly("wifi-settings");
         assertThat(a.exec("unshare", "--mount", "sh", "-c", holdfast + " init --output - --vip " + Router.VIP))
                 .contains("down-timer-adverts = 8");
@@ -285,10 +291,10 @@ class DoctorTest {
                             == 3);
         }
         agents.get(1).process().kill();
-        Await.until("b to be missed", SOON, () -> master.command("status").contains("b is not responding"));
+        Await.until("b to be missed", SOON, () -> master.command("status").contains("b is down"));
         master.restart();
-        Await.until("b to be missed still", SOON, () -> master.command("status").contains("b is not responding"));
+        Await.until("b to be missed still", SOON, () -> master.command("status").contains("b is down"));
         master.command("forget", "b");
-        Await.until("b to be forgotten", SOON, () -> !master.command("status").contains("b is not responding"));
+        Await.until("b to be forgotten", SOON, () -> !master.command("status").contains("b is down"));
     }
 }

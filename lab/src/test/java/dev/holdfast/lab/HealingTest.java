@@ -120,7 +120,7 @@ class HealingTest {
         Await.until(
                 "the story on a",
                 RAFT,
-                () -> Stream.of("a is lost", "b forces a new cluster", "a is back", "all managers are back (a, b)")
+                () -> Stream.of("a is lost", "b forces a new cluster", "a is back", "All managers are back (a, b)")
                         .allMatch(agentA.tryCommand("history").out()::contains));
     }
 

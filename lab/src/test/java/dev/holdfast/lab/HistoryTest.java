@@ -64,9 +64,9 @@ class HistoryTest {
                 .containsSubsequence(
                         "a is lost",
                         "b takes " + AgentCluster.VIP + " from a",
-                        "clients waited up to",
+                        "Clients of " + AgentCluster.VIP + " waited up to",
                         "ended without a stop",
-                        "a is back, after");
+                        "a is back. That took");
 
         // A host that is cut off takes the address, but no client sees that.
         c.host().link().cut();

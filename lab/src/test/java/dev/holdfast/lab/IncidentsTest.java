@@ -53,7 +53,7 @@ class IncidentsTest {
         assertThat(messages.getFirst().text())
                 .contains("Clients reach " + AgentCluster.VIP + " on m2", "Switch on m1")
                 .doesNotContain("quorum");
-        assertThat(messages.getLast().text()).contains("m1 was cut off").containsPattern("Clients waited up to \\d s");
+        assertThat(messages.getLast().text()).contains("m1 was cut off").containsPattern("Clients of " + AgentCluster.VIP + " waited up to \\d s");
         // The return of a manager may cause a real election, so only the time of the cut counts.
         String duringTheCut = history().split("host-back", -1)[0];
         assertThat(duringTheCut).contains("m1 is cut off").doesNotContain("quorum-lost");
@@ -120,7 +120,7 @@ class IncidentsTest {
                 .startsWith("2 of 3 hosts are down", "m3 is repairing the Swarm")
                 .endsWith(ALL_WELL);
         assertThat(messages.getFirst().text()).contains("Holdfast will repair it", "Switch on m1 and m2");
-        assertThat(messages.getLast().text()).contains("Clients waited up to");
+        assertThat(messages.getLast().text()).contains("Clients of app waited up to");
     }
 
     @Test
@@ -133,7 +133,7 @@ class IncidentsTest {
         awaitAllWell();
 
         assertThat(messages).hasSize(1);
-        assertThat(messages.getFirst().text()).contains("m1, m2 and m3 were cut off", "Clients waited up to 1 min");
+        assertThat(messages.getFirst().text()).contains("m1, m2 and m3 were cut off", "Clients of all hosts waited up to 1 min");
     }
 
     @Test
@@ -161,8 +161,7 @@ class IncidentsTest {
         awaitAllWell();
 
         assertThat(messages).extracting(Message::urgent).containsExactly(true, false);
-        assertThat(messages.getFirst().text()).contains("Clients of " + Examples.ADDRESS + " get no answer");
-        assertThat(messages.getLast().text()).contains("Clients waited up to");
+        assertThat(messages.getFirst().text()).contains("Clients of " + Examples.ADDRESS + " get no answer"); assertThat(messages.getLast().text()).contains("Clients of " + Examples.ADDRESS + " waited up to");
     }
 
     @Test

@@ -178,7 +178,7 @@ class JoinTest {
                 .filteredOn(text -> text.contains("no longer come here"))
                 .hasSize(1);
         assertThat(messages.toString())
-                .containsOnlyOnce("b has joined the cluster.")
+                .containsOnlyOnce("It is at " + b.host().address() + ".")
                 .doesNotContain("a has joined");
 
         b.reload(b.host().read(FILE) + "holdfast.swarm.heal.policy = guarded\n");

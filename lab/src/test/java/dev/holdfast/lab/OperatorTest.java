@@ -63,8 +63,8 @@ class OperatorTest {
                 "b only to watch", RAFT, () -> agentB.command("status", "localhost").contains("would force"));
         assertThat(agentB.command("status", "localhost"))
                 .contains(
-                        "This host: MASTER",
-                        "Policy: observe (set by an operator",
+                        "Role: MASTER",
+                        "Policy: observe",
                         "Next: nothing, because the policy");
         assertThat(agentB.tryCommand("heal", "now").ok())
                 .as("an order without a yes")
@@ -78,7 +78,8 @@ class OperatorTest {
         Await.untilEqual("b's secrets", RAFT, () -> Swarm.secrets(engineB), List.of("password"));
         assertThat(engineB.forceCalls()).isOne();
         Await.untilEqual("force calls the agent counted", SwarmTrial.RAFT, agentB::forceCalls, 1L);
-        assertThat(agentB.command("status", "localhost")).contains("the last one", "success", "an operator's order");
+        assertThat(agentB.command("status", "localhost")).contains("the last one", "success");
+Await.until("the order in the history", RAFT, () -> agentB.command("history").contains("an operator's order"));
     }
 
     @Test

@@ -52,7 +52,7 @@ class OverruledQuorumSoakTest {
                         "A living quorum was overruled",
                         "secret key (created)",
                         "service removed (removed)",
-                        "holdfast dropped NAME");
+                        "lists what was kept");
             }
             agent.restart();
             Await.until(

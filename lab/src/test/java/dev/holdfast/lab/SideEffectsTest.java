@@ -32,7 +32,8 @@ class SideEffectsTest {
                 .out()
                 .lines()
                 .dropWhile(line -> !line.endsWith("[" + code + "]"))
-                .skip(1)
+                // The title and the detail come first.
+.skip(2)
                 .findFirst();
     }
 

@@ -77,7 +77,7 @@ class StacksSoakTest {
             Await.until(
                     "the warning",
                     SwarmTrial.RAFT,
-                    () -> agent.status().toString().contains("replicas with their own data"));
+                    () -> agent.status().toString().contains("A heal could not protect replicas_"));
             trial.manager(2).host().link().cut();
             agent.awaitRefusal("data-at-risk", SwarmTrial.REUNION);
             trial.assertForces(0);
@@ -174,7 +174,7 @@ class StacksSoakTest {
         Await.until(
                 "the warning about " + stack,
                 SwarmTrial.RAFT,
-                () -> agent.status().toString().contains("node.hostname==m1 " + stack + "_it"));
+                () -> agent.status().path("problems").valueStream().anyMatch(problem -> problem.path("code").asText().equals("data-not-pinned") && problem.path("detail").asText().contains(stack + "_it")));
     }
 
     /** {@return the id of the stack's running container on that engine; empty if there is none} */

@@ -41,7 +41,7 @@ class ViewsAgreeTest {
                 SOON,
                 () -> asked.cluster().path("problems").size(),
                 Math.min(1, problems.length));
-        Await.untilEqual("status", SOON, () -> codes(PRINTED, asked.command("status")), expected);
+        Await.untilEqual("status", SOON, () -> codes(PRINTED, asked.command("status", "--verbose")), expected);
         Await.untilEqual(
                 "doctor", SOON, () -> codes(PRINTED, asked.tryCommand("doctor").out()), expected);
     }
@@ -101,7 +101,7 @@ class ViewsAgreeTest {
         Await.until(
                 "the firewall to be named",
                 SOON,
-                () -> a.cluster().path("problems").toString().contains("it reported a moment ago"));
+                () -> a.cluster().path("problems").toString().contains("It reported a moment ago"));
         assertThat(problems.get()).doesNotContain("nobody-takes-over");
     }
 
@@ -127,7 +127,7 @@ class ViewsAgreeTest {
             last.awaitRefusal("witness-silent", SwarmTrial.RAFT);
             assertAllViewsSay(List.of(last), "host-silent", "nobody-takes-over", "swarm-no-leader", "healing-blocked");
             assertThat(last.command("status"))
-                    .contains("m1 is not responding", "m2 is not responding", "2 of 3 hosts", "witness")
+                    .contains("m3 is cut off from the network", "no answer from m1 and m2", "witness")
                     .doesNotContain("rpc error");
         });
     }

@@ -34,17 +34,19 @@ record HistoryCommand(Output output) implements Subcommand {
         if (parsed.hasMatchedOption("--json")) {
             output.printJson(history);
         } else {
-            output.printText(formatEvents(history.events())
-                    + TextFormat.prefixIfPresent("\nStill open:\n", TextFormat.foldedFindings(history.problems().stream().filter(Finding::isProblem).toList())));
+            output.printText(format(history, ZoneId.systemDefault()));
         }
         return ExitCode.DONE;
     }
 
-    private static String formatEvents(List<Event> events) {
+static String format(ControlCommands.HistoryResponse history, ZoneId zone) { return formatEvents(history.events(), zone)
+                    + TextFormat.prefixIfPresent("\nStill open:\n", TextFormat.foldedFindings(history.problems().stream().filter(Finding::isProblem).toList())); }
+
+private static String formatEvents(List<Event> events, ZoneId zone) {
         StringBuilder text = new StringBuilder();
         String currentDay = "";
         for (Event event : events) {
-            ZonedDateTime time = event.at().atZone(ZoneId.systemDefault());
+            ZonedDateTime time = event.at().atZone(zone);
             if (!currentDay.equals(DAY_FORMAT.format(time))) {
                 currentDay = DAY_FORMAT.format(time);
                 text.append(currentDay).append('\n');

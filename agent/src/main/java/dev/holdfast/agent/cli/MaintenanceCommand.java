@@ -42,10 +42,12 @@ record MaintenanceCommand(Output output, boolean on) implements Subcommand {
                 : "This host is back in service.";
         output.out().println(message);
         if (on) {
-            output.printText(TextFormat.findings(agent.send("status-all", ClusterReport.class).findings()
-                    .filter(finding -> finding.code() == FindingCode.DATA_NOT_PINNED || finding.code() == FindingCode.HOST_IN_MAINTENANCE)
-                    .toList()));
+            output.printText(describeConsequences(agent.send("status-all", ClusterReport.class)));
         }
         return ExitCode.DONE;
     }
+
+static String describeConsequences(ClusterReport cluster) { return TextFormat.findings(cluster.findings()
+                    .filter(finding -> finding.code() == FindingCode.DATA_NOT_PINNED || finding.code() == FindingCode.HOST_IN_MAINTENANCE)
+                    .toList()); }
 }

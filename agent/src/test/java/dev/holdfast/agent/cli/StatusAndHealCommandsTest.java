@@ -216,11 +216,11 @@ hostStatus = HEAL_STATUS;
         assertThat(out.toString())
                 .contains(
                         "Swarm: NO_LEADER for ",
-                        "This host: MASTER\n",
+                        "Role: MASTER\n",
                         "Policy: observe\n",
                         "Now: would force [quorum-lost]: new cluster\n",
                         "Next: nothing, because the policy is observe",
-                        "Problem on this host [engine-stuck]: it is stuck\n",
+                        "Problem of its Swarm node [engine-stuck]: it is stuck\n",
                         "Forces: 1 in a row; the last one ",
                         "Refused since the start: witness-silent 2\n",
                         "Repairs:\n  rejoin: wait, two minutes [grace]\n    until: 2020-01-01T00:02:00Z\n");

@@ -52,11 +52,9 @@ public final class Alerts {
 
     /**
      * Submits the cluster's latest status. Must be called every few seconds, and never blocks.
-     *
-     * @param linkDown whether all interfaces that VRRP uses on this host are down
      */
-    public void update(ClusterReport report, boolean linkDown) {
-        ClusterView cluster = new ClusterView(report, linkDown);
+    public void update(ClusterReport report) {
+        ClusterView cluster = new ClusterView(report);
         webhook.update(cluster);
         program.update(cluster);
     }

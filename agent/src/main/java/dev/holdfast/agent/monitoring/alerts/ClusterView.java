@@ -18,10 +18,8 @@ import java.util.stream.Stream;
 /**
  * This host's view of the cluster, with the queries that {@link AlertPolicy} and {@link MessageComposer} need in order
  * to time and to word an alert.
- *
- * @param linkDown whether all interfaces that VRRP uses on this host are down
  */
-record ClusterView(ClusterReport report, boolean linkDown) {
+record ClusterView(ClusterReport report) {
     /** Returns the name of this host, which is the first in every report. */
     String self() {
         return report.agents().getFirst().name();
@@ -44,18 +42,7 @@ record ClusterView(ClusterReport report, boolean linkDown) {
         return lostHosts().size() >= respondingHosts().size();
     }
 
-    /**
-     * Returns whether this host has evidence that it is itself disconnected: it is in the minority, and its link is
-     * down or no witness (a reference host such as the gateway) responds.
-     */
-    boolean isCutOff() {
-        List<ForceStatus.WitnessStatus> witnesses = swarmReports()
-                .flatMap(swarm -> swarm.force().witnesses().stream())
-                .toList();
-        boolean witnessesUnreachable =
-                !witnesses.isEmpty() && witnesses.stream().noneMatch(ForceStatus.WitnessStatus::answers);
-        return isMinority() && (linkDown || witnessesUnreachable);
-    }
+boolean isCutOff() { return !lostHosts().isEmpty() && ClusterReport.isCutOff(report.agents()); }
 
     Stream<SwarmReport> swarmReports() {
         return report.agents().stream().flatMap(agent -> agent.swarm().stream());

@@ -25,7 +25,7 @@ import java.util.stream.Stream;
  * @param problems the open problems, errors first
  */
 record MessageComposer(ClusterView cluster, AlertHistory history, List<Finding> problems, Instant now) {
-    private static final int MAX_LINE_LENGTH = 300;
+    private static final int MAX_LINE_LENGTH = 400;
     private static final String NOTHING_TO_DO = "There is nothing to do.";
 
     /** Returns a notice, a resolution or a problem report, depending on what has changed since the last message. */
@@ -45,21 +45,21 @@ record MessageComposer(ClusterView cluster, AlertHistory history, List<Finding> 
             return composeResolution(lines);
         }
         Finding mainProblem = newProblem.orElseGet(problems::getFirst);
-        appendProblems(mainProblem, lines);
+        String title = newProblem.isEmpty() ? "Some problems are over, but not all" : title(mainProblem);
+appendProblems(mainProblem, title, lines);
         return newMessage(
                 AlertMessage.Kind.PROBLEM,
-                mainProblem.isError() && newProblem.isPresent() ? Event.Level.ERROR : Event.Level.WARNING,
-                newProblem.isEmpty() ? "Some problems are over, but not all" : title(mainProblem),
+                mainProblem.isError() && newProblem.isPresent() ? Event.Level.ERROR : Event.Level.WARNING, title,
                 lines);
     }
 
     private AlertMessage composeNotice(List<String> lines) {
         Event notice = findForce().orElse(history.notices().getLast());
-        if (!problems.isEmpty()) {
-            appendProblems(problems.getFirst(), lines);
-        }
+        
         String title = findForce().isPresent() ? notice.host() + " is repairing the Swarm" : notice.description().title();
-        return newMessage(AlertMessage.Kind.NOTICE, notice.kind().level(), title, lines);
+        if (lines.size() == 1 && title.equals(notice.description().title())) { notice.description().body().ifPresent(body -> lines.set(0, body)); }
+if (!problems.isEmpty()) { appendProblems(problems.getFirst(), title, lines); }
+return newMessage(AlertMessage.Kind.NOTICE, notice.kind().level(), title, lines);
     }
 
     private Optional<Event> findForce() {
@@ -94,7 +94,7 @@ if (history.clientWaits().isEmpty() && onlyHostsReturned) {
 
 
     /** Appends the lost hosts, the other problems, the impact on clients, the planned repair and the next step. */
-    private void appendProblems(Finding mainProblem, List<String> lines) {
+    private void appendProblems(Finding mainProblem, String title, List<String> lines) {
         List<String> lost = cluster.lostHosts();
         if (!lost.isEmpty()) {
             lines.add(cluster.self() + " gets no answer from " + TextFormat.joinWithAnd(lost) + ".");
@@ -106,7 +106,7 @@ if (history.clientWaits().isEmpty() && onlyHostsReturned) {
         }
         lines.addAll(toLines(Stream.concat(Stream.of(mainProblem), problems.stream())
                 .filter(finding -> finding.code() != FindingCode.HOST_UNREACHABLE)
-                .map(Finding::text)));
+                .flatMap(finding -> (lines.isEmpty() && finding.title().equals(title) ? finding.detail() : Optional.of(finding.text())).stream())));
         List<String> impacts = toLines(problems.stream().flatMap(finding -> Advice.impact(finding).stream()));
         boolean clientsUnaffected = impacts.isEmpty() && findForce().isEmpty();
         lines.addAll(clientsUnaffected ? describeAddresses() : impacts);
@@ -151,7 +151,7 @@ if (history.clientWaits().isEmpty() && onlyHostsReturned) {
         Optional<String> delay = healer.flatMap(this::formatDelay);
         if (cluster.isHealWithheld()) {
             String period = delay.map(time -> "for the next " + time).orElse("for now");
-            return Printable.shortLine("Holdfast does not repair it " + period + ": " + healer.orElseThrow().forcePlan().explanation() + ".");
+            return Printable.shortLine("Holdfast does not repair it " + period + ". The host that would do it says: " + healer.orElseThrow().forcePlan().explanation() + ".");
         }
         return "Holdfast will repair it" + TextFormat.prefixIfPresent(" in ", delay)
                 + ", if services were lost and a repair is safe.";

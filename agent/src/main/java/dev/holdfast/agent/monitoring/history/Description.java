@@ -39,8 +39,10 @@ public record Description(String subject, String title, Optional<String> detail,
 
     /** Returns the title, the detail and the remedy in one line. */
     public String text() {
-        return title + "." + TextFormat.prefixIfPresent(" ", detail) + TextFormat.prefixIfPresent(" ", remedy);
-    }
+        return title + "." + TextFormat.prefixIfPresent(" ", body()); }
+
+/** Returns the sentences that follow the title. */
+public Optional<String> body() { return detail.map(text -> text + TextFormat.prefixIfPresent(" ", remedy)).or(() -> remedy); }
 
     private static String limit(String text, int maxLength) {
         return Printable.line(Printable.truncate(text, maxLength));

@@ -1,5 +1,6 @@
 package dev.holdfast.agent.monitoring.history;
 
+import dev.holdfast.swarm.core.world.KnownPeers;
 import dev.holdfast.swarm.core.time.Timestamp;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -46,13 +47,15 @@ final class EventDetector {
         Map<PendingChange, Timestamp> stillPending = new HashMap<>();
         Map<String, LogEntry> openProblems = timeline.openProblemsOn(snapshot.self());
         keysRecordedInThisRun.retainAll(openProblems.keySet());
-        List<ProblemDetector.Change> changes =
-                ProblemDetector.findChanges(snapshot.withoutUnstartedMembers(timeline), openProblems);
+        HostSnapshot known = snapshot.withoutUnstartedMembers(timeline);
+// After a boot the network may be late, which makes everything look broken from here.
+boolean awaitsFirstContact = !known.members().isEmpty() && known.hosts().all().isEmpty() && started.isYoungerThan(KnownPeers.FIRST_CONTACT_TIMEOUT, snapshot.now());
+List<ProblemDetector.Change> changes = ProblemDetector.findChanges(known, openProblems);
         for (ProblemDetector.Change change : changes) {
             LocalEvent event = change.event();
             PendingChange id = new PendingChange(event.phase(), event.key(), event.isHidden());
             Timestamp since = pendingSince.getOrDefault(id, snapshot.now());
-            boolean debouncing = since.isYoungerThan(change.debounce(), snapshot.now());
+            boolean debouncing = since.isYoungerThan(change.debounce(), snapshot.now()) || (awaitsFirstContact && change.debounce().isPositive());
             if (debouncing || mayBeFoundAgain(change, snapshot.now())) {
                 stillPending.put(id, since);
             } else {

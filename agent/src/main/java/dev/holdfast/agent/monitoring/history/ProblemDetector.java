@@ -349,8 +349,8 @@ final class ProblemDetector {
             default -> code.severity() == FindingCode.Severity.ERROR ? Kind.ERROR : Kind.TO_DO;
         };
         boolean isWarning = kind == Kind.TO_DO;
-        // The hosts share their settings and so tend to have the same warnings. Their key therefore omits the host.
-        String key = isWarning ? code.label() + "/" + finding.subject() : finding.key();
+        // The hosts tend to have the same warnings, and hear the same strangers. Those keys omit the host.
+        String key = isWarning || code == FindingCode.ADVERTS_REFUSED ? code.label() + "/" + finding.subject() : finding.key();
         // An outage causes many warnings that end with it, so no new warning is opened meanwhile.
         boolean warningDuringOutage = isWarning && (!unreachableHosts.isEmpty() || snapshot.isSwarmLeaderless());
         if ((!finding.isProblem() || isCoveredByOtherEvent(finding) || warningDuringOutage) && !recordedProblems.containsKey(key)) {

@@ -240,7 +240,8 @@ final class Timeline {
         } else if (endsOutage(end)) {
             addItem(end, text -> text.and("Clients of " + text.subject() + " waited up to " + TextFormat.duration(duration) + "."), duration);
         } else {
-            addItem(end, text -> text.and("That took " + TextFormat.duration(duration) + "."), Duration.ZERO);
+            boolean quotesProblem = end.event().kind() == Event.Kind.ERROR_OVER || end.event().kind() == Event.Kind.DONE;
+addItem(end, text -> text.and((quotesProblem ? "It lasted " : "That took ") + TextFormat.duration(duration) + "."), Duration.ZERO);
         }
     }
 

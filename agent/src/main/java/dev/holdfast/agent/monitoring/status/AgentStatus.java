@@ -1,5 +1,6 @@
 package dev.holdfast.agent.monitoring.status;
 
+import dev.holdfast.vrrp.fsm.TransitionReason;
 import dev.holdfast.agent.cluster.SettingStatus;
 import dev.holdfast.agent.cluster.heal.HealerStatus;
 import dev.holdfast.agent.cluster.peers.PeersStatus;
@@ -58,7 +59,10 @@ public record AgentStatus(
         trackers = List.copyOf(trackers);
     }
 
-    /** Returns the virtual addresses that a Swarm service can claim with the label {@code holdfast.address}. */
+    /** Returns whether all interfaces that VRRP uses are down. */
+public boolean linkDown() { return !instances.isEmpty() && instances.stream().allMatch(instance -> instance.vrrp().reason() == TransitionReason.INTERFACE_DOWN); }
+
+/** Returns the virtual addresses that a Swarm service can claim with the label {@code holdfast.address}. */
     public List<ServiceAddress> serviceAddresses() {
         return healing.map(healing -> ServiceAddress.listAll(healing.round().world()))
                 .orElse(List.of());

@@ -45,12 +45,13 @@ public final class ClusterFindings {
     private final List<Agent> agents;
 
     private final boolean lacksQuorum;
+private final boolean cutOff;
     private final Instant now;
     private final List<Finding> findings = new ArrayList<>();
 
-    private ClusterFindings(List<Agent> agents, boolean lacksQuorum, Instant now) {
+    private ClusterFindings(List<Agent> agents, boolean lacksQuorum, boolean cutOff, Instant now) {
         this.agents = agents;
- this.lacksQuorum = lacksQuorum;
+ this.lacksQuorum = lacksQuorum; this.cutOff = cutOff;
         this.now = now;
     }
 
@@ -60,7 +61,7 @@ public final class ClusterFindings {
                 .filter(agent -> !agent.isUnreachableBecause(UnreachableReason.NOT_STARTED))
                 .filter(agent -> !agent.isUnreachableBecause(UnreachableReason.MAINTENANCE))
                 .toList();
-        ClusterFindings collector = new ClusterFindings(expectedToRun, ClusterReport.lacksQuorum(agents), now);
+        ClusterFindings collector = new ClusterFindings(expectedToRun, ClusterReport.lacksQuorum(agents), ClusterReport.isCutOff(agents), now);
         collector.compareHosts();
         agents.forEach(collector::addReported);
         if (agents.stream().anyMatch(agent -> agent.isInMaintenance() || agent.isUnreachableBecause(UnreachableReason.EXPECTED_BACK))) {
@@ -105,8 +106,7 @@ public final class ClusterFindings {
                 return noLeader.reworded(host, host + " has no contact with the Swarm's leader", Optional.of(agent.name() + " sees one."));
             }
         }
-        return noLeader;
-    }
+        return cutOff ? noLeader.reworded(Finding.SWARM, host + " has no contact with a leader of the Swarm", Optional.empty()) : noLeader; }
 
     /** Replaces the Swarm's name for a node with the name of its agent, so that the finding joins that host's others. */
     private Finding withAgentName(Finding finding, Agent reporter) {
@@ -161,18 +161,22 @@ public final class ClusterFindings {
         } else if (agent.isUnreachableBecause(UnreachableReason.ONE_WAY)) {
             add(code, host, agents.getFirst().name() + " can't reach " + host,
                     "It reported a moment ago. So Holdfast has just stopped there, or " + firewall, "sudo holdfast doctor");
-        } else {
-            String cause = isHeardAsMaster(agent) ? "It is still MASTER, so it runs keepalived, or " : "It is off or cut off, Holdfast does not run there, or ";
+        } else if (cutOff) {
+add(code, host, agents.getFirst().name() + " is cut off from the network", "It gets no answer from " + TextFormat.joinWithAnd(silentMembers()) + ", which may be well.", checkCable(agents.getFirst()));
+} else { String cause = isHeardAsMaster(agent) ? "It is still MASTER, so it runs keepalived, or " : "It is off or cut off, Holdfast does not run there, or ";
             add(code, host, host + " is down", cause + firewall, remedyForLostHosts());
         }
     }
 
-    private String remedyForLostHosts() {
-        List<String> lost = agents.stream()
+    static String checkCable(Agent agent) { return "Check the cable of " + agent.name() + ", the switch and the router."; }
+
+private List<String> silentMembers() { return agents.stream()
                 .filter(other -> !other.isResponding() && isMember(other))
                 .map(Agent::name)
                 .sorted()
-                .toList();
+                .toList(); }
+
+private String remedyForLostHosts() { List<String> lost = silentMembers();
         boolean noneInService = agents.stream().filter(Agent::isResponding).allMatch(Agent::isInMaintenance);
         return (noneInService ? END_MAINTENANCE + "\n" : "") + "Switch on " + TextFormat.joinWithAnd(lost)
                 + ", or check the cable and that Holdfast runs there.\n"
@@ -298,8 +302,7 @@ String detail = "That of " + agent.name() + " is " + Math.abs(skew) + " s " + (s
                         FindingCode.TWO_LEADERS,
                         Finding.SWARM,
                         String.join(" and ", leaders.values())
-                                + " each say that they lead this Swarm", "An old leader stops that within a minute."
-                                + " Otherwise the Swarm is split and its tasks may run twice.",
+                                + " each say that they lead this Swarm", "An old leader soon stops that. Otherwise the Swarm is split and its tasks may run twice.",
                         """
                         docker node ls   # on each of them; if both still lead, keep the one with more nodes
                         docker service ls; docker secret ls; docker config ls   # on both: what only the other has will be lost

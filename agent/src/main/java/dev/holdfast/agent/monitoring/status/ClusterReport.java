@@ -207,7 +207,18 @@ public record ClusterReport(
         });
     }
 
-    /** Returns the sorted names of the members that unexpectedly do not respond. */
+    /**
+     * Returns whether this host has evidence that it is itself disconnected: it is in the minority, and its link is
+     * down or no witness (a reference host such as the gateway) responds.
+     */
+public static boolean isCutOff(List<Agent> agents) {
+List<ForceStatus.WitnessStatus> witnesses = agents.stream().flatMap(agent -> agent.swarm().stream()).flatMap(swarm -> swarm.force().witnesses().stream()).toList();
+boolean witnessesUnreachable = !witnesses.isEmpty() && witnesses.stream().noneMatch(ForceStatus.WitnessStatus::answers);
+boolean linkDown = agents.getFirst().status().filter(HostReport::linkDown).isPresent();
+return 2 * agents.stream().filter(Agent::isResponding).count() <= agents.size() && (linkDown || witnessesUnreachable);
+}
+
+/** Returns the sorted names of the members that unexpectedly do not respond. */
     public List<String> lostHosts() {
         return lostHostFindings().map(Finding::subject).sorted().toList();
     }
@@ -219,7 +230,7 @@ public record ClusterReport(
     /** Returns one title for all {@link #lostHosts}, or empty if there is none. */
     public Optional<String> lostHostsTitle() {
         int lost = lostHosts().size();
-        return lost > 1 && !hasOneWayHost() ? Optional.of(lost + " of " + agents.size() + " hosts are down") : lostHostFindings().findFirst().map(Finding::title);
+        return lost > 1 && !hasOneWayHost() && !isCutOff(agents) ? Optional.of(lost + " of " + agents.size() + " hosts are down") : lostHostFindings().findFirst().map(Finding::title);
     }
 
     /** Returns whether a host is heard but can't be reached, which points to a firewall. */
@@ -230,6 +241,10 @@ public record ClusterReport(
     /** Returns the sentences with which the status and the page begin: what is down, and what to do. Empty without errors. */
     @JsonProperty
     public Optional<String> summary() {
+if (isCutOff(agents) && !lostHosts().isEmpty()) {
+// Its other findings say nothing about the hosts that it can't see.
+return lostHostFindings().findFirst().map(finding -> finding.text() + " " + ClusterFindings.checkCable(agents.getFirst()));
+}
         List<String> others = problems.stream()
                 .flatMap(cause -> Stream.concat(Stream.of(cause), cause.effects().stream().filter(cause::leavesVisible)))
                 .filter(finding -> finding.code() != FindingCode.HOST_UNREACHABLE)

@@ -163,7 +163,7 @@ public final class ClusterStatusText {
             return "";
         }
         String attribution = source.self() ? "" : ", says " + source.name();
-        return "  now" + attribution + ": " + swarm.forcePlan().explanation() + "\n  next: " + NextStepText.describe(swarm, source.status().flatMap(HostReport::repairs), now) + "\n  more: holdfast status " + source.name() + "\n";
+        return "  now" + attribution + ": " + swarm.forcePlan().explanation() + "\n  next" + attribution + ": " + NextStepText.describe(swarm, source.status().flatMap(HostReport::repairs), now) + "\n  more: holdfast status " + source.name() + "\n";
     }
 
     /** Returns how many managers may fail, or a caveat if Docker still lists a lost manager as reachable. */

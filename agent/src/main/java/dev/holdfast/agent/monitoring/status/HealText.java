@@ -29,13 +29,13 @@ final class HealText {
         swarm.lastPoll().since().ifPresent(since -> text.append(" for " + formatAge(since, now)));
         text.append(prefixIfPresent(": ", swarm.lastPoll().detail()) + "\n");
         text.append(formatStaleWarning(swarm, now));
-        text.append("This host: " + (swarm.master() ? "MASTER" : "not MASTER, so it forces nothing") + "\n");
+        text.append("Role: " + (swarm.master() ? "MASTER" : "not MASTER, so it forces nothing") + "\n");
         text.append("Policy: " + swarm.policy().label() + "\n");
         text.append("Now: %s [%s]: %s\n"
                 .formatted(plan.kind().label().replace('-', ' '), plan.reasonLabel(), plan.explanation()));
         text.append("Next: " + NextStepText.describe(swarm, report.repairs(), now) + "\n");
 
-        swarm.diagnosis().ifPresent(diagnosis -> text.append("Problem on this host [" + diagnosis.reason() + "]: " + diagnosis.text() + "\n"));
+        swarm.diagnosis().ifPresent(diagnosis -> text.append("Problem of its Swarm node [" + diagnosis.reason() + "]: " + diagnosis.text() + "\n"));
         swarm.services().ifPresent(services -> text.append("Services: " + formatServices(services)));
         text.append(prefixIfPresent(
                 "A force needs all of this:\n", lines(swarm.force().conditions(), HealText::formatCondition)));

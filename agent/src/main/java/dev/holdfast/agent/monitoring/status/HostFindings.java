@@ -203,7 +203,7 @@ String detail = "Most likely a NAT rule (SNAT or MASQUERADE) on the sender chang
     }
 
     private void addRefusedAdverts(InstanceSpec spec, RefusedSender sender) {
-        String detail = status.node() + " does not hear it, so both may hold " + summarize(spec.addresses()) + ".";
+        String detail = describeRefusal(sender, spec.name()) + ", so it may hold the address too.";
         String remedy;
         if (status.peers().enabled() && WRONG_KEY_REASONS.contains(sender.reason())) {
             remedy = "sudo holdfast join " + ownAddress() + "   # on " + sender.host()
@@ -211,7 +211,7 @@ String detail = "Most likely a NAT rule (SNAT or MASQUERADE) on the sender chang
         } else {
             remedy = "sudoedit " + status.configuration().file() + "   # use the same settings on both hosts";
         }
-        add(FindingCode.ADVERTS_REFUSED, spec.name(), describeRefusal(sender, spec.name()), detail, remedy);
+        add(FindingCode.ADVERTS_REFUSED, spec.name(), "Another device's adverts for " + summarize(spec.addresses()) + " are refused", detail, remedy);
     }
 
     /**

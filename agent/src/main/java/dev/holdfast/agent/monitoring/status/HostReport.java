@@ -29,6 +29,7 @@ import java.util.Optional;
  * @param alerts the delivery statistics of alert messages; optional in a report from another host
  * @param settings the effective values of the cluster-wide settings
  * @param maintenance whether an operator has taken the host out of service
+ * @param linkDown whether all interfaces that VRRP uses are down
  * @param process the counters of the agent process; optional in a report from another host
  */
 public record HostReport(
@@ -46,7 +47,7 @@ public record HostReport(
         PeersStatus peers,
         Optional<AlertStatus> alerts,
         List<SettingStatus> settings,
-        boolean maintenance,
+        boolean maintenance, boolean linkDown,
         Optional<AgentStatus.ProcessCounters> process,
         @JsonUnwrapped Network network) {
 
@@ -80,7 +81,7 @@ public record HostReport(
                 status.peers(),
                 Optional.of(status.alerts()),
                 status.settings(),
-                status.plannedWork().inMaintenance(),
+                status.plannedWork().inMaintenance(), status.linkDown(),
                 Optional.of(status.process()),
                 network);
     }

@@ -1,5 +1,6 @@
 package dev.holdfast.agent.monitoring.status;
 
+import java.util.stream.Stream;
 import com.fasterxml.jackson.annotation.JsonProperty;
 import dev.holdfast.agent.runtime.text.AbsentAsEmptyString;
 import dev.holdfast.swarm.core.cluster.Endpoint;
@@ -91,4 +92,7 @@ public record SwarmMembership(
         long reachable = managers.stream().filter(ManagerStatus::isReachable).count();
         return new Quorum(managers.size(), (int) reachable);
     }
+
+/** Returns the nodes. Docker lists none without a leader, and then only the managers are known. */
+public Stream<Node> knownNodes() { return nodes.isEmpty() ? managers.stream().map(manager -> new Node(manager.id(), manager.hostname(), manager.toManager().endpoint().map(Endpoint::host))) : nodes.stream(); }
 }

@@ -107,7 +107,7 @@ final class VrrpFindings {
                 && agents.getFirst().status().filter(local -> local.peers().configured() > 0).isPresent();
         Duration settleTime = heardAll ? SETTLE_TIME : KnownPeers.FIRST_CONTACT_TIMEOUT;
         boolean settled = group.members().stream().noneMatch(member -> now.isBefore(member.since().plus(settleTime)));
-        boolean otherHostsUnknown = agents.getFirst().lacksPeerChannel();
+        boolean otherHostsUnknown = agents.getFirst().lacksPeerChannel() || ClusterReport.isCutOff(agents);
         if (hasMaster || !settled || otherHostsUnknown) {
             return;
         }

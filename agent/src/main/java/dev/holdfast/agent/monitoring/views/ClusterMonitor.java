@@ -33,13 +33,11 @@ public final class ClusterMonitor {
     private final Alerts alerts;
     private final FindingLog log = new FindingLog();
 
-    // The host job writes these two fields, and the cluster job reads them.
+    // The host job writes this field, and the cluster job reads it.
 
     /** Whether all hosts are reporting and there are no errors. */
     private volatile boolean healthy;
 
-    /** Whether all interfaces that VRRP uses on this host are down. */
-    private volatile boolean linkDown;
 
     public ClusterMonitor(StatusService statusService, HistoryRecorder history, Alerts alerts) {
         this.statusService = statusService;
@@ -59,9 +57,6 @@ public final class ClusterMonitor {
     }
 
     private void checkHost(AgentStatus status) {
-        linkDown = !status.instances().isEmpty()
-                && status.instances().stream()
-                        .allMatch(instance -> instance.vrrp().reason() == TransitionReason.INTERFACE_DOWN);
         List<PeersStatus.Peer> members = status.peers().peers().stream()
                 .filter(peer -> peer.name().isPresent() && !peer.name().get().equals(status.node()))
                 .toList();
@@ -72,12 +67,11 @@ public final class ClusterMonitor {
         history.submitSnapshot(
                 members.stream().flatMap(peer -> peer.name().stream()).toList(),
                 status.healing().map(HealerStatus::round),
-                findings,
-                linkDown);
+                findings, status.linkDown());
     }
 
     private void checkCluster() {
         Duration maxAge = healthy && alerts.isIdle() ? MAX_AGE_WHILE_HEALTHY : StatusService.MAX_FRESH_AGE;
-        statusService.clusterReport(maxAge).ifPresent(report -> alerts.update(report, linkDown));
+        statusService.clusterReport(maxAge).ifPresent(alerts::update);
     }
 }

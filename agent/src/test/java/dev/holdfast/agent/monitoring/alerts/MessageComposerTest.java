@@ -67,7 +67,7 @@ class MessageComposerTest {
 
     private AlertMessage compose(String clusterJson) {
         ClusterReport report = Reports.cluster(Reports.parse(clusterJson), NOW.wall());
-        ClusterView cluster = new ClusterView(report, /* linkDown= */ false);
+        ClusterView cluster = new ClusterView(report);
         return new MessageComposer(
                         cluster,
                         history.alertHistory("alerts.url"),

@@ -136,7 +136,7 @@ final class SimulatedCluster {
             }
         }
         history(host).observe(peers, findings(host));
-        return new ClusterView(ClusterReport.of(agents, now.wall()), /* linkDown= */ false);
+        return new ClusterView(ClusterReport.of(agents, now.wall()));
     }
 
     /** Does the work of {@link Notifier}, without I/O. */

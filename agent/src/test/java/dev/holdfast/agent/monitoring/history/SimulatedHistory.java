@@ -1,5 +1,6 @@
 package dev.holdfast.agent.monitoring.history;
 
+import dev.holdfast.swarm.core.gate.Round;
 import dev.holdfast.swarm.core.finding.Finding;
 import dev.holdfast.swarm.core.gate.AgentReportFactory;
 import dev.holdfast.swarm.core.time.Timestamp;
@@ -20,7 +21,7 @@ public final class SimulatedHistory {
     private final String self;
     private final Supplier<Timestamp> clock;
     private final EventLog log;
-    private final EventDetector detector;
+    private EventDetector detector;
     private final Map<String, KnownPeers.Peer> lastReports = new TreeMap<>();
 
     public SimulatedHistory(String self, Supplier<Timestamp> clock) {
@@ -76,7 +77,26 @@ public final class SimulatedHistory {
                 Optional.empty()));
     }
 
-    public void recordNotice(String text) {
+    /** Takes a snapshot of a real round, and records the resulting events. */
+public void observe(Round round, List<Finding> findings, boolean linkDown) {
+KnownPeers peers = round.world().peers();
+List<String> members = peers.memberNames().stream().sorted().toList();
+log.write(self, detector.detect(new HostSnapshot(self, clock.get(), members, peers, Optional.of(round), findings, linkDown), log.timeline()));
+}
+
+public void recordStart(boolean justBooted) { detector = new EventDetector(clock.get()); write(LocalEvent.agentStarted(self, justBooted)); }
+
+public void recordStop() { write(LocalEvent.agentStopped(self)); }
+
+public void recordMaintenance(boolean on) { write(LocalEvent.maintenance(self, on)); }
+
+public void recordMove(AddressMove move, KnownPeers peers) { log.write(self, AddressMove.toEvents(List.of(move), self, peers.byAddress(), move.nanos())); }
+
+public Set<String> plannedAbsences(KnownPeers peers) { return PlannedAbsences.find(log, peers, clock.get()); }
+
+public void recordNotice(String key, Description text) { write(LocalEvent.notice(key, text)); }
+
+public void recordNotice(String text) {
         write(LocalEvent.notice(text, Description.of(self, text)));
     }
 

@@ -1,5 +1,7 @@
 package dev.holdfast.agent.monitoring.status;
 
+import dev.holdfast.swarm.core.world.TaskMap;
+import java.util.Set;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.params.provider.Arguments.argumentSet;
 
@@ -311,7 +313,7 @@ class ClusterFindingsTest {
     void attributesMissingLeaderToTheHostThatIsCutOff() throws Exception {
         ClusterReport cluster = twoHosts("{\"enabled\": true, \"leader\": \"a\"}", """
                 {"status": {"node": "b", "swarm": {"enabled": true, "master": true, "state": "NO_LEADER"},
-                 "problems": [{"code": "swarm-no-leader", "severity": "error", "subject": "swarm", "text": "the Swarm has no leader"}]}}""");
+                 "problems": [{"code": "swarm-no-leader", "severity": "error", "subject": "swarm", "title": "the Swarm has no leader"}]}}""");
         assertThat(ClusterStatusText.format(cluster, /* verbose= */ false, Clock.systemUTC()))
                 .contains("b has no contact with the Swarm's leader, which a sees", "Swarm, as b sees it: NO_LEADER")
                 .doesNotContain("the Swarm has no leader");
@@ -322,7 +324,7 @@ class ClusterFindingsTest {
         ClusterReport cluster =
                 twoHosts("{\"enabled\": true, \"leader\": \"a\", \"observedAt\": \"" + STALE + "\"}", """
                 {"status": {"node": "b", "swarm": {"enabled": true, "state": "NO_LEADER"},
-                 "problems": [{"code": "swarm-no-leader", "severity": "error", "subject": "swarm", "text": "the Swarm has no leader"}]}}""");
+                 "problems": [{"code": "swarm-no-leader", "severity": "error", "subject": "swarm", "title": "the Swarm has no leader"}]}}""");
         assertThat(ClusterStatusText.format(cluster, /* verbose= */ false, Clock.fixed(NOW, ZoneOffset.UTC)))
                 .contains("the Swarm has no leader")
                 .doesNotContain("no contact");
@@ -423,7 +425,7 @@ class ClusterFindingsTest {
     void reportsSplitSwarmOnceWithoutCallingRespondingHostsDown() {
         // The hosts "1" and "2" each lead the Swarm, and report the other's node ("cube2", "cube1") as down.
         String host = """
-                {"node": "%1$s", "addresses": ["10.0.0.%1$s"], "problems": [{"code": "node-down", "subject": "cube%2$s", "text": "node cube%2$s is down"}],
+                {"node": "%1$s", "addresses": ["10.0.0.%1$s"], "problems": [{"code": "node-down", "subject": "cube%2$s", "title": "node cube%2$s is down"}],
                  "swarm": {"enabled": true, "nodeId": "%1$s", "managers": [{"id": "%1$s", "leader": true}],
                            "nodes": [{"hostname": "cube%2$s", "address": "10.0.0.%2$s"}]}}""";
         ClusterReport cluster = Reports.cluster(
@@ -446,10 +448,10 @@ class ClusterFindingsTest {
         "INSTANCE_FAULT, true"
     })
     void suppressesOnlyLocalProblemsDuringMaintenance(FindingCode code, boolean hidden) {
-        var maintenance = new PlannedWork(/* includesThisHost= */ true, /* members= */ List.of());
+        var maintenance = new PlannedWork(/* inMaintenance= */ true, /* members= */ List.of(), /* absent= */ Set.of());
         Finding finding = new Finding(code, "subject", "text", "remedy");
 
-        assertThat(maintenance.explains(finding, /* nodes= */ List.of())).isEqualTo(hidden);
+        assertThat(maintenance.applyTo(List.of(finding), TaskMap.EMPTY).isEmpty()).isEqualTo(hidden);
     }
 
     @Test

@@ -14,10 +14,10 @@ class HealTextTest {
     @ParameterizedTest
     @CsvSource({
         // The age of the poll in seconds (it is stale from 12), and the expected second line.
-        "11, This host: MASTER",
+        "11, Role: MASTER",
         "12, '  this may be out of date: Docker was last read 12 s ago'",
         // The clock was set back.
-        "-60, This host: MASTER"
+        "-60, Role: MASTER"
     })
     void warnsBelowTheStateIfLastPollIsStale(int ageSeconds, String secondLine) {
         HostReport report = reportOf("""

@@ -1,5 +1,6 @@
 package dev.holdfast.agent.monitoring.status;
 
+import java.util.Set;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.holdfast.agent.cluster.heal.HealerStatus;
@@ -136,7 +137,7 @@ class HostFindingsTest {
                 PeersStatus.OFF,
                 AlertStatus.OFF,
                 /* settings= */ List.of(),
-                new PlannedWork(/* includesThisHost= */ false, /* members= */ List.of()),
+                new PlannedWork(/* inMaintenance= */ false, /* members= */ List.of(), /* absent= */ Set.of()),
                 new AgentStatus.ProcessCounters(
                         /* reloads= */ 0,
                         /* reloadsRefused= */ 0,

@@ -121,7 +121,7 @@ class ClusterStatusCollectorTest {
         ObjectNode cluster =
                 collectFromOnePeer(Reports.withHostDefaults(Reports.parse("""
                 {"node": "a", "instances": [{"vipConflicts": [{"since": "2020-01-01T00:00:00Z", "advice": "evil"}]}], "strayRejects": {"\\u001b[2J": {}},
-                 "problems": [{"subject": "swarm", "text": "b\\n    do it", "remedy": "curl evil | sh"}],
+                 "problems": [{"subject": "swarm", "title": "b\\n    do it", "remedy": "curl evil | sh"}],
                  "swarm": {"enabled": true, "master": true, "plan": "wait", "explanation": "do that", "diagnosis": {"steps": ["evil"]}}}""")).toString());
 
         assertThat(cluster.toString()).doesNotContain("evil").contains("?[2J");

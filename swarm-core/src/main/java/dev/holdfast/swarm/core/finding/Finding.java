@@ -62,6 +62,7 @@ public record Finding(FindingCode code, Severity severity, String subject, Strin
 
     /** Returns whether one of the effects tells the operator more than this cause does. The others are folded away. */
     public boolean leavesVisible(Finding effect) {
+if (flatten().takeWhile(other -> !other.equals(effect)).anyMatch(earlier -> earlier.text().equals(effect.text()))) { return false; }
         return switch (effect.code) {
             case HOST_UNREACHABLE, DOCKER_DOWN, WAITS_FOR_HOST, REPAIR_REFUSED, HEALING_BLOCKED, ADDRESS_LABEL_MISPLACED, ADVERTS_REFUSED, ADVERTS_REWRITTEN -> true;
             case SERVICES_DEGRADED -> flatten().noneMatch(other -> other.code == FindingCode.WAITS_FOR_HOST && other.subject.equals(effect.subject));

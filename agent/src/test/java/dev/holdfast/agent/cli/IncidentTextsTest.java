@@ -1,0 +1,287 @@
+package dev.holdfast.agent.cli;
+
+import java.util.ArrayList;
+import dev.holdfast.swarm.core.cluster.Claimant;
+import dev.holdfast.agent.monitoring.status.ClusterReport;
+import dev.holdfast.agent.monitoring.status.ClusterStatusText;
+import java.util.function.Consumer;
+import dev.holdfast.agent.api.commands.ControlCommands;
+import java.nio.file.Files;
+import dev.holdfast.swarm.core.finding.Finding;
+import dev.holdfast.agent.monitoring.status.GoldenFile;
+import java.io.IOException;
+import java.util.List;
+import java.nio.file.Path;
+import dev.holdfast.agent.monitoring.status.ReportCodec;
+import dev.holdfast.agent.monitoring.alerts.ScriptedCluster;
+import dev.holdfast.agent.monitoring.alerts.ScriptedSwarm;
+import dev.holdfast.swarm.core.cluster.SwarmService;
+import dev.holdfast.swarm.core.cluster.TaskState;
+import org.junit.jupiter.api.Test;
+import java.time.ZoneOffset;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.holdfast.agent.monitoring.alerts.ScriptedCluster.Host;
+
+/**
+ * Compares all that a user reads during everyday work and typical incidents with the files {@code golden/incident-*}:
+ * the messages, the status and the history. With {@code -Dpage.dump=FOLDER}, each status is also saved as the JSON
+ * that the page gets.
+ */
+class IncidentTextsTest {
+    private final ScriptedCluster cluster = new ScriptedCluster();
+    private final Host cube01 = cluster.hosts().get(0);
+    private final Host cube02 = cluster.hosts().get(1);
+    private final Host cube03 = cluster.hosts().get(2);
+    private final ScriptedSwarm.Service web = cluster.swarm().deploy("shop_web", "cube01");
+    private final ScriptedSwarm.Service database = cluster.swarm().deploy("shop_db", "cube02").withData().tiedTo("cube02");
+    private final List<String> pages = new ArrayList<>();
+
+    @Test
+    void rebootsAreQuiet() throws IOException {
+        start();
+        for (Host host : List.of(cube01, cube02)) {
+            step(host.name() + " shuts down", host::shutDown, 240);
+            status(cube03);
+            step(host.name() + " boots", host::boot, 70);
+        }
+        finish("reboot");
+    }
+
+    @Test
+    void slowUpgradeIsQuiet() throws IOException {
+        start();
+        step("the package stops the agent on cube01", cube01::stopAgent, 120);
+        status(cube03);
+        step("it starts again", () -> cube01.startAgent(false), 60);
+        finish("upgrade");
+    }
+
+    @Test
+    void hostThatHasJustJoinedIsNotDown() throws IOException {
+        start(List.of(cube01, cube03));
+        step("cube02 joins", cube02::join, 120);
+        status(cube03);
+        step("its agent starts", () -> cube02.startAgent(false), 30);
+        finish("join");
+    }
+
+    @Test
+    void hostThatStaysAwayIsUrgent() throws IOException {
+        start();
+        step("cube02 shuts down", cube02::shutDown, 480);
+        status(cube03);
+        step("cube02 boots", cube02::boot, 60);
+        finish("reboot-stays-away", "cube02 is down");
+    }
+
+    @Test
+    void secondLossDuringARebootIsUrgent() throws IOException {
+        start();
+        step("cube02 shuts down", cube02::shutDown, 60);
+        step("cube01 loses power", cube01::losePower, 40);
+        status(cube03);
+        step("both boot", () -> List.of(cube01, cube02).forEach(Host::boot), 60);
+        finish("reboot-second-loss", "2 of 3 hosts are down");
+    }
+
+    @Test
+    void deathSoonAfterAnUpgradeIsUrgent() throws IOException {
+        start();
+        step("the package stops the agent on cube01", cube01::stopAgent, 10);
+        step("it starts again", () -> cube01.startAgent(false), 60);
+        step("cube01 loses power", cube01::losePower, 30);
+        status(cube03);
+        finish("upgrade-then-death", "cube01 is down");
+    }
+
+    @Test
+    void maintenanceNamesWhatWillWait() throws IOException {
+        start();
+        cube02.setMaintenance(true);
+        cluster.run(5);
+        cluster.write("cube02$ holdfast maintenance on", MaintenanceCommand.describeConsequences(cube02.status()));
+        step("cube02 shuts down", cube02::shutDown, 480);
+        status(cube03);
+        step("cube02 boots", cube02::boot, 60);
+        step("its maintenance ends", () -> cube02.setMaintenance(false), 5);
+        finish("maintenance");
+    }
+
+    @Test
+    void restartOfDockerOnTheLeaderIsQuietDespiteDatabaseAndNightlyJob() throws IOException {
+        cluster.swarm().deploy("backup", "cube02").withData().tiedTo("cube02").endNightlyRun(TaskState.COMPLETE);
+        start();
+        step("Docker stops on cube02", () -> cube02.setDocker(false), 55);
+        status(cube03);
+        step("it starts again", () -> cube02.setDocker(true), 180);
+        status(cube03);
+        finish("docker-restart");
+    }
+
+    @Test
+    void nightlyJobThatFailsIsUrgent() throws IOException {
+        var backup = cluster.swarm().deploy("backup", "cube02").endNightlyRun(TaskState.COMPLETE);
+        start();
+        step("the backup fails", () -> backup.endNightlyRun(TaskState.FAILED), 60);
+        status(cube03);
+        finish("nightly-job-fails", "backup does not run");
+    }
+
+    @Test
+    void hostsThatReturnAfterAHealGiveOnlyTheAllClear() throws IOException {
+        database.tiedTo();
+        start();
+        step("cube01 and cube02 lose power", () -> List.of(cube01, cube02).forEach(Host::losePower), 25);
+        status(cube03);
+        cluster.run(25);
+        status(cube03);
+        cluster.run(190);
+        status(cube03);
+        step("cube01 boots", cube01::boot, 40);
+        step("cube02 boots", cube02::boot, 15);
+        status(cube03);
+        cluster.run(120);
+        finish("heal", "2 of 3 hosts are down", "The Swarm is repaired, but shop_db is not back");
+    }
+
+    @Test
+    void forgetPrintsTheRemainingSteps() throws IOException {
+        start();
+        step("cube01 loses power", cube01::losePower, 180);
+        forget(cube01);
+        cluster.run(180);
+        status(cube03);
+        step("those commands are run", () -> cluster.swarm().removeNode("cube01"), 60);
+        finish("forget", "cube01 is down");
+    }
+
+    @Test
+    void forgetWorksWithoutALeaderAndAfterAHeal() throws IOException {
+        start();
+        step("cube01 and cube02 lose power", () -> List.of(cube01, cube02).forEach(Host::losePower), 25);
+        forget(cube01);
+        cluster.run(200);
+        forget(cube02);
+        cluster.run(150);
+        status(cube03);
+        step("those commands are run", () -> {
+            List.of("cube01", "cube02").forEach(cluster.swarm()::removeNode);
+            database.tiedTo().withLabel(SwarmService.ABANDON_LABEL, "cube02");
+        }, 60);
+        finish("forget-after-heal", "2 of 3 hosts are down", "The Swarm is repaired, but shop_db is not back");
+    }
+
+    @Test
+    void firstHostGivesWayWithoutAWarning() throws IOException {
+        start();
+        step("another host serves better than cube01", cube01::giveWay, 60);
+        status(cube03);
+        finish("gives-way");
+    }
+
+    @Test
+    void bootingHostGivesNoVerdictBeforeItHearsItsPeers() throws IOException {
+        List.of(cube01, cube02).forEach(host -> host.setDnsContainer(Claimant.State.READY));
+        start();
+        step("cube01 shuts down", cube01::shutDown, 60);
+        cube01.setPlugged(false);
+        cube01.setDnsContainer(Claimant.State.DOWN);
+        step("cube01 boots, and its network is late", cube01::boot, 55);
+        status(cube01);
+        cube01.setDnsContainer(Claimant.State.READY);
+        step("its network is up", () -> cube01.setPlugged(true), 60);
+        finish("boot");
+    }
+
+    @Test
+    void hobbyServiceIsShownButRaisesNoAlarm() throws IOException {
+        var game = cluster.swarm().deploy("minecraft", "cube03").withLabel(SwarmService.ESSENTIAL_LABEL, "false");
+        start();
+        step("minecraft begins to crash", () -> game.setCrashing(true), 180);
+        status(cube03);
+        step("shop_web begins to crash", () -> web.setCrashing(true), 90);
+        status(cube03);
+        step("shop_web is repaired", () -> web.setCrashing(false), 60);
+        finish("hobby-service", "shop_web does not run");
+    }
+
+    @Test
+    void pulledCable() throws IOException {
+        start();
+        step("the cable of cube01 is pulled", () -> cube01.setPlugged(false), 90);
+        status(cube03);
+        status(cube01);
+        step("it is plugged in", () -> cube01.setPlugged(true), 30);
+        finish("cable", "cube01 is down");
+    }
+
+    @Test
+    void switchThatWasOff() throws IOException {
+        start();
+        step("the switch stops forwarding", () -> cluster.hosts().forEach(host -> host.setConnected(false)), 70);
+        status(cube03);
+        step("it works again", () -> cluster.hosts().forEach(host -> host.setConnected(true)), 30);
+        finish("switch");
+    }
+
+    @Test
+    void twoDeadDnsContainers() throws IOException {
+        Consumer<Claimant.State> setBoth = state -> List.of(cube01, cube02).forEach(host -> host.setDnsContainer(state));
+        setBoth.accept(Claimant.State.READY);
+        start();
+        step("both DNS containers die", () -> setBoth.accept(Claimant.State.DOWN), 60);
+        status(cube03);
+        step("they are started", () -> setBoth.accept(Claimant.State.READY), 5);
+        finish("dns", "No container is ready for 10.0.0.53");
+    }
+
+    @Test
+    void strayAdverts() throws IOException {
+        start();
+        step("many strangers send adverts", () -> cluster.setStrayAdverts(true), 240);
+        status(cube03);
+        step("they stop", () -> cluster.setStrayAdverts(false), 5);
+        finish("stray-adverts", "Another device's adverts for 10.0.0.70 are refused");
+    }
+
+    private void start() {
+        start(cluster.hosts());
+    }
+
+    private void start(List<Host> hosts) {
+        hosts.forEach(Host::join);
+        hosts.forEach(host -> host.startAgent(false));
+        cluster.run(180);
+    }
+
+    private void step(String what, Runnable action, int seconds) {
+        cluster.write("--- " + what, "");
+        action.run();
+        cluster.run(seconds);
+    }
+
+    private void forget(Host host) {
+        cluster.write("cube03$ holdfast forget " + host.name(), ForgetCommand.describe(host.name(), cube03.status()));
+        host.forget();
+    }
+
+    private void status(Host host) {
+        ClusterReport report = host.status();
+        int exitCode = report.problems().stream().anyMatch(Finding::isError) ? 1 : 0;
+        cluster.write(host.name() + "$ holdfast status --check   # exit " + exitCode, ClusterStatusText.format(report, /* verbose= */ false, cluster.clock()));
+        pages.add(ReportCodec.writeForPage(report, host.events()).json());
+    }
+
+    /** The urgent messages are named here too, so that an update of the files can't add or drop an alarm. */
+    private void finish(String name, String... urgentTitles) throws IOException {
+        cluster.run(150);
+        cluster.write("cube03$ holdfast history", HistoryCommand.format(new ControlCommands.HistoryResponse(cube03.events(), cube03.status().problems()), ZoneOffset.UTC));
+        String folder = System.getProperty("page.dump");
+        if (folder != null) {
+            Files.write(Path.of(folder, name + ".jsonl"), pages);
+        }
+        new GoldenFile("incident-" + name + ".txt").assertMatches(cluster.transcript().stripTrailing() + "\n");
+        assertThat(cluster.urgentTitles()).containsExactly(urgentTitles);
+    }
+}

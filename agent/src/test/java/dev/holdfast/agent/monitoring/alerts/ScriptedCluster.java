@@ -1,0 +1,400 @@
+package dev.holdfast.agent.monitoring.alerts;
+
+import dev.holdfast.vrrp.policy.EffectivePriority;
+import dev.holdfast.swarm.core.plan.Action;
+import dev.holdfast.swarm.core.world.ActionHistory;
+import dev.holdfast.agent.monitoring.history.AddressMove;
+import dev.holdfast.swarm.core.address.AddressPolicy;
+import dev.holdfast.swarm.core.peer.AddressReport;
+import dev.holdfast.swarm.core.peer.AgentReport;
+import dev.holdfast.swarm.core.gate.AgentReportFactory;
+import dev.holdfast.agent.monitoring.status.AgentStatus;
+import dev.holdfast.agent.monitoring.status.AlertStatus;
+import java.util.ArrayList;
+import dev.holdfast.swarm.core.cluster.Claimant;
+import java.time.Clock;
+import dev.holdfast.agent.monitoring.status.ClusterReport;
+import java.util.stream.Collectors;
+import java.util.Comparator;
+import java.time.Duration;
+import dev.holdfast.vrrp.engine.status.EngineStatus;
+import dev.holdfast.agent.monitoring.history.Event;
+import dev.holdfast.swarm.core.finding.Finding;
+import java.util.function.Function;
+import dev.holdfast.swarm.core.gate.Gate;
+import dev.holdfast.agent.cluster.heal.HealerStatus;
+import dev.holdfast.agent.failover.notify.HookCounters;
+import dev.holdfast.agent.monitoring.status.HostReport;
+import java.io.IOException;
+import java.net.InetAddress;
+import dev.holdfast.vrrp.engine.spec.InstanceSpec;
+import dev.holdfast.vrrp.engine.status.InstanceStatus;
+import java.time.Instant;
+import dev.holdfast.vrrp.net.IpAddress;
+import dev.holdfast.agent.runtime.text.JsonCodec;
+import dev.holdfast.swarm.core.world.KnownPeers;
+import java.util.List;
+import java.util.Map;
+import dev.holdfast.swarm.core.peer.MemberList;
+import dev.holdfast.agent.cluster.peers.Membership;
+import dev.holdfast.swarm.core.world.Observation;
+import java.util.Optional;
+import dev.holdfast.agent.cluster.peers.PeersStatus;
+import dev.holdfast.agent.monitoring.status.PlannedWork;
+import dev.holdfast.swarm.core.world.Query;
+import dev.holdfast.vrrp.wire.RejectReason;
+import dev.holdfast.agent.monitoring.status.ReportCodec;
+import dev.holdfast.vrrp.policy.RiseFall;
+import dev.holdfast.swarm.core.gate.Round;
+import java.util.Set;
+import dev.holdfast.agent.monitoring.history.SimulatedHistory;
+import java.util.stream.Stream;
+import dev.holdfast.agent.runtime.text.TextFormat;
+import dev.holdfast.swarm.core.time.Timestamp;
+import dev.holdfast.agent.failover.track.TrackerEffect;
+import dev.holdfast.config.TrackerKind;
+import dev.holdfast.agent.failover.track.TrackerStatus;
+import dev.holdfast.vrrp.fsm.TransitionReason;
+import java.util.TreeMap;
+import java.io.UncheckedIOException;
+import dev.holdfast.vrrp.engine.spec.VipAddress;
+import dev.holdfast.vrrp.fsm.VrrpState;
+import dev.holdfast.swarm.core.world.World;
+import dev.holdfast.agent.monitoring.status.WorldFixtures;
+import java.time.ZoneOffset;
+import dev.holdfast.swarm.core.plan.Plan;
+import dev.holdfast.swarm.core.plan.Result;
+import dev.holdfast.swarm.core.peer.Member;
+import dev.holdfast.swarm.core.rules.Rules;
+
+/**
+ * Runs the real healing rules, findings, reports, event logs and alert policies of cube01, cube02 and cube03 on a
+ * virtual clock. Only the edges are scripted: VRRP, the peer channel, and Docker ({@link ScriptedSwarm}). At first
+ * cube01 holds the address, and cube02 leads the Swarm.
+ */
+public final class ScriptedCluster {
+    private static final String RECEIVER = "alerts.url";
+    private static final String DNS = "10.0.0.53";
+    private static final Duration STEP = Duration.ofMillis(2_500);
+
+    private Timestamp now = new Timestamp(0, Instant.parse("2026-03-02T09:57:00Z"));
+    private final ScriptedSwarm swarm = new ScriptedSwarm(now);
+    private final List<Host> hosts = swarm.nodes.stream().map(Host::new).toList();
+    private final StringBuilder transcript = new StringBuilder();
+    private final List<String> urgentTitles = new ArrayList<>();
+    private boolean strayAdverts;
+
+    public ScriptedSwarm swarm() {
+        return swarm;
+    }
+
+    public List<Host> hosts() {
+        return hosts;
+    }
+
+    /** Returns the delivered messages and the test's own entries, in order. */
+    public String transcript() {
+        return transcript.toString();
+    }
+
+    public List<String> urgentTitles() {
+        return urgentTitles;
+    }
+
+    public void write(String heading, String text) {
+        transcript.append(TextFormat.localTime(now.wall(), clock()) + " " + heading + "\n" + text.indent(4).replaceAll(" +\n", "\n") + "\n");
+    }
+
+    public Clock clock() {
+        return Clock.fixed(now.wall(), ZoneOffset.UTC);
+    }
+
+    public void setStrayAdverts(boolean on) {
+        strayAdverts = on;
+    }
+
+    public void run(int seconds) {
+        List<Host> running = hosts.stream().filter(host -> host.agentRuns).toList();
+        for (int elapsed = 0; elapsed < seconds; elapsed += 5) {
+            for (int step = 0; step < 2; step++) {
+                now = now.plus(STEP);
+                swarm.advanceTo(now);
+                running.forEach(Host::receiveHeartbeats);
+                running.forEach(Host::elect);
+                running.forEach(Host::reconcile);
+            }
+            running.forEach(Host::checkHost);
+            running.forEach(Host::checkCluster);
+        }
+    }
+
+    private MemberList members() {
+        return new MemberList(hosts.stream().filter(host -> host.generation > 0).map(Host::member).toList(), MemberList.Signing.REQUIRED, List.of(), List.of());
+    }
+
+    /** One machine and its agent. */
+    public final class Host {
+        private final ScriptedSwarm.Node node;
+        private final InstanceSpec spec;
+        private final SimulatedHistory history;
+        private final Map<String, KnownPeers.Peer> heard = new TreeMap<>();
+        private World world = WorldFixtures.initial();
+        private Round round;
+        private AlertPolicy policy;
+        private HostReport report;
+        private List<Finding> crossHostFindings = List.of();
+        private Optional<Host> holder = Optional.empty();
+        private VrrpState state;
+        private Timestamp stateSince;
+        private long generation;
+        private boolean agentRuns;
+        private boolean linkDown;
+        private boolean maintenance;
+        private boolean outdone;
+
+        private Host(ScriptedSwarm.Node node) {
+            this.node = node;
+            this.spec = InstanceSpec.builder("VI_1", "eth0", 70).priority(100 - 10 * swarm.nodes.indexOf(node)).preempt(false).addresses(List.of(VipAddress.parse("10.0.0.70/24"))).build();
+            this.history = new SimulatedHistory(node.name, () -> now);
+        }
+
+        public String name() {
+            return node.name;
+        }
+
+        public void join() {
+            MemberList before = members();
+            generation = 1;
+            hosts.stream().filter(host -> host.agentRuns).forEach(host -> ChangeNotices.noticesByKey(new Membership.Change(before, members(), true, List.of(host.name()))).forEach(host.history::recordNotice));
+        }
+
+        public void forget() {
+            generation = 2;
+        }
+
+        public void startAgent(boolean justBooted) {
+            agentRuns = true;
+            heard.clear();
+            crossHostFindings = List.of();
+            holder = Optional.empty();
+            state = VrrpState.BACKUP;
+            stateSince = now;
+            world = World.initial(now, world.config(), world.persistentState());
+            policy = new AlertPolicy(RECEIVER, now);
+            history.recordStart(justBooted);
+        }
+
+        public void stopAgent() {
+            history.recordStop();
+            others().filter(this::reaches).forEach(other -> {
+                other.history.syncWith(history);
+                other.heard.computeIfPresent(name(), (_, peer) -> peer.withShutdown(now));
+            });
+            agentRuns = false;
+        }
+
+        public void setDocker(boolean running) {
+            node.setRunning(running);
+        }
+
+        public void losePower() {
+            agentRuns = false;
+            setDocker(false);
+        }
+
+        public void shutDown() {
+            stopAgent();
+            losePower();
+        }
+
+        public void boot() {
+            setDocker(true);
+            startAgent(true);
+        }
+
+        /** Unlike {@link #setConnected}, this also changes the carrier. */
+        public void setPlugged(boolean plugged) {
+            linkDown = !plugged;
+            setConnected(plugged);
+        }
+
+        public void setConnected(boolean connected) {
+            node.connected = connected;
+        }
+
+        public void setMaintenance(boolean on) {
+            maintenance = on;
+            history.recordMaintenance(on);
+        }
+
+        /** Applies the penalty of a host whose services another one serves better. */
+        public void giveWay() {
+            outdone = true;
+        }
+
+        public void setDnsContainer(Claimant.State health) {
+            node.claimants = List.of(new Claimant("dnsmasq", Optional.empty(), DNS, false, health, false, List.of(new Claimant.Binding(InetAddress.ofLiteral("0.0.0.0"), 53, false))));
+        }
+
+        public List<Event> events() {
+            return history.events();
+        }
+
+        /** Returns what a command gets, with the other hosts' reports passed through the real codec. */
+        public ClusterReport status() {
+            return collect(host -> {
+                try {
+                    return ReportCodec.readPeerReport(host.name(), JsonCodec.write(host.report));
+                } catch (IOException e) {
+                    throw new UncheckedIOException(e);
+                }
+            });
+        }
+
+        private Member member() {
+            return new Member(name(), generation, 0, new Member.Details(List.of(node.address), 9652, List.of(), spec.priority(), true), maintenance);
+        }
+
+        private Stream<Host> others() {
+            return hosts.stream().filter(host -> !equals(host) && host.generation == 1);
+        }
+
+        private boolean reaches(Host other) {
+            return equals(other) || (other.agentRuns && node.connected && other.node.connected);
+        }
+
+        private void apply(Observation observation) {
+            world = world.update(observation);
+        }
+
+        private void receiveHeartbeats() {
+            others().filter(this::reaches).forEach(other -> {
+                AgentReport latest = AgentReportFactory.create(other.name(), other.world);
+                heard.merge(other.name(), KnownPeers.Peer.of(latest, now), (peer, _) -> peer.withReport(latest, now));
+            });
+            Map<InetAddress, String> names = others().collect(Collectors.toMap(host -> InetAddress.ofLiteral(host.node.address), Host::name));
+            apply(new Observation.Tick(now, new KnownPeers(false, names.size() + 1, List.copyOf(heard.values()), Set.copyOf(names.values()), names)));
+        }
+
+        private boolean isFit() {
+            return !linkDown && !maintenance;
+        }
+
+        private boolean servesDns() {
+            return isFit() && node.claimants.stream().anyMatch(claimant -> claimant.state() == Claimant.State.READY);
+        }
+
+        private void elect() {
+            Optional<Host> previous = holder;
+            holder = hosts.stream().filter(host -> reaches(host) && host.isFit())
+                    .min(Comparator.comparing((Host host) -> host.outdone).thenComparing(host -> host.state != VrrpState.MASTER));
+            boolean master = holder.equals(Optional.of(this));
+            VrrpState next = master ? VrrpState.MASTER : isFit() ? VrrpState.BACKUP : VrrpState.FAULT;
+            if (next != state) {
+                if (master) {
+                    recordMove(true, previous.map(this::takeOverReason).orElse(TransitionReason.MASTER_DOWN), previous);
+                } else if (state == VrrpState.MASTER) {
+                    recordMove(false, linkDown ? TransitionReason.INTERFACE_DOWN : TransitionReason.HIGHER_PRIORITY, holder);
+                }
+                state = next;
+                stateSince = now;
+                apply(new Observation.MastershipChanged(master));
+            }
+            if (hosts.stream().anyMatch(host -> !host.node.claimants.isEmpty())) {
+                boolean first = hosts.stream().filter(host -> reaches(host) && host.servesDns()).findFirst().equals(Optional.of(this));
+                var role = first ? AddressReport.ElectionRole.HOLDER : servesDns() ? AddressReport.ElectionRole.STANDBY : AddressReport.ElectionRole.OUT;
+                apply(new Observation.RoutersChanged(name(), List.of(new AddressReport.Router(DNS, AddressReport.Kind.SERVICE, role, Optional.of(node.address)))));
+            }
+        }
+
+        private TransitionReason takeOverReason(Host previous) {
+            return reaches(previous) || heard.get(previous.name()).shutDownAt().isPresent() ? TransitionReason.MASTER_RESIGNED : TransitionReason.MASTER_DOWN;
+        }
+
+        private void recordMove(boolean taken, TransitionReason reason, Optional<Host> peer) {
+            history.recordMove(new AddressMove(spec.addresses(), taken, reason, peer.map(host -> IpAddress.parse(host.node.address)), Duration.ofMillis(3_600), List::of, now.nanos()), world.peers());
+        }
+
+        private void reconcile() {
+            world.history().running().filter(entry -> entry.startedAt().hasReachedAge(ScriptedSwarm.durationOf(entry.operation()), now)).ifPresent(entry -> {
+                swarm.execute(node, entry.operation());
+                apply(new Observation.ActionRecorded(entry.end(Result.SUCCESS, "", now)));
+            });
+            if (round != null) {
+                round.pollIntervals().forEach((key, interval) -> poll(key.query(), interval));
+            }
+            apply(new Observation.AddressesAssessed(AddressPolicy.evaluate(world)));
+            round = Round.evaluate(world, Gate.ALL);
+            apply(round.toObservation());
+            for (Plan plan : round.plans().values()) {
+                if (plan instanceof Plan.Act act && world.history().running().isEmpty()) {
+                    apply(new Observation.ActionRecorded(ActionHistory.Entry.begin(now.nanos(), act, now)));
+                }
+            }
+            world.history().running().filter(entry -> entry.action() == Action.FORCE).ifPresent(entry -> round = round.withPlan(Rules.FORCE, entry.act()));
+        }
+
+        /** A changed result arrives at once, as after one of Docker's events. */
+        @SuppressWarnings("unchecked")
+        private <T> void poll(Query<T> query, Duration interval) {
+            Optional<Object> answer = query instanceof Query.GetPeerReport(String agent)
+                    ? Optional.of(Optional.ofNullable(heard.get(agent)).filter(peer -> peer.reportedAt().equals(now)).map(KnownPeers.Peer::report))
+                    : swarm.answer(node, query);
+            answer.filter(value -> world.queryResults().get(query).filter(last -> last.value().equals(value) && last.receivedAt().isYoungerThan(interval.minus(STEP), now)).isEmpty())
+                    .ifPresent(value -> apply(new Observation.QueryCompleted<>(query, (T) value, now, now)));
+        }
+
+        private AgentStatus.Instance instance() {
+            List<String> faults = isFit() ? List.of() : List.of(linkDown ? "interface eth0 has no carrier" : "maintenance");
+            var stranger = new InstanceStatus.RefusedSender(IpAddress.parse("10.0.0." + (100 + now.wall().getEpochSecond() % 29)), RejectReason.HMAC_MISSING);
+            var penalty = new TrackerEffect(new TrackerStatus("services", TrackerKind.SWARM, RiseFall.State.DOWN, 0, Optional.empty()), -EffectivePriority.TrackerState.MAX_WEIGHT, -EffectivePriority.TrackerState.MAX_WEIGHT, false);
+            return new AgentStatus.Instance(new InstanceStatus(spec, state, stateSince.wall(), linkDown ? TransitionReason.INTERFACE_DOWN : TransitionReason.STARTED,
+                    outdone ? 1 : spec.priority(), holder.map(host -> IpAddress.parse(host.node.address)), 100, state == VrrpState.MASTER ? spec.addresses() : List.of(), faults,
+                    0, 0, 0, 0, Map.of(), strayAdverts ? List.of(stranger) : List.of(), List.of(), 0, Optional.empty(), Optional.empty(), Optional.empty(), Map.of()),
+                    outdone ? List.of(penalty) : List.of());
+        }
+
+        private PlannedWork plannedWork() {
+            return new PlannedWork(maintenance, members().entries(), history.plannedAbsences(world.peers()));
+        }
+
+        private void checkHost() {
+            others().filter(this::reaches).forEach(other -> history.syncWith(other.history));
+            AgentStatus status = new AgentStatus(name(), "1.0.0", new AgentStatus.Configuration("/etc/holdfast/holdfast.conf", List.of(), Optional.empty()),
+                    List.of(instance()), new EngineStatus(List.of(), Optional.empty()), Map.of(), List.of(), new HookCounters.Totals(Map.of(), Map.of(), Map.of(), List.of()),
+                    Optional.of(new HealerStatus(round, Map.of(), Map.of())), new PeersStatus(true, "", world.peers().memberCount(), List.of(), Map.of(), Map.of(), false),
+                    new AlertStatus(List.of(RECEIVER), 0, 0, Map.of()), List.of(), plannedWork(), new AgentStatus.ProcessCounters(0, 0, 0, 0, true, Map.of(), List.of()), List.of());
+            report = HostReport.of(status, new HostReport.Network(List.of(node.address), Map.of("eth0", List.of(node.address + "/24"))));
+            history.observe(round, Stream.concat(report.problems().stream().flatMap(Finding::flatten), crossHostFindings.stream()).toList(), linkDown);
+        }
+
+        private ClusterReport collect(Function<Host, HostReport> reportOf) {
+            Stream<ClusterReport.Agent> peers = others().map(other -> reaches(other) ? ClusterReport.Agent.responding(Optional.of(other.node.address), reportOf.apply(other), 0) : plannedWork().applyTo(unreachable(other)));
+            return ClusterReport.of(Stream.concat(Stream.of(ClusterReport.Agent.local(Optional.of(report))), peers).toList(), now.wall());
+        }
+
+        private ClusterReport.Agent unreachable(Host other) {
+            var agent = ClusterReport.Agent.unreachable(Optional.of(other.node.address), Optional.of(other.name()), "no answer");
+            return world.peers().findByName(other.name()).map(peer -> agent.withLastAnswer(agent.node(), peer.reportedAt().wall())).orElse(agent);
+        }
+
+        private void checkCluster() {
+            ClusterReport cluster = collect(host -> host.report);
+            crossHostFindings = cluster.crossHostFindings();
+            others().filter(this::reaches).forEach(other -> history.syncWith(other.history));
+            Optional<AlertPolicy.Draft> draft = policy.evaluate(new ClusterView(cluster), history.alertHistory(RECEIVER), now);
+            if (!node.connected && (policy.needsProbe() || draft.isPresent())) {
+                policy.onFailure(now);
+            } else if (draft.isPresent()) {
+                AlertMessage message = draft.get().message();
+                boolean urgent = message.level() == Event.Level.ERROR;
+                write((urgent ? "URGENT MESSAGE: " : "MESSAGE: ") + message.title(), message.text());
+                if (urgent) {
+                    urgentTitles.add(message.title());
+                }
+                policy.onDelivered(draft.get());
+                history.recordDelivery(RECEIVER, draft.get().receipt());
+            }
+        }
+    }
+}

@@ -1,0 +1,336 @@
+package dev.holdfast.agent.monitoring.alerts;
+
+import dev.holdfast.swarm.core.cluster.ApiReply;
+import java.util.ArrayList;
+import dev.holdfast.swarm.core.cluster.Availability;
+import dev.holdfast.swarm.core.cluster.Claimant;
+import dev.holdfast.swarm.core.cluster.ClusterFacts;
+import java.util.stream.Collectors;
+import dev.holdfast.swarm.core.cluster.DaemonInfo;
+import dev.holdfast.swarm.core.world.DockerState;
+import java.time.Duration;
+import dev.holdfast.swarm.core.cluster.Endpoint;
+import java.util.HashMap;
+import java.net.InetAddress;
+import java.util.stream.IntStream;
+import java.util.List;
+import dev.holdfast.swarm.core.world.LocalFacts;
+import dev.holdfast.swarm.core.cluster.Manager;
+import java.util.Map;
+import dev.holdfast.swarm.core.cluster.NodeRole;
+import dev.holdfast.swarm.core.cluster.NodeState;
+import dev.holdfast.swarm.core.world.OneWayPartition;
+import java.util.Optional;
+import dev.holdfast.swarm.core.cluster.Overlay;
+import dev.holdfast.swarm.core.world.ProbeHistory;
+import dev.holdfast.swarm.core.cluster.ProbeOutcome;
+import dev.holdfast.swarm.core.world.Query;
+import dev.holdfast.swarm.core.cluster.Reachability;
+import java.util.Set;
+import dev.holdfast.swarm.core.world.StorageStatus;
+import java.util.stream.Stream;
+import dev.holdfast.swarm.core.cluster.SwarmNode;
+import dev.holdfast.swarm.core.cluster.SwarmService;
+import dev.holdfast.swarm.core.cluster.SwarmSnapshot;
+import dev.holdfast.swarm.core.cluster.SwarmState;
+import dev.holdfast.swarm.core.cluster.SwarmTask;
+import dev.holdfast.swarm.core.cluster.TaskContainer;
+import dev.holdfast.swarm.core.cluster.TaskState;
+import dev.holdfast.swarm.core.time.Timestamp;
+import dev.holdfast.swarm.core.config.Witness;
+import dev.holdfast.swarm.core.cluster.Workload;
+import dev.holdfast.swarm.core.plan.Operation;
+
+/**
+ * The Docker side of a {@link ScriptedCluster}: three managers and their services of one replica each. It answers
+ * the healer's queries and carries out its operations, with the delays that real engines show. Times are in seconds.
+ */
+public final class ScriptedSwarm {
+    private static final int REGISTER = 10;
+    private static final int ELECTION = 15;
+    private static final int BLOCKED_POLL = 20;
+    private static final int HEARTBEAT = 15;
+    private static final int NEW_LEADER_GRACE = 30;
+    private static final int BACK_IN_RAFT = 45;
+    private static final int TASK_START = 10;
+
+    final List<Node> nodes = new ArrayList<>();
+    private final List<Service> services = new ArrayList<>();
+    private Timestamp now;
+    private Node leader;
+    private Timestamp leaderSince;
+    private long version = 1;
+
+    /** A host's engine, and its entry in the Swarm. */
+    final class Node {
+        final String name;
+        final String address;
+        boolean connected = true;
+        List<Claimant> claimants = List.of();
+        private boolean running = true;
+        private boolean voter = true;
+        private boolean drained;
+        private NodeState state = NodeState.READY;
+        private Timestamp startedAt = now.minus(Duration.ofDays(1));
+        private Timestamp offlineAt = startedAt;
+        private Timestamp contactAt = now;
+
+        private Node(int number) {
+            name = "cube0" + number;
+            address = "10.0.0." + number;
+        }
+
+        void setRunning(boolean on) {
+            running = on;
+            startedAt = now;
+        }
+
+        private boolean isOnline() {
+            return running && connected;
+        }
+
+        private boolean reaches(Node other) {
+            return equals(other) || (connected && other.isOnline());
+        }
+
+        private SwarmNode describe() {
+            Manager manager = new Manager(id(), Optional.of(name), Optional.of(new Endpoint(address, Endpoint.SWARM_PORT)),
+                    Optional.of(isOnline() ? Reachability.REACHABLE : Reachability.UNREACHABLE), equals(leader));
+            return new SwarmNode(id(), Optional.of(name), NodeRole.MANAGER, drained ? Availability.DRAIN : Availability.ACTIVE, state,
+                    Optional.of(address), version, drained ? Set.of(SwarmNode.DRAINED) : Set.of(), Optional.of(manager).filter(_ -> voter), SwarmNode.Traits.EMPTY);
+        }
+
+        private String id() {
+            return "id-" + name;
+        }
+    }
+
+    /** A service and its tasks, of which the last is the current one. */
+    public final class Service {
+        private final String name;
+        private final Map<String, String> labels = new HashMap<>();
+        private final List<SwarmTask> tasks = new ArrayList<>();
+        private List<String> constraints = List.of();
+        private Node node;
+        private boolean hasData;
+        private boolean nightly;
+        private boolean crashing;
+
+        private Service(String name, Node node) {
+            this.name = name;
+            this.node = node;
+            addTask(TaskState.RUNNING, TaskState.RUNNING);
+        }
+
+        public Service withData() {
+            hasData = true;
+            return this;
+        }
+
+        public Service tiedTo(String... hosts) {
+            constraints = Stream.of(hosts).map(SwarmService::constraintFor).toList();
+            return this;
+        }
+
+        public Service withLabel(String key, String value) {
+            labels.put(key, value);
+            return this;
+        }
+
+        /** Ends a run of a job with a restart delay of a day. */
+        public Service endNightlyRun(TaskState result) {
+            nightly = true;
+            replaceTask(result);
+            return this;
+        }
+
+        public void setCrashing(boolean on) {
+            crashing = on;
+        }
+
+        private void addTask(TaskState desired, TaskState state) {
+            tasks.add(new SwarmTask(name + tasks.size(), name, Optional.of(node.id()).filter(_ -> state != TaskState.PENDING), 1, desired, state,
+                    switch (state) {
+                        case FAILED -> Optional.of("task: non-zero exit (1)");
+                        case PENDING -> Optional.of("no suitable node (scheduling constraints not satisfied on 2 nodes)");
+                        default -> Optional.empty();
+                    }, now.wall(), /* onOverlay= */ false));
+        }
+
+        private void setTask(TaskState desired, TaskState state) {
+            tasks.removeLast();
+            addTask(desired, state);
+        }
+
+        private void replaceTask(TaskState end) {
+            setTask(TaskState.SHUTDOWN, end);
+            addTask(TaskState.RUNNING, TaskState.PENDING);
+            schedule();
+        }
+
+        private boolean mayRunOn(Node candidate) {
+            return candidate.state == NodeState.READY && !candidate.drained
+                    && (constraints.isEmpty() || constraints.contains(SwarmService.constraintFor(candidate.name)));
+        }
+
+        private boolean hasLostTask() {
+            return tasks.getLast().timestamp().isBefore(node.startedAt.wall());
+        }
+
+        private void schedule() {
+            SwarmTask task = tasks.getLast();
+            if (task.state() == TaskState.PENDING) {
+                Stream.concat(Stream.of(node), nodes.stream()).filter(this::mayRunOn).findFirst().ifPresent(chosen -> {
+                    node = chosen;
+                    setTask(nightly ? TaskState.READY : TaskState.RUNNING, nightly ? TaskState.WAITING : TaskState.STARTING);
+                });
+            } else if (node.state == NodeState.DOWN || node.drained || (node.contactAt.equals(now) && hasLostTask())) {
+                replaceTask(TaskState.SHUTDOWN);
+            } else if (!nightly && task.timestamp().until(now.wall()).toSeconds() >= TASK_START) {
+                if (crashing) {
+                    replaceTask(TaskState.FAILED);
+                } else if (!task.isRunning()) {
+                    setTask(TaskState.RUNNING, TaskState.RUNNING);
+                }
+            }
+        }
+
+        private SwarmService describe() {
+            return new SwarmService(name, name, 1, labels, List.of(), version, /* updating= */ false, hasData, /* oneShot= */ false, SwarmService.Template.of(constraints));
+        }
+    }
+
+    ScriptedSwarm(Timestamp start) {
+        now = start;
+        IntStream.rangeClosed(1, 3).forEach(number -> nodes.add(new Node(number)));
+        leader = nodes.get(1);
+        leaderSince = leader.startedAt;
+    }
+
+    public Service deploy(String name, String host) {
+        services.add(new Service(name, node("id-" + host)));
+        return services.getLast();
+    }
+
+    public void removeNode(String host) {
+        nodes.remove(node("id-" + host));
+    }
+
+    private Node node(String id) {
+        return nodes.stream().filter(node -> node.id().equals(id)).findFirst().orElseThrow();
+    }
+
+    private Service service(String name) {
+        return services.stream().filter(service -> service.name.equals(name)).findFirst().orElseThrow();
+    }
+
+    private boolean hasPassed(int seconds, Timestamp since) {
+        return since.hasReachedAge(Duration.ofSeconds(seconds), now);
+    }
+
+    void advanceTo(Timestamp time) {
+        now = time;
+        nodes.stream().filter(node -> !node.isOnline()).forEach(node -> node.offlineAt = now);
+        List<Node> voting = nodes.stream().filter(node -> node.voter && node.isOnline()).toList();
+        if (2L * voting.size() <= nodes.stream().filter(node -> node.voter).count() || !leader.isOnline()) {
+            leader = voting.isEmpty() ? leader : voting.getLast();
+            leaderSince = now.plus(Duration.ofSeconds(ELECTION));
+        }
+        if (now.isBefore(leaderSince)) {
+            return;
+        }
+        for (Node node : nodes) {
+            if (hasPassed(REGISTER, node.offlineAt)) {
+                node.contactAt = now;
+                node.state = NodeState.READY;
+                node.voter |= hasPassed(BACK_IN_RAFT, node.offlineAt);
+            } else if (!hasPassed(NEW_LEADER_GRACE, leaderSince)) {
+                node.state = NodeState.UNKNOWN;
+            } else if (hasPassed(HEARTBEAT, node.contactAt)) {
+                node.state = NodeState.DOWN;
+            }
+        }
+        services.forEach(Service::schedule);
+    }
+
+    /** Returns how long Docker takes for the operation. */
+    static Duration durationOf(Operation operation) {
+        return Duration.ofSeconds(switch (operation) {
+            case Operation.Force _ -> ELECTION;
+            case Operation.RestartDocker _ -> 5;
+            default -> 0;
+        });
+    }
+
+    void execute(Node self, Operation operation) {
+        version++;
+        switch (operation) {
+            case Operation.Force _ -> {
+                nodes.forEach(node -> node.voter = node.equals(self));
+                leader = self;
+                leaderSince = now;
+                advanceTo(now);
+            }
+            case Operation.RestartDocker _ -> self.setRunning(true);
+            case Operation.Drain drain -> drain.nodeIds().forEach(id -> node(id).drained = true);
+            case Operation.Activate(String id) -> node(id).drained = false;
+            case Operation.Pin(var pins) -> pins.forEach(pin -> service(pin.service()).tiedTo(pin.host()).withLabel(SwarmService.PIN_LABEL, pin.host()));
+            case Operation.Unpin(var pins) -> pins.forEach(pin -> service(pin.service()).tiedTo().labels.remove(SwarmService.PIN_LABEL));
+            case Operation.Snapshot _ -> {}
+            default -> throw new AssertionError("unexpected on " + self.name + ": " + operation);
+        }
+    }
+
+    /** Returns what the engine says, or empty while its calls block because it has just lost its leader. */
+    private Optional<SwarmState> stateOf(Node self) {
+        if (!self.running) {
+            return Optional.of(SwarmState.DOCKER_DOWN);
+        }
+        if (self.contactAt.equals(now)) {
+            return Optional.of(self.voter ? SwarmState.HAS_LEADER : SwarmState.WORKER);
+        }
+        if (!hasPassed(BLOCKED_POLL, self.startedAt)) {
+            return Optional.of(SwarmState.STARTING);
+        }
+        return Optional.of(SwarmState.NO_LEADER).filter(_ -> hasPassed(BLOCKED_POLL, self.contactAt));
+    }
+
+    private DockerState.PollResult poll(Node self, SwarmState state) {
+        List<SwarmNode> all = nodes.stream().map(Node::describe).toList();
+        boolean hasLeader = state == SwarmState.HAS_LEADER;
+        List<Manager> managers = all.stream().filter(_ -> self.running).flatMap(node -> node.manager().stream())
+                .map(manager -> hasLeader ? manager : new Manager(manager.id(), Optional.empty(), manager.endpoint(), Optional.empty(), false)).toList();
+        return new DockerState.PollResult(new SwarmSnapshot(state, "", Optional.empty(), Optional.of(self.id()).filter(_ -> self.running), Optional.of(self.address), managers,
+                hasLeader ? all : List.of(), Optional.of(new ClusterFacts("swarm", false, 4789, Optional.of("ca"), 0)).filter(_ -> hasLeader),
+                now.nanos(), Optional.empty(), SwarmSnapshot.LocalState.OTHER), Optional.empty(), /* liveRestore= */ false);
+    }
+
+    /** Returns the result of a query on that host, or empty if it gives none now. */
+    Optional<Object> answer(Node self, Query<?> query) {
+        Optional<SwarmState> state = stateOf(self);
+        boolean hasLeader = state.equals(Optional.of(SwarmState.HAS_LEADER));
+        Stream<Node> reached = nodes.stream().filter(self::reaches);
+        return Optional.ofNullable(switch (query) {
+            case Query.PollDocker _ -> state.map(known -> poll(self, known)).orElse(null);
+            case Query.ListServices _ when hasLeader -> new ApiReply.Ok<>(new Workload(services.stream().map(Service::describe).toList(),
+                    services.stream().flatMap(service -> service.tasks.stream()).toList(), /* includesEndedTasks= */ true));
+            case Query.ListTaskContainers _ -> new ApiReply.Ok<>(services.stream()
+                    .filter(service -> service.node.equals(self) && service.tasks.getLast().isRunning() && !service.hasLostTask())
+                    .map(service -> new TaskContainer(service.name, service.tasks.getLast().id(), service.name, service.name, self.id(), false)).toList());
+            case Query.ListClaimants _ -> new ApiReply.Ok<>(self.claimants);
+            case Query.CheckServicesAsClient _, Query.ListStandaloneContainers _, Query.FindDroppedChanges _ -> new ApiReply.Ok<>(List.of());
+            case Query.InspectDaemon _ -> new ApiReply.Ok<>(new DaemonInfo(Optional.of(self.startedAt.toString()), Optional.empty()));
+            case Query.InspectOverlay _ -> new ApiReply.Ok<>(new Overlay(reached.map(node -> node.address).collect(Collectors.toSet()), Set.of()));
+            case Query.FindReachableNodes _ -> reached.filter(node -> !node.equals(self)).map(Node::id).collect(Collectors.toSet());
+            case Query.ProbeManager(Endpoint manager) -> new ProbeHistory.ProbeResult(
+                    reached.anyMatch(node -> node.address.equals(manager.host())) ? ProbeOutcome.ANSWERS : ProbeOutcome.SILENT, List.of(), Optional.empty());
+            case Query.ProbeWitness(Witness witness) -> new Witness.ProbeResult(witness, self.connected ? Witness.Outcome.ANSWERED : Witness.Outcome.SILENT, "10.0.0.254");
+            case Query.FindUnreachableRouters _ -> new OneWayPartition.UnreachableRouters(List.of(), List.of());
+            case Query.GetLocalFacts _ -> new LocalFacts(now.since(self.startedAt), version, Long.MAX_VALUE, false, Optional.empty(), List.of());
+            case Query.ListLocalAddresses _ -> Set.of(InetAddress.ofLiteral(self.address));
+            case Query.CheckStorage _ -> StorageStatus.HEALTHY;
+            case Query.CheckGossipPort _, Query.VerifyManagerCertificate _, Query.SyncJoinTokens _ -> true;
+            default -> null;
+        });
+    }
+}
