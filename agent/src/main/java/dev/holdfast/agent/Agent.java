@@ -227,7 +227,7 @@ public final class Agent {
         this.cluster = new ClusterVrrpBridge(
                 engine, config, () -> Path.of(configStatus.file()), swarm::healer, serviceAddresses, stateDir);
         this.peers = new PeerChannelWiring(mastership::isMaster, swarm::healer, this::handlePeerRequest, cluster);
-        this.maintenance = new Maintenance(stateDir, cluster, engine, peers, history::recordMaintenance);
+        this.maintenance = new Maintenance(stateDir, cluster, engine, peers, swarm, history::recordMaintenance);
         this.settings = new ClusterSettings(config, cluster.membership(), peers, effective -> {
             alerts.apply(effective.alerts());
             swarm.apply(effective.swarm());

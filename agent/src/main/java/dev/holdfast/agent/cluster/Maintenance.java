@@ -1,5 +1,8 @@
 package dev.holdfast.agent.cluster;
 
+import dev.holdfast.swarm.core.address.AddressPolicy;
+import dev.holdfast.swarm.loop.Reconciler;
+import dev.holdfast.agent.cluster.heal.SwarmSupervisor;
 import dev.holdfast.agent.failover.vrrp.VrrpEngineApi;
 import dev.holdfast.agent.runtime.ControlException;
 import dev.holdfast.agent.runtime.text.TextFormat;
@@ -27,6 +30,7 @@ public final class Maintenance {
     private final ClusterVrrpBridge host;
     private final VrrpEngineApi engine;
     private final PeerChannelWiring peers;
+    private final SwarmSupervisor swarm;
     private final Consumer<Boolean> listener;
     private volatile boolean on;
 
@@ -48,11 +52,13 @@ public final class Maintenance {
             ClusterVrrpBridge host,
             VrrpEngineApi engine,
             PeerChannelWiring peers,
+            SwarmSupervisor swarm,
             Consumer<Boolean> listener) {
         this.stateDir = stateDir;
         this.host = host;
         this.engine = engine;
         this.peers = peers;
+        this.swarm = swarm;
         this.listener = listener;
         if (Files.exists(stateDir.resolve(MARKER_FILE))) {
             apply(true);
@@ -86,6 +92,11 @@ public final class Maintenance {
     }
 
     private void handOver(boolean force) throws ControlException {
+        List<String> servedOnlyHere = swarm.healer().map(Reconciler::world).map(AddressPolicy::servedOnlyHere).orElse(List.of());
+        if (!servedOnlyHere.isEmpty() && !force) {
+            throw new ControlException("nobody-takes-over: only this host runs the service at " + TextFormat.joinWithAnd(servedOnlyHere)
+                    + ", so it stays in service. Drain its node first, if that service may move. With --force, clients get no answer there");
+        }
         List<String> stillMaster = engine.handOver(Optional.empty()).join().stream()
                 .filter(result -> result.state() == VrrpState.MASTER)
                 .map(HandOverResult::instance)

@@ -1,5 +1,6 @@
 package dev.holdfast.lab.shop;
 
+import dev.holdfast.lab.AgentProcess;
 import dev.holdfast.lab.AgentCluster;
 import java.util.ArrayList;
 import dev.holdfast.lab.Await;
@@ -106,6 +107,10 @@ class WeekSoakTest {
             event("update of " + service, () -> first.docker("service", "update", "--quiet", "--force", "--no-resolve-image", "home_" + service));
         }
         event("deploy with the printed lines", this::deployWithPins);
+        Host holder = lab.holders(AgentCluster.VIP).getFirst();
+        softly.assertThatThrownBy(() -> holder.exec(AgentProcess.executable().toString(), "maintenance", "on", "--run-dir", "run"))
+                .as("maintenance of the proxy's only host")
+                .hasMessageContaining("nobody-takes-over");
         event("maintenance", () -> maintain(homesOf(Store.POSTGRES).getFirst()));
         event("power cut", this::cutPower);
 
@@ -183,7 +188,7 @@ class WeekSoakTest {
         engine.restart(cluster.lab());
     }
 
-    /** Follows docs/how-to/upgrade.md. */
+    /** Drains first, because the host may be the only one with the proxy. */
     private void maintain(Dockerd engine) {
         String node = engine.host().name();
         first.docker("node", "update", "--availability=drain", node);

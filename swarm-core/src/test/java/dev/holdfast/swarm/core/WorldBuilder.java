@@ -186,6 +186,12 @@ public final class WorldBuilder {
         return this;
     }
 
+    /** Receives the goodbye of an agent that stops. */
+    public WorldBuilder receiveShutdown(String agent) {
+        hosts.computeIfPresent(agent, (_, peer) -> peer.withShutdown(world.now()));
+        return stopReports(agent);
+    }
+
     public WorldBuilder becomeMaster() {
         return apply(new Observation.MastershipChanged(true));
     }

@@ -57,6 +57,8 @@ public final class AddressPolicy {
      */
     private static final Duration REPLACEMENT_TIMEOUT = Duration.ofSeconds(5);
 
+    private static final Duration AGENT_RESTART_TIME = Duration.ofSeconds(30);
+
     /** Minimum time between hand-overs, long enough for a hand-over to show up in the peers' reports. */
     private static final Duration HAND_OVER_INTERVAL = Duration.ofSeconds(5);
 
@@ -74,12 +76,31 @@ public final class AddressPolicy {
         this.world = world;
         this.peers = peerReports(world);
         this.claims = new AddressClaims(world);
-        this.ports = new PortRanking(world, peers);
+        this.ports = new PortRanking(world, probedPeers(world));
     }
 
     /** Returns this host's rating for each address, and the report to send to its peers. */
     public static AddressTracking evaluate(World world) {
         return isAgentRegistered(world) ? new AddressPolicy(world).evaluate() : world.addressTracking();
+    }
+
+    /** Returns the addresses that this host holds, and whose ports answer on no host that would take them over. */
+    public static List<String> servedOnlyHere(World world) {
+        return world.addressTracking().routers().stream()
+                .filter(router -> router.role() == ElectionRole.HOLDER && new AddressPolicy(world).servesBetterThanAllPeers(router))
+                .map(Router::address)
+                .toList();
+    }
+
+    private boolean servesBetterThanAllPeers(Router router) {
+        List<Integer> clusterPorts = ports.clusterPorts().orElse(List.of());
+        boolean followsContainers = !claims.localClaims(router).isEmpty();
+        List<Map.Entry<String, AddressReport>> successors = peers.entrySet().stream()
+                .filter(peer -> peer.getValue().roleFor(router.address()) != ElectionRole.OUT)
+                .toList();
+        return !successors.isEmpty() && successors.stream().allMatch(peer -> followsContainers
+                ? peer.getValue().claimStateFor(router.address()) == State.DOWN
+                : ports.hasBetterPortsThan(peer.getKey(), router, clusterPorts));
     }
 
     /** Returns whether the agent has registered its name and its VRRP routers, which it does shortly after it starts. */
@@ -93,7 +114,7 @@ public final class AddressPolicy {
             return List.of();
         }
         List<PollRequest> requests = new ArrayList<>(ClaimPolling.pollRequests(world));
-        PortRanking.pollRequest(world, peerReports(world)).ifPresent(requests::add);
+        PortRanking.pollRequest(world, probedPeers(world)).ifPresent(requests::add);
         // The track.swarm check changes state after a number of polls, so faster polling detects a drain sooner.
         if (ClaimPolling.hasRecentEvent(world, Query.EventType.NODE, FAST_POLL_WINDOW)) {
             requests.add(new PollRequest(new Query.PollDocker(), FAST_POLL_INTERVAL));
@@ -108,6 +129,23 @@ public final class AddressPolicy {
             if (peer.shutDownAt().isEmpty()
                     && peer.reportedAt().isYoungerThan(KnownPeers.PRESENCE_TIMEOUT, world.now())) {
                 peers.put(peer.name(), peer.report().serving());
+            }
+        }
+        return peers;
+    }
+
+    /**
+     * Adds the peers whose agent may be restarting, as hosts outside the election. Their ports stay known, so the only
+     * host with a web server gets the address back with its first report.
+     */
+    private static SortedMap<String, AddressReport> probedPeers(World world) {
+        SortedMap<String, AddressReport> peers = peerReports(world);
+        for (KnownPeers.Peer peer : world.peers().all()) {
+            if (peer.shutDownAt().filter(time -> time.isYoungerThan(AGENT_RESTART_TIME, world.now())).isPresent()) {
+                List<Router> routers = peer.report().serving().routers().stream()
+                        .map(router -> new Router(router.address(), router.kind(), ElectionRole.OUT, router.hostAddress()))
+                        .toList();
+                peers.put(peer.name(), new AddressReport(routers, List.of(), Optional.empty(), List.of(), List.of()));
             }
         }
         return peers;

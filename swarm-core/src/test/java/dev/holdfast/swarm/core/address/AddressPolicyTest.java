@@ -1,5 +1,6 @@
 package dev.holdfast.swarm.core.address;
 
+import java.util.HashSet;
 import static dev.holdfast.swarm.core.world.AddressTracking.Fitness.FIT;
 import static dev.holdfast.swarm.core.world.AddressTracking.Fitness.OUTDONE;
 import static dev.holdfast.swarm.core.world.AddressTracking.Fitness.UNFIT;
@@ -175,7 +176,7 @@ class AddressPolicyTest {
             for (Node node : nodes) {
                 WorldBuilder builder = node.builder.advanceClock(Duration.ofSeconds(1));
                 nodes.stream()
-                        .filter(other -> !other.equals(node))
+                        .filter(other -> !other.equals(node) && !stoppedAgents.contains(other))
                         .forEach(other ->
                                 builder.receiveReports(AgentReportFactory.create(other.name, other.builder.world())));
                 var router = new AddressReport.Router(VIP, kind, node.role, Optional.of(node.lanAddress));
@@ -270,6 +271,8 @@ class AddressPolicyTest {
     private void moveAddressTo(Node holder) {
         nodes.forEach(node -> node.role = node.equals(holder) ? ElectionRole.HOLDER : ElectionRole.STANDBY);
     }
+
+    private final Set<Node> stoppedAgents = new HashSet<>();
 
     @BeforeEach
     void startHealthyCluster() {
@@ -405,6 +408,30 @@ class AddressPolicyTest {
         // In each second, a has its round before b.
         assertThat(runSeconds(2)).containsExactly(OUTDONE, FIT, OUTDONE);
         assertThat(a.assessment().lastHandOver()).isPresent();
+    }
+
+    @Test
+    void handsBackWithFirstReportOfRestartedAgent() {
+        runOnlyProxyOnB();
+        stoppedAgents.add(b);
+        nodes.forEach(node -> node.builder.receiveShutdown(b.name));
+        runSeconds(10);
+        assertThat(a.assessment().lastHandOver()).isEmpty();
+
+        stoppedAgents.clear();
+        runSeconds(1);
+        assertThat(a.assessment().lastHandOver()).isPresent();
+    }
+
+    @Test
+    void knowsWhetherAnotherHostCouldServeInPlaceOfHolder() {
+        assertThat(AddressPolicy.servedOnlyHere(a.builder.world())).isEmpty();
+        b.openPorts = NO_PORTS;
+        runSeconds(DOWNGRADE_SECONDS);
+        assertThat(AddressPolicy.servedOnlyHere(a.builder.world())).isEmpty();
+        c.openPorts = NO_PORTS;
+        runSeconds(DOWNGRADE_SECONDS);
+        assertThat(AddressPolicy.servedOnlyHere(a.builder.world())).containsExactly(VIP);
     }
 
     @Test
