@@ -53,8 +53,8 @@ class IncidentTextsTest {
         start();
         step("the package stops the agent on cube01", cube01::stopAgent, 120);
         status(cube03);
-        step("it starts again", () -> cube01.startAgent(false), 60);
-        finish("upgrade");
+step("and on cube02, while Docker keeps its quorum", cube02::stopAgent, 60);
+step("both start again", () -> List.of(cube01, cube02).forEach(host -> host.startAgent(false)), 60); finish("upgrade");
     }
 
     @Test
@@ -86,7 +86,15 @@ class IncidentTextsTest {
     }
 
     @Test
-    void deathSoonAfterAnUpgradeIsUrgent() throws IOException {
+void twoRebootsAtOnceAreUrgent() throws IOException {
+start();
+step("cube01 and cube02 shut down", () -> List.of(cube01, cube02).forEach(Host::shutDown), 60);
+step("both boot", () -> List.of(cube01, cube02).forEach(Host::boot), 30);
+finish("reboot-two-at-once", "2 of 3 hosts are down");
+}
+
+@Test
+void deathSoonAfterAnUpgradeIsUrgent() throws IOException {
         start();
         step("the package stops the agent on cube01", cube01::stopAgent, 10);
         step("it starts again", () -> cube01.startAgent(false), 60);

@@ -115,10 +115,12 @@ if (history.clientWaits().isEmpty() && onlyHostsReturned) {
     }
 
     private List<String> describeAddresses() {
-        return toLines(cluster.report().addresses().stream()
+        Stream<String> shared = cluster.report().addresses().stream()
                 .filter(group -> group.holder().isPresent())
                 .map(group -> "Clients reach " + Excerpt.join(", ", group.addresses()) + " on "
-                        + group.holder().get() + "."));
+                        + group.holder().get() + ".");
+Stream<String> ofServices = cluster.report().agents().getFirst().status().stream().flatMap(local -> local.vrrp().serviceAddresses().stream()).filter(address -> !address.holders().isEmpty()).map(address -> "Clients reach " + address.address() + " on " + TextFormat.joinWithAnd(address.holders()) + ".");
+return toLines(Stream.concat(shared, ofServices));
     }
 
     /** Returns what Holdfast does about a lost quorum, or empty if no repair is needed or under way. */
@@ -171,7 +173,12 @@ if (history.clientWaits().isEmpty() && onlyHostsReturned) {
         // For an error, the advice addresses its root cause, such as the lost host behind a missing service.
         Finding cause = mainProblem.isError() ? findRootCause(mainProblem) : mainProblem;
         boolean aboutLostHost = cause.flatten().anyMatch(finding -> finding.code() == FindingCode.HOST_UNREACHABLE && finding.isError());
-        if (cause.remedy().size() == 1 || (aboutLostHost && cause.code() != FindingCode.TWO_LEADERS)) {
+        boolean wasTold = cluster.lostHosts().stream().allMatch(host -> history.lastReceipt().problems().contains(OpenProblems.id(FindingCode.HOST_UNREACHABLE, host)));
+if (aboutLostHost && wasTold && cause.code() != FindingCode.TWO_LEADERS) {
+// The first message had the alternatives.
+return "To do: " + cause.remedy().getFirst();
+}
+if (cause.remedy().size() == 1 || (aboutLostHost && cause.code() != FindingCode.TWO_LEADERS)) {
             return "To do: " + String.join("\n", cause.remedy());
         }
         return cause.remedy().isEmpty() ? NOTHING_TO_DO : "To do: " + Advice.remedy(cause.code(), cause.host().orElse(cluster.self()));

@@ -135,7 +135,7 @@ final class OperationEvents {
         return Optional.of(switch (entry.result()) {
             case FAILURE -> text.and("The call fails: " + entry.message() + ".");
             case UNKNOWN -> text.and("The agent ends before it learns the result.");
-            default -> text.because(entry.act().reason().text());
+            default -> entry.action() == Action.DRAIN ? text.and("That keeps new tasks away until the old ones have ended.") : text.because(entry.act().reason().text());
         });
     }
 

@@ -67,8 +67,8 @@ final class ProblemDetector {
     /** A finished force still counts as current for this long, so that at least one snapshot includes it. */
     private static final Duration RECENT_FORCE = Duration.ofSeconds(8);
 
-    /** Tasks that go missing within this time after the loss of a host are attributed to that loss. */
-    private static final Duration LOSS_ATTRIBUTION_WINDOW = Duration.ofMinutes(5);
+    /** Tasks that go missing within this time after the loss of a host are attributed to that loss. It outlasts a planned absence. */
+private static final Duration LOSS_ATTRIBUTION_WINDOW = Duration.ofMinutes(6);
 
     /** The kinds whose number of open problems is capped, because every service can cause one. */
     private static final Set<Kind> CAPPED_KINDS = EnumSet.of(Kind.ERROR, Kind.TO_DO);
@@ -160,8 +160,7 @@ final class ProblemDetector {
     private boolean hasLostAllHostsAtOnce() {
         // In a cluster of two, only a link that is down suggests that the fault is on this side.
         boolean mayBeIsolated = unreachableHosts.size() > 1 || (snapshot.linkDown() && !unreachableHosts.isEmpty());
-        return mayBeIsolated
-                && unreachableHosts.equals(snapshot.members())
+        return mayBeIsolated && !unreachableHosts.stream().allMatch(this::wasStopped) && unreachableHosts.equals(snapshot.members())
                 && unreachableHosts.stream()
                         .noneMatch(host -> recordedProblems.containsKey(LocalEvent.hostLostKey(host)));
     }
@@ -510,7 +509,7 @@ final class ProblemDetector {
         return ended(
                 Kind.SERVICES_BACK,
                 LocalEvent.SERVICE_OUTAGE_KEY,
-                Description.of(start.description().map(Description::subject).orElse("the services on " + self), "All services" + exceptions + " run again"),
+                Description.of(failingServices.isEmpty() ? start.description().map(Description::subject).orElse("the services on " + self) : "the other services", "All services" + exceptions + " run again"),
                 MEDIUM_DEBOUNCE);
     }
 

@@ -1,5 +1,7 @@
 package dev.holdfast.agent.monitoring.status;
 
+import dev.holdfast.swarm.core.reason.Reason;
+import dev.holdfast.swarm.core.cluster.SwarmState;
 import dev.holdfast.agent.cluster.SettingStatus;
 import dev.holdfast.agent.monitoring.status.ClusterReport.Agent;
 import dev.holdfast.agent.monitoring.status.ClusterReport.UnreachableReason;
@@ -83,7 +85,9 @@ private final boolean cutOff;
             Finding corrected = switch (finding.code()) {
                 case SWARM_NO_LEADER -> narrowToHostIfLeaderExists(finding);
                 case NODE_DOWN, NETWORK_BROKEN -> withAgentName(finding, agent);
-                default -> finding;
+                // Another witness would not help a host that is cut off.
+case HEALING_BLOCKED -> cutOff && finding.subject().equals(Reason.WITNESS_SILENT.label()) ? finding.withRemedy(List.of()) : finding;
+default -> finding;
             };
             // The subject is the host's name only if the finding was narrowed above: the Swarm itself has a leader.
             boolean causedByMaintenance = agent.isInMaintenance()
@@ -155,7 +159,7 @@ private final boolean cutOff;
             add(FindingCode.HOST_NOT_JOINED, host, host + " has not joined",
                     (isHeardAsMaster(agent) ? "It is MASTER. It runs keepalived, or " : "It is down, Holdfast does not run there, or ") + firewall,
                     "Install Holdfast on " + host + " and let it join. If it is gone for good, remove it from the Swarm and from the configuration.");
-        } else if (agent.isUnreachableBecause(UnreachableReason.EXPECTED_BACK) && !lacksQuorum) {
+        } else if (isExcused(agent)) {
             findings.add(new Finding(code, host, host + " is away, and expected back",
                     "Its agent was stopped, as in a reboot or an upgrade, or it has just joined.", List.of()).asNote());
         } else if (agent.isUnreachableBecause(UnreachableReason.ONE_WAY)) {
@@ -170,8 +174,15 @@ add(code, host, agents.getFirst().name() + " is cut off from the network", "It g
 
     static String checkCable(Agent agent) { return "Check the cable of " + agent.name() + ", the switch and the router."; }
 
+/** Returns whether the host is away on purpose, and the quorum holds. Docker runs on while its agent is upgraded. */
+private boolean isExcused(Agent agent) {
+boolean allPlanned = agents.stream().allMatch(other -> other.isResponding() || other.isUnreachableBecause(UnreachableReason.EXPECTED_BACK));
+boolean hasLeader = agents.stream().flatMap(other -> other.freshSwarm(now).stream()).anyMatch(swarm -> swarm.is(SwarmState.HAS_LEADER));
+return agent.isUnreachableBecause(UnreachableReason.EXPECTED_BACK) && (!lacksQuorum || (allPlanned && hasLeader));
+}
+
 private List<String> silentMembers() { return agents.stream()
-                .filter(other -> !other.isResponding() && isMember(other))
+                .filter(other -> !other.isResponding() && isMember(other) && !isExcused(other))
                 .map(Agent::name)
                 .sorted()
                 .toList(); }

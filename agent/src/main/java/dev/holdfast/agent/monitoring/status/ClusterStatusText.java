@@ -155,7 +155,7 @@ public final class ClusterStatusText {
         if (swarm.membership().leader().isEmpty()) {
             return "\nSwarm, as " + source.name() + " sees it: " + HealText.formatState(swarm) + "\n" + plan;
         }
-        return "\nSwarm: leader " + swarm.membership().leader().get() + "\n" + plan + formatManagers(swarm, agents);
+        return "\nSwarm: leader " + swarm.membership().leader().get() + "\n" + plan + formatManagers(swarm, agents, now);
     }
 
     private static String formatPlan(Agent source, SwarmReport swarm, Instant now) {
@@ -167,9 +167,9 @@ public final class ClusterStatusText {
     }
 
     /** Returns how many managers may fail, or a caveat if Docker still lists a lost manager as reachable. */
-    private static String formatManagers(SwarmReport swarm, List<Agent> agents) {
+    private static String formatManagers(SwarmReport swarm, List<Agent> agents, Instant now) {
         String lost = agents.stream()
-                .filter(agent -> isLost(agent) && isListedAsReachable(agent, swarm))
+                .filter(agent -> isLost(agent, now) && isListedAsReachable(agent, swarm))
                 .map(Agent::name)
                 .collect(Collectors.joining(" and "));
         if (lost.isEmpty()) {
@@ -179,9 +179,10 @@ public final class ClusterStatusText {
                 + ", and Docker needs up to 45 s to notice a lost manager\n";
     }
 
-    private static boolean isLost(Agent agent) {
+    private static boolean isLost(Agent agent, Instant now) {
         if (!agent.isResponding()) {
-            return !agent.isUnreachableBecause(ClusterReport.UnreachableReason.ONE_WAY);
+            // After a minute Docker would have noticed, so only the agent is missing.
+return agent.answeredAt().map(time -> time.until(now).toMinutes() < 1).orElse(agent.unreachableReason().isEmpty());
         }
         return agent.swarm().filter(swarm -> swarm.is(SwarmState.DOCKER_DOWN)).isPresent();
     }

@@ -1,5 +1,8 @@
 package dev.holdfast.agent.monitoring.alerts;
 
+import dev.holdfast.swarm.core.config.HealConfig;
+import dev.holdfast.swarm.core.world.PersistentState;
+import dev.holdfast.swarm.core.config.SwarmConfig;
 import dev.holdfast.vrrp.policy.EffectivePriority;
 import dev.holdfast.swarm.core.plan.Action;
 import dev.holdfast.swarm.core.world.ActionHistory;
@@ -128,7 +131,13 @@ public final class ScriptedCluster {
         }
     }
 
-    private MemberList members() {
+    private static SwarmConfig config() {
+HealConfig usual = HealConfig.defaults();
+HealConfig heal = new HealConfig(usual.mode(), usual.hold(), usual.witnesses(), usual.backoffMin(), usual.backoffMax(), usual.bootGrace(), usual.patience(), HealConfig.RESTART_BY_SYSTEMD, usual.rejoin());
+return new SwarmConfig(true, SwarmConfig.DEFAULT_DOCKER_HOST, Optional.empty(), heal, Set.of());
+}
+
+private MemberList members() {
         return new MemberList(hosts.stream().filter(host -> host.generation > 0).map(Host::member).toList(), MemberList.Signing.REQUIRED, List.of(), List.of());
     }
 
@@ -138,7 +147,7 @@ public final class ScriptedCluster {
         private final InstanceSpec spec;
         private final SimulatedHistory history;
         private final Map<String, KnownPeers.Peer> heard = new TreeMap<>();
-        private World world = WorldFixtures.initial();
+        private World world = World.initial(now, config(), PersistentState.INITIAL);
         private Round round;
         private AlertPolicy policy;
         private HostReport report;

@@ -1,5 +1,6 @@
 package dev.holdfast.agent.monitoring.alerts;
 
+import dev.holdfast.swarm.core.cluster.Placements;
 import dev.holdfast.swarm.core.cluster.ApiReply;
 import java.util.ArrayList;
 import dev.holdfast.swarm.core.cluster.Availability;
@@ -97,7 +98,7 @@ public final class ScriptedSwarm {
             Manager manager = new Manager(id(), Optional.of(name), Optional.of(new Endpoint(address, Endpoint.SWARM_PORT)),
                     Optional.of(isOnline() ? Reachability.REACHABLE : Reachability.UNREACHABLE), equals(leader));
             return new SwarmNode(id(), Optional.of(name), NodeRole.MANAGER, drained ? Availability.DRAIN : Availability.ACTIVE, state,
-                    Optional.of(address), version, drained ? Set.of(SwarmNode.DRAINED) : Set.of(), Optional.of(manager).filter(_ -> voter), SwarmNode.Traits.EMPTY);
+                    Optional.of(address), version, drained ? Set.of(SwarmNode.DRAINED) : Set.of(), Optional.of(manager).filter(_ -> voter), new SwarmNode.Traits(drained ? Map.of("node.labels." + SwarmNode.DRAINED, "true") : Map.of(), Placements.Resources.ZERO));
         }
 
         private String id() {

@@ -1,5 +1,6 @@
 package dev.holdfast.swarm.core.finding;
 
+import dev.holdfast.swarm.core.cluster.SwarmNode;
 import dev.holdfast.swarm.core.cluster.ConnectionFault;
 import dev.holdfast.swarm.core.cluster.Quorum;
 import dev.holdfast.swarm.core.cluster.SwarmSnapshot;
@@ -39,7 +40,7 @@ final class DockerFindings {
         SwarmSnapshot snapshot = poll.value().snapshot();
         boolean changedRecently = poll.unchangedSince().isYoungerThan(STARTUP_GRACE_PERIOD, poll.receivedAt());
         return switch (snapshot.state()) {
-            case HAS_LEADER -> checkFaultTolerance(Quorum.ofReachable(world.managers()));
+            case HAS_LEADER -> checkFaultTolerance(world);
             case NO_LEADER -> noLeader("The Swarm has no leader", "Nothing can be started or moved.");
             case ELECTING -> leaderUnknown(host);
             case STARTING -> changedRecently ? List.of() : leaderUnknown(host);
@@ -100,16 +101,17 @@ final class DockerFindings {
     }
 
     /** Warns if losing one more manager would cost the quorum, except in the obvious case of a single manager. */
-    private static List<Finding> checkFaultTolerance(Quorum quorum) {
+    private static List<Finding> checkFaultTolerance(World world) { Quorum quorum = Quorum.ofReachable(world.managers());
         if (quorum.members() < 2 || quorum.spareVotes() > 0) {
             return List.of();
         }
-        return List.of(new Finding(
-                FindingCode.NO_MANAGER_MAY_FAIL,
+        Finding finding = new Finding(FindingCode.NO_MANAGER_MAY_FAIL,
                 Finding.SWARM,
                 "No manager of the Swarm may fail now", quorum.requiredVotes() + " of " + quorum.members()
                         + " are needed, and no more are reachable.",
-                List.of(
-                        "docker node ls   # bring back an unreachable manager, or add one; aim for three or five")));
+                quorum.members() == 2 ? "Add a third manager: join another host, or promote a worker." : "docker node ls   # bring back an unreachable manager, or add one; aim for three or five");
+// A manager that returns after a force gets its vote back by itself.
+boolean managerReturns = world.nodes().stream().anyMatch(node -> node.isReady() && node.membership() == SwarmNode.Membership.MANAGER_OUTSIDE);
+return List.of(managerReturns ? finding.asNote().withRemedy(List.of()) : finding);
     }
 }

@@ -54,7 +54,7 @@ public enum Reason implements LabelledEnum {
     EXPECTED_BACK("a manager left on purpose and is expected back"),
     BACKOFF("the last try did not help; pausing"),
     COOLDOWN("too many forces in a row; pausing, check the swarm"),
-    QUORUM_LOST("the swarm has lost its quorum permanently, as far as this host can see"),
+    QUORUM_LOST("the Swarm has lost its quorum, and can't elect a leader"),
 
     // Healing: why a MASTER does not force although the Swarm is unhealthy.
 
