@@ -137,9 +137,14 @@ public final class AgentProcess implements AutoCloseable {
 
     /** Starts it again after its end, with the same files. */
     public void restart() {
+        relaunch();
+        awaitUp();
+    }
+
+    /** The same without waiting. */
+    public void relaunch() {
         process.close();
         process = launch();
-        awaitUp();
     }
 
     /** The process: its log, its signals. */

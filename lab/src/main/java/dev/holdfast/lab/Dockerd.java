@@ -132,6 +132,12 @@ public final class Dockerd implements AutoCloseable {
 
     /** Waits until the engine answers and has the test image. */
     public void awaitReady() {
+        awaitAnswer();
+        importImage();
+    }
+
+    /** Waits until the engine answers, which is when systemd starts the units that are ordered after it. */
+    public void awaitAnswer() {
         Await.until("the Docker engine of " + host, READY_LIMIT, () -> {
             if (!process().isAlive()) {
                 throw new LabException("the Docker engine of " + host + " ended: "
@@ -142,7 +148,6 @@ public final class Dockerd implements AutoCloseable {
             }
             return Files.exists(socket) && answers();
         });
-        importImage();
     }
 
     private boolean answers() {

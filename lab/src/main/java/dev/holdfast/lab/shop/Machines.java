@@ -49,8 +49,19 @@ final class Machines {
     }
 
     void startKeeper(Dockerd engine) {
+        launchKeeper(engine);
+        awaitKeeper(engine);
+    }
+
+    private void awaitKeeper(Dockerd engine) {
         if (keeper == Keeper.HOLDFAST) {
-            agent(engine).restart();
+            agent(engine).awaitUp();
+        }
+    }
+
+    private void launchKeeper(Dockerd engine) {
+        if (keeper == Keeper.HOLDFAST) {
+            agent(engine).relaunch();
             keepers.put(engine, agent(engine).process());
         } else {
             int priority = 100 - 10 * cluster.engines().indexOf(engine);
@@ -97,8 +108,9 @@ final class Machines {
         engines.forEach(engine -> engine.host().link().mend());
         engines.forEach(engine -> engine.relaunch(cluster.lab()));
         for (Dockerd engine : engines) {
-            engine.awaitReady();
-            startKeeper(engine);
+            engine.awaitAnswer();
+            launchKeeper(engine);
         }
+        engines.forEach(this::awaitKeeper);
     }
 }
