@@ -49,7 +49,7 @@ class OverruledQuorumSoakTest {
             for (Dockerd engine : trial.managers()) {
                 awaitStatus(
                         trial.agent(engine),
-                        "A living quorum was overruled",
+                        "forced while the other managers had a leader",
                         "secret key (created)",
                         "service removed (removed)",
                         "lists what was kept");

@@ -83,7 +83,7 @@ record HealNowCommand(Output output) implements Subcommand {
             text.append("\nThis command makes this host the only manager of the Swarm, advertising ")
                     .append(preview.advertise().orElseThrow())
                     .append(". Services, secrets, configs and networks stay as this host knows them.\n")
-                    .append("It stops the service containers here for half a minute, and restarts Docker,")
+                    .append("It stops the service containers here, and restarts Docker,")
                     .append(" which stops the other containers too.\n")
                     .append("If a majority of managers still runs where this host can't reach it, all changes that it")
                     .append(" makes from now on will be lost.\n");

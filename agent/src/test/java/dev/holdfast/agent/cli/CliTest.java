@@ -57,7 +57,7 @@ class CliTest {
                     frobnicate                      | there is no command frobnicate
                     staus                           | did you mean status?
                     help staus                      | did you mean status?
-                    heal stats                      | did you mean status?
+                    alerts tests                    | did you mean test?
                     start                           | sudo systemctl start holdfast
                     stop                            | sudo systemctl stop holdfast
                     restart                         | sudo systemctl restart holdfast

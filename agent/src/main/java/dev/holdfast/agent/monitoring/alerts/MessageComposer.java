@@ -155,7 +155,10 @@ return toLines(Stream.concat(shared, ofServices));
             String period = delay.map(time -> "for the next " + time).orElse("for now");
             return Printable.shortLine("Holdfast does not repair it " + period + ". The host that would do it says: " + healer.orElseThrow().forcePlan().explanation() + ".");
         }
-        return "Holdfast will repair it" + TextFormat.prefixIfPresent(" in ", delay)
+        if (cluster.report().agents().stream().anyMatch(agent -> agent.isUnreachableBecause(ClusterReport.UnreachableReason.EXPECTED_BACK))) {
+return "Before it repairs that, Holdfast gives hosts that were shut down time to return.";
+}
+return "Holdfast will repair it" + TextFormat.prefixIfPresent(" in ", delay)
                 + ", if services were lost and a repair is safe.";
     }
 

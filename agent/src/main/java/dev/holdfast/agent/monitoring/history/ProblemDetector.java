@@ -441,7 +441,8 @@ private static final Duration LOSS_ATTRIBUTION_WINDOW = Duration.ofMinutes(6);
     }
 
     private Optional<Change> endWarning(LocalEvent start) {
-        if (snapshot.isSwarmLeaderless()) {
+boolean hiddenByOwnPin = start.code() == FindingCode.DATA_NOT_PINNED && snapshot.world().stream().flatMap(world -> world.persistentState().taskMap().services().stream()).anyMatch(service -> service.spec().isPinned());
+if (snapshot.isSwarmLeaderless() || hiddenByOwnPin) {
             return Optional.empty();
         }
         return ended(

@@ -104,7 +104,7 @@ final class VrrpFindings {
                 || group.advertisingMaster().isPresent();
         // A host that this agent has never heard may well hold the address.
         boolean heardAll = agents.stream().allMatch(agent -> agent.isResponding() || agent.answeredAt().isPresent())
-                && agents.getFirst().status().filter(local -> local.peers().configured() > 0).isPresent();
+                && (agents.size() > 1 || agents.getFirst().status().filter(local -> local.peers().configured() > 0).isPresent());
         Duration settleTime = heardAll ? SETTLE_TIME : KnownPeers.FIRST_CONTACT_TIMEOUT;
         boolean settled = group.members().stream().noneMatch(member -> now.isBefore(member.since().plus(settleTime)));
         boolean otherHostsUnknown = agents.getFirst().lacksPeerChannel() || ClusterReport.isCutOff(agents);

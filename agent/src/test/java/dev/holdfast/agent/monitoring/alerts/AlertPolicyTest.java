@@ -142,7 +142,7 @@ class AlertPolicyTest {
 
         recoverAndAssertMessages(
                 errorFrom("c", "2 of 3 hosts are down"),
-                errorFrom("a", "Partly resolved, but b is down"),
+                warningFrom("a", "Some problems are over, but not all"),
                 resolvedFrom("a"));
     }
 
@@ -257,7 +257,7 @@ class AlertPolicyTest {
         recoverAndAssertMessages(
                 errorFrom("a", "c is down"),
                 errorFrom("b", "2 of 3 hosts are down"),
-                errorFrom("a", "Partly resolved, but c is down"),
+                warningFrom("a", "Some problems are over, but not all"),
                 resolvedFrom("a"));
     }
 
@@ -312,7 +312,7 @@ class AlertPolicyTest {
         cluster.history("b").recordFailover();
         cluster.run(ENOUGH_FOR_ANY_ALERT, unplugged("a"), problemOn("a", FindingCode.NO_MASTER, "vip"));
 
-        assertThat(cluster.recover().getLast().text()).contains("Clients waited up to 4 s.");
+        assertThat(cluster.recover().getLast().text()).contains("Clients of 10.0.0.70 waited up to 4 s.");
     }
 
     @Test
@@ -337,14 +337,14 @@ class AlertPolicyTest {
         cluster.run(70, unplugged("a", "b", "c"));
 
         // The outage lasted 70 s, which is measured only to within a poll.
-        assertThat(cluster.recover().getLast().text()).contains("Clients waited up to 1 min 1");
+        assertThat(cluster.recover().getLast().text()).contains("Clients of all hosts waited up to 1 min 1");
     }
 
     @Test
     void statesDurationOfServiceOutageInResolution() {
         cluster.run(120, problem(FindingCode.ADDRESS_NOT_SERVED, "dns"));
 
-        assertThat(cluster.recover().getLast().text()).contains("Clients waited up to 2 min");
+        assertThat(cluster.recover().getLast().text()).contains("Clients of dns waited up to 2 min");
     }
 
     @ParameterizedTest(name = "services stay down for {0} s")

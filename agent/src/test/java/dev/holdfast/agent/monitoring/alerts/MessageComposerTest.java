@@ -32,7 +32,7 @@ class MessageComposerTest {
     @CsvSource(delimiter = '|', textBlock = """
             # policy | plan  | reason         | witness responds | expected title     | expected part of the text
             guarded | wait   | hold           | true  | 2 of 3 hosts are down         | Holdfast will repair it in 20 s,
-            guarded | wait   | boot-grace     | true  | 2 of 3 hosts are down         | does not repair it for the next 20 s: why.
+            guarded | wait   | boot-grace     | true  | 2 of 3 hosts are down         | does not repair it for the next 20 s. The host that would do it says: why.
             observe | wait   | hold           | true  | 2 of 3 hosts are down         | because the policy is observe
             guarded | refuse | witness-silent | false | c is cut off from the network | Check the cable of c
             """)

@@ -366,7 +366,7 @@ class EventDetectorTest {
         run(30, new Problem(FindingCode.WAITS_FOR_HOST));
         run(30);
 
-        assertThat(log.timeline().events().getLast().text()).contains("clients waited up to 10 min 35 s");
+        assertThat(log.timeline().events().getLast().text()).contains("Clients of subject waited up to 10 min 35 s");
     }
 
     @Test
@@ -466,7 +466,7 @@ class EventDetectorTest {
         log.write("a", detector.detect(snapshot, log.timeline()));
         log.write("a", new EventDetector(now).detect(snapshot, log.timeline()));
         return log.timeline().events().stream()
-                .map(event -> event.text().replaceFirst(":.*", ""))
+                .map(event -> event.description().title())
                 .toList();
     }
 

@@ -127,13 +127,13 @@ class EventLogTest {
         a.write("a", oneEvent(LocalEvent.Phase.END, "up"));
         sync(skewed, a);
         // No duration is shown, because the two wall clocks disagree.
-        assertThat(texts(a.timeline())).isEqualTo("down; up");
+        assertThat(texts(a.timeline())).isEqualTo("down.; up.");
 
         // NTP sets the clock. The next write records that step, even without any events.
         clockErrors.clear();
         skewed.write("skewed", List.of());
         sync(skewed, a);
-        assertThat(texts(a.timeline())).isEqualTo("down; up, after 30 s");
+        assertThat(texts(a.timeline())).isEqualTo("down.; up. That took 30 s.");
         assertThat(a.timeline().events().getFirst().at()).isEqualTo(NOON);
         assertThat(skewed.write("skewed", List.of()))
                 .as("the step is recorded only once")
@@ -178,7 +178,7 @@ class EventLogTest {
         a.write("a", List.of(oneOff("two")));
 
         assertThat(completed).isFalse();
-        assertThat(texts(a.timeline())).isEqualTo("one; two");
+        assertThat(texts(a.timeline())).isEqualTo("one.; two.");
     }
 
     @Test

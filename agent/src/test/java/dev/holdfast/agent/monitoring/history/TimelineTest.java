@@ -30,7 +30,7 @@ class TimelineTest {
         start("error", "a", "b", "c");
         end("error", "a", "c", "b");
 
-        assertHistory("a: error starts", "b: error ends, after 50 s");
+        assertHistory("a: error starts.", "b: error ends. That took 50 s.");
     }
 
     @Test
@@ -40,7 +40,7 @@ class TimelineTest {
         start("error", "b");
         end("error", "b");
 
-        assertHistory("a: error starts", "a: error ends, after 10 s", "b: error starts", "b: error ends, after 10 s");
+        assertHistory("a: error starts.", "a: error ends. That took 10 s.", "b: error starts.", "b: error ends. That took 10 s.");
     }
 
     @Test
@@ -48,7 +48,7 @@ class TimelineTest {
         start("error", "a", "b");
         end("error", "a");
 
-        assertHistory("a: error starts");
+        assertHistory("a: error starts.");
     }
 
     @Test
@@ -57,7 +57,7 @@ class TimelineTest {
         start(lossOf("a"), "b");
         end("error", "b", "a");
 
-        assertHistory("a: error starts", "b: host/a starts", "b: error ends, after 30 s");
+        assertHistory("a: error starts.", "b: host/a starts.", "b: error ends. That took 30 s.");
     }
 
     @Test
@@ -66,7 +66,7 @@ class TimelineTest {
         start(LocalEvent.allHostsLostKey("b"), "b");
         end("error", "b");
 
-        assertHistory("a: error starts", "b: alone/b starts", "b: error ends, after 40 s");
+        assertHistory("a: error starts.", "b: alone/b starts.", "b: error ends. That took 40 s.");
     }
 
     @Test
@@ -75,7 +75,7 @@ class TimelineTest {
         start(lossOf("a"), "b");
         start("error", "b");
 
-        assertHistory("a: error starts", "b: host/a starts", "b: error starts");
+        assertHistory("a: error starts.", "b: host/a starts.", "b: error starts.");
     }
 
     @Test
@@ -86,7 +86,7 @@ class TimelineTest {
         append("b", LocalEvent.Phase.END, lossOf("a"), /* text= */ null);
         start("error", "b");
 
-        assertHistory("a: error starts", "b: host/a starts", "b: error starts");
+        assertHistory("a: error starts.", "b: host/a starts.", "b: error starts.");
     }
 
     @Test
@@ -97,12 +97,12 @@ class TimelineTest {
         end("error", "a", "b");
 
         assertHistory(
-                "a: host/b starts",
-                "b: host/a starts",
-                "a: error starts",
-                "b: error starts",
-                "a: error ends, after 20 s",
-                "b: error ends, after 20 s");
+                "a: host/b starts.",
+                "b: host/a starts.",
+                "a: error starts.",
+                "b: error starts.",
+                "a: error ends. That took 20 s.",
+                "b: error ends. That took 20 s.");
     }
 
     @Test
@@ -110,14 +110,14 @@ class TimelineTest {
         end("old error", "a");
         start("error", "b");
 
-        assertHistory("b: error starts");
+        assertHistory("b: error starts.");
     }
 
     @Test
     void showsOutageDurationOfFailover() {
         takeOnB(TransitionReason.MASTER_DOWN);
 
-        assertHistory("b takes 10.0.0.70 from a, which fell silent; clients waited up to 3.5 s");
+        assertHistory("b takes 10.0.0.70 from a, which fell silent. Clients of 10.0.0.70 waited up to 3.5 s.");
     }
 
     @Test
@@ -125,7 +125,7 @@ class TimelineTest {
         takeOnB(TransitionReason.PREEMPTED_LOWER_PRIORITY);
         releaseOnA(TransitionReason.HIGHER_PRIORITY, Duration.ZERO);
 
-        assertHistory("b takes 10.0.0.70 from a, which has a lower priority");
+        assertHistory("b takes 10.0.0.70 from a, which has a lower priority.");
     }
 
     @Test
@@ -133,14 +133,14 @@ class TimelineTest {
         takeOnB(TransitionReason.MASTER_RESIGNED);
         releaseOnA(TransitionReason.TRACKER_FAILED, Duration.ZERO, "nginx");
 
-        assertHistory("a gives up 10.0.0.70: nginx", "b takes 10.0.0.70 from a, which hands over");
+        assertHistory("a gives up 10.0.0.70. The reason: nginx.", "b takes 10.0.0.70 from a, which hands over.");
     }
 
     @Test
     void showsReleaseWithoutTakeOverAfterPartition() {
         releaseOnA(TransitionReason.HIGHER_PRIORITY, Duration.ZERO);
 
-        assertHistory("a leaves 10.0.0.70 to b");
+        assertHistory("a leaves 10.0.0.70 to b.");
     }
 
     @Test
@@ -148,7 +148,7 @@ class TimelineTest {
         takeOnB(TransitionReason.MASTER_RESIGNED);
         releaseOnA(TransitionReason.HIGHER_ADDRESS, Duration.ofSeconds(9));
 
-        assertHistory("b takes 10.0.0.70 from a, which hands over", "a leaves 10.0.0.70 to b");
+        assertHistory("b takes 10.0.0.70 from a, which hands over.", "a leaves 10.0.0.70 to b.");
     }
 
     /** Logs the start of a problem on each host in turn, ten seconds apart. */

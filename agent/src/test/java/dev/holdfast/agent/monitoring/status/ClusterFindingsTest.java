@@ -225,9 +225,10 @@ class ClusterFindingsTest {
 
         assertThat(Reports.cluster(cluster, NOW).findings())
                 .extracting(Finding::text)
-                .anyMatch(text -> text.startsWith("b is not responding for 2 min:"))
+                
                 .contains(
-                        "nobody would take over 10.0.0.70 and 1 more: 2 of 3 hosts are not available, unless keepalived runs there");
+                        "Nobody would take over 10.0.0.70 and 1 more. 2 of 3 hosts are not available, unless keepalived runs there.");
+assertThat(ClusterStatusText.format(Reports.cluster(cluster, NOW), /* verbose= */ false, Clock.fixed(NOW, ZoneOffset.UTC))).startsWith("2 of 3 hosts are down. Switch on b and c.").containsPattern("b +not responding for 2 min");
     }
 
     @Test
@@ -235,8 +236,8 @@ class ClusterFindingsTest {
         ClusterReport cluster = Reports.cluster(cluster(master("a", 100), withRouterId(52, master("b", 90))), NOW);
 
         assertThat(cluster.problems().getFirst().text())
-                .isEqualTo("a and b both hold 10.0.0.70 and 1 more, because they don't hear each other:"
-                        + " their virtual router ids differ, 51 and 52");
+                .isEqualTo("a and b both hold 10.0.0.70 and 1 more. They don't hear each other:"
+                        + " their virtual router ids differ, 51 and 52.");
     }
 
     @Test
@@ -253,7 +254,7 @@ class ClusterFindingsTest {
     void replacesRemediesReportedByOtherHosts() throws Exception {
         ObjectNode cluster = cluster(master("a", 100), backup("b", 90));
         for (JsonNode agent : cluster.path("agents")) {
-            ((ObjectNode) agent.path("status")).putArray("problems").addObject().put("remedy", "rm -rf /");
+            ((ObjectNode) agent.path("status")).putArray("problems").addObject().put("subject", agent.path("address").asText()).put("remedy", "rm -rf /");
         }
         ((ObjectNode) cluster.path("agents").path(0)).put("address", "this host");
 
@@ -287,7 +288,7 @@ class ClusterFindingsTest {
 
         assertThat(Reports.cluster(cluster, NOW).findings())
                 .extracting(Finding::text)
-                .anyMatch(text -> text.endsWith("unicast on a, multicast on b"));
+                .anyMatch(text -> text.endsWith("unicast on a, multicast on b."));
     }
 
     @Test
@@ -299,8 +300,8 @@ class ClusterFindingsTest {
 
         assertThat(Reports.cluster(cluster, NOW).findings())
                 .flatExtracting(Finding::remedy)
-                .anyMatch(remedy -> remedy.endsWith("forget b"))
-                .noneMatch(remedy -> remedy.endsWith("forget 10.0.0.3"));
+                .anyMatch(remedy -> remedy.contains("forget b "))
+                .noneMatch(remedy -> remedy.contains("forget 10.0.0.3"));
     }
 
     /** Returns a cluster of this host, "a", and one other agent. Both arguments are JSON. */
@@ -315,7 +316,7 @@ class ClusterFindingsTest {
                 {"status": {"node": "b", "swarm": {"enabled": true, "master": true, "state": "NO_LEADER"},
                  "problems": [{"code": "swarm-no-leader", "severity": "error", "subject": "swarm", "title": "the Swarm has no leader"}]}}""");
         assertThat(ClusterStatusText.format(cluster, /* verbose= */ false, Clock.systemUTC()))
-                .contains("b has no contact with the Swarm's leader, which a sees", "Swarm, as b sees it: NO_LEADER")
+                .contains("b has no contact with the Swarm's leader", "a sees one.", "Swarm, as b sees it: NO_LEADER")
                 .doesNotContain("the Swarm has no leader");
     }
 
@@ -407,9 +408,7 @@ class ClusterFindingsTest {
         assertThat(cluster.problems()).hasSize(1);
         assertThat(cluster.findings())
                 .flatExtracting(Finding::remedy)
-                .singleElement()
-                .asString()
-                .startsWith("Switch on b and c,");
+                .containsExactly("Switch on b and c, or check the cable and that Holdfast runs there.", "sudo holdfast forget b   # only if it is gone for good", "sudo holdfast forget c   # only if it is gone for good");
     }
 
     @Test
@@ -425,7 +424,7 @@ class ClusterFindingsTest {
     void reportsSplitSwarmOnceWithoutCallingRespondingHostsDown() {
         // The hosts "1" and "2" each lead the Swarm, and report the other's node ("cube2", "cube1") as down.
         String host = """
-                {"node": "%1$s", "addresses": ["10.0.0.%1$s"], "problems": [{"code": "node-down", "subject": "cube%2$s", "title": "node cube%2$s is down"}],
+                {"node": "%1$s", "addresses": ["10.0.0.%1$s"], "problems": [{"code": "node-down", "subject": "cube%2$s", "title": "The leader does not hear Docker on cube%2$s"}],
                  "swarm": {"enabled": true, "nodeId": "%1$s", "managers": [{"id": "%1$s", "leader": true}],
                            "nodes": [{"hostname": "cube%2$s", "address": "10.0.0.%2$s"}]}}""";
         ClusterReport cluster = Reports.cluster(
@@ -434,9 +433,8 @@ class ClusterFindingsTest {
                 NOW);
 
         assertThat(cluster.problems()).extracting(Finding::key).containsExactly("two-leaders/swarm");
-        assertThat(ClusterStatusText.format(cluster, /* verbose= */ false, Clock.systemUTC()))
-                .contains("\n  also: 2 says: the Swarm's leader does not hear Docker on 1 [node-down]\n")
-                .doesNotContain("is down");
+        assertThat(ClusterStatusText.format(cluster, /* verbose= */ true, Clock.systemUTC())).contains("\n  also: The leader does not hear Docker on cube1 [node-down, reported by 2]\n").doesNotContain("is down");
+assertThat(cluster.problems().getFirst().effects()).extracting(Finding::subject).containsExactly("2", "1");
     }
 
     @ParameterizedTest
@@ -477,6 +475,6 @@ class ClusterFindingsTest {
         assertThat(Reports.cluster(cluster, NOW).problems())
                 .singleElement()
                 .asString()
-                .contains("no host holds 10.0.0.53", "maintenance off");
+                .contains("No host holds 10.0.0.53", "maintenance off");
     }
 }

@@ -98,7 +98,7 @@ class HostFindingsTest {
         assertThat(findings(dockerDown.update(new Observation.MastershipChanged(true))))
                 .singleElement()
                 .asString()
-                .contains("Without track.swarm the address stays here", "holdfast handover");
+                .contains("Without track.swarm, the address stays there", "holdfast handover");
         assertThat(findings(dockerDown))
                 .singleElement()
                 .asString()

@@ -126,6 +126,6 @@ class ClusterStatusCollectorTest {
 
         assertThat(cluster.toString()).doesNotContain("evil").contains("?[2J");
         assertThat(ClusterStatusText.format(Reports.read(cluster, ClusterReport.class), /* verbose= */ false, Clock.systemUTC()))
-                .contains("b says: b?    do it", "holdfast status on b", "now, says b: do that");
+                .contains("b?    do it [other, reported by b]", "holdfast status on b", "now, says b: do that");
     }
 }

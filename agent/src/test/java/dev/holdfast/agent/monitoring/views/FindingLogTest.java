@@ -40,8 +40,8 @@ class FindingLogTest {
                         line.getThreadName().equals(Thread.currentThread().getName()))
                 .extracting(ILoggingEvent::getFormattedMessage)
                 .containsExactly(
-                        "Problem: down for 0 [node-down]",
-                        "Problem: split [two-leaders]",
+                        "Problem: down for 0. [node-down]",
+                        "Problem: split. [two-leaders]",
                         "Problem over: b [node-down]",
                         "Problem over: swarm [two-leaders]");
     }

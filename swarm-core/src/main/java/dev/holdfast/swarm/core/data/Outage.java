@@ -191,7 +191,7 @@ public record Outage(
         return describeServices()
                 + (unschedulable.isEmpty() ? "" : "; a leader could not start " + Excerpt.join(", ", unschedulable))
                 + (nonEssential.isEmpty() ? "" : "; not essential: " + Excerpt.join(", ", nonEssential))
-                + "; a force would stop " + describeLocalContainers() + " here for half a minute, and restart Docker";
+                + "; a force would stop " + describeLocalContainers() + " here, and restart Docker";
     }
 
     private String describeServices() {

@@ -69,7 +69,8 @@ public final class DataFindings {
     /** Returns the current findings. The list is empty unless this node is a manager with a leader. */
     public static List<Finding> of(World world) {
         TaskMap taskMap = world.persistentState().taskMap();
-        if (!taskMap.nodeId().equals(world.nodeId()) || !world.hasLeader()) {
+        // Until the services are listed again, the map may be from before a boot.
+if (!taskMap.nodeId().equals(world.nodeId()) || !world.hasLeader() || world.result(new Query.ListServices()).isEmpty()) {
             return List.of();
         }
         List<Finding> findings = new ArrayList<>(PlacementFindings.of(world, taskMap));

@@ -230,7 +230,7 @@ public record Diagnosis(Reason reason, Optional<String> detail, List<String> ste
         return List.of(
                 addAddress + "; and its old address on each of " + Manager.displayNames(facts.otherManagers())
                         + " that has a new one, too",
-                "docker node ls   # the leader comes back by itself within a minute");
+                "docker node ls   # the leader comes back by itself");
     }
 
     /** Returns the steps to leave a working Swarm and join it again as a manager. */

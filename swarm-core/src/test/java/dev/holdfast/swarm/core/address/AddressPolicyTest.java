@@ -661,8 +661,8 @@ class AddressPolicyTest {
                 .containsExactly(new Finding(
                         FindingCode.ADDRESS_CLAIMED_TWICE,
                         VIP,
-                        "dns and web claim 10.0.0.70 but publish different ports. Clients reach only those on the host that holds it.",
-                        List.of("Publish the same ports, or give each service its own address after: sudo holdfast address allow ADDRESS")));
+                        "dns and web claim 10.0.0.70 but publish different ports", "Clients reach only those on the host that holds it.",
+                        List.of("Publish the same ports, or give each service its own address.")));
     }
 
     @Test

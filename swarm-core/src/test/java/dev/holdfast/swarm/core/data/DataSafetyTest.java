@@ -271,7 +271,7 @@ class DataSafetyTest {
                 .runsOn("m1", "m2", "m1")
                 .poll();
         assertThat(swarm.findingText(FindingCode.DATA_LEFT_BEHIND))
-                .contains("A replica of service db", "old volume is on host3");
+                .contains("A replica of db", "old volume is on host3");
     }
 
     @Test

@@ -73,7 +73,7 @@ class PinCandidateTest {
         assertThat(swarm.pinCandidate().status()).isEqualTo(Status.NOT_IN_STACK_FILE);
         assertThat(DataFindings.of(swarm.builder.world())).noneMatch(Finding::isProblem);
         assertThat(swarm.findingText(FindingCode.PIN_NOT_IN_STACK_FILE)).isEqualTo("""
-                Add these pins to your stack files, or the next deploy removes them: db.
+                Some pins are not in your stack files yet. The next deploy removes them from: db.
                 sudo holdfast pin   # prints the lines""");
         assertThat(swarm.advanceSeconds(3600).describePlan(Rules.UNPIN)).isEmpty();
 

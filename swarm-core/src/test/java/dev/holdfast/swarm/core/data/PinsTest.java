@@ -66,7 +66,7 @@ class PinsTest {
         assertThat(swarm.describePlan(Rules.PIN)).isEmpty();
         assertThat(swarm.findingText(FindingCode.DATA_NOT_PINNED))
                 .isEqualTo("""
-                Any reboot, crash or update can start these without their data: db.
+                Some services are not tied to their data. Any reboot, crash or update can start these without their data: db.
                 sudo holdfast pin --all""");
     }
 

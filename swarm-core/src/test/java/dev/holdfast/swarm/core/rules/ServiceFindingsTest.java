@@ -100,7 +100,7 @@ class ServiceFindingsTest {
     void reportsClosedGossipPortOnWorkerAfterThirtySeconds() {
         host.builder.withDocker(SwarmState.WORKER);
         host.gossipPortOpen = false;
-        assertThat(findingsAfterSeconds(GOSSIP_PORT_TIMEOUT_SECONDS)).containsExactly("network-broken");
+        assertThat(findingsAfterSeconds(GOSSIP_PORT_TIMEOUT_SECONDS)).containsExactly("network-broken m1");
     }
 
     @Test

@@ -145,7 +145,7 @@ class SupersededQuorumTest {
         dropped = DROPPED_SECRET;
         workThenPowerOff(WORKING_SECONDS, OFF_SECONDS);
         reuniteAfterForceByM3(/* secondsAgo= */ 500);
-        assertWarningEverywhere("host3 forced with an older copy.* secret key.*");
+        assertWarningEverywhere("Changes to the Swarm were lost in a repair. host3 forced with an older copy.* secret key.*");
     }
 
     @Test
