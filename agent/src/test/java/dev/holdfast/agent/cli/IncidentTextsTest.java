@@ -106,13 +106,15 @@ void deathSoonAfterAnUpgradeIsUrgent() throws IOException {
     @Test
     void maintenanceNamesWhatWillWait() throws IOException {
         start();
-        cube02.setMaintenance(true);
+        step("cube02 is drained", () -> cluster.swarm().setDrained("cube02", true), 60);
+cube02.setMaintenance(true);
         cluster.run(5);
         cluster.write("cube02$ holdfast maintenance on", MaintenanceCommand.describeConsequences(cube02.status()));
         step("cube02 shuts down", cube02::shutDown, 480);
         status(cube03);
         step("cube02 boots", cube02::boot, 60);
-        step("its maintenance ends", () -> cube02.setMaintenance(false), 5);
+        cluster.swarm().setDrained("cube02", false);
+step("it is made active, and its maintenance ends", () -> cube02.setMaintenance(false), 5);
         finish("maintenance");
     }
 

@@ -203,7 +203,9 @@ final class OpenProblems {
                 && cluster.isHealWithheld()
                 && !cluster.lostHosts().isEmpty();
         boolean followsDockerRestart = FOLLOW_DOCKER_RESTART.contains(finding.code()) && cluster.hasDockerChangedWithin(LONG_DELAY);
-        boolean mayBeTransient = (history.recovering() || followsDockerRestart) && !quorumStaysLost;
+        // A service waits for a living host if that was drained, which may come before its maintenance.
+boolean mayBeDrained = finding.code() == FindingCode.WAITS_FOR_HOST && cluster.lostHosts().isEmpty();
+boolean mayBeTransient = (history.recovering() || mayBeDrained || followsDockerRestart) && !quorumStaysLost;
         return finding.isError() && !mayBeTransient ? ERROR_DELAY : LONG_DELAY;
     }
 

@@ -71,6 +71,7 @@ public final class ScriptedSwarm {
         private boolean running = true;
         private boolean voter = true;
         private boolean drained;
+private boolean drainedByUser;
         private NodeState state = NodeState.READY;
         private Timestamp startedAt = now.minus(Duration.ofDays(1));
         private Timestamp offlineAt = startedAt;
@@ -97,8 +98,9 @@ public final class ScriptedSwarm {
         private SwarmNode describe() {
             Manager manager = new Manager(id(), Optional.of(name), Optional.of(new Endpoint(address, Endpoint.SWARM_PORT)),
                     Optional.of(isOnline() ? Reachability.REACHABLE : Reachability.UNREACHABLE), equals(leader));
-            return new SwarmNode(id(), Optional.of(name), NodeRole.MANAGER, drained ? Availability.DRAIN : Availability.ACTIVE, state,
-                    Optional.of(address), version, drained ? Set.of(SwarmNode.DRAINED) : Set.of(), Optional.of(manager).filter(_ -> voter), new SwarmNode.Traits(drained ? Map.of("node.labels." + SwarmNode.DRAINED, "true") : Map.of(), Placements.Resources.ZERO));
+            boolean labelled = drained && !drainedByUser;
+return new SwarmNode(id(), Optional.of(name), NodeRole.MANAGER, drained ? Availability.DRAIN : Availability.ACTIVE, state,
+                    Optional.of(address), version, labelled ? Set.of(SwarmNode.DRAINED) : Set.of(), Optional.of(manager).filter(_ -> voter), new SwarmNode.Traits(labelled ? Map.of("node.labels." + SwarmNode.DRAINED, "true") : Map.of(), Placements.Resources.ZERO));
         }
 
         private String id() {
@@ -213,7 +215,9 @@ public final class ScriptedSwarm {
         return services.getLast();
     }
 
-    public void removeNode(String host) {
+    public void setDrained(String host, boolean on) { Node node = node("id-" + host); node.drained = on; node.drainedByUser = on; }
+
+public void removeNode(String host) {
         nodes.remove(node("id-" + host));
     }
 

@@ -103,7 +103,7 @@ class SupersededQuorumTest {
     void warnsEvenIfNoChangeWasDropped() {
         builder.runSeconds(WORKING_SECONDS);
         reuniteAfterForceByM3(/* secondsAgo= */ 40);
-        assertWarningEverywhere(SUPERSEDED + ": host3 .* No change of theirs is missing.");
+        assertWarningEverywhere(SUPERSEDED + ". host3 .* No change of theirs is missing.");
     }
 
     @Test
@@ -111,7 +111,7 @@ class SupersededQuorumTest {
         dropped = DROPPED_SECRET;
         builder.runSeconds(WORKING_SECONDS);
         reuniteAfterForceByM3(/* secondsAgo= */ 40);
-        assertWarningEverywhere(SUPERSEDED + ".* dropped: secret key \\(created\\).");
+        assertWarningEverywhere("Changes .* host3 forced while the other managers had a leader.* dropped: secret key \\(created\\).");
     }
 
     @Test
@@ -208,6 +208,6 @@ class SupersededQuorumTest {
         // Then m1 is evicted from Raft, and returns with the forced state. By now m3 is gone again.
         builder.withDocker(SwarmState.WORKER).stopReports("a3").runSeconds(20);
         builder.withLeader(manager(1), leader(2), unreachable(3));
-        assertThat(findingsText(builder)).startsWith(SUPERSEDED + ": host3");
+        assertThat(findingsText(builder)).startsWith(SUPERSEDED + ". host3");
     }
 }
