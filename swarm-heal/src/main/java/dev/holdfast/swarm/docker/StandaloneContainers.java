@@ -1,5 +1,8 @@
 package dev.holdfast.swarm.docker;
 
+import java.util.regex.Pattern;
+import java.io.IOException;
+import java.io.File;
 import static dev.holdfast.swarm.docker.DockerJson.orEmpty;
 import static dev.holdfast.swarm.docker.DockerJson.text;
 
@@ -36,6 +39,11 @@ final class StandaloneContainers {
 
     private static final String NEWEST_STOPPED =
             "/containers/json" + DockerApi.filter("status", "exited") + "&limit=1000";
+
+    private static final Pattern ATTACH_ERROR = Pattern.compile("attach(ing)? to network");
+
+    /** The exit code that Docker gives to a container that was running when the host went down. */
+    private static final int EXIT_CODE_AFTER_POWER_CUT = 255;
 
     private StandaloneContainers() {}
 
@@ -110,12 +118,37 @@ final class StandaloneContainers {
      * policy {@code unless-stopped} remembers a manual stop (see {@code ShouldRestart} in moby).
      */
     static boolean startsWithDaemon(InspectContainerResponse container) {
-        RestartPolicy policy = Optional.ofNullable(container.getHostConfig())
-                .map(HostConfig::getRestartPolicy)
-                .orElseGet(RestartPolicy::noRestart);
+        RestartPolicy policy = restartPolicy(container);
         return "always".equals(policy.getName())
                 || ("on-failure".equals(policy.getName())
                         && DockerJson.orZero(state(container).getExitCodeLong()) != 0);
+    }
+
+    private static RestartPolicy restartPolicy(InspectContainerResponse container) {
+        return Optional.ofNullable(container.getHostConfig())
+                .map(HostConfig::getRestartPolicy)
+                .orElseGet(RestartPolicy::noRestart);
+    }
+
+    /** Returns whether only its overlay network has kept the container from starting. A start clears the error. */
+    static boolean awaitsNetwork(InspectContainerResponse container) {
+        return "exited".equals(state(container).getStatus())
+                && ATTACH_ERROR.matcher(text(state(container).getError())).find()
+                && ("unless-stopped".equals(restartPolicy(container).getName()) || startsWithDaemon(container))
+                && !mayBeStoppedByHand(container);
+    }
+
+    /**
+     * Docker also tries to start an {@code always} container that a person has stopped, and notes such a stop only in
+     * the container's folder. An agent that cannot read that folder has to go by the exit code.
+     */
+    private static boolean mayBeStoppedByHand(InspectContainerResponse container) {
+        File config = new File(new File(text(container.getHostnamePath())).getParent(), "config.v2.json");
+        try {
+            return DockerJson.JSON.readTree(config).path("HasBeenManuallyStopped").asBoolean(true);
+        } catch (IOException _) {
+            return DockerJson.orZero(state(container).getExitCodeLong()) != EXIT_CODE_AFTER_POWER_CUT;
+        }
     }
 
     static String name(InspectContainerResponse container) {

@@ -496,13 +496,13 @@ final class SimulatedDockerApi implements SwarmGateway, ServiceGateway, SwarmAdm
                         STANDALONE,
                         STANDALONE,
                         docker.standaloneRunning,
-                        /* startsWithDaemon= */ true,
+                        /* startsWithDaemon= */ true, /* awaitsNetwork= */ false,
                         docker.standaloneStarted),
                 new StandaloneContainer(
                         STOPPED_BY_OWNER,
                         STOPPED_BY_OWNER,
                         docker.stoppedContainerRunning,
-                        /* startsWithDaemon= */ true,
+                        /* startsWithDaemon= */ true, /* awaitsNetwork= */ false,
                         Instant.EPOCH));
     }
 

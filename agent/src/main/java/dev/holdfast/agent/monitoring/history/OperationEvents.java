@@ -1,5 +1,7 @@
 package dev.holdfast.agent.monitoring.history;
 
+import dev.holdfast.swarm.core.world.Query;
+import java.util.stream.Stream;
 import dev.holdfast.swarm.api.ServiceGateway;
 import dev.holdfast.swarm.core.cluster.StandaloneContainer;
 import dev.holdfast.swarm.core.cluster.SwarmService;
@@ -116,8 +118,9 @@ final class OperationEvents {
 
     /** Returns a container's name from the Docker restart that recorded it, or else its short id. */
     private static String containerName(String id, World world) {
-        return world.history().executed(Action.RESTART_DOCKER).reversed().stream()
-                .flatMap(entry -> ((Operation.RestartDocker) entry.operation()).containers().stream())
+        Stream<StandaloneContainer> beforeRestarts = world.history().executed(Action.RESTART_DOCKER).reversed().stream()
+                .flatMap(entry -> ((Operation.RestartDocker) entry.operation()).containers().stream());
+        return Stream.concat(beforeRestarts, world.successfulResult(new Query.ListStandaloneContainers()).orElse(List.of()).stream())
                 .filter(container -> container.id().equals(id))
                 .map(StandaloneContainer::name)
                 .findFirst()

@@ -8,7 +8,14 @@ import java.time.Instant;
  *
  * @param startsWithDaemon whether the restart policy may start the container with the daemon, even after
  *     {@code docker stop}
+ * @param awaitsNetwork whether the restart policy wants the container to run, but Docker could not attach it to its
+ *     overlay network. This is never true of a container that a person has stopped
  * @param startedAt the time of the last start, by the daemon's clock
  */
 public record StandaloneContainer(
-        String id, String name, boolean running, boolean startsWithDaemon, Instant startedAt) {}
+        String id, String name, boolean running, boolean startsWithDaemon, boolean awaitsNetwork, Instant startedAt) {
+    /** Returns whether the container runs, or would run if its network had been available. */
+    public boolean shouldRun() {
+        return running || awaitsNetwork;
+    }
+}

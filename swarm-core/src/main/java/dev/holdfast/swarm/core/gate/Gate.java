@@ -181,11 +181,11 @@ public record Gate(List<Check> checks, BiFunction<Rule, World, Plan> ruleEvaluat
 
     /**
      * A Docker restart normally continues this host's own heal. After another host's heal it starts a new procedure,
-     * so the policy applies to it as it does to forcing a new cluster.
+     * so the policy applies to it as it does to forcing a new cluster. The same holds for starting a container after a boot.
      */
     private static boolean isObserveOnly(Plan.Act proposal, World world) {
-        boolean restartsAfterOtherHostsHeal = proposal.reason() == Reason.OVERLAY_SPLIT;
-        return isObserveOnly(restartsAfterOtherHostsHeal ? Action.FORCE : proposal.action(), world);
+        boolean beginsProcedure = proposal.reason() == Reason.OVERLAY_SPLIT || proposal.reason() == Reason.STARTED_TOO_EARLY;
+        return isObserveOnly(beginsProcedure ? Action.FORCE : proposal.action(), world);
     }
 
     /** Returns whether the policy lets the agent only report the action, not execute it. */

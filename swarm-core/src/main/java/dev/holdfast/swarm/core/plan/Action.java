@@ -43,7 +43,7 @@ public enum Action implements LabelledEnum {
             Risk.COSTS_A_VOTE),
     /** Makes a drained node active again, once its old tasks have ended. */
     ACTIVATE(Operation.Activate.class, Scope.DOCKER, new Limit(60, Duration.ofMillis(250)), Step.CONTINUES),
-    /** Starts a container that the restart has left stopped. */
+    /** Starts a container that the restart has left stopped, or that Docker tried before there was a leader. */
     START_CONTAINER(Operation.StartContainer.class, Scope.DOCKER, new Limit(20, Duration.ofSeconds(2)), Step.CONTINUES),
     /** Stops a stopped container that the restart has started. */
     STOP_CONTAINER(Operation.StopContainer.class, Scope.DOCKER, new Limit(20, Duration.ofSeconds(2)), Step.CONTINUES),

@@ -134,6 +134,7 @@ public enum Reason implements LabelledEnum {
     STOPPED_BY_FORCE("healing stopped a service, and its restart policy does not start it again"),
     /** A standalone container is restored to the state that it had before Docker restarted. */
     CHANGED_BY_RESTART("the restart of Docker has stopped or started a container"),
+    STARTED_TOO_EARLY("Docker tried to start a container before its overlay network was available"),
     CONNECTION_STALLED("a manager is reachable again, but the engine still waits on its old connection"),
     STALE_VXLAN("the engine left a VXLAN link behind, so no task here can join that overlay network"),
 

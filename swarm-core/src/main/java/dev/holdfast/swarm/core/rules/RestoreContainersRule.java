@@ -1,5 +1,6 @@
 package dev.holdfast.swarm.core.rules;
 
+import dev.holdfast.swarm.core.cluster.SwarmState;
 import dev.holdfast.swarm.core.cluster.StandaloneContainer;
 import dev.holdfast.swarm.core.plan.Operation;
 import dev.holdfast.swarm.core.plan.Plan;
@@ -26,6 +27,8 @@ import java.util.Optional;
  * <p>A restart can change them in both directions. The daemon tries only once to start a container, often before
  * its overlay network exists. It also starts a stopped container with the restart policy {@code always}, which
  * may take the port or the volume of the service that has replaced it.
+ *
+ * <p>After a power cut, the daemon's one attempt fails if the Swarm has no leader yet. This rule repeats it.
  */
 final class RestoreContainersRule implements Rule {
     /**
@@ -35,6 +38,9 @@ final class RestoreContainersRule implements Rule {
 
     private static final Duration POLL_INTERVAL = Duration.ofSeconds(3);
 
+    /** Docker has made its attempts before it answers, so the first poll normally finds all that failed. */
+    private static final Duration SLOW_POLL_INTERVAL = Duration.ofMinutes(1);
+
     @Override
     public Plan decide(World world) {
         Map<String, StandaloneContainer> before = statesBeforeRestart(world);
@@ -42,7 +48,11 @@ final class RestoreContainersRule implements Rule {
         for (StandaloneContainer current :
                 world.successfulResult(new Query.ListStandaloneContainers()).orElse(List.of())) {
             StandaloneContainer previous = before.get(current.id());
-            if (previous == null || previous.running() == current.running()) {
+            if (previous == null && current.awaitsNetwork() && hasJustFoundLeader(world) && !Recovery.isInProgress(world)) {
+                actions.addLast(new Plan.Act(
+                        new Operation.StartContainer(current.id()), Reason.STARTED_TOO_EARLY, current.name()));
+            }
+            if (previous == null || previous.shouldRun() == current.running()) {
                 continue;
             }
             if (current.running()) {
@@ -62,9 +72,17 @@ final class RestoreContainersRule implements Rule {
     @Override
     public List<PollRequest> pollRequests(World world) {
         if (statesBeforeRestart(world).isEmpty()) {
-            return List.of();
+            return hasJustFoundLeader(world)
+                    ? List.of(new PollRequest(new Query.ListStandaloneContainers(), SLOW_POLL_INTERVAL))
+                    : List.of();
         }
         return List.of(new PollRequest(new Query.ListStandaloneContainers(), POLL_INTERVAL));
+    }
+
+    /** A node that starts counts as a worker only once it has reached a leader. */
+    private static boolean hasJustFoundLeader(World world) {
+        return (world.hasLeader() || world.docker().is(SwarmState.WORKER))
+                && !world.docker().lastPoll().orElseThrow().wasUnchangedFor(RESTORE_WINDOW);
     }
 
     /** Returns the state that the containers had before a recent restart, by id. Restored containers are left out. */

@@ -55,7 +55,7 @@ public final class DaemonRestart {
             return new Plan.Wait(Reason.STALE_EVIDENCE, world.now());
         }
         List<StandaloneContainer> affected = containers.stream()
-                .filter(container -> container.running() || container.startsWithDaemon())
+                .filter(container -> container.shouldRun() || container.startsWithDaemon())
                 .toList();
         return findBlocker(world)
                 .orElseGet(() ->

@@ -136,7 +136,7 @@ final class RecoveryFixture {
     }
 
     static StandaloneContainer proxyContainer(boolean running, Instant startedAt) {
-        return new StandaloneContainer("c9", "proxy", running, /* startsWithDaemon= */ true, startedAt);
+        return new StandaloneContainer("c9", "proxy", running, /* startsWithDaemon= */ true, /* awaitsNetwork= */ false, startedAt);
     }
 
     static ServiceBuilder webService() {
@@ -288,6 +288,7 @@ final class RecoveryFixture {
             case Operation.RestartDocker _ -> restartDaemon();
             case Operation.StartService _ ->
                 tasks.add(webTask("new").updatedAt(now()).build());
+            case Operation.StartContainer _ when proxy.awaitsNetwork() -> proxy = proxyContainer(true, now());
             default -> {}
         }
     }

@@ -1,5 +1,6 @@
 package dev.holdfast.swarm.core.rules;
 
+import dev.holdfast.swarm.core.cluster.StandaloneContainer;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.holdfast.swarm.core.SnapshotBuilder;
@@ -249,6 +250,32 @@ class RecoveryTest {
         host.proxy = RecoveryFixture.proxyContainer(/* running= */ true, /* startedAt= */ host.now());
 
         assertThat(host.runSeconds(60).actionLog()).containsOnlyOnce("stop-container proxy");
+    }
+
+    private void bootWithoutLeader() {
+        host.proxy = new StandaloneContainer("c9", "proxy", /* running= */ false, /* startsWithDaemon= */ true, /* awaitsNetwork= */ true, Instant.EPOCH);
+        host.builder.withDocker(SwarmState.STARTING);
+        assertThat(host.runSeconds(300).actionLog()).isEmpty();
+    }
+
+    @Test
+    void startsContainerThatAwaitsItsNetworkOnceThereIsALeader() {
+        bootWithoutLeader();
+        assertThat(host.withReachableManagers(3).runSeconds(10).actionLog()).isEqualTo("start-container proxy");
+    }
+
+    @Test
+    void startsNoContainerAfterABootInObserveMode() {
+        bootWithoutLeader();
+        assertThat(host.switchToObserveMode().withReachableManagers(3).runSeconds(10).actionLog()).isEmpty();
+    }
+
+    @Test
+    void keepsContainerThatAwaitedItsNetworkUntilTheRestartStartedIt() {
+        bootWithoutLeader();
+        host.force().runSeconds(SECONDS_INCLUDING_RESTART);
+        host.proxy = RecoveryFixture.proxyContainer(/* running= */ true, /* startedAt= */ host.now());
+        assertThat(host.runSeconds(60).actionLog()).isEqualTo(FULL_RECOVERY);
     }
 
     @Test
