@@ -256,6 +256,59 @@ class CuresTest {
                 });
     }
 
+    /** Docker tries once to start a container, and cannot attach it to an overlay network without a leader. */
+    @Test
+    @Tag("soak")
+    void overlayContainersStartAfterAPowerCutUnlessAPersonStoppedThem(Lab lab) throws Exception {
+        SwarmTrial.run("overlay containers after a power cut", lab, Setup.of(2).withWorkers(1), trial -> {
+            List<Dockerd> early =
+                    List.of(trial.manager(1), trial.cluster().workers().getFirst());
+            trial.manager(1).docker("network", "create", "--driver", "overlay", "--attachable", "front");
+            for (Dockerd engine : early) {
+                for (String policy : List.of("always", "unless-stopped")) {
+                    runOnOverlay(engine, policy, policy);
+                    runOnOverlay(engine, "retired-" + policy, policy);
+                    engine.docker("stop", "retired-" + policy);
+                }
+                runOnOverlay(engine, "once", "no");
+            }
+
+            trial.powerOff();
+            early.forEach(engine -> engine.relaunch(lab));
+            for (Dockerd engine : early) {
+                trial.agent(engine).restart();
+                // Docker answers only after it has waited 20 s for each container.
+                Await.until(
+                        "Docker to give up", CURE, () -> engine.get("/version").has("Version"));
+                assertThat(runningOnOverlay(engine)).isEmpty();
+            }
+            trial.powerOn(List.of(trial.manager(2)));
+
+            // The newest container is started first, so a wrong start would come before the last right one.
+            for (Dockerd engine : early) {
+                Await.untilEqual(
+                        "running containers",
+                        SwarmTrial.RAFT,
+                        () -> runningOnOverlay(engine),
+                        List.of("always", "unless-stopped"));
+            }
+            trial.assertForces(0);
+        });
+    }
+
+    private static void runOnOverlay(Dockerd engine, String name, String policy) {
+        engine.docker("run -d --name=%s --restart=%s --network=front --stop-signal=KILL %s /bin/busybox httpd -f"
+                .formatted(name, policy, Dockerd.IMAGE)
+                .split(" "));
+    }
+
+    private static List<String> runningOnOverlay(Dockerd engine) {
+        return engine.docker("ps", "--filter=network=front", "--format={{.Names}}")
+                .lines()
+                .sorted()
+                .toList();
+    }
+
     private static String awaitAnother(Dockerd engine, String service, String old) {
         return Await.value(
                 "a new task of " + service,

@@ -93,7 +93,7 @@ final class DockerJson {
             entry(SwarmNodeEngineDescription.class, Set.of("Labels")),
             entry(Container.class, Set.of("Id", "State", "Labels", "NetworkSettings", "Mounts")),
             entry(ContainerMount.class, Set.of("Name", "Source", "Destination", "Driver", "RW")),
-            entry(InspectContainerResponse.class, Set.of("Id", "Name", "State", "HostnamePath", "HostConfig", "NetworkSettings")),
+            entry(InspectContainerResponse.class, Set.of("Id", "Name", "State", "HostConfig", "NetworkSettings")),
             entry(HostConfig.class, Set.of("RestartPolicy")),
             entry(NetworkSettings.class, Set.of("Networks")),
             entry(ContainerNetwork.class, Set.of("NetworkID", "Aliases")));

@@ -261,7 +261,7 @@ public final class DockerServiceGateway implements ServiceGateway {
                         StandaloneContainers.name(container),
                         !"exited".equals(StandaloneContainers.state(container).getStatus()),
                         StandaloneContainers.startsWithDaemon(container),
-StandaloneContainers.awaitsNetwork(container),
+                        StandaloneContainers.awaitsNetwork(container),
                         instant(StandaloneContainers.state(container).getStartedAt())));
     }
 

@@ -1,8 +1,5 @@
 package dev.holdfast.swarm.docker;
 
-import java.util.regex.Pattern;
-import java.io.IOException;
-import java.io.File;
 import static dev.holdfast.swarm.docker.DockerJson.orEmpty;
 import static dev.holdfast.swarm.docker.DockerJson.text;
 
@@ -26,6 +23,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Function;
+import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /**
@@ -40,7 +38,7 @@ final class StandaloneContainers {
     private static final String NEWEST_STOPPED =
             "/containers/json" + DockerApi.filter("status", "exited") + "&limit=1000";
 
-    private static final Pattern ATTACH_ERROR = Pattern.compile("attach(ing)? to network");
+    private static final Pattern ATTACH_ERROR = Pattern.compile("attach(ing)? to network|network \\w{25} not found");
 
     /** The exit code that Docker gives to a container that was running when the host went down. */
     private static final int EXIT_CODE_AFTER_POWER_CUT = 255;
@@ -130,25 +128,18 @@ final class StandaloneContainers {
                 .orElseGet(RestartPolicy::noRestart);
     }
 
-    /** Returns whether only its overlay network has kept the container from starting. A start clears the error. */
-    static boolean awaitsNetwork(InspectContainerResponse container) {
-        return "exited".equals(state(container).getStatus())
-                && ATTACH_ERROR.matcher(text(state(container).getError())).find()
-                && ("unless-stopped".equals(restartPolicy(container).getName()) || startsWithDaemon(container))
-                && !mayBeStoppedByHand(container);
-    }
-
     /**
-     * Docker also tries to start an {@code always} container that a person has stopped, and notes such a stop only in
-     * the container's folder. An agent that cannot read that folder has to go by the exit code.
+     * Returns whether only its overlay network has kept the container from starting. A start clears the error. Under
+     * any policy but {@code unless-stopped}, Docker also tries a container that a person has stopped, so the exit code
+     * must show that it ran until the power failed.
      */
-    private static boolean mayBeStoppedByHand(InspectContainerResponse container) {
-        File config = new File(new File(text(container.getHostnamePath())).getParent(), "config.v2.json");
-        try {
-            return DockerJson.JSON.readTree(config).path("HasBeenManuallyStopped").asBoolean(true);
-        } catch (IOException _) {
-            return DockerJson.orZero(state(container).getExitCodeLong()) != EXIT_CODE_AFTER_POWER_CUT;
-        }
+    static boolean awaitsNetwork(InspectContainerResponse container) {
+        InspectContainerResponse.ContainerState state = state(container);
+        boolean lostPower = DockerJson.orZero(state.getExitCodeLong()) == EXIT_CODE_AFTER_POWER_CUT;
+        String policy = restartPolicy(container).getName();
+        return "exited".equals(state.getStatus())
+                && ATTACH_ERROR.matcher(text(state.getError())).find()
+                && ("unless-stopped".equals(policy) || (lostPower && startsWithDaemon(container)));
     }
 
     static String name(InspectContainerResponse container) {

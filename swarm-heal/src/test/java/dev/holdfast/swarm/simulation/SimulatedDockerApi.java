@@ -496,13 +496,15 @@ final class SimulatedDockerApi implements SwarmGateway, ServiceGateway, SwarmAdm
                         STANDALONE,
                         STANDALONE,
                         docker.standaloneRunning,
-                        /* startsWithDaemon= */ true, /* awaitsNetwork= */ false,
+                        /* startsWithDaemon= */ true,
+                        /* awaitsNetwork= */ false,
                         docker.standaloneStarted),
                 new StandaloneContainer(
                         STOPPED_BY_OWNER,
                         STOPPED_BY_OWNER,
                         docker.stoppedContainerRunning,
-                        /* startsWithDaemon= */ true, /* awaitsNetwork= */ false,
+                        /* startsWithDaemon= */ true,
+                        /* awaitsNetwork= */ false,
                         Instant.EPOCH));
     }
 

@@ -1,7 +1,5 @@
 package dev.holdfast.agent.monitoring.history;
 
-import dev.holdfast.swarm.core.world.Query;
-import java.util.stream.Stream;
 import dev.holdfast.swarm.api.ServiceGateway;
 import dev.holdfast.swarm.core.cluster.StandaloneContainer;
 import dev.holdfast.swarm.core.cluster.SwarmService;
@@ -10,6 +8,7 @@ import dev.holdfast.swarm.core.plan.Operation;
 import dev.holdfast.swarm.core.plan.Result;
 import dev.holdfast.swarm.core.reason.Reason;
 import dev.holdfast.swarm.core.world.ActionHistory;
+import dev.holdfast.swarm.core.world.Query;
 import dev.holdfast.swarm.core.world.TaskMap;
 import dev.holdfast.swarm.core.world.World;
 import java.time.Duration;
@@ -19,6 +18,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /**
  * Turns the repairs in the healer's journal into history events for {@link EventDetector}, each only once. A
@@ -120,7 +120,9 @@ final class OperationEvents {
     private static String containerName(String id, World world) {
         Stream<StandaloneContainer> beforeRestarts = world.history().executed(Action.RESTART_DOCKER).reversed().stream()
                 .flatMap(entry -> ((Operation.RestartDocker) entry.operation()).containers().stream());
-        return Stream.concat(beforeRestarts, world.successfulResult(new Query.ListStandaloneContainers()).orElse(List.of()).stream())
+        return Stream.concat(
+                        beforeRestarts,
+                        world.successfulResult(new Query.ListStandaloneContainers()).orElse(List.of()).stream())
                 .filter(container -> container.id().equals(id))
                 .map(StandaloneContainer::name)
                 .findFirst()

@@ -378,7 +378,8 @@ class EventDetectorTest {
                                         "d6ec",
                                         "solo",
                                         /* running= */ true,
-                                        /* startsWithDaemon= */ false, /* awaitsNetwork= */ false,
+                                        /* startsWithDaemon= */ false,
+                                        /* awaitsNetwork= */ false,
                                         Instant.EPOCH))),
                         new Operation.StartContainer("d6ec"),
                         new Operation.StopContainer("d6ec")))

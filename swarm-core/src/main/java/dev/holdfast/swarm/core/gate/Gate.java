@@ -184,7 +184,8 @@ public record Gate(List<Check> checks, BiFunction<Rule, World, Plan> ruleEvaluat
      * so the policy applies to it as it does to forcing a new cluster. The same holds for starting a container after a boot.
      */
     private static boolean isObserveOnly(Plan.Act proposal, World world) {
-        boolean beginsProcedure = proposal.reason() == Reason.OVERLAY_SPLIT || proposal.reason() == Reason.STARTED_TOO_EARLY;
+        boolean beginsProcedure =
+                proposal.reason() == Reason.OVERLAY_SPLIT || proposal.reason() == Reason.STARTED_TOO_EARLY;
         return isObserveOnly(beginsProcedure ? Action.FORCE : proposal.action(), world);
     }
 

@@ -1,7 +1,7 @@
 package dev.holdfast.swarm.core.rules;
 
-import dev.holdfast.swarm.core.cluster.SwarmState;
 import dev.holdfast.swarm.core.cluster.StandaloneContainer;
+import dev.holdfast.swarm.core.cluster.SwarmState;
 import dev.holdfast.swarm.core.plan.Operation;
 import dev.holdfast.swarm.core.plan.Plan;
 import dev.holdfast.swarm.core.plan.Result;
@@ -48,7 +48,10 @@ final class RestoreContainersRule implements Rule {
         for (StandaloneContainer current :
                 world.successfulResult(new Query.ListStandaloneContainers()).orElse(List.of())) {
             StandaloneContainer previous = before.get(current.id());
-            if (previous == null && current.awaitsNetwork() && hasJustFoundLeader(world) && !Recovery.isInProgress(world)) {
+            if (previous == null
+                    && current.awaitsNetwork()
+                    && hasJustFoundLeader(world)
+                    && !Recovery.isInProgress(world)) {
                 actions.addLast(new Plan.Act(
                         new Operation.StartContainer(current.id()), Reason.STARTED_TOO_EARLY, current.name()));
             }

@@ -136,7 +136,8 @@ final class RecoveryFixture {
     }
 
     static StandaloneContainer proxyContainer(boolean running, Instant startedAt) {
-        return new StandaloneContainer("c9", "proxy", running, /* startsWithDaemon= */ true, /* awaitsNetwork= */ false, startedAt);
+        return new StandaloneContainer(
+                "c9", "proxy", running, /* startsWithDaemon= */ true, /* awaitsNetwork= */ false, startedAt);
     }
 
     static ServiceBuilder webService() {

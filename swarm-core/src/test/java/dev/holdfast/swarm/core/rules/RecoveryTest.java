@@ -1,6 +1,5 @@
 package dev.holdfast.swarm.core.rules;
 
-import dev.holdfast.swarm.core.cluster.StandaloneContainer;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.holdfast.swarm.core.SnapshotBuilder;
@@ -11,6 +10,7 @@ import dev.holdfast.swarm.core.cluster.Availability;
 import dev.holdfast.swarm.core.cluster.DaemonInfo;
 import dev.holdfast.swarm.core.cluster.DockerFault;
 import dev.holdfast.swarm.core.cluster.NodeState;
+import dev.holdfast.swarm.core.cluster.StandaloneContainer;
 import dev.holdfast.swarm.core.cluster.SwarmState;
 import dev.holdfast.swarm.core.cluster.TaskState;
 import dev.holdfast.swarm.core.finding.Finding;
@@ -253,7 +253,13 @@ class RecoveryTest {
     }
 
     private void bootWithoutLeader() {
-        host.proxy = new StandaloneContainer("c9", "proxy", /* running= */ false, /* startsWithDaemon= */ true, /* awaitsNetwork= */ true, Instant.EPOCH);
+        host.proxy = new StandaloneContainer(
+                "c9",
+                "proxy",
+                /* running= */ false,
+                /* startsWithDaemon= */ true,
+                /* awaitsNetwork= */ true,
+                Instant.EPOCH);
         host.builder.withDocker(SwarmState.STARTING);
         assertThat(host.runSeconds(300).actionLog()).isEmpty();
     }
@@ -267,7 +273,11 @@ class RecoveryTest {
     @Test
     void startsNoContainerAfterABootInObserveMode() {
         bootWithoutLeader();
-        assertThat(host.switchToObserveMode().withReachableManagers(3).runSeconds(10).actionLog()).isEmpty();
+        assertThat(host.switchToObserveMode()
+                        .withReachableManagers(3)
+                        .runSeconds(10)
+                        .actionLog())
+                .isEmpty();
     }
 
     @Test
