@@ -28,11 +28,6 @@ public interface SwarmGateway {
         return Optional.empty();
     }
 
-    /** Returns the free space in Docker's data root in bytes, or {@link Long#MAX_VALUE} if no limit is known. */
-    default long freeBytes() {
-        return Long.MAX_VALUE;
-    }
-
     /**
      * Reads the index of the last entry in the Raft log on disk. Returns 0, which precedes all entries, if no entry
      * is readable.

@@ -26,7 +26,6 @@ import dev.holdfast.swarm.core.cluster.NodeRole;
 import dev.holdfast.swarm.core.cluster.NodeState;
 import dev.holdfast.swarm.core.cluster.Reachability;
 import dev.holdfast.swarm.core.cluster.SwarmNode;
-import java.io.File;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
@@ -141,15 +140,6 @@ public final class DockerSwarmGateway implements SwarmGateway {
     @Override
     public boolean hasLiveRestore() {
         return liveRestore;
-    }
-
-    @Override
-    public long freeBytes() {
-        // If the agent runs in a container, the folder is usually missing and its total space is 0.
-        return dataRoot.map(File::new)
-                .filter(folder -> folder.getTotalSpace() > 0)
-                .map(File::getFreeSpace)
-                .orElse(Long.MAX_VALUE);
     }
 
     @Override

@@ -228,7 +228,10 @@ public interface StateFolder {
                 throw new IOException("the folder or the file is read-only");
             }
             long missingReserveBytes = RESERVE_BYTES - size(RESERVE_FILE);
-            boolean diskFull = directory.toFile().getFreeSpace() < Math.max(missingReserveBytes, 0) + MIN_USABLE_BYTES;
+            boolean saveFails =
+                    FAILING_FILES.stream().anyMatch(file -> Path.of(file).startsWith(directory));
+            boolean diskFull = DiskSpace.writableBytes(directory) < Math.max(missingReserveBytes, 0) + MIN_USABLE_BYTES
+                    || (saveFails && DiskSpace.isOutOfInodes(directory));
             if (diskFull) {
                 if (size(RESERVE_FILE) < MIN_USABLE_BYTES) {
                     throw new IOException("the disk is full");

@@ -7,6 +7,7 @@ import dev.holdfast.swarm.core.cluster.Manager;
 import dev.holdfast.swarm.core.cluster.OwnNode;
 import dev.holdfast.swarm.core.cluster.ProbeOutcome;
 import dev.holdfast.swarm.core.cluster.SwarmSnapshot;
+import dev.holdfast.swarm.core.cluster.SwarmState;
 import dev.holdfast.swarm.core.config.Witness;
 import dev.holdfast.swarm.core.peer.AgentReport;
 import dev.holdfast.swarm.core.peer.PeerReply;
@@ -16,9 +17,11 @@ import dev.holdfast.swarm.core.world.LocalFacts;
 import dev.holdfast.swarm.core.world.OneWayPartition;
 import dev.holdfast.swarm.core.world.ProbeHistory;
 import dev.holdfast.swarm.core.world.World;
+import dev.holdfast.swarm.host.DiskSpace;
 import dev.holdfast.swarm.host.LocalAddresses;
 import dev.holdfast.swarm.probe.SwarmCa;
 import java.net.InetAddress;
+import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -37,12 +40,17 @@ record ForceSensors(HealEnvironment environment, World world) {
         return new LocalFacts(
                 environment.uptime().sinceBoot(),
                 docker.readLastLogIndex(),
-                docker.freeBytes(),
+                docker.dataRoot().map(Path::of).map(this::freeBytes).orElse(Long.MAX_VALUE),
                 docker.isKeyEncrypted(),
                 findAddressChange(),
                 Manager.endpoints(world.membership().others())
                         .flatMap(manager -> findDetour(manager).stream())
                         .toList());
+    }
+
+    private long freeBytes(Path dataRoot) {
+        boolean mayForce = world.docker().is(SwarmState.NO_LEADER);
+        return mayForce && DiskSpace.isOutOfInodes(dataRoot) ? 0 : DiskSpace.writableBytes(dataRoot);
     }
 
     /** Detects that this host has lost its Swarm address and got another, for example from DHCP. */

@@ -1,7 +1,6 @@
 package dev.holdfast.swarm.journal;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatIOException;
 
 import dev.holdfast.swarm.FakeClock;
 import dev.holdfast.swarm.InMemoryStateFolder;
@@ -18,7 +17,6 @@ import dev.holdfast.swarm.host.StateFolder;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.StandardOpenOption;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -32,6 +30,8 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /**
  * Tests that the {@link Journal}, the healer's write-ahead log, preserves operations across restarts,
@@ -39,6 +39,10 @@ import org.junit.jupiter.api.io.TempDir;
  * Notes are lines for operators, and are buffered until they are flushed.
  */
 class JournalTest {
+    /** The mount hides its own image, and releases the loop device when it ends. */
+    private static final String MOUNT_EXT4 =
+            "/sbin/mkfs.ext4 -q -b 4096 -N 128 $0/image 64M && mount -o loop $0/image $0";
+
     /** The file size at which the journal is rotated. */
     private static final int ROTATION_BYTES = 1 << 20;
 
@@ -146,20 +150,16 @@ class JournalTest {
         assertThat(readEntries()).hasSize(1);
     }
 
-    @Test
+    @ParameterizedTest
+    @ValueSource(strings = {"mount -t tmpfs -o size=2m tmpfs $0", MOUNT_EXT4})
     @Tag("e2e")
-    void reportsFullDiskAndStillRecordsOperations() throws Exception {
-        runOnDirectory("mount", "-t", "tmpfs", "-o", "size=2m", "tmpfs");
+    void reportsFullDiskAndStillRecordsOperations(String mount) throws Exception {
+        runOnDirectory("sh", "-c", mount);
         try {
             Journal journal = openJournal();
             for (int i = 0; i < 100; i++) {
                 // Simulates a log file that consumes every block that becomes free.
-                assertThatIOException()
-                        .isThrownBy(() -> Files.write(
-                                directory.resolve("log"),
-                                new byte[2 << 20],
-                                StandardOpenOption.CREATE,
-                                StandardOpenOption.APPEND));
+                runOnDirectory("sh", "-c", "! dd if=/dev/zero bs=4k >>$0/log");
                 // The journal now writes into disk space that it reserved in advance.
                 assertThat(journal.checkStorage().state()).isEqualTo(StorageStatus.State.ON_RESERVE);
                 journal.end(journal.begin(i, DEMOTION), Result.SUCCESS, "");
@@ -170,6 +170,35 @@ class JournalTest {
 
             runOnDirectory("mount", "-o", "remount,ro");
             assertThat(journal.checkStorage().state()).isEqualTo(StorageStatus.State.UNUSABLE);
+        } finally {
+            runOnDirectory("umount");
+        }
+    }
+
+    @Test
+    @Tag("e2e")
+    void countsBlocksThatAreReservedForRootAsFree() throws Exception {
+        runOnDirectory("sh", "-c", MOUNT_EXT4);
+        try {
+            runOnDirectory("sh", "-c", "fallocate -l " + directory.toFile().getUsableSpace() + " $0/log");
+            assertThat(directory.toFile().getUsableSpace()).isZero();
+            assertThat(openJournal().checkStorage()).isEqualTo(StorageStatus.HEALTHY);
+        } finally {
+            runOnDirectory("umount");
+        }
+    }
+
+    @Test
+    @Tag("e2e")
+    void reportsDiskWithoutInodesAndStillRecordsOperations() throws Exception {
+        runOnDirectory("sh", "-c", MOUNT_EXT4);
+        try {
+            Journal journal = openJournal();
+            runOnDirectory("sh", "-c", "cd $0 && ! touch $(seq 128)");
+            assertThat(StateFolder.in(directory).trySave("state", "")).isFalse();
+            assertThat(journal.checkStorage().state()).isEqualTo(StorageStatus.State.ON_RESERVE);
+            journal.end(journal.begin(1, DEMOTION), Result.SUCCESS, "");
+            assertThat(readEntries()).hasSize(1);
         } finally {
             runOnDirectory("umount");
         }

@@ -1,10 +1,10 @@
 package dev.holdfast.agent.monitoring.history;
 
 import dev.holdfast.agent.runtime.text.JsonCodec;
+import dev.holdfast.swarm.host.DiskSpace;
 import dev.holdfast.swarm.host.StateFolder;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.HashSet;
@@ -72,7 +72,7 @@ final class EventLogFile {
         List<LogEntry> unsaved = new ArrayList<>(entries);
         unsaved.removeAll(new HashSet<>(saved));
         try {
-            if (Files.exists(directory) && directory.toFile().getFreeSpace() < MIN_FREE_BYTES) {
+            if (DiskSpace.writableBytes(directory) < MIN_FREE_BYTES) {
                 throw new IOException("the disk is full");
             }
             if (failing || lineCount + unsaved.size() > MAX_LINES) {

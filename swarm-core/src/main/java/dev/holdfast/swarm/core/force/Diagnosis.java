@@ -124,8 +124,9 @@ public record Diagnosis(Reason reason, Optional<String> detail, List<String> ste
         return new Diagnosis(
                 Reason.DISK_FULL,
                 Optional.empty(),
-                List.of("du -xsh " + facts.dataFolder()
-                        + "/*   # then free at least 64 MB; container logs are the usual cause"));
+                List.of(
+                        "du -xsh " + facts.dataFolder()
+                                + "/*   # then free at least 64 MB, and some inodes (df -i); container logs are the usual cause"));
     }
 
     /**
