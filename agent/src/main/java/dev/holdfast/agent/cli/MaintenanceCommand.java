@@ -1,7 +1,6 @@
 package dev.holdfast.agent.cli;
 
 import dev.holdfast.agent.api.control.ControlClient;
-import dev.holdfast.agent.api.control.ControlServer;
 import dev.holdfast.agent.cluster.Maintenance;
 import dev.holdfast.agent.runtime.ControlException;
 import picocli.CommandLine.Model.CommandSpec;
@@ -29,11 +28,16 @@ record MaintenanceCommand(Output output, boolean on) implements Subcommand {
 
     @Override
     public ExitCode run(ParseResult parsed) throws ControlException {
-        new ControlClient(CommonOptions.runDir(parsed), HandoverCommand.TIMEOUT)
+        Maintenance.Response response = new ControlClient(CommonOptions.runDir(parsed), HandoverCommand.TIMEOUT)
                 .send(
                         "maintenance",
                         new Maintenance.Request(on, parsed.hasMatchedOption("--force")),
-                        ControlServer.Empty.class);
+                        Maintenance.Response.class);
+        if (!response.saved()) {
+            output.err()
+                    .println(
+                            "warning: this lasts only until Holdfast restarts, because its state directory can't be written");
+        }
         String message = on
                 ? "This host is in maintenance and holds no address. To end that: sudo holdfast maintenance off"
                 : "This host is back in service.";

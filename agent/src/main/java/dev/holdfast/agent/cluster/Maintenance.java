@@ -39,6 +39,13 @@ public final class Maintenance {
     public record Request(boolean on, boolean force) {}
 
     /**
+     * The result of {@code holdfast maintenance}.
+     *
+     * @param saved whether the mode will survive a restart of the agent
+     */
+    public record Response(boolean saved) {}
+
+    /**
      * Restores the saved state. Call it before the routers start.
      *
      * @param listener receives the new value of {@link #isOn} whenever an operator changes it
@@ -66,23 +73,33 @@ public final class Maintenance {
     /**
      * Enters or leaves maintenance. The other hosts are notified before this returns, because a shutdown may follow.
      */
-    public synchronized void set(Request request) throws ControlException {
-        try {
-            if (request.on()) {
-                handOver(request.force());
-                StateFolder.in(stateDir).replace(MARKER_FILE, new byte[0]);
-            } else {
-                StateFolder.in(stateDir).delete(MARKER_FILE);
-                peers.announceBackInService();
-            }
-        } catch (IOException e) {
-            throw new ControlException("state-not-saved: " + stateDir + ": " + StateFolder.describeError(e));
+    public synchronized Response set(Request request) throws ControlException {
+        if (request.on()) {
+            handOver(request.force());
+        } else {
+            peers.announceBackInService();
         }
+        boolean saved = trySave(request.on());
         if (request.on() != on) {
             listener.accept(request.on());
         }
         apply(request.on());
         peers.announceMembers();
+        return new Response(saved);
+    }
+
+    /** A failure does not stop the command, because a broken disk is a common reason for maintenance. */
+    private boolean trySave(boolean enabled) {
+        try {
+            if (enabled) {
+                StateFolder.in(stateDir).replace(MARKER_FILE, new byte[0]);
+            } else {
+                StateFolder.in(stateDir).delete(MARKER_FILE);
+            }
+        } catch (IOException e) {
+            LOG.warn("Cannot save the maintenance mode in {}: {}", stateDir, StateFolder.describeError(e));
+        }
+        return Files.exists(stateDir.resolve(MARKER_FILE)) == enabled;
     }
 
     private void handOver(boolean force) throws ControlException {

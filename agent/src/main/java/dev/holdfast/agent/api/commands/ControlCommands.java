@@ -98,10 +98,7 @@ public final class ControlCommands {
             return new ControlServer.Empty();
         }));
         commands.put("get", _ -> settings.values());
-        commands.put("maintenance", Handler.of(Maintenance.Request.class, request -> {
-            maintenance.set(request);
-            return new ControlServer.Empty();
-        }));
+        commands.put("maintenance", Handler.of(Maintenance.Request.class, maintenance::set));
         commands.put("alerts-test", _ -> alerts.sendTestMessage(config.get().node()));
         commands.put("reload", _ -> ReloadResponse.of(reload.get()));
         commands.putAll(membershipHandlers(config, peers));
