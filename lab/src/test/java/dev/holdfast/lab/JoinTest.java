@@ -277,6 +277,90 @@ class JoinTest {
     }
 
     @Test
+    @Tag("soak")
+    void aClonedHostIsReportedButAMovedOneIsNot(Lab lab) {
+        AgentProcess a = init(lab.host("a"), "--node a", lab);
+        String token = a.command("token");
+        AgentProcess b = joined(lab.host("b"), a.host().address(), token);
+        AgentProcess c = joined(lab.host("c"), a.host().address(), token);
+        awaitCluster(a, b, c);
+
+        AgentProcess cloneOfA = startClone(a, lab.host("d"));
+        awaitProblems(List.of(duplicateName(a, cloneOfA)), a, b, c, cloneOfA);
+        assertThat(c.cluster().path("agents").findValuesAsText("state")).contains("MASTER");
+        cloneOfA.terminate();
+        awaitProblems(List.of(), a, b, c);
+
+        b.process().kill();
+        AgentProcess cloneOfB = startClone(b, lab.host("e"));
+        Await.until("b to be known at its new address", SOON, () -> {
+            JsonNode status = c.status();
+            assertThat(status.toString()).doesNotContain("duplicate-name");
+            return status.at("/peers/connected").asInt() == 2
+                    && status.at("/peers/agents")
+                            .toString()
+                            .contains(cloneOfB.host().address() + ":");
+        });
+        awaitProblems(List.of(), a, c);
+
+        // This time the original comes second, and has to get its place back.
+        b.restart();
+        awaitProblems(List.of(duplicateName(b, cloneOfB)), a, c);
+        cloneOfB.terminate();
+        awaitProblems(List.of(), a, b, c);
+    }
+
+    private static AgentProcess startClone(AgentProcess original, Host host) {
+        original.host().exec("cp", "-a", "state", SECRET, host.folder().toString());
+        return AgentProcess.start(
+                host, original.host().read(FILE).replace(original.host().interfaceName(), host.interfaceName()));
+    }
+
+    private static String duplicateName(AgentProcess original, AgentProcess clone) {
+        return "the hosts at %s and %s have the same name, %s, so they count as one"
+                .formatted(
+                        original.host().address(),
+                        clone.host().address(),
+                        original.host().name());
+    }
+
+    private static void awaitProblems(List<String> texts, AgentProcess... agents) {
+        for (AgentProcess agent : agents) {
+            Await.untilEqual(
+                    "the problems on " + agent.host(),
+                    SOON,
+                    () -> agent.cluster()
+                            .path("problems")
+                            .valueStream()
+                            .map(problem -> problem.path("text").asText())
+                            .toList(),
+                    texts);
+        }
+    }
+
+    @Test
+    void maintenanceWorksOnAReadOnlyDisk(Lab lab) {
+        Host host = lab.host("a");
+        holdfast(host, "init --vip " + Router.VIP).orThrow();
+        AgentProcess agent = AgentProcess.start(
+                host, host.read(FILE), new AgentProcess.Surroundings(List.of("unshare", "--mount"), List.of()));
+        lab.awaitSoleHolder(host, Router.VIP, SOON);
+        String state = host.folder().resolve("state").toString();
+        host.exec("nsenter", "--mount", "--target=" + agent.process().pid(), "mount", "-o", "bind,ro", state, state);
+
+        assertThat(agent.tryCommand("maintenance", "on", "--force")
+                        .orThrow()
+                        .err()
+                        .strip())
+                .isEqualTo(
+                        "warning: this lasts only until Holdfast restarts, because its state directory can't be written");
+        Await.until("the address to go", SOON, () -> !host.holds(Router.VIP));
+
+        assertThat(agent.tryCommand("maintenance", "off").orThrow().err()).isEmpty();
+        lab.awaitSoleHolder(host, Router.VIP, SOON);
+    }
+
+    @Test
     void aClosedPortIsNamedAndNothingIsWritten(Lab lab) {
         Host b = lab.host("b");
         Command.Output closed = join(b, lab.host("a").address(), "0".repeat(64));

@@ -22,6 +22,7 @@ import java.util.stream.Collectors;
  */
 public final class PeerChannel implements AutoCloseable {
     private final ConnectionsByName connectionsByName = new ConnectionsByName();
+    private final DuplicateNames duplicateNames = new DuplicateNames();
 
     /** One client for each address passed to {@link #connect}. Guarded by this object's lock. */
     private final Map<InetSocketAddress, PeerClient> clients = new HashMap<>();
@@ -58,7 +59,14 @@ public final class PeerChannel implements AutoCloseable {
         this.identity = new TlsIdentity(name, secrets);
         this.limits = limits;
         this.server = new PeerServer(
-                listenAddress, identity, limits, handler, refusalLog, this::isPeerAddress, this::onPeerConnected);
+                listenAddress,
+                identity,
+                limits,
+                duplicateNames,
+                handler,
+                refusalLog,
+                this::isPeerAddress,
+                this::onPeerConnected);
     }
 
     /** Starts listening, and retries on failure; see {@link #listenError()}. */
@@ -100,10 +108,15 @@ public final class PeerChannel implements AutoCloseable {
     }
 
     private PeerClient startClient(InetSocketAddress address) {
-        PeerClient client =
-                new PeerClient(address, identity, limits, connectionsByName, refusalLog, this::onClientDisconnected);
+        PeerClient client = new PeerClient(
+                address, identity, limits, duplicateNames, connectionsByName, refusalLog, this::onClientDisconnected);
         client.start();
         return client;
+    }
+
+    /** Returns each name that several running agents use, with the addresses of those agents. */
+    public Map<String, Set<InetAddress>> duplicateNames() {
+        return duplicateNames.find(System.nanoTime());
     }
 
     /** Returns the state of each address that was passed to {@link #connect}, sorted by address. */

@@ -57,6 +57,7 @@ final class PeerClient implements AutoCloseable {
     private final InetSocketAddress address;
     private final TlsIdentity identity;
     private final PeerLimits limits;
+    private final DuplicateNames duplicateNames;
     private final ConnectionsByName connectionsByName;
     private final RefusalLog refusalLog;
     private final Consumer<PeerClient> onDisconnected;
@@ -88,7 +89,7 @@ final class PeerClient implements AutoCloseable {
         private @Nullable AuthenticatedPeer server;
 
         Session(Channel connected) {
-            super(connected, identity, limits);
+            super(connected, identity, limits, duplicateNames);
         }
 
         @Override
@@ -132,12 +133,14 @@ final class PeerClient implements AutoCloseable {
             InetSocketAddress address,
             TlsIdentity identity,
             PeerLimits limits,
+            DuplicateNames duplicateNames,
             ConnectionsByName connectionsByName,
             RefusalLog refusalLog,
             Consumer<PeerClient> onDisconnected) {
         this.address = address;
         this.identity = identity;
         this.limits = limits;
+        this.duplicateNames = duplicateNames;
         this.connectionsByName = connectionsByName;
         this.refusalLog = refusalLog;
         this.onDisconnected = onDisconnected;

@@ -15,12 +15,15 @@ import io.netty.handler.codec.LengthFieldBasedFrameDecoder;
 import io.netty.handler.codec.LengthFieldPrepender;
 import io.netty.handler.ssl.SslHandler;
 import io.netty.util.concurrent.Future;
+import java.net.InetSocketAddress;
+import java.net.SocketAddress;
 import java.nio.charset.StandardCharsets;
 import java.security.cert.X509Certificate;
 import java.time.Duration;
 import java.util.concurrent.TimeUnit;
 import javax.net.ssl.SSLEngine;
 import javax.net.ssl.SSLException;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The Netty handler logic that the client and server sides of a connection share: TLS, framing, and limits on
@@ -44,6 +47,7 @@ abstract class PeerConnection extends SimpleChannelInboundHandler<ByteBuf> {
     final Channel channel;
     private final TlsIdentity identity;
     private final PeerLimits limits;
+    private final DuplicateNames duplicateNames;
 
     /** The timeout of the current phase: the handshake, the wait for a frame, or the rest of a begun frame. */
     private final Deadline deadline;
@@ -54,13 +58,15 @@ abstract class PeerConnection extends SimpleChannelInboundHandler<ByteBuf> {
     /** Whether the connection is waiting for the first byte of the next frame. */
     private boolean idle;
 
+    private @Nullable AuthenticatedPeer remotePeer;
     private boolean disconnected;
     private volatile long lastByteNanos = System.nanoTime();
 
-    PeerConnection(Channel channel, TlsIdentity identity, PeerLimits limits) {
+    PeerConnection(Channel channel, TlsIdentity identity, PeerLimits limits, DuplicateNames duplicateNames) {
         this.channel = channel;
         this.identity = identity;
         this.limits = limits;
+        this.duplicateNames = duplicateNames;
         this.deadline = new Deadline(channel, this::timeOut);
     }
 
@@ -118,8 +124,11 @@ abstract class PeerConnection extends SimpleChannelInboundHandler<ByteBuf> {
             if (identity.isSelf(peer)) {
                 disconnect(PeerRefusal.SELF);
             } else if (peer.name().equals(identity.name())) {
+                recordSignOfLife(identity.self(), channel.localAddress());
+                recordSignOfLife(peer, channel.remoteAddress());
                 disconnect(PeerRefusal.NAME_TAKEN, "its name is " + peer.name() + ", as is ours");
             } else {
+                remotePeer = peer;
                 onAuthenticated(peer);
             }
         } catch (SSLException | UntrustedCertificateException e) {
@@ -163,7 +172,14 @@ abstract class PeerConnection extends SimpleChannelInboundHandler<ByteBuf> {
             disconnect(PeerRefusal.MALFORMED, "not a number and UTF-8 text");
         } else if (!disconnected) {
             expectFrame();
+            recordSignOfLife(remotePeer, channel.remoteAddress());
             onFrame(new Frame(frame.readInt(), frame.toString(StandardCharsets.UTF_8)));
+        }
+    }
+
+    private void recordSignOfLife(@Nullable AuthenticatedPeer peer, SocketAddress address) {
+        if (peer != null && address instanceof InetSocketAddress socket) {
+            duplicateNames.record(peer, socket.getAddress(), System.nanoTime());
         }
     }
 

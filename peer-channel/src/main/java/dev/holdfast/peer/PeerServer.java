@@ -48,6 +48,7 @@ final class PeerServer implements AutoCloseable {
     private final InetSocketAddress listenAddress;
     private final TlsIdentity identity;
     private final PeerLimits limits;
+    private final DuplicateNames duplicateNames;
     private final PeerChannel.PeerHandler handler;
     private final RefusalLog refusalLog;
     private final Predicate<InetAddress> isPeerAddress;
@@ -67,6 +68,7 @@ final class PeerServer implements AutoCloseable {
             InetSocketAddress listenAddress,
             TlsIdentity identity,
             PeerLimits limits,
+            DuplicateNames duplicateNames,
             PeerChannel.PeerHandler handler,
             RefusalLog refusalLog,
             Predicate<InetAddress> isPeerAddress,
@@ -74,6 +76,7 @@ final class PeerServer implements AutoCloseable {
         this.listenAddress = listenAddress;
         this.identity = identity;
         this.limits = limits;
+        this.duplicateNames = duplicateNames;
         this.handler = handler;
         this.refusalLog = refusalLog;
         this.isPeerAddress = isPeerAddress;
@@ -142,7 +145,7 @@ final class PeerServer implements AutoCloseable {
         private int activeRequests;
 
         Session(Channel client) {
-            super(client, identity, limits);
+            super(client, identity, limits, duplicateNames);
             remoteAddress = (InetSocketAddress) client.remoteAddress();
             slot = limiter.admit(
                     remoteAddress.getAddress(), isPeerAddress.test(remoteAddress.getAddress()), this::evict);

@@ -133,6 +133,11 @@ final class TlsIdentity {
         return context;
     }
 
+    /** Returns this agent as its peers see it. */
+    PeerTrustManager.AuthenticatedPeer self() {
+        return new PeerTrustManager.AuthenticatedPeer(name, serial);
+    }
+
     /** Returns whether the peer presented this identity's own certificate. */
     boolean isSelf(PeerTrustManager.AuthenticatedPeer peer) {
         return peer.serial().equals(serial);

@@ -87,7 +87,7 @@ final class PeerDiscovery {
             }
         }
         limitStoredReports(states);
-        discoverPeers(settings, states);
+        discoverPeers(settings, states, findLivingMembers(settings, channel, states));
         channel.connect(peerAddresses.allAddresses());
         lastDiscoveryInputs = inputs;
     }
@@ -99,12 +99,30 @@ final class PeerDiscovery {
         reports.evictUnexpectedIfFull(contactedAgents);
     }
 
-    private void discoverPeers(PeerSettings settings, List<PeerState> states) {
+    /**
+     * Returns where members are running, whatever the list says. A clone overwrites the original's entry, and the
+     * original can only correct that if it is still contacted.
+     */
+    private Set<InetAddress> findLivingMembers(PeerSettings settings, PeerChannel channel, List<PeerState> states) {
+        Set<InetAddress> addresses = new HashSet<>();
+        for (PeerState state : states) {
+            if (state.connected()
+                    && state.name().filter(membership.list()::hasMember).isPresent()) {
+                addresses.add(state.address().getAddress());
+            }
+        }
+        channel.duplicateNames().values().forEach(addresses::addAll);
+        addresses.removeAll(settings.virtualAddresses());
+        return addresses;
+    }
+
+    private void discoverPeers(PeerSettings settings, List<PeerState> states, Set<InetAddress> livingMembers) {
         Set<InetAddress> localAddresses = hostAddresses.get();
         int port = settings.config().listen().getPort();
         Set<InetAddress> candidates = findOtherSwarmNodes(settings, port);
         Set<InetAddress> routers = findOtherRouters(settings, localAddresses);
         candidates.addAll(routers);
+        candidates.addAll(livingMembers);
 
         upkeep.run(settings, PeerState.connectedNames(states), routers);
 

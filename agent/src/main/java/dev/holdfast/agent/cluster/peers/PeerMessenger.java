@@ -299,6 +299,17 @@ public final class PeerMessenger implements Peers, AutoCloseable {
         boolean signingPending = current.config().signAdverts() == HoldfastConfig.SignAdverts.AUTO
                 && membership.list().signing() != MemberList.Signing.REQUIRED;
         List<PeerState> states = openChannel == null ? List.of() : openChannel.peers();
+        Map<String, List<String>> duplicateNames = new HashMap<>();
+        if (openChannel != null) {
+            openChannel
+                    .duplicateNames()
+                    .forEach((name, hosts) -> duplicateNames.put(
+                            name,
+                            hosts.stream()
+                                    .map(InetAddress::getHostAddress)
+                                    .sorted()
+                                    .toList()));
+        }
         return new PeersStatus(
                 /* enabled= */ true,
                 error.orElse("listening at " + listenAddress),
@@ -306,6 +317,7 @@ public final class PeerMessenger implements Peers, AutoCloseable {
                 PeerStatusRows.of(states, addresses, reports.snapshot(), System.nanoTime()),
                 requestCounts.snapshot(),
                 refusalsByLabel,
+                duplicateNames,
                 signingPending);
     }
 

@@ -34,17 +34,17 @@ final class PeerStatusRows {
         Set<InetSocketAddress> memberAddresses = addresses.memberAddresses();
         Map<String, KnownPeers.Peer> hostsByName =
                 hosts.stream().collect(Collectors.toMap(KnownPeers.Peer::name, Function.identity()));
-        // The first row for a name wins, so prefer a member's address, and then a connected one.
-        Comparator<PeerState> preferredFirst = Comparator.comparing(
-                        (PeerState state) -> !memberAddresses.contains(state.address()))
-                .thenComparing(state -> !state.connected());
+        // The first row for a name wins, so prefer a connected address, and then a member's.
+        Comparator<PeerState> preferredFirst = Comparator.comparing((PeerState state) -> !state.connected())
+                .thenComparing(state -> !memberAddresses.contains(state.address()));
 
         Map<String, PeersStatus.Peer> rows = new TreeMap<>();
         for (PeerState state : states.stream().sorted(preferredFirst).toList()) {
             Optional<String> name = state.name().or(() -> addresses.findMemberName(state.address()));
             // The leading space sorts addresses without a name first.
             String key = name.orElse(" " + SocketAddresses.format(state.address()));
-            boolean isMember = memberAddresses.contains(state.address());
+            boolean isMember = memberAddresses.contains(state.address())
+                    || addresses.otherMembers().stream().map(Member::name).anyMatch(key::equals);
             rows.putIfAbsent(key, row(name, isMember, Optional.of(state), name.map(hostsByName::get), nowNanos));
         }
         // Add the agents for which no address is known.

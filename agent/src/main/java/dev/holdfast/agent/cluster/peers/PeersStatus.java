@@ -17,6 +17,7 @@ import java.util.Optional;
  * @param requests the numbers of requests sent, by type and result ({@code answered}, {@code refused} or
  *     {@code no-answer})
  * @param refused the numbers of refused connections and messages, by reason
+ * @param duplicateNames the addresses of hosts that run under the same name, by that name
  * @param awaitsSigning whether {@code holdfast sign}, which enforces signed VRRP adverts, has yet to be run or
  *     to finish
  */
@@ -27,6 +28,7 @@ public record PeersStatus(
         @JsonProperty("agents") List<Peer> peers,
         Map<String, Map<String, Long>> requests,
         Map<String, Long> refused,
+        Map<String, List<String>> duplicateNames,
         boolean awaitsSigning) {
     /** Explains to the operator the limitations of an agent without a cluster token. */
     public static final String NO_TOKEN_WARNING =
@@ -39,13 +41,14 @@ public record PeersStatus(
 
     /** The status of an agent without a cluster token. */
     public static final PeersStatus OFF = new PeersStatus(
-            false, "no token is configured (holdfast.peers.secret)", 0, List.of(), Map.of(), Map.of(), false);
+            false, "no token is configured (holdfast.peers.secret)", 0, List.of(), Map.of(), Map.of(), Map.of(), false);
 
     /** Copies the collections. */
     public PeersStatus {
         peers = List.copyOf(peers);
         requests = Map.copyOf(requests);
         refused = Map.copyOf(refused);
+        duplicateNames = Map.copyOf(duplicateNames);
     }
 
     /**

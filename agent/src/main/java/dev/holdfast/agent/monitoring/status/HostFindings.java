@@ -88,6 +88,7 @@ public final class HostFindings {
                 .forEach(vrrp -> checkInstance(vrrp, List.of()));
         checkConfiguration(status.configuration());
         checkAdvertSigning();
+        status.peers().duplicateNames().forEach(this::addDuplicateName);
         checkHooksAndAlerts();
         checkProcess(status.process());
         status.healing().ifPresent(this::checkSwarm);
@@ -129,6 +130,15 @@ public final class HostFindings {
 
     private void add(FindingCode code, String subject, String text, String remedy) {
         problems.add(new Finding(code, subject, text, remedy));
+    }
+
+    private void addDuplicateName(String name, List<String> addresses) {
+        add(
+                FindingCode.DUPLICATE_NAME,
+                name,
+                "the hosts at " + TextFormat.joinWithAnd(addresses) + " have the same name, " + name
+                        + ", so they count as one",
+                "On the copy, stop Holdfast, change the host name and delete /var/lib/holdfast. Then: sudo holdfast join ADDRESS --force");
     }
 
     private void checkAdvertSigning() {

@@ -266,6 +266,7 @@ final class SampleReports {
                 List.of(peer),
                 Map.of("report", Map.of("answered", 7L)),
                 Map.of("wrong-token", 8L),
+                Map.of("b", List.of("10.0.0.2", "10.0.0.4")),
                 /* awaitsSigning= */ true);
     }
 }

@@ -29,6 +29,8 @@ public enum FindingCode {
     HOST_UNREACHABLE("host-silent", Severity.ERROR, Scope.CLUSTER),
     /** The Swarm or the configuration names a host whose agent has never answered. */
     HOST_NOT_JOINED(Severity.WARNING),
+    /** Two running hosts have the same name, usually because a disk was cloned. */
+    DUPLICATE_NAME(Severity.ERROR),
     /** Two hosts have the same priority. */
     DUPLICATE_PRIORITY(Severity.WARNING),
     /** The weights of the checks are too small to move an address. */

@@ -11,6 +11,7 @@ import static dev.holdfast.swarm.core.finding.FindingCode.DATA_PINNED;
 import static dev.holdfast.swarm.core.finding.FindingCode.DOCKER_DOWN;
 import static dev.holdfast.swarm.core.finding.FindingCode.DOCKER_SOCKET_MISSING;
 import static dev.holdfast.swarm.core.finding.FindingCode.DOCKER_SOCKET_REFUSED;
+import static dev.holdfast.swarm.core.finding.FindingCode.DUPLICATE_NAME;
 import static dev.holdfast.swarm.core.finding.FindingCode.FORCED_BY_OTHERS;
 import static dev.holdfast.swarm.core.finding.FindingCode.HEALING_BLOCKED;
 import static dev.holdfast.swarm.core.finding.FindingCode.HOST_NOT_JOINED;
@@ -108,6 +109,9 @@ public final class RootCauses {
             new Link(Set.of(SWARM_NODE_UNHEALTHY), Match.SAME_SUBJECT, DOCKER_DOWN, SWARM_NO_LEADER),
             new Link(DOCKER_FAILURES, Match.SAME_HOST, INSTANCE_FAULT, REPAIR_REFUSED, HEALING_BLOCKED),
             new Link(Set.of(DOCKER_DOWN), Match.ALWAYS, DOCKER_SOCKET_MISSING, DOCKER_SOCKET_REFUSED),
+            // Only one of two hosts with the same name is asked for its status, so the other seems to be missing.
+            new Link(Set.of(DUPLICATE_NAME), Match.SAME_SUBJECT, HOST_UNREACHABLE),
+            new Link(Set.of(DUPLICATE_NAME), Match.ALWAYS, HOST_NOT_JOINED),
             // Failures of the Swarm. Lost hosts are listed under the lost leader, although they caused it, because an
             // entry for each host would bury the main problem.
             new Link(LEADER_FAILURES, Match.WHOLE_SWARM, HOST_UNREACHABLE, DOCKER_DOWN, SWARM_NO_LEADER),
@@ -184,8 +188,9 @@ public final class RootCauses {
 
     /** Attaches the effects to their cause, and removes the remedies that would mislead the operator. */
     private static Finding attachEffects(Finding cause, List<Finding> effects) {
-        if (cause.code() == TWO_LEADERS) {
+        if (cause.code() == TWO_LEADERS || cause.code() == DUPLICATE_NAME) {
             // Each half of a split Swarm considers the other half lost, so the remedies of the effects are harmful.
+            // Likewise, a host that its clone hides must not be forgotten.
             return cause.withEffects(
                     effects.stream().map(effect -> effect.withRemedy(List.of())).toList());
         }
