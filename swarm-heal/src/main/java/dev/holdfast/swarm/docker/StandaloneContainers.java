@@ -23,6 +23,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Function;
+import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /**
@@ -36,6 +37,11 @@ final class StandaloneContainers {
 
     private static final String NEWEST_STOPPED =
             "/containers/json" + DockerApi.filter("status", "exited") + "&limit=1000";
+
+    private static final Pattern ATTACH_ERROR = Pattern.compile("attach(ing)? to network|network \\w{25} not found");
+
+    /** The exit code that Docker gives to a container that was running when the host went down. */
+    private static final int EXIT_CODE_AFTER_POWER_CUT = 255;
 
     private StandaloneContainers() {}
 
@@ -110,12 +116,30 @@ final class StandaloneContainers {
      * policy {@code unless-stopped} remembers a manual stop (see {@code ShouldRestart} in moby).
      */
     static boolean startsWithDaemon(InspectContainerResponse container) {
-        RestartPolicy policy = Optional.ofNullable(container.getHostConfig())
-                .map(HostConfig::getRestartPolicy)
-                .orElseGet(RestartPolicy::noRestart);
+        RestartPolicy policy = restartPolicy(container);
         return "always".equals(policy.getName())
                 || ("on-failure".equals(policy.getName())
                         && DockerJson.orZero(state(container).getExitCodeLong()) != 0);
+    }
+
+    private static RestartPolicy restartPolicy(InspectContainerResponse container) {
+        return Optional.ofNullable(container.getHostConfig())
+                .map(HostConfig::getRestartPolicy)
+                .orElseGet(RestartPolicy::noRestart);
+    }
+
+    /**
+     * Returns whether only its overlay network has kept the container from starting. A start clears the error. Under
+     * any policy but {@code unless-stopped}, Docker also tries a container that a person has stopped, so the exit code
+     * must show that it ran until the power failed.
+     */
+    static boolean awaitsNetwork(InspectContainerResponse container) {
+        InspectContainerResponse.ContainerState state = state(container);
+        boolean lostPower = DockerJson.orZero(state.getExitCodeLong()) == EXIT_CODE_AFTER_POWER_CUT;
+        String policy = restartPolicy(container).getName();
+        return "exited".equals(state.getStatus())
+                && ATTACH_ERROR.matcher(text(state.getError())).find()
+                && ("unless-stopped".equals(policy) || (lostPower && startsWithDaemon(container)));
     }
 
     static String name(InspectContainerResponse container) {

@@ -497,12 +497,14 @@ final class SimulatedDockerApi implements SwarmGateway, ServiceGateway, SwarmAdm
                         STANDALONE,
                         docker.standaloneRunning,
                         /* startsWithDaemon= */ true,
+                        /* awaitsNetwork= */ false,
                         docker.standaloneStarted),
                 new StandaloneContainer(
                         STOPPED_BY_OWNER,
                         STOPPED_BY_OWNER,
                         docker.stoppedContainerRunning,
                         /* startsWithDaemon= */ true,
+                        /* awaitsNetwork= */ false,
                         Instant.EPOCH));
     }
 

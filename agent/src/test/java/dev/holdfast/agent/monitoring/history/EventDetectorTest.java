@@ -379,6 +379,7 @@ class EventDetectorTest {
                                         "solo",
                                         /* running= */ true,
                                         /* startsWithDaemon= */ false,
+                                        /* awaitsNetwork= */ false,
                                         Instant.EPOCH))),
                         new Operation.StartContainer("d6ec"),
                         new Operation.StopContainer("d6ec")))

@@ -10,6 +10,7 @@ import dev.holdfast.swarm.core.cluster.Availability;
 import dev.holdfast.swarm.core.cluster.DaemonInfo;
 import dev.holdfast.swarm.core.cluster.DockerFault;
 import dev.holdfast.swarm.core.cluster.NodeState;
+import dev.holdfast.swarm.core.cluster.StandaloneContainer;
 import dev.holdfast.swarm.core.cluster.SwarmState;
 import dev.holdfast.swarm.core.cluster.TaskState;
 import dev.holdfast.swarm.core.finding.Finding;
@@ -249,6 +250,42 @@ class RecoveryTest {
         host.proxy = RecoveryFixture.proxyContainer(/* running= */ true, /* startedAt= */ host.now());
 
         assertThat(host.runSeconds(60).actionLog()).containsOnlyOnce("stop-container proxy");
+    }
+
+    private void bootWithoutLeader() {
+        host.proxy = new StandaloneContainer(
+                "c9",
+                "proxy",
+                /* running= */ false,
+                /* startsWithDaemon= */ true,
+                /* awaitsNetwork= */ true,
+                Instant.EPOCH);
+        host.builder.withDocker(SwarmState.STARTING);
+        assertThat(host.runSeconds(300).actionLog()).isEmpty();
+    }
+
+    @Test
+    void startsContainerThatAwaitsItsNetworkOnceThereIsALeader() {
+        bootWithoutLeader();
+        assertThat(host.withReachableManagers(3).runSeconds(10).actionLog()).isEqualTo("start-container proxy");
+    }
+
+    @Test
+    void startsNoContainerAfterABootInObserveMode() {
+        bootWithoutLeader();
+        assertThat(host.switchToObserveMode()
+                        .withReachableManagers(3)
+                        .runSeconds(10)
+                        .actionLog())
+                .isEmpty();
+    }
+
+    @Test
+    void keepsContainerThatAwaitedItsNetworkUntilTheRestartStartedIt() {
+        bootWithoutLeader();
+        host.force().runSeconds(SECONDS_INCLUDING_RESTART);
+        host.proxy = RecoveryFixture.proxyContainer(/* running= */ true, /* startedAt= */ host.now());
+        assertThat(host.runSeconds(60).actionLog()).isEqualTo(FULL_RECOVERY);
     }
 
     @Test
