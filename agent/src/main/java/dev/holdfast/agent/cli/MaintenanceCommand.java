@@ -4,7 +4,6 @@ import dev.holdfast.agent.monitoring.status.ClusterReport;
 import dev.holdfast.swarm.core.finding.FindingCode;
 import dev.holdfast.agent.runtime.text.TextFormat;
 import dev.holdfast.agent.api.control.ControlClient;
-import dev.holdfast.agent.api.control.ControlServer;
 import dev.holdfast.agent.cluster.Maintenance;
 import dev.holdfast.agent.runtime.ControlException;
 import picocli.CommandLine.Model.CommandSpec;
@@ -33,10 +32,15 @@ record MaintenanceCommand(Output output, boolean on) implements Subcommand {
     @Override
     public ExitCode run(ParseResult parsed) throws ControlException {
         ControlClient agent = new ControlClient(CommonOptions.runDir(parsed), HandoverCommand.TIMEOUT);
-        agent.send(
+        Maintenance.Response response = agent.send(
                         "maintenance",
                         new Maintenance.Request(on, parsed.hasMatchedOption("--force")),
-                        ControlServer.Empty.class);
+                        Maintenance.Response.class);
+        if (!response.saved()) {
+            output.err()
+                    .println(
+                            "warning: this lasts only until Holdfast restarts, because its state directory can't be written");
+        }
         String message = on
                 ? "This host is in maintenance and holds no address. To end that: sudo holdfast maintenance off"
                 : "This host is back in service.";

@@ -101,10 +101,7 @@ commands.put("heal-now", _ -> HealNow.Outcome.healAndWait(swarm.requireHealer().
             return new ControlServer.Empty();
         }));
         commands.put("get", _ -> settings.values());
-        commands.put("maintenance", Handler.of(Maintenance.Request.class, request -> {
-            maintenance.set(request);
-            return new ControlServer.Empty();
-        }));
+        commands.put("maintenance", Handler.of(Maintenance.Request.class, maintenance::set));
         commands.put("alerts-test", _ -> alerts.sendTestMessage(config.get().node()));
         commands.put("reload", _ -> ReloadResponse.of(reload.get()));
         commands.putAll(membershipHandlers(config, peers));

@@ -252,9 +252,11 @@ return lostHostFindings().findFirst().map(finding -> finding.text() + " " + Clus
                 .map(finding -> finding.title() + ".")
                 .toList();
         StringJoiner text = new StringJoiner(" ");
-        lostHostsTitle().ifPresent(title -> text.add(title + "."));
+        // A host that its clone hides is not down.
+boolean hostsAreLost = problems.stream().filter(cause -> cause.code() != FindingCode.DUPLICATE_NAME).flatMap(Finding::flatten).anyMatch(lostHostFindings().toList()::contains);
+lostHostsTitle().filter(_ -> hostsAreLost).ifPresent(title -> text.add(title + "."));
         TextFormat.firstFew(others.stream()).forEach(text::add);
-        if (!lostHosts().isEmpty() && !hasOneWayHost() && agents.getFirst().isResponding()) {
+        if (hostsAreLost && !hasOneWayHost() && agents.getFirst().isResponding()) {
             text.add("Switch on " + TextFormat.joinWithAnd(lostHosts()) + ".");
         }
         return Optional.of(text.toString()).filter(sentences -> !sentences.isEmpty());

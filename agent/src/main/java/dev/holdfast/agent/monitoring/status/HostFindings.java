@@ -89,6 +89,7 @@ public final class HostFindings {
                 .forEach(vrrp -> checkInstance(vrrp, List.of()));
         checkConfiguration(status.configuration());
         checkAdvertSigning();
+        status.peers().duplicateNames().forEach(this::addDuplicateName);
         checkHooksAndAlerts();
         checkProcess(status.process());
         status.healing().ifPresent(this::checkSwarm);
@@ -130,6 +131,14 @@ public final class HostFindings {
 
     private void add(FindingCode code, String subject, String title, String detail, String remedy) {
         problems.add(new Finding(code, subject, title, detail, remedy));
+    }
+
+    private void addDuplicateName(String name, List<String> addresses) {
+        add(
+                FindingCode.DUPLICATE_NAME,
+                name,
+                "The hosts at " + TextFormat.joinWithAnd(addresses) + " are both named " + name, "They count as one. Usually a disk was cloned.",
+                "On the copy, stop Holdfast, change the host name and delete /var/lib/holdfast. Then let it join with --force.");
     }
 
     private void checkAdvertSigning() {

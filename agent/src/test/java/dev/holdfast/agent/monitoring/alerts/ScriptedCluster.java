@@ -371,7 +371,7 @@ private MemberList members() {
             others().filter(this::reaches).forEach(other -> history.syncWith(other.history));
             AgentStatus status = new AgentStatus(name(), "1.0.0", new AgentStatus.Configuration("/etc/holdfast/holdfast.conf", List.of(), Optional.empty()),
                     List.of(instance()), new EngineStatus(List.of(), Optional.empty()), Map.of(), List.of(), new HookCounters.Totals(Map.of(), Map.of(), Map.of(), List.of()),
-                    Optional.of(new HealerStatus(round, Map.of(), Map.of())), new PeersStatus(true, "", world.peers().memberCount(), List.of(), Map.of(), Map.of(), false),
+                    Optional.of(new HealerStatus(round, Map.of(), Map.of())), new PeersStatus(true, "", world.peers().memberCount(), List.of(), Map.of(), Map.of(), Map.of(), false),
                     new AlertStatus(List.of(RECEIVER), 0, 0, Map.of()), List.of(), plannedWork(), new AgentStatus.ProcessCounters(0, 0, 0, 0, true, Map.of(), List.of()), List.of());
             report = HostReport.of(status, new HostReport.Network(List.of(node.address), Map.of("eth0", List.of(node.address + "/24"))));
             history.observe(round, Stream.concat(report.problems().stream().flatMap(Finding::flatten), crossHostFindings.stream()).toList(), linkDown);

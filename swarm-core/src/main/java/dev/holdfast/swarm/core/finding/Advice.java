@@ -62,7 +62,8 @@ public final class Advice {
             case DOCKER_DOWN -> "Start Docker on that host.";
             case SWARM_NODE_UNHEALTHY -> "Repair that host's Swarm node, or make it join again.";
             case NODE_DOWN -> "Start that host and its Docker, and check that it reaches the managers on port 2377.";
-            case NODE_NOT_REMOVED -> "Demote and remove that node on a manager.";
+            case DUPLICATE_NAME -> "Give the copy another host name, and let it join again.";
+case NODE_NOT_REMOVED -> "Demote and remove that node on a manager.";
             case NETWORK_BROKEN ->
                 "If that host is up, allow ports 7946 (TCP and UDP) and 4789 (UDP) between the hosts. If they are open, restart Docker on that host.";
             case SERVICES_DEGRADED ->

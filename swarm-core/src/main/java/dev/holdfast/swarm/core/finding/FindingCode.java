@@ -33,6 +33,8 @@ public enum FindingCode {
     HOST_IN_MAINTENANCE(Severity.NOTE),
     /** You have forgotten a host, but the Swarm still lists its node. */
     NODE_NOT_REMOVED(Severity.WARNING),
+    /** Two running hosts have the same name, usually because a disk was cloned. */
+    DUPLICATE_NAME(Severity.ERROR),
     /** Two hosts have the same priority. */
     DUPLICATE_PRIORITY(Severity.WARNING),
     /** The weights of the checks are too small to move an address. */
