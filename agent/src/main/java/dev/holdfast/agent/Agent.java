@@ -59,7 +59,6 @@ import dev.holdfast.config.report.ConfigWarning;
 import dev.holdfast.swarm.api.Peers;
 import dev.holdfast.swarm.core.force.MastershipAdvice;
 import dev.holdfast.swarm.core.gate.Gate;
-import dev.holdfast.swarm.core.peer.Member;
 import dev.holdfast.swarm.core.peer.MemberList;
 import dev.holdfast.swarm.core.peer.PeerReply;
 import dev.holdfast.swarm.core.peer.PeerRequest;

@@ -1,10 +1,11 @@
 package dev.holdfast.lab;
 
-import java.util.function.Consumer;
 import com.sun.net.httpserver.HttpServer;
 import java.net.InetSocketAddress;
-import java.time.Instant;
 import java.nio.charset.StandardCharsets;
+import java.time.Instant;
+import java.util.function.Consumer;
+
 /** Stands in for ntfy on the lab's gateway. It records and prints each message. */
 public final class AlertReceiver {
     /** The line with which an agent sends its messages here. */

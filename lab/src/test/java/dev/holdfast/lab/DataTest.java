@@ -38,10 +38,7 @@ class DataTest {
                             System.getProperty("holdfast.home"));
             survivor.docker(
                     "service", "update", "-d", "--no-resolve-image", "--constraint-add", "node.hostname==m2", "tied");
-            Await.until(
-                    "the warning to end",
-                    SwarmTrial.RAFT,
-                    () -> !warnsOf(agent, "tied"));
+            Await.until("the warning to end", SwarmTrial.RAFT, () -> !warnsOf(agent, "tied"));
 
             loseLeader(trial);
             for (String name : List.of("db", "tied", "cache")) {
@@ -216,9 +213,12 @@ class DataTest {
         return manager.get("/services/" + service).path("Spec").toString();
     }
 
-    private static boolean warnsOf(AgentProcess agent, String service) { return agent.status().path("problems").findValuesAsText("detail").stream().anyMatch(detail -> detail.contains(service)); }
+    private static boolean warnsOf(AgentProcess agent, String service) {
+        return agent.status().path("problems").findValuesAsText("detail").stream()
+                .anyMatch(detail -> detail.contains(service));
+    }
 
-private static void awaitStatus(AgentProcess agent, String text) {
+    private static void awaitStatus(AgentProcess agent, String text) {
         Await.until(
                 "the status to say " + text,
                 SwarmTrial.RAFT,

@@ -59,8 +59,8 @@ class DoctorTest {
                 .as(output.err())
                 .startsWith("Nothing to complain about")
                 .contains(
-                        "not measured: packets between the hosts: no agent runs here",
-                        "--verbose prints the commands").doesNotContain("ufw allow");
+                        "not measured: packets between the hosts: no agent runs here", "--verbose prints the commands")
+                .doesNotContain("ufw allow");
         assertThat(output.exit()).isZero();
     }
 
@@ -138,7 +138,9 @@ class DoctorTest {
         return outputs.getLast();
     }
 
-    private static List<String> lost(Command.Output output) { return output.out().replaceAll(" \\[firewall-drops]\n +", ". ")
+    private static List<String> lost(Command.Output output) {
+        return output.out()
+                .replaceAll(" \\[firewall-drops]\n +", ". ")
                 .lines()
                 .filter(line -> line.contains("do not reach")
                         || line.startsWith("not measured")
@@ -221,14 +223,15 @@ class DoctorTest {
     }
 
     @Test
-void printsFirewallCommandsOnRequest(Lab lab) {
-Host a = lab.host("a");
-Path config = a.write("holdfast.conf", config(a, 100, ""));
+    void printsFirewallCommandsOnRequest(Lab lab) {
+        Host a = lab.host("a");
+        Path config = a.write("holdfast.conf", config(a, 100, ""));
 
-assertThat(a.exec("sh", "-c", AgentProcess.executable() + " doctor --verbose --run-dir run -c " + config)).contains("--add-port=9652/tcp", "ufw allow 9652/tcp");
-}
+        assertThat(a.exec("sh", "-c", AgentProcess.executable() + " doctor --verbose --run-dir run -c " + config))
+                .contains("--add-port=9652/tcp", "ufw allow 9652/tcp");
+    }
 
-/** The lab has no radio, so the commands get a /sys that says what the kernel says of a Wi-Fi card. */
+    /** The lab has no radio, so the commands get a /sys that says what the kernel says of a Wi-Fi card. */
     @Test
     void initAndDoctorKnowWiFi(Lab lab) {
         Host a = lab.host("a");
@@ -236,7 +239,7 @@ assertThat(a.exec("sh", "-c", AgentProcess.executable() + " doctor --verbose --r
                 + AgentProcess.executable();
         Path config = a.write("holdfast.conf", config(a, 100, ""));
 
-assertThat(findings(a.run("unshare", "--mount", "sh", "-c", holdfast + " doctor -c " + config)))
+        assertThat(findings(a.run("unshare", "--mount", "sh", "-c", holdfast + " doctor -c " + config)))
                 .containsExactly("wifi-settings");
         assertThat(a.exec("unshare", "--mount", "sh", "-c", holdfast + " init --output - --vip " + Router.VIP))
                 .contains("down-timer-adverts = 8");

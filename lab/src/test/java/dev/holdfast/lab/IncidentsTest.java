@@ -3,12 +3,8 @@ package dev.holdfast.lab;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import com.sun.net.httpserver.HttpServer;
-import java.net.InetSocketAddress;
-import java.nio.charset.StandardCharsets;
 import dev.holdfast.lab.AlertReceiver.Message;
 import java.time.Duration;
-import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -38,7 +34,6 @@ class IncidentsTest {
     private final List<AgentProcess> agents = new ArrayList<>();
     private final AgentCluster joined = new AgentCluster();
 
-
     @Test
     void aPulledCableGivesTwoMessages(Lab lab) {
         Host master = startSwarm(lab).managers().getFirst().host();
@@ -53,7 +48,9 @@ class IncidentsTest {
         assertThat(messages.getFirst().text())
                 .contains("Clients reach " + AgentCluster.VIP + " on m2", "Switch on m1")
                 .doesNotContain("quorum");
-        assertThat(messages.getLast().text()).contains("m1 was cut off").containsPattern("Clients of " + AgentCluster.VIP + " waited up to \\d s");
+        assertThat(messages.getLast().text())
+                .contains("m1 was cut off")
+                .containsPattern("Clients of " + AgentCluster.VIP + " waited up to \\d s");
         // The return of a manager may cause a real election, so only the time of the cut counts.
         String duringTheCut = history().split("host-back", -1)[0];
         assertThat(duringTheCut).contains("m1 is cut off").doesNotContain("quorum-lost");
@@ -133,7 +130,8 @@ class IncidentsTest {
         awaitAllWell();
 
         assertThat(messages).hasSize(1);
-        assertThat(messages.getFirst().text()).contains("m1, m2 and m3 were cut off", "Clients of all hosts waited up to 1 min");
+        assertThat(messages.getFirst().text())
+                .contains("m1, m2 and m3 were cut off", "Clients of all hosts waited up to 1 min");
     }
 
     @Test
@@ -161,7 +159,8 @@ class IncidentsTest {
         awaitAllWell();
 
         assertThat(messages).extracting(Message::urgent).containsExactly(true, false);
-        assertThat(messages.getFirst().text()).contains("Clients of " + Examples.ADDRESS + " get no answer"); assertThat(messages.getLast().text()).contains("Clients of " + Examples.ADDRESS + " waited up to");
+        assertThat(messages.getFirst().text()).contains("Clients of " + Examples.ADDRESS + " get no answer");
+        assertThat(messages.getLast().text()).contains("Clients of " + Examples.ADDRESS + " waited up to");
     }
 
     @Test

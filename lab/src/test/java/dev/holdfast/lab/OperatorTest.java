@@ -60,12 +60,11 @@ class OperatorTest {
         Await.until("b to hold the address", SOON, () -> b.holds(Router.VIP));
         agentB.awaitSwarmState("NO_LEADER", RAFT);
         Await.until(
-                "b only to watch", RAFT, () -> agentB.command("status", "localhost").contains("would force"));
+                "b only to watch",
+                RAFT,
+                () -> agentB.command("status", "localhost").contains("would force"));
         assertThat(agentB.command("status", "localhost"))
-                .contains(
-                        "Role: MASTER",
-                        "Policy: observe",
-                        "Next: nothing, because the policy");
+                .contains("Role: MASTER", "Policy: observe", "Next: nothing, because the policy");
         assertThat(agentB.tryCommand("heal", "now").ok())
                 .as("an order without a yes")
                 .isFalse();
@@ -79,7 +78,10 @@ class OperatorTest {
         assertThat(engineB.forceCalls()).isOne();
         Await.untilEqual("force calls the agent counted", SwarmTrial.RAFT, agentB::forceCalls, 1L);
         assertThat(agentB.command("status", "localhost")).contains("the last one", "success");
-Await.until("the order in the history", RAFT, () -> agentB.command("history").contains("an operator's order"));
+        Await.until(
+                "the order in the history",
+                RAFT,
+                () -> agentB.command("history").contains("an operator's order"));
     }
 
     @Test

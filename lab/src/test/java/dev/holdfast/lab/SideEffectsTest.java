@@ -33,7 +33,7 @@ class SideEffectsTest {
                 .lines()
                 .dropWhile(line -> !line.endsWith("[" + code + "]"))
                 // The title and the detail come first.
-.skip(2)
+                .skip(2)
                 .findFirst();
     }
 

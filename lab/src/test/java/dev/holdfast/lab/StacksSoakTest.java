@@ -174,7 +174,11 @@ class StacksSoakTest {
         Await.until(
                 "the warning about " + stack,
                 SwarmTrial.RAFT,
-                () -> agent.status().path("problems").valueStream().anyMatch(problem -> problem.path("code").asText().equals("data-not-pinned") && problem.path("detail").asText().contains(stack + "_it")));
+                () -> agent.status()
+                        .path("problems")
+                        .valueStream()
+                        .anyMatch(problem -> problem.path("code").asText().equals("data-not-pinned")
+                                && problem.path("detail").asText().contains(stack + "_it")));
     }
 
     /** {@return the id of the stack's running container on that engine; empty if there is none} */

@@ -88,7 +88,12 @@ class StatusPageTest {
 
         // The page stays open: what happens comes to it.
         a.link().cut();
-        awaitText(browser, "#answer", "10.77.0.100 is on b.", "b takes 10.77.0.100 from a", "Clients of 10.77.0.100 waited up to 0.");
+        awaitText(
+                browser,
+                "#answer",
+                "10.77.0.100 is on b.",
+                "b takes 10.77.0.100 from a",
+                "Clients of 10.77.0.100 waited up to 0.");
         awaitText(browser, "#timeline", "a is lost");
         browser.look(390, "dark");
         assertThat(browser.evaluate("document.documentElement.scrollWidth <= innerWidth"))

@@ -4,7 +4,6 @@ import dev.holdfast.agent.api.control.ControlClient;
 import dev.holdfast.agent.monitoring.alerts.Alerts;
 import dev.holdfast.agent.monitoring.status.ClusterReport;
 import dev.holdfast.agent.runtime.ControlException;
-import dev.holdfast.agent.runtime.text.TextFormat;
 import dev.holdfast.swarm.core.finding.Finding;
 import dev.holdfast.swarm.core.finding.FindingCode;
 import java.time.Duration;

@@ -3,7 +3,6 @@ package dev.holdfast.agent.cli;
 import dev.holdfast.agent.api.control.ControlClient;
 import dev.holdfast.agent.monitoring.status.ClusterReport;
 import dev.holdfast.agent.runtime.ControlException;
-import dev.holdfast.agent.runtime.text.TextFormat;
 import dev.holdfast.config.loader.LoadedConfig;
 import dev.holdfast.config.report.ConfigException;
 import dev.holdfast.config.report.ConfigWarning;
@@ -80,8 +79,7 @@ record CheckCommand(Output output) implements Subcommand {
             return strict ? ExitCode.DONE : ExitCode.CONFIGURATION;
         }
         List<Finding> risks = findRedundancyRisks(CommonOptions.runDir(parsed), file);
-        risks.forEach(
-                risk -> output.err().println("warning: " + risk.text()));
+        risks.forEach(risk -> output.err().println("warning: " + risk.text()));
         printSummary(file, loaded, warnings, risks);
         return ExitCode.DONE;
     }

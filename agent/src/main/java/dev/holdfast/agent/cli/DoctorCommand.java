@@ -32,7 +32,8 @@ record DoctorCommand(Output output) implements Subcommand {
                 .addArgGroup(ConfigFileOptions.options())
                 .addOption(ConfigFileOptions.configIdOption())
                 .addOption(CommonOptions.jsonOption())
-                .addOption(CommonOptions.flag("--verbose", "also lists what could not be checked, and the commands that open a firewall"))
+                .addOption(CommonOptions.flag(
+                        "--verbose", "also lists what could not be checked, and the commands that open a firewall"))
                 .addOption(CommonOptions.runDirOption());
     }
 
@@ -88,7 +89,8 @@ record DoctorCommand(Output output) implements Subcommand {
         Finding stopped = new Finding(
                 FindingCode.AGENT_NOT_RUNNING,
                 file.toString(),
-                "The agent is not running", "This host can't hold an address.",
+                "The agent is not running",
+                "This host can't hold an address.",
                 ControlClient.START_COMMAND);
         return new Doctor.Result(
                 result.checks() + 1,
@@ -128,9 +130,9 @@ record DoctorCommand(Output output) implements Subcommand {
         result.untestedTraffic()
                 .forEach(check -> text.append("not measured: ").append(check).append('\n'));
         boolean portBlocked = cluster.filter(ClusterReport::hasOneWayHost).isPresent();
-if (!result.firewallCommands().isEmpty() && !verbose && !portBlocked) {
-text.append("If you suspect a firewall, --verbose prints the commands that open it.\n");
-} else if (!result.firewallCommands().isEmpty()) {
+        if (!result.firewallCommands().isEmpty() && !verbose && !portBlocked) {
+            text.append("If you suspect a firewall, --verbose prints the commands that open it.\n");
+        } else if (!result.firewallCommands().isEmpty()) {
             String lines = String.join("\n", result.firewallCommands());
             text.append("If the hosts have a firewall, one of these lines opens it. Run it on each host");
             if (lines.contains(Doctor.SUBNET_PLACEHOLDER)) {

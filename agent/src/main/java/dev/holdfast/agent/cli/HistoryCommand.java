@@ -1,11 +1,11 @@
 package dev.holdfast.agent.cli;
 
-import dev.holdfast.swarm.core.finding.Finding;
 import dev.holdfast.agent.api.commands.ControlCommands;
 import dev.holdfast.agent.api.control.ControlClient;
 import dev.holdfast.agent.monitoring.history.Event;
 import dev.holdfast.agent.runtime.ControlException;
 import dev.holdfast.agent.runtime.text.TextFormat;
+import dev.holdfast.swarm.core.finding.Finding;
 import java.time.Duration;
 import java.time.ZoneId;
 import java.time.ZonedDateTime;
@@ -39,10 +39,16 @@ record HistoryCommand(Output output) implements Subcommand {
         return ExitCode.DONE;
     }
 
-static String format(ControlCommands.HistoryResponse history, ZoneId zone) { return formatEvents(history.events(), zone)
-                    + TextFormat.prefixIfPresent("\nStill open:\n", TextFormat.foldedFindings(history.problems().stream().filter(Finding::isProblem).toList())); }
+    static String format(ControlCommands.HistoryResponse history, ZoneId zone) {
+        return formatEvents(history.events(), zone)
+                + TextFormat.prefixIfPresent(
+                        "\nStill open:\n",
+                        TextFormat.foldedFindings(history.problems().stream()
+                                .filter(Finding::isProblem)
+                                .toList()));
+    }
 
-private static String formatEvents(List<Event> events, ZoneId zone) {
+    private static String formatEvents(List<Event> events, ZoneId zone) {
         StringBuilder text = new StringBuilder();
         String currentDay = "";
         for (Event event : events) {

@@ -1,11 +1,11 @@
 package dev.holdfast.agent.cli;
 
-import dev.holdfast.agent.runtime.text.TextFormat;
 import dev.holdfast.agent.cli.init.ConfigDraft;
 import dev.holdfast.agent.cli.init.InitConfigFile;
 import dev.holdfast.agent.cluster.survey.HostSurvey;
 import dev.holdfast.agent.cluster.survey.InitRefusedException;
 import dev.holdfast.agent.runtime.DefaultPaths;
+import dev.holdfast.agent.runtime.text.TextFormat;
 import dev.holdfast.config.loader.EffectiveSettings;
 import dev.holdfast.config.loader.HoconLoader;
 import dev.holdfast.config.loader.LoadedConfig;
@@ -14,7 +14,6 @@ import dev.holdfast.config.report.ConfigWarning;
 import dev.holdfast.keepalived.KeepalivedImporter;
 import dev.holdfast.peer.ClusterSecret;
 import dev.holdfast.swarm.core.config.SwarmConfig;
-import dev.holdfast.swarm.core.finding.Finding;
 import dev.holdfast.vrrp.engine.status.EngineException;
 import java.io.IOException;
 import java.net.URI;

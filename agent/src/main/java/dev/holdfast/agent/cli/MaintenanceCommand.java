@@ -1,11 +1,11 @@
 package dev.holdfast.agent.cli;
 
-import dev.holdfast.agent.monitoring.status.ClusterReport;
-import dev.holdfast.swarm.core.finding.FindingCode;
-import dev.holdfast.agent.runtime.text.TextFormat;
 import dev.holdfast.agent.api.control.ControlClient;
 import dev.holdfast.agent.cluster.Maintenance;
+import dev.holdfast.agent.monitoring.status.ClusterReport;
 import dev.holdfast.agent.runtime.ControlException;
+import dev.holdfast.agent.runtime.text.TextFormat;
+import dev.holdfast.swarm.core.finding.FindingCode;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.ParseResult;
 
@@ -33,9 +33,9 @@ record MaintenanceCommand(Output output, boolean on) implements Subcommand {
     public ExitCode run(ParseResult parsed) throws ControlException {
         ControlClient agent = new ControlClient(CommonOptions.runDir(parsed), HandoverCommand.TIMEOUT);
         Maintenance.Response response = agent.send(
-                        "maintenance",
-                        new Maintenance.Request(on, parsed.hasMatchedOption("--force")),
-                        Maintenance.Response.class);
+                "maintenance",
+                new Maintenance.Request(on, parsed.hasMatchedOption("--force")),
+                Maintenance.Response.class);
         if (!response.saved()) {
             output.err()
                     .println(
@@ -51,7 +51,10 @@ record MaintenanceCommand(Output output, boolean on) implements Subcommand {
         return ExitCode.DONE;
     }
 
-static String describeConsequences(ClusterReport cluster) { return TextFormat.findings(cluster.findings()
-                    .filter(finding -> finding.code() == FindingCode.DATA_NOT_PINNED || finding.code() == FindingCode.HOST_IN_MAINTENANCE)
-                    .toList()); }
+    static String describeConsequences(ClusterReport cluster) {
+        return TextFormat.findings(cluster.findings()
+                .filter(finding -> finding.code() == FindingCode.DATA_NOT_PINNED
+                        || finding.code() == FindingCode.HOST_IN_MAINTENANCE)
+                .toList());
+    }
 }

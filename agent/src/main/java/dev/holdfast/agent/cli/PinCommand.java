@@ -1,28 +1,28 @@
 package dev.holdfast.agent.cli;
 
-import java.util.ArrayList;
-import java.util.stream.Collectors;
-import picocli.CommandLine.Model.CommandSpec;
+import dev.holdfast.agent.api.commands.PinHandler;
 import dev.holdfast.agent.api.control.ControlClient;
-import dev.holdfast.agent.runtime.ControlException;
 import dev.holdfast.agent.api.control.ControlServer;
-import java.time.Duration;
+import dev.holdfast.agent.runtime.ControlException;
+import dev.holdfast.agent.runtime.text.TextFormat;
+import dev.holdfast.config.report.Suggestions;
 import dev.holdfast.swarm.core.cluster.Excerpt;
+import dev.holdfast.swarm.core.data.PinCandidate;
+import dev.holdfast.swarm.core.data.PinCandidate.Status;
+import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.TreeMap;
+import java.util.function.Predicate;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Model.PositionalParamSpec;
 import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.ParseResult;
-import java.util.regex.Pattern;
-import dev.holdfast.swarm.core.data.PinCandidate;
-import dev.holdfast.agent.api.commands.PinHandler;
-import picocli.CommandLine.Model.PositionalParamSpec;
-import java.util.function.Predicate;
-import java.util.stream.Stream;
-import dev.holdfast.config.report.Suggestions;
-import dev.holdfast.agent.runtime.text.TextFormat;
-import java.util.TreeMap;
-import dev.holdfast.swarm.core.data.PinCandidate.Status;
 
 /** Implements {@code holdfast pin}, which constrains services to the hosts that have their data. */
 record PinCommand(Output output) implements Subcommand {
@@ -38,7 +38,8 @@ record PinCommand(Output output) implements Subcommand {
     @Override
     public CommandSpec spec() {
         return CommonOptions.command(
-                        "pin", "Keeps services on the hosts that have their data. Without an argument, only lists those at risk.")
+                        "pin",
+                        "Keeps services on the hosts that have their data. Without an argument, only lists those at risk.")
                 .addPositional(PositionalParamSpec.builder()
                         .paramLabel("SERVICE")
                         .type(List.class)
@@ -46,7 +47,9 @@ record PinCommand(Output output) implements Subcommand {
                         .arity("0..*")
                         .description("a name, as docker service ls shows it")
                         .build())
-                .addOption(CommonOptions.flag("--all", "all services at risk; names those that it leaves out, such as proxies and name servers"))
+                .addOption(CommonOptions.flag(
+                        "--all",
+                        "all services at risk; names those that it leaves out, such as proxies and name servers"))
                 .addOption(CommonOptions.flag("--yes", "does not ask"))
                 .addOption(CommonOptions.runDirOption());
     }
@@ -59,15 +62,18 @@ record PinCommand(Output output) implements Subcommand {
             throw new ParameterException(parsed.commandSpec().commandLine(), "give either names or --all, not both");
         }
         ControlClient agent = new ControlClient(CommonOptions.runDir(parsed), TIMEOUT);
-        List<PinCandidate> services = agent.send("pin-list", PinHandler.ListResponse.class).services();
+        List<PinCandidate> services =
+                agent.send("pin-list", PinHandler.ListResponse.class).services();
         List<PinCandidate> selected = names.isEmpty() ? selectAll(services) : selectNamed(names, services);
-        List<PinCandidate> unsaved = new ArrayList<>(filter(services, service -> service.status() == Status.NOT_IN_STACK_FILE));
+        List<PinCandidate> unsaved =
+                new ArrayList<>(filter(services, service -> service.status() == Status.NOT_IN_STACK_FILE));
         ExitCode result = ExitCode.DONE;
         if (!selected.isEmpty()) {
             printPrice(selected);
             if (!all && names.isEmpty()) {
                 output.out().println("To pin " + names(selected) + ": sudo holdfast pin --all");
-            } else if (parsed.hasMatchedOption("--yes") || output.terminal().confirm("Pin " + names(selected) + "?", /* defaultAnswer= */ false)) {
+            } else if (parsed.hasMatchedOption("--yes")
+                    || output.terminal().confirm("Pin " + names(selected) + "?", /* defaultAnswer= */ false)) {
                 List<PinCandidate> pinned = pin(selected, agent);
                 unsaved.addAll(pinned);
                 result = pinned.equals(selected) ? ExitCode.DONE : ExitCode.FAILED;
@@ -81,13 +87,17 @@ record PinCommand(Output output) implements Subcommand {
 
     /** Prints the services at risk, and returns those that {@code --all} pins. */
     private List<PinCandidate> selectAll(List<PinCandidate> services) {
-        List<PinCandidate> atRisk = filter(services, service -> service.status().needsPin() && !service.hosts().isEmpty());
+        List<PinCandidate> atRisk = filter(
+                services,
+                service -> service.status().needsPin() && !service.hosts().isEmpty());
         if (atRisk.isEmpty()) {
             output.out().println("No running service needs a pin.");
         }
         printTable(atRisk);
         for (PinCandidate service : atRisk) {
-            objection(service).ifPresent(text -> output.out().println("--all leaves out " + service.name() + ": " + text + "\n    " + advice(service)));
+            objection(service)
+                    .ifPresent(text -> output.out()
+                            .println("--all leaves out " + service.name() + ": " + text + "\n    " + advice(service)));
         }
         return filter(atRisk, service -> service.status() == Status.AT_RISK);
     }
@@ -97,7 +107,8 @@ record PinCommand(Output output) implements Subcommand {
         List<String> known = services.stream().map(PinCandidate::name).toList();
         for (String name : names) {
             if (!known.contains(name)) {
-                throw new ControlException("nothing was changed: docker service ls has no service " + name + Suggestions.didYouMean(name, known));
+                throw new ControlException("nothing was changed: docker service ls has no service " + name
+                        + Suggestions.didYouMean(name, known));
             }
         }
         List<PinCandidate> named = filter(services, service -> names.contains(service.name()));
@@ -105,13 +116,15 @@ record PinCommand(Output output) implements Subcommand {
             if (!service.status().needsPin()) {
                 output.out().println(service.name() + " needs no pin: it can't move, or has no data on a local disk.");
             } else if (service.pin().isEmpty()) {
-                throw new ControlException("nothing was changed. " + service.name() + " can't be pinned: " + objection(service).orElseThrow() + " " + advice(service));
+                throw new ControlException("nothing was changed. " + service.name() + " can't be pinned: "
+                        + objection(service).orElseThrow() + " " + advice(service));
             }
         }
         List<PinCandidate> atRisk = filter(named, service -> service.status().needsPin());
         printTable(atRisk);
         for (PinCandidate service : atRisk) {
-            objection(service).ifPresent(text -> output.out().println("Think twice about " + service.name() + ": " + text));
+            objection(service)
+                    .ifPresent(text -> output.out().println("Think twice about " + service.name() + ": " + text));
         }
         return atRisk;
     }
@@ -120,8 +133,11 @@ record PinCommand(Output output) implements Subcommand {
         if (services.isEmpty()) {
             return;
         }
-        Stream<List<String>> rows = services.stream().map(service -> List.of(
-                service.name(), String.join(", ", service.hosts()), Excerpt.join(", ", service.details().data())));
+        Stream<List<String>> rows = services.stream()
+                .map(service -> List.of(
+                        service.name(),
+                        String.join(", ", service.hosts()),
+                        Excerpt.join(", ", service.details().data())));
         output.out().println("Any reboot, crash or update can start these without their data:\n");
         output.out().println(TextFormat.table(List.of("SERVICE", "HOST", "DATA"), rows));
         output.out().println("If a service may start empty, give it the label holdfast.data=movable instead of a pin.");
@@ -130,8 +146,12 @@ record PinCommand(Output output) implements Subcommand {
     private static Optional<String> objection(PinCandidate service) {
         return switch (service.status()) {
             case SAFE, NOT_IN_STACK_FILE, AT_RISK -> Optional.empty();
-            case ENTRY_POINT -> Optional.of("it has port 53, 80 or 443 or an address of its own, so all its clients would wait for one host.");
-            case UPDATING -> Optional.of("its update has not finished. A pin resumes a paused update, and you can't roll that back.");
+            case ENTRY_POINT ->
+                Optional.of(
+                        "it has port 53, 80 or 443 or an address of its own, so all its clients would wait for one host.");
+            case UPDATING ->
+                Optional.of(
+                        "its update has not finished. A pin resumes a paused update, and you can't roll that back.");
             case SEVERAL_HOSTS -> Optional.of("its replicas have their own data on several hosts.");
             case MOVED -> Optional.of("Swarm has moved it already, so it has data on several hosts.");
             case NOT_STARTED -> Optional.of("it does not run, so the host with its data is not known.");
@@ -140,7 +160,8 @@ record PinCommand(Output output) implements Subcommand {
 
     private static String advice(PinCandidate service) {
         return switch (service.status()) {
-            case SEVERAL_HOSTS -> "Make it global, or one service for each host; or add :ro to folders that it only reads.";
+            case SEVERAL_HOSTS ->
+                "Make it global, or one service for each host; or add :ro to folders that it only reads.";
             case MOVED -> "To choose which data it keeps, see: holdfast status";
             case NOT_STARTED -> "Add the constraint yourself before you start it.";
             default -> "To pin it anyway: sudo holdfast pin " + service.name();
@@ -149,9 +170,13 @@ record PinCommand(Output output) implements Subcommand {
 
     private void printPrice(List<PinCandidate> selected) {
         output.out().print("\n" + PRICE);
-        List<PinCandidate> startFirst = filter(selected, service -> service.details().startFirst());
+        List<PinCandidate> startFirst =
+                filter(selected, service -> service.details().startFirst());
         if (!startFirst.isEmpty()) {
-            output.out().println("- An update of " + names(startFirst) + " runs the old and the new container on the same data. For a database, change order: start-first to stop-first.");
+            output.out()
+                    .println(
+                            "- An update of " + names(startFirst)
+                                    + " runs the old and the new container on the same data. For a database, change order: start-first to stop-first.");
         }
         output.out().println();
         output.out().flush();
@@ -163,7 +188,9 @@ record PinCommand(Output output) implements Subcommand {
         for (PinCandidate service : services) {
             try {
                 agent.send("pin", PinHandler.Request.of(service), ControlServer.Empty.class);
-                output.out().println("Pinned " + service.name() + " to " + service.hosts().getFirst() + ".");
+                output.out()
+                        .println("Pinned " + service.name() + " to "
+                                + service.hosts().getFirst() + ".");
                 pinned.add(service);
             } catch (ControlException e) {
                 output.reportFailure("could not pin " + service.name() + ": " + e.getMessage());
@@ -177,9 +204,12 @@ record PinCommand(Output output) implements Subcommand {
     private void printStackFileLines(List<PinCandidate> services) {
         Map<String, List<PinCandidate>> byStack = services.stream()
                 .filter(service -> service.details().stack().isPresent())
-                .collect(Collectors.groupingBy(service -> service.details().stack().orElseThrow(), TreeMap::new, Collectors.toList()));
+                .collect(Collectors.groupingBy(
+                        service -> service.details().stack().orElseThrow(), TreeMap::new, Collectors.toList()));
         if (!byStack.isEmpty()) {
-            output.out().println("\nThe next docker stack deploy removes a pin that is not in the stack file. These lines finish the job:");
+            output.out()
+                    .println(
+                            "\nThe next docker stack deploy removes a pin that is not in the stack file. These lines finish the job:");
         }
         byStack.forEach((stack, members) -> {
             output.out().print("\n# in the file of the stack " + stack + "\nservices:\n");

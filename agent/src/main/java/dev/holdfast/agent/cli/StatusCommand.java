@@ -7,7 +7,6 @@ import dev.holdfast.agent.monitoring.status.HostReport;
 import dev.holdfast.agent.monitoring.status.HostStatusText;
 import dev.holdfast.agent.runtime.ControlException;
 import dev.holdfast.swarm.core.finding.Finding;
-import dev.holdfast.swarm.core.finding.FindingCode;
 import java.nio.file.Path;
 import java.time.Clock;
 import java.time.Duration;
@@ -32,7 +31,9 @@ record StatusCommand(Output output) implements Subcommand {
     public CommandSpec spec() {
         return CommonOptions.command("status", "Shows who holds each address, who is next, and the state of each host.")
                 .addPositional(CommonOptions.argument(
-                        "HOST", "0..1", "details of one host, with what its healing waits for: its name, its address, or " + THIS_HOST))
+                        "HOST",
+                        "0..1",
+                        "details of one host, with what its healing waits for: its name, its address, or " + THIS_HOST))
                 .addOption(CommonOptions.flag(
                         "--all", "all hosts (the default for text); with --json, the status of each"))
                 .addOption(CommonOptions.flag("--json", "the same as /api/v1/status"))
@@ -54,8 +55,7 @@ record StatusCommand(Output output) implements Subcommand {
         } else {
             output.printText(view.text().get());
         }
-        boolean hasError =
-                view.problems().stream().anyMatch(Finding::isError);
+        boolean hasError = view.problems().stream().anyMatch(Finding::isError);
         return hasError && parsed.hasMatchedOption("--check") ? ExitCode.FAILED : ExitCode.DONE;
     }
 
@@ -111,7 +111,10 @@ record StatusCommand(Output output) implements Subcommand {
         Clock clock = Clock.system(ZoneId.systemDefault());
         if (showsAllHosts(parsed)) {
             ClusterReport cluster = fetchClusterStatus(parsed);
-            return new View(cluster, cluster.problems(), () -> ClusterStatusText.format(cluster, parsed.hasMatchedOption("--verbose"), clock));
+            return new View(
+                    cluster,
+                    cluster.problems(),
+                    () -> ClusterStatusText.format(cluster, parsed.hasMatchedOption("--verbose"), clock));
         }
         HostReport host = fetchHostStatus(parsed, parsed.matchedPositionalValue(0, THIS_HOST));
         return new View(host, host.problems(), () -> HostStatusText.format(host, clock));

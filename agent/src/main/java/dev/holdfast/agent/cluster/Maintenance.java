@@ -1,12 +1,12 @@
 package dev.holdfast.agent.cluster;
 
-import dev.holdfast.swarm.core.address.AddressPolicy;
-import dev.holdfast.swarm.loop.Reconciler;
 import dev.holdfast.agent.cluster.heal.SwarmSupervisor;
 import dev.holdfast.agent.failover.vrrp.VrrpEngineApi;
 import dev.holdfast.agent.runtime.ControlException;
 import dev.holdfast.agent.runtime.text.TextFormat;
+import dev.holdfast.swarm.core.address.AddressPolicy;
 import dev.holdfast.swarm.host.StateFolder;
+import dev.holdfast.swarm.loop.Reconciler;
 import dev.holdfast.vrrp.engine.status.HandOverResult;
 import dev.holdfast.vrrp.fsm.VrrpState;
 import java.io.IOException;
@@ -109,10 +109,14 @@ public final class Maintenance {
     }
 
     private void handOver(boolean force) throws ControlException {
-        List<String> servedOnlyHere = swarm.healer().map(Reconciler::world).map(AddressPolicy::servedOnlyHere).orElse(List.of());
+        List<String> servedOnlyHere = swarm.healer()
+                .map(Reconciler::world)
+                .map(AddressPolicy::servedOnlyHere)
+                .orElse(List.of());
         if (!servedOnlyHere.isEmpty() && !force) {
-            throw new ControlException("nobody-takes-over: only this host runs the service at " + TextFormat.joinWithAnd(servedOnlyHere)
-                    + ", so it stays in service. Drain its node first, if that service may move. With --force, clients get no answer there");
+            throw new ControlException(
+                    "nobody-takes-over: only this host runs the service at " + TextFormat.joinWithAnd(servedOnlyHere)
+                            + ", so it stays in service. Drain its node first, if that service may move. With --force, clients get no answer there");
         }
         List<String> stillMaster = engine.handOver(Optional.empty()).join().stream()
                 .filter(result -> result.state() == VrrpState.MASTER)

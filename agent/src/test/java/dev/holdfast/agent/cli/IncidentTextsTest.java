@@ -1,27 +1,27 @@
 package dev.holdfast.agent.cli;
 
-import java.util.ArrayList;
-import dev.holdfast.swarm.core.cluster.Claimant;
-import dev.holdfast.agent.monitoring.status.ClusterReport;
-import dev.holdfast.agent.monitoring.status.ClusterStatusText;
-import java.util.function.Consumer;
-import dev.holdfast.agent.api.commands.ControlCommands;
-import java.nio.file.Files;
-import dev.holdfast.swarm.core.finding.Finding;
-import dev.holdfast.agent.monitoring.status.GoldenFile;
-import java.io.IOException;
-import java.util.List;
-import java.nio.file.Path;
-import dev.holdfast.agent.monitoring.status.ReportCodec;
-import dev.holdfast.agent.monitoring.alerts.ScriptedCluster;
-import dev.holdfast.agent.monitoring.alerts.ScriptedSwarm;
-import dev.holdfast.swarm.core.cluster.SwarmService;
-import dev.holdfast.swarm.core.cluster.TaskState;
-import org.junit.jupiter.api.Test;
-import java.time.ZoneOffset;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.holdfast.agent.api.commands.ControlCommands;
+import dev.holdfast.agent.monitoring.alerts.ScriptedCluster;
 import dev.holdfast.agent.monitoring.alerts.ScriptedCluster.Host;
+import dev.holdfast.agent.monitoring.alerts.ScriptedSwarm;
+import dev.holdfast.agent.monitoring.status.ClusterReport;
+import dev.holdfast.agent.monitoring.status.ClusterStatusText;
+import dev.holdfast.agent.monitoring.status.GoldenFile;
+import dev.holdfast.agent.monitoring.status.ReportCodec;
+import dev.holdfast.swarm.core.cluster.Claimant;
+import dev.holdfast.swarm.core.cluster.SwarmService;
+import dev.holdfast.swarm.core.cluster.TaskState;
+import dev.holdfast.swarm.core.finding.Finding;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.ZoneOffset;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.Consumer;
+import org.junit.jupiter.api.Test;
 
 /**
  * Compares all that a user reads during everyday work and typical incidents with the files {@code golden/incident-*}:
@@ -34,7 +34,8 @@ class IncidentTextsTest {
     private final Host cube02 = cluster.hosts().get(1);
     private final Host cube03 = cluster.hosts().get(2);
     private final ScriptedSwarm.Service web = cluster.swarm().deploy("shop_web", "cube01");
-    private final ScriptedSwarm.Service database = cluster.swarm().deploy("shop_db", "cube02").withData().tiedTo("cube02");
+    private final ScriptedSwarm.Service database =
+            cluster.swarm().deploy("shop_db", "cube02").withData().tiedTo("cube02");
     private final List<String> pages = new ArrayList<>();
 
     @Test
@@ -53,8 +54,9 @@ class IncidentTextsTest {
         start();
         step("the package stops the agent on cube01", cube01::stopAgent, 120);
         status(cube03);
-step("and on cube02, while Docker keeps its quorum", cube02::stopAgent, 60);
-step("both start again", () -> List.of(cube01, cube02).forEach(host -> host.startAgent(false)), 60); finish("upgrade");
+        step("and on cube02, while Docker keeps its quorum", cube02::stopAgent, 60);
+        step("both start again", () -> List.of(cube01, cube02).forEach(host -> host.startAgent(false)), 60);
+        finish("upgrade");
     }
 
     @Test
@@ -86,15 +88,15 @@ step("both start again", () -> List.of(cube01, cube02).forEach(host -> host.star
     }
 
     @Test
-void twoRebootsAtOnceAreUrgent() throws IOException {
-start();
-step("cube01 and cube02 shut down", () -> List.of(cube01, cube02).forEach(Host::shutDown), 60);
-step("both boot", () -> List.of(cube01, cube02).forEach(Host::boot), 30);
-finish("reboot-two-at-once", "2 of 3 hosts are down");
-}
+    void twoRebootsAtOnceAreUrgent() throws IOException {
+        start();
+        step("cube01 and cube02 shut down", () -> List.of(cube01, cube02).forEach(Host::shutDown), 60);
+        step("both boot", () -> List.of(cube01, cube02).forEach(Host::boot), 30);
+        finish("reboot-two-at-once", "2 of 3 hosts are down");
+    }
 
-@Test
-void deathSoonAfterAnUpgradeIsUrgent() throws IOException {
+    @Test
+    void deathSoonAfterAnUpgradeIsUrgent() throws IOException {
         start();
         step("the package stops the agent on cube01", cube01::stopAgent, 10);
         step("it starts again", () -> cube01.startAgent(false), 60);
@@ -107,14 +109,14 @@ void deathSoonAfterAnUpgradeIsUrgent() throws IOException {
     void maintenanceNamesWhatWillWait() throws IOException {
         start();
         step("cube02 is drained", () -> cluster.swarm().setDrained("cube02", true), 60);
-cube02.setMaintenance(true);
+        cube02.setMaintenance(true);
         cluster.run(5);
         cluster.write("cube02$ holdfast maintenance on", MaintenanceCommand.describeConsequences(cube02.status()));
         step("cube02 shuts down", cube02::shutDown, 480);
         status(cube03);
         step("cube02 boots", cube02::boot, 60);
         cluster.swarm().setDrained("cube02", false);
-step("it is made active, and its maintenance ends", () -> cube02.setMaintenance(false), 5);
+        step("it is made active, and its maintenance ends", () -> cube02.setMaintenance(false), 5);
         finish("maintenance");
     }
 
@@ -175,10 +177,13 @@ step("it is made active, and its maintenance ends", () -> cube02.setMaintenance(
         forget(cube02);
         cluster.run(150);
         status(cube03);
-        step("those commands are run", () -> {
-            List.of("cube01", "cube02").forEach(cluster.swarm()::removeNode);
-            database.tiedTo().withLabel(SwarmService.ABANDON_LABEL, "cube02");
-        }, 60);
+        step(
+                "those commands are run",
+                () -> {
+                    List.of("cube01", "cube02").forEach(cluster.swarm()::removeNode);
+                    database.tiedTo().withLabel(SwarmService.ABANDON_LABEL, "cube02");
+                },
+                60);
         finish("forget-after-heal", "2 of 3 hosts are down", "The Swarm is repaired, but shop_db is not back");
     }
 
@@ -237,7 +242,8 @@ step("it is made active, and its maintenance ends", () -> cube02.setMaintenance(
 
     @Test
     void twoDeadDnsContainers() throws IOException {
-        Consumer<Claimant.State> setBoth = state -> List.of(cube01, cube02).forEach(host -> host.setDnsContainer(state));
+        Consumer<Claimant.State> setBoth =
+                state -> List.of(cube01, cube02).forEach(host -> host.setDnsContainer(state));
         setBoth.accept(Claimant.State.READY);
         start();
         step("both DNS containers die", () -> setBoth.accept(Claimant.State.DOWN), 60);
@@ -279,19 +285,27 @@ step("it is made active, and its maintenance ends", () -> cube02.setMaintenance(
     private void status(Host host) {
         ClusterReport report = host.status();
         int exitCode = report.problems().stream().anyMatch(Finding::isError) ? 1 : 0;
-        cluster.write(host.name() + "$ holdfast status --check   # exit " + exitCode, ClusterStatusText.format(report, /* verbose= */ false, cluster.clock()));
+        cluster.write(
+                host.name() + "$ holdfast status --check   # exit " + exitCode,
+                ClusterStatusText.format(report, /* verbose= */ false, cluster.clock()));
         pages.add(ReportCodec.writeForPage(report, host.events()).json());
     }
 
     /** The urgent messages are named here too, so that an update of the files can't add or drop an alarm. */
     private void finish(String name, String... urgentTitles) throws IOException {
         cluster.run(150);
-        cluster.write("cube03$ holdfast history", HistoryCommand.format(new ControlCommands.HistoryResponse(cube03.events(), cube03.status().problems()), ZoneOffset.UTC));
+        cluster.write(
+                "cube03$ holdfast history",
+                HistoryCommand.format(
+                        new ControlCommands.HistoryResponse(
+                                cube03.events(), cube03.status().problems()),
+                        ZoneOffset.UTC));
         String folder = System.getProperty("page.dump");
         if (folder != null) {
             Files.write(Path.of(folder, name + ".jsonl"), pages);
         }
-        new GoldenFile("incident-" + name + ".txt").assertMatches(cluster.transcript().stripTrailing() + "\n");
+        new GoldenFile("incident-" + name + ".txt")
+                .assertMatches(cluster.transcript().stripTrailing() + "\n");
         assertThat(cluster.urgentTitles()).containsExactly(urgentTitles);
     }
 }

@@ -1,26 +1,24 @@
 package dev.holdfast.agent.cli;
 
-import java.util.stream.Collectors;
-import dev.holdfast.agent.runtime.ControlException;
+import dev.holdfast.agent.api.commands.PinHandler;
 import dev.holdfast.agent.api.control.ControlServer;
-import java.util.concurrent.CopyOnWriteArrayList;
+import dev.holdfast.agent.api.control.RunDir;
+import dev.holdfast.agent.monitoring.status.GoldenFile;
+import dev.holdfast.agent.runtime.ControlException;
+import dev.holdfast.swarm.core.data.PinCandidate;
+import dev.holdfast.swarm.core.data.PinCandidate.Status;
 import java.io.IOException;
+import java.io.PrintWriter;
+import java.io.StringWriter;
+import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.nio.file.Path;
-import dev.holdfast.swarm.core.data.PinCandidate;
-import dev.holdfast.agent.api.commands.PinHandler;
-import java.io.PrintWriter;
-import dev.holdfast.agent.api.control.RunDir;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
-import java.io.StringWriter;
-import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.api.Test;
-import static org.assertj.core.api.Assertions.assertThat;
-
-import dev.holdfast.swarm.core.data.PinCandidate.Status;
-import dev.holdfast.agent.monitoring.status.GoldenFile;
+import org.junit.jupiter.api.io.TempDir;
 
 /** Compares whole sessions of {@code holdfast pin}, against a control socket with a fixed list of services. */
 class PinCommandTest {
@@ -41,11 +39,17 @@ class PinCommandTest {
     private final List<String> pinned = new CopyOnWriteArrayList<>();
 
     private static PinCandidate service(String name, Status status, String... hosts) {
-        Optional<String> stack = Optional.of(name).filter(full -> full.contains("_")).map(full -> full.split("_", 2)[0]);
+        Optional<String> stack =
+                Optional.of(name).filter(full -> full.contains("_")).map(full -> full.split("_", 2)[0]);
         Optional<String> pin = hosts.length == 1 ? Optional.of("node.hostname==" + hosts[0]) : Optional.empty();
         return new PinCandidate(
-                name, name, status, List.of(hosts),
-                status.needsPin() ? List.of("node.role == manager") : pin.stream().toList(),
+                name,
+                name,
+                status,
+                List.of(hosts),
+                status.needsPin()
+                        ? List.of("node.role == manager")
+                        : pin.stream().toList(),
                 pin.filter(_ -> status.needsPin()),
                 new PinCandidate.Details(stack, List.of(name + "_data"), /* startFirst= */ name.equals("grafana")));
     }
@@ -53,11 +57,21 @@ class PinCommandTest {
     @Test
     void printsSessions() throws IOException {
         Map<String, ControlServer.Handler> handlers = Map.of(
-                "pin-list", _ -> new PinHandler.ListResponse(SERVICES),
-                "pin", ControlServer.Handler.of(PinHandler.Request.class, this::pin));
-        try (RunDir runDir = RunDir.acquire(folder); ControlServer _ = ControlServer.open(runDir, handlers)) {
-            String sessions = Stream.of("pin --yes", "pin --all --yes", "pin shop_db", "pin shop_search shop_proxy shop_web --yes",
-                            "pin shop_db shop_bd --yes", "pin shop_db shop_cache --yes", "pin shop_old", "pin shop_db --all")
+                "pin-list",
+                _ -> new PinHandler.ListResponse(SERVICES),
+                "pin",
+                ControlServer.Handler.of(PinHandler.Request.class, this::pin));
+        try (RunDir runDir = RunDir.acquire(folder);
+                ControlServer _ = ControlServer.open(runDir, handlers)) {
+            String sessions = Stream.of(
+                            "pin --yes",
+                            "pin --all --yes",
+                            "pin shop_db",
+                            "pin shop_search shop_proxy shop_web --yes",
+                            "pin shop_db shop_bd --yes",
+                            "pin shop_db shop_cache --yes",
+                            "pin shop_old",
+                            "pin shop_db --all")
                     .map(this::run)
                     .collect(Collectors.joining("\n"));
             new GoldenFile("pin.txt").assertMatches(sessions);

@@ -94,7 +94,7 @@ class StatusAndHealCommandsTest {
     private final List<String> receivedCommands = new ArrayList<>();
     private String preview = PREVIEW_WOULD_FORCE;
     private String hostStatus = HOST_STATUS;
-private String outcome = OUTCOME_HEALED;
+    private String outcome = OUTCOME_HEALED;
     private RunDir runDir;
     private ControlServer server;
 
@@ -106,7 +106,6 @@ private String outcome = OUTCOME_HEALED;
                 Map.of(
                         "heal-preview", _ -> respond("heal-preview", preview),
                         "heal-now", _ -> respond("heal-now", outcome),
-                        
                         "status", _ -> respond("status", hostStatus),
                         "status-all", _ -> respond("status-all", CLUSTER_STATUS)));
     }
@@ -211,7 +210,7 @@ private String outcome = OUTCOME_HEALED;
 
     @Test
     void statusOfOneHostExplainsItsHealing() {
-hostStatus = HEAL_STATUS;
+        hostStatus = HEAL_STATUS;
         assertThat(run(Terminal.NON_INTERACTIVE, "status", "localhost")).isEqualTo(ExitCode.DONE);
         assertThat(out.toString())
                 .contains(
@@ -250,7 +249,9 @@ hostStatus = HEAL_STATUS;
         List<ClusterReport.Agent> agents =
                 Reports.cluster(cluster, Instant.EPOCH).agents();
         assertThat(ClusterStatusText.format(
-                        new ClusterReport(agents, List.of(), List.of(), true, Instant.EPOCH), /* verbose= */ false, CLOCK))
+                        new ClusterReport(agents, List.of(), List.of(), true, Instant.EPOCH),
+                        /* verbose= */ false,
+                        CLOCK))
                 .isEqualTo("""
                 ADDRESS    HOST  SINCE                           NEXT
                 10.0.0.9   a     9 min ago (12:50:00)            b

@@ -1,9 +1,9 @@
 package dev.holdfast.lab.shop;
 
-import dev.holdfast.lab.Examples;
 import dev.holdfast.lab.AgentCluster;
 import dev.holdfast.lab.AgentProcess;
 import dev.holdfast.lab.Dockerd;
+import dev.holdfast.lab.Examples;
 import dev.holdfast.lab.Host;
 import dev.holdfast.lab.Keepalived;
 import dev.holdfast.lab.LabProcess;

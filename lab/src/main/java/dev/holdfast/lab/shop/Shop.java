@@ -1,7 +1,5 @@
 package dev.holdfast.lab.shop;
 
-import java.util.Map;
-import java.util.TreeMap;
 import dev.holdfast.lab.Await;
 import dev.holdfast.lab.Dockerd;
 import dev.holdfast.lab.Host;
@@ -15,6 +13,8 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
 import java.util.stream.Stream;
 
 /**
@@ -151,7 +151,8 @@ public final class Shop {
     private static void create(Dockerd manager, String name, String script, String... options) {
         List<String> all = new ArrayList<>(List.of(options));
         all.addAll(List.of("--network=" + NETWORK, "--endpoint-mode=dnsrr", "--hostname={{.Node.Hostname}}"));
-        programMounts().forEach((target, source) -> all.add("--mount=type=bind,readonly,dst=" + target + ",src=" + source));
+        programMounts()
+                .forEach((target, source) -> all.add("--mount=type=bind,readonly,dst=" + target + ",src=" + source));
         Swarm.createService(manager, name, all, "sh", "-ec", LIBRARY_PATH + script);
     }
 

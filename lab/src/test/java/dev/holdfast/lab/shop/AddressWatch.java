@@ -1,23 +1,24 @@
 package dev.holdfast.lab.shop;
 
-import java.util.Collections;
-import java.net.DatagramPacket;
-import java.net.DatagramSocket;
-import java.time.Duration;
-import java.util.HashSet;
-import java.util.HexFormat;
 import dev.holdfast.lab.Host;
 import java.io.IOException;
+import java.net.DatagramPacket;
+import java.net.DatagramSocket;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
-import java.time.Instant;
-import java.util.List;
-import java.util.concurrent.locks.LockSupport;
-import java.util.Optional;
-import java.util.Set;
 import java.net.Socket;
 import java.nio.charset.StandardCharsets;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.Collections;
+import java.util.HashSet;
+import java.util.HexFormat;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.locks.LockSupport;
 import java.util.stream.Stream;
+
 /**
  * Measures for how long a virtual address is away from a host that could serve: a client gets no answer there, while
  * it gets one at a host's own address.
@@ -43,7 +44,8 @@ final class AddressWatch implements AutoCloseable {
     AddressWatch(Host client, String address, List<Host> hosts, Request request) {
         this.address = address;
         Stream.concat(Stream.of(address), hosts.stream().map(Host::address))
-                .forEach(target -> client.call(() -> Thread.ofPlatform().daemon().start(() -> poll(target, request))));
+                .forEach(target ->
+                        client.call(() -> Thread.ofPlatform().daemon().start(() -> poll(target, request))));
     }
 
     static void http(InetAddress server) throws IOException {

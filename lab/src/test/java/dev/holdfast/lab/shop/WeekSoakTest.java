@@ -1,31 +1,31 @@
 package dev.holdfast.lab.shop;
 
-import dev.holdfast.lab.AgentProcess;
-import dev.holdfast.lab.AgentCluster;
-import java.util.ArrayList;
-import dev.holdfast.lab.Await;
-import java.util.stream.Collectors;
-import java.util.function.Consumer;
-import java.util.concurrent.CopyOnWriteArrayList;
-import dev.holdfast.lab.Dockerd;
-import java.time.Duration;
-import java.util.EnumMap;
-import dev.holdfast.lab.Examples;
-import dev.holdfast.lab.Host;
-import java.time.Instant;
-import dev.holdfast.lab.Lab;
-import java.util.List;
-import java.util.Map;
-import java.util.stream.Stream;
-import dev.holdfast.lab.Swarm;
-import dev.holdfast.lab.SwarmCluster;
-import org.junit.jupiter.api.Tag;
-import org.junit.jupiter.api.Test;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.holdfast.lab.AgentCluster;
+import dev.holdfast.lab.AgentProcess;
 import dev.holdfast.lab.AlertReceiver;
+import dev.holdfast.lab.Await;
+import dev.holdfast.lab.Dockerd;
 import dev.holdfast.lab.EndToEnd;
+import dev.holdfast.lab.Examples;
+import dev.holdfast.lab.Host;
+import dev.holdfast.lab.Lab;
+import dev.holdfast.lab.Swarm;
+import dev.holdfast.lab.SwarmCluster;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.EnumMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.function.Consumer;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.assertj.core.api.SoftAssertions;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
 
 /** The planned work of an ordinary week, and a power cut, on three hosts that are set up as the README says. */
 @EndToEnd
@@ -104,20 +104,25 @@ class WeekSoakTest {
         onEachHost("reboot", this::reboot);
         onEachHost("restart of Docker", this::restartDocker);
         for (String service : List.of("proxy", "dns1", "dns2", "redis", "postgres")) {
-            event("update of " + service, () -> first.docker("service", "update", "--quiet", "--force", "--no-resolve-image", "home_" + service));
+            event(
+                    "update of " + service,
+                    () -> first.docker(
+                            "service", "update", "--quiet", "--force", "--no-resolve-image", "home_" + service));
         }
         event("deploy with the printed lines", this::deployWithPins);
         Host holder = lab.holders(AgentCluster.VIP).getFirst();
-        softly.assertThatThrownBy(() -> holder.exec(AgentProcess.executable().toString(), "maintenance", "on", "--run-dir", "run"))
+        softly.assertThatThrownBy(() ->
+                        holder.exec(AgentProcess.executable().toString(), "maintenance", "on", "--run-dir", "run"))
                 .as("maintenance of the proxy's only host")
                 .hasMessageContaining("nobody-takes-over");
         event("maintenance", () -> maintain(homesOf(Store.POSTGRES).getFirst()));
         event("power cut", this::cutPower);
 
         orders.forEach(this::checkData);
-        cluster.engines().forEach(engine -> softly.assertThat(engine.upheavals())
-                .as("forces, leaves and restarts by the agent of %s", engine.host())
-                .isEmpty());
+        cluster.engines()
+                .forEach(engine -> softly.assertThat(engine.upheavals())
+                        .as("forces, leaves and restarts by the agent of %s", engine.host())
+                        .isEmpty());
         System.out.println(holdfast("status") + holdfast("history"));
         softly.assertAll();
     }
@@ -145,9 +150,11 @@ class WeekSoakTest {
     }
 
     private void deploy(String release, String files) {
-        List<String> command = new ArrayList<>(List.of("env", "IMAGE=" + Dockerd.IMAGE, "ADDRESS=" + Examples.ADDRESS, "RELEASE=" + release));
+        List<String> command = new ArrayList<>(
+                List.of("env", "IMAGE=" + Dockerd.IMAGE, "ADDRESS=" + Examples.ADDRESS, "RELEASE=" + release));
         Shop.scripts().forEach((name, script) -> command.add(name + "=" + script));
-        command.addAll(List.of("docker", "-H", first.url(), "stack", "deploy", "--resolve-image=never", "-c", files, "home"));
+        command.addAll(
+                List.of("docker", "-H", first.url(), "stack", "deploy", "--resolve-image=never", "-c", files, "home"));
         first.host().exec(LIMIT, command.toArray(String[]::new));
     }
 
@@ -157,7 +164,8 @@ class WeekSoakTest {
         first.host().write("pins.yml", VERSION + printed.substring(printed.indexOf("services:\n")));
         awaitFinding("data-not-pinned", false);
         awaitFinding("pin-not-in-stack-file", true);
-        Await.holdsFor("the stores to run on", SETTLE, () -> orders.keySet().stream().allMatch(store -> starts(store) == 1));
+        Await.holdsFor(
+                "the stores to run on", SETTLE, () -> orders.keySet().stream().allMatch(store -> starts(store) == 1));
     }
 
     private void deployWithPins() {
@@ -178,8 +186,12 @@ class WeekSoakTest {
     private void reboot(Dockerd engine) {
         Dockerd other = engine.equals(first) ? cluster.managers().getLast() : first;
         machines.shutDown(engine);
-        Await.until(engine.host() + " to be down", LIMIT, () -> Swarm.nodes(other).stream()
-                .anyMatch(node -> node.name().equals(engine.host().name()) && node.state().equals("down")));
+        Await.until(
+                engine.host() + " to be down",
+                LIMIT,
+                () -> Swarm.nodes(other).stream()
+                        .anyMatch(node -> node.name().equals(engine.host().name())
+                                && node.state().equals("down")));
         machines.powerOn(List.of(engine));
     }
 
@@ -196,7 +208,10 @@ class WeekSoakTest {
         Await.until("the proxy", LIMIT, () -> web.isServedBy(1));
         System.out.println(machines.agent(engine).command("maintenance", "on"));
         restartDocker(engine);
-        Await.until(node + " to be active", LIMIT, () -> first.dockerSucceeds("node", "update", "--availability=active", node));
+        Await.until(
+                node + " to be active",
+                LIMIT,
+                () -> first.dockerSucceeds("node", "update", "--availability=active", node));
         machines.agent(engine).command("maintenance", "off");
     }
 
@@ -218,36 +233,59 @@ class WeekSoakTest {
         awaitHealthy();
         Duration webAway = web.takeLongest();
         Duration dnsAway = dns.takeLongest();
-        System.out.printf("week: %-32s away from the proxy %5d ms, from DNS %5d ms; %d messages%n", name, webAway.toMillis(), dnsAway.toMillis(), messages.size() - earlierMessages);
+        System.out.printf(
+                "week: %-32s away from the proxy %5d ms, from DNS %5d ms; %d messages%n",
+                name, webAway.toMillis(), dnsAway.toMillis(), messages.size() - earlierMessages);
         softly.assertThat(webAway).as("%s: away from the proxy", name).isLessThanOrEqualTo(MAX_TIME_AWAY);
         softly.assertThat(dnsAway).as("%s: away from DNS", name).isLessThanOrEqualTo(MAX_TIME_AWAY);
     }
 
     private void awaitHealthy() {
         cluster.awaitWhole(LIMIT);
-        Await.until("all nodes to be ready", LIMIT, () -> Swarm.nodes(first).stream().filter(node -> node.state().equals("ready")).count() == 3);
+        Await.until(
+                "all nodes to be ready",
+                LIMIT,
+                () -> Swarm.nodes(first).stream()
+                                .filter(node -> node.state().equals("ready"))
+                                .count()
+                        == 3);
         Await.until("the proxy", LIMIT, () -> web.isServedBy(1));
         Await.until("both name servers", LIMIT, () -> dns.isServedBy(2));
         orders.values().forEach(written -> written.awaitWrites(LIMIT));
     }
 
     private void awaitFinding(String code, boolean present) {
-        Await.untilEqual("the presence of " + code, LIMIT, () -> machines.agent(first).cluster().path("problems").findValuesAsText("code").contains(code), present);
+        Await.untilEqual(
+                "the presence of " + code,
+                LIMIT,
+                () -> machines.agent(first)
+                        .cluster()
+                        .path("problems")
+                        .findValuesAsText("code")
+                        .contains(code),
+                present);
     }
 
     private void checkData(Store store, Orders written) {
         Orders.Count count = written.count(LIMIT);
         System.out.printf("week: %s lost %d of %d writes%n", store.service(), count.lost(), count.acknowledged());
         softly.assertThat(count.lost()).as("lost writes of %s", store).isZero();
-        softly.assertThat(homesOf(store)).as("hosts that ran %s", store).hasSize(1).noneMatch(engine -> Shop.hadTwoWriters(store, engine));
+        softly.assertThat(homesOf(store))
+                .as("hosts that ran %s", store)
+                .hasSize(1)
+                .noneMatch(engine -> Shop.hadTwoWriters(store, engine));
     }
 
     private List<Dockerd> homesOf(Store store) {
-        return cluster.engines().stream().filter(engine -> !Shop.starts(store, engine).isEmpty()).toList();
+        return cluster.engines().stream()
+                .filter(engine -> !Shop.starts(store, engine).isEmpty())
+                .toList();
     }
 
     private int starts(Store store) {
-        return cluster.engines().stream().mapToInt(engine -> Shop.starts(store, engine).size()).sum();
+        return cluster.engines().stream()
+                .mapToInt(engine -> Shop.starts(store, engine).size())
+                .sum();
     }
 
     private String holdfast(String... arguments) {

@@ -1,6 +1,5 @@
 package dev.holdfast.swarm.journal;
 
-import java.nio.charset.StandardCharsets;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.holdfast.swarm.FakeClock;
@@ -16,6 +15,7 @@ import dev.holdfast.swarm.core.world.ActionHistory;
 import dev.holdfast.swarm.core.world.StorageStatus;
 import dev.holdfast.swarm.host.StateFolder;
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -108,7 +108,8 @@ class JournalTest {
             journal.note("policy", "line " + i);
             journal.flushNotes();
         });
-        assertThat(JournalCodec.validLines(Files.readString(directory.resolve(Journal.FILE)))).hasSize(150);
+        assertThat(JournalCodec.validLines(Files.readString(directory.resolve(Journal.FILE))))
+                .hasSize(150);
     }
 
     @Test
@@ -273,11 +274,12 @@ class JournalTest {
     void flushesPendingNotesInOneWriteBeforeOperation() throws IOException {
         AtomicInteger writes = new AtomicInteger();
         StateFolder folder = new InMemoryStateFolder(writes::incrementAndGet);
-Journal journal = new Journal(folder, clock, _ -> {});
-IntStream.range(0, 5).forEach(i -> journal.note("policy", "line " + i));
+        Journal journal = new Journal(folder, clock, _ -> {});
+        IntStream.range(0, 5).forEach(i -> journal.note("policy", "line " + i));
         journal.begin(1, DEMOTION);
         assertThat(writes).as("one write for the notes, one for the operation").hasValue(2);
-        assertThat(JournalCodec.validLines(new String(folder.read(Journal.FILE).orElseThrow(), StandardCharsets.UTF_8))).hasSize(6);
+        assertThat(JournalCodec.validLines(new String(folder.read(Journal.FILE).orElseThrow(), StandardCharsets.UTF_8)))
+                .hasSize(6);
     }
 
     @Test

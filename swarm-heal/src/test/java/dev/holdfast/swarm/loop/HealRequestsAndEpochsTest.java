@@ -1,6 +1,5 @@
 package dev.holdfast.swarm.loop;
 
-import java.nio.charset.StandardCharsets;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -15,6 +14,7 @@ import dev.holdfast.swarm.core.world.Observation;
 import dev.holdfast.swarm.core.world.OperatorRequest;
 import dev.holdfast.swarm.journal.Journal;
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CancellationException;
@@ -162,8 +162,10 @@ class HealRequestsAndEpochsTest {
         assertThat(fixture.runSeconds(10).forceRequests).isEmpty();
     }
 
-private List<String> journalLines() throws IOException {
-fixture.reconciler.journal().flushNotes();
-return new String(fixture.folder.read(Journal.FILE).orElseThrow(), StandardCharsets.UTF_8).lines().toList();
-}
+    private List<String> journalLines() throws IOException {
+        fixture.reconciler.journal().flushNotes();
+        return new String(fixture.folder.read(Journal.FILE).orElseThrow(), StandardCharsets.UTF_8)
+                .lines()
+                .toList();
+    }
 }

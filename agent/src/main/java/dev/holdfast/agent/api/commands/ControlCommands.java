@@ -78,10 +78,13 @@ public final class ControlCommands {
             ClusterSettings settings,
             Maintenance maintenance,
             Supplier<ReloadResult> reload) {
-        Map<String, ControlServer.Handler> commands =
-                new HashMap<>();
-commands.put("heal-preview", _ -> HealNow.Preview.of(swarm.requireHealer().healRequests().preview()));
-commands.put("heal-now", _ -> HealNow.Outcome.healAndWait(swarm.requireHealer().healRequests()));
+        Map<String, ControlServer.Handler> commands = new HashMap<>();
+        commands.put(
+                "heal-preview",
+                _ -> HealNow.Preview.of(swarm.requireHealer().healRequests().preview()));
+        commands.put(
+                "heal-now",
+                _ -> HealNow.Outcome.healAndWait(swarm.requireHealer().healRequests()));
         commands.putAll(new DroppedHandler(swarm).handlers());
         commands.putAll(new PinHandler(swarm).handlers());
         commands.put("status", _ -> requireStatus(statusService.localReport()));

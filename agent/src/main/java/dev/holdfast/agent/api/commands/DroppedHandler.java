@@ -1,17 +1,15 @@
 package dev.holdfast.agent.api.commands;
 
-import dev.holdfast.agent.cluster.heal.SwarmSupervisor;
 import dev.holdfast.agent.api.control.ControlServer;
+import dev.holdfast.agent.cluster.heal.SwarmSupervisor;
 import dev.holdfast.agent.runtime.ControlException;
 import dev.holdfast.swarm.core.cluster.ApiReply;
 import dev.holdfast.swarm.core.cluster.DroppedChange;
 import dev.holdfast.swarm.core.cluster.Secret;
 import dev.holdfast.swarm.loop.DroppedChanges;
-import dev.holdfast.swarm.loop.Reconciler;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.function.Supplier;
 
 /**
  * Handles the control commands behind {@code holdfast dropped}. They give access to the {@link DroppedChange}s
@@ -49,7 +47,6 @@ public record DroppedHandler(SwarmSupervisor swarm) {
     }
 
     private DroppedChanges requireDroppedChanges() throws ControlException {
-        return swarm.requireHealer()
-                .droppedChanges();
+        return swarm.requireHealer().droppedChanges();
     }
 }

@@ -1,26 +1,25 @@
 package dev.holdfast.agent.api.commands;
 
-import dev.holdfast.agent.cluster.heal.SwarmSupervisor;
-import dev.holdfast.swarm.core.cluster.ApiReply;
-import java.util.Comparator;
-import dev.holdfast.agent.runtime.ControlException;
 import dev.holdfast.agent.api.control.ControlServer;
-import dev.holdfast.swarm.docker.DockerClient;
-import dev.holdfast.swarm.docker.DockerUserPins;
-import java.util.List;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
-import java.util.Map;
-import java.util.Optional;
-import dev.holdfast.swarm.core.data.PinCandidate;
-import dev.holdfast.swarm.core.world.Query;
-import dev.holdfast.swarm.loop.Reconciler;
-import java.util.stream.Stream;
-import java.util.function.Supplier;
+import dev.holdfast.agent.cluster.heal.SwarmSupervisor;
+import dev.holdfast.agent.runtime.ControlException;
+import dev.holdfast.swarm.core.cluster.ApiReply;
 import dev.holdfast.swarm.core.cluster.SwarmService;
 import dev.holdfast.swarm.core.cluster.SwarmState;
-import dev.holdfast.swarm.core.world.TaskMap;
 import dev.holdfast.swarm.core.cluster.Workload;
+import dev.holdfast.swarm.core.data.PinCandidate;
+import dev.holdfast.swarm.core.world.Query;
+import dev.holdfast.swarm.core.world.TaskMap;
+import dev.holdfast.swarm.docker.DockerClient;
+import dev.holdfast.swarm.docker.DockerUserPins;
+import dev.holdfast.swarm.loop.Reconciler;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.Stream;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
 /**
  * Handles the control commands behind {@code holdfast pin}. They run in the agent because only its {@link TaskMap}
  * knows whether Swarm has moved a service already.
@@ -41,8 +40,10 @@ public record PinHandler(SwarmSupervisor swarm) {
 
     Map<String, ControlServer.Handler> handlers() {
         return Map.of(
-                "pin-list", _ -> new ListResponse(list(swarm.requireHealer())),
-                "pin", ControlServer.Handler.of(Request.class, this::pin));
+                "pin-list",
+                _ -> new ListResponse(list(swarm.requireHealer())),
+                "pin",
+                ControlServer.Handler.of(Request.class, this::pin));
     }
 
     private static List<PinCandidate> list(Reconciler reconciler) throws ControlException {
@@ -51,7 +52,8 @@ public record PinHandler(SwarmSupervisor swarm) {
         reconciler.query(new Query.ListTaskContainers());
         Workload workload = require(reconciler.query(new Query.ListServices()));
         TaskMap taskMap = reconciler.world().persistentState().taskMap();
-        Map<String, PinCandidate.Details> detailsById = require(docker(reconciler).listDetails());
+        Map<String, PinCandidate.Details> detailsById =
+                require(docker(reconciler).listDetails());
         return workload.services().stream()
                 .sorted(Comparator.comparing(SwarmService::name))
                 .flatMap(spec -> Stream.ofNullable(detailsById.get(spec.id()))
@@ -63,7 +65,8 @@ public record PinHandler(SwarmSupervisor swarm) {
     private ControlServer.Empty pin(Request request) throws ControlException {
         Reconciler reconciler = swarm.requireHealer();
         PinCandidate service = list(reconciler).stream()
-                .filter(candidate -> candidate.pin().isPresent() && Request.of(candidate).equals(request))
+                .filter(candidate ->
+                        candidate.pin().isPresent() && Request.of(candidate).equals(request))
                 .findFirst()
                 .orElseThrow(() -> new ControlException("it has changed meanwhile. Run this command again"));
         require(docker(reconciler).addConstraint(service.id(), request.constraint()));
@@ -95,5 +98,4 @@ public record PinHandler(SwarmSupervisor swarm) {
     private static DockerUserPins docker(Reconciler reconciler) {
         return new DockerUserPins(new DockerClient(reconciler.world().config().dockerHost()));
     }
-
 }

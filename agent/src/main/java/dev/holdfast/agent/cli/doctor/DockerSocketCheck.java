@@ -35,7 +35,8 @@ record DockerSocketCheck(HoldfastConfig config, CheckResults results, Consumer<S
             results.addCheck(List.of(new Finding(
                     FindingCode.DOCKER_SOCKET_MISSING,
                     socket.toString(),
-                    socket + " is not there", "Holdfast needs it to watch the Swarm.",
+                    socket + " is not there",
+                    "Holdfast needs it to watch the Swarm.",
                     "systemctl start docker")));
         } else if (!Files.isReadable(socket) || !Files.isWritable(socket)) {
             results.addCheck(List.of(new Finding(
@@ -47,7 +48,8 @@ record DockerSocketCheck(HoldfastConfig config, CheckResults results, Consumer<S
             results.addCheck(List.of(new Finding(
                     FindingCode.DOCKER_SOCKET_REFUSED,
                     socket.toString(),
-                    "Docker does not run", "Nobody listens at " + socket + ".",
+                    "Docker does not run",
+                    "Nobody listens at " + socket + ".",
                     "systemctl start docker   # if it stops again: journalctl -u docker, and holdfast status")));
         } else {
             results.addCheck(List.of());

@@ -83,7 +83,8 @@ public final class Doctor {
         Finding missing = new Finding(
                 FindingCode.CONFIGURATION_MISSING,
                 file.toString(),
-                "There is no " + file, "No other file was given with -c.",
+                "There is no " + file,
+                "No other file was given with -c.",
                 remedy);
         return new Result(/* checks= */ 1, List.of(missing), List.of(), List.of(), List.of());
     }

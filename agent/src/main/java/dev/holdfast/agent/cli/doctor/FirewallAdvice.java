@@ -57,7 +57,8 @@ final class FirewallAdvice {
         return new Finding(
                 FindingCode.FIREWALL_DROPS,
                 lost.address(),
-                packets + " do not reach " + lost.to() , "The firewall of " + host
+                packets + " do not reach " + lost.to(),
+                "The firewall of " + host
                         + (lost.droppedBySender() ? " drops them on the way out." : " or the network drops them."),
                 remedy);
     }

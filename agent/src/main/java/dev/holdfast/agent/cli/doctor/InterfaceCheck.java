@@ -40,7 +40,8 @@ final class InterfaceCheck {
             return List.of(new Finding(
                     FindingCode.INTERFACE_MISSING,
                     name,
-                    "This host has no interface " + name, "It has " + available + ".",
+                    "This host has no interface " + name,
+                    "It has " + available + ".",
                     "ip link show   # then set the key interface of " + spec.name()));
         }
         InterfaceInfo nic = found.get();
@@ -55,7 +56,8 @@ final class InterfaceCheck {
             return List.of(new Finding(
                     FindingCode.NO_CARRIER,
                     name,
-                    "The interface " + name + " has no link", "Check the cable and the switch.",
+                    "The interface " + name + " has no link",
+                    "Check the cable and the switch.",
                     "ip link show " + name));
         }
         List<Finding> findings = new ArrayList<>();
@@ -96,8 +98,8 @@ final class InterfaceCheck {
         return Optional.of(new Finding(
                 FindingCode.PREFIX_MISMATCH,
                 spec.name(),
-                "The prefix lengths on " + nic.name() + " differ", "The virtual address is " + vip + ", and " + nic.name() + " has " + ownAddress
-                        + ".",
+                "The prefix lengths on " + nic.name() + " differ",
+                "The virtual address is " + vip + ", and " + nic.name() + " has " + ownAddress + ".",
                 fix.editCommand("write " + vip.address() + "/" + ownAddress.prefixLength())));
     }
 
@@ -157,8 +159,8 @@ final class InterfaceCheck {
         return new Finding(
                 FindingCode.VIP_IS_SOURCE,
                 vip.address().toString(),
-                "This host's own connections start from the virtual address " + vip.address()
-                        , "They break when it moves. " + ownAddress + " was added to " + device + " after it.",
+                "This host's own connections start from the virtual address " + vip.address(),
+                "They break when it moves. " + ownAddress + " was added to " + device + " after it.",
                 "sysctl -w net/ipv4/conf/" + device + "/promote_secondaries=1 && ip address del " + vip.address() + "/"
                         + vip.prefixLength() + " dev " + device
                         + "   # the agent puts it back at once. As a /32 it is never the source");
@@ -171,7 +173,8 @@ final class InterfaceCheck {
         return new Finding(
                 FindingCode.VIP_LIFETIME_ADVERTISED,
                 vip.address().toString(),
-                "Clients may inherit the short lifetime of " + vip, "It is the only address of its prefix here, and has a lifetime of "
+                "Clients may inherit the short lifetime of " + vip,
+                "It is the only address of its prefix here, and has a lifetime of "
                         + spec.vipLifetime().toSeconds()
                         + " s. If dnsmasq sends router advertisements for it, clients get that lifetime and keep losing their addresses.",
                 remedy);
@@ -199,7 +202,7 @@ final class InterfaceCheck {
      * address.
      */
     static List<Finding> checkWireless(InstanceSpec spec, ConfigFix fix) {
-        
+
         if (spec.virtualMac().isPresent()) {
             return List.of(new Finding(
                     FindingCode.WIFI_SETTINGS,
@@ -212,7 +215,8 @@ final class InterfaceCheck {
             return List.of(new Finding(
                     FindingCode.WIFI_SETTINGS,
                     spec.interfaceName(),
-                    spec.interfaceName() + " is Wi-Fi, which often loses multicast", "This host may take over without need. Use unicast, or wait for more adverts.",
+                    spec.interfaceName() + " is Wi-Fi, which often loses multicast",
+                    "This host may take over without need. Use unicast, or wait for more adverts.",
                     fix.setKeyCommand(spec.name(), "down-timer-adverts", WIFI_DOWN_TIMER_ADVERTS)));
         }
         return List.of();

@@ -53,8 +53,9 @@ final class OtherRoutersCheck {
                     new Finding(
                             FindingCode.VRID_IN_USE,
                             spec.name(),
-                            "Another router has the id of " + spec.name(), joined(foreignRouters) + " uses the virtual router id " + id + " on "
-                                    + spec.interfaceName() + " for " + joined(foreignAddresses) + ".",
+                            "Another router has the id of " + spec.name(),
+                            joined(foreignRouters) + " uses the virtual router id " + id + " on " + spec.interfaceName()
+                                    + " for " + joined(foreignAddresses) + ".",
                             fix.setKeyCommand(spec.name(), "virtual-router-id", nextFreeId(adverts, id))
                                     + "   # on all hosts; stop the BACKUPs first and start them last, or two hosts hold the address"));
         }
@@ -62,9 +63,8 @@ final class OtherRoutersCheck {
             findings.add(new Finding(
                     FindingCode.TWO_MASTERS,
                     spec.name(),
-                    joined(masters)
-                            + " both advertise virtual router id " + id + " on " + spec.interfaceName()
-                            , "They don't hear each other.",
+                    joined(masters) + " both advertise virtual router id " + id + " on " + spec.interfaceName(),
+                    "They don't hear each other.",
                     Advice.remedy(FindingCode.TWO_MASTERS)));
         }
         return findings;
@@ -95,8 +95,9 @@ final class OtherRoutersCheck {
                 .map(other -> new Finding(
                         FindingCode.KEEPALIVED_CONFLICT,
                         spec.name(),
-                        "keepalived is still enabled", "After the next boot its instance " + other.name()
-                                + " fights for the address of " + spec.name() + ".",
+                        "keepalived is still enabled",
+                        "After the next boot its instance " + other.name() + " fights for the address of " + spec.name()
+                                + ".",
                         "systemctl disable --now keepalived"))
                 .toList();
     }
@@ -115,8 +116,9 @@ final class OtherRoutersCheck {
                         other -> new Finding(
                                 FindingCode.KEEPALIVED_CONFLICT,
                                 spec.name(),
-                                "A keepalived on this host competes with " + spec.name(), "It runs the virtual router id "
-                                        + spec.virtualRouterId() + " on " + spec.interfaceName() + " too, as " + other.name() + ".",
+                                "A keepalived on this host competes with " + spec.name(),
+                                "It runs the virtual router id " + spec.virtualRouterId() + " on "
+                                        + spec.interfaceName() + " too, as " + other.name() + ".",
                                 "systemctl disable --now keepalived && systemctl enable --now holdfast   # this also stops everything else that keepalived does on this host"))
                 .toList();
     }

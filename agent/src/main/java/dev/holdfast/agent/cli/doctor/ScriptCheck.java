@@ -96,7 +96,8 @@ final class ScriptCheck {
                 .map(unsafe -> new Finding(
                         FindingCode.SCRIPT_WRITABLE_BY_OTHERS,
                         path,
-                        "Other users may change " + path, "Seen: " + unsafe.describeConsequence(program.writePolicy()) + ".",
+                        "Other users may change " + path,
+                        "Seen: " + unsafe.describeConsequence(program.writePolicy()) + ".",
                         unsafe.remedy()))
                 .toList();
     }

@@ -39,7 +39,8 @@ final class SystemSettingsCheck {
                 findings.add(new Finding(
                         FindingCode.CAPABILITY_MISSING,
                         name,
-                        "This process lacks " + name, "The agent can't run without it.",
+                        "This process lacks " + name,
+                        "The agent can't run without it.",
                         "sudo holdfast doctor   # in a container: --cap-add " + name.substring("CAP_".length())));
             }
         });
@@ -47,7 +48,8 @@ final class SystemSettingsCheck {
             findings.add(new Finding(
                     FindingCode.REAL_TIME_REFUSED,
                     "CAP_SYS_NICE",
-                    "This process lacks CAP_SYS_NICE", "Without it the agent gets no real-time scheduling, and may be late on a busy host.",
+                    "This process lacks CAP_SYS_NICE",
+                    "Without it the agent gets no real-time scheduling, and may be late on a busy host.",
                     "sudo holdfast doctor   # in a container: --cap-add SYS_NICE"));
         }
         return findings;
@@ -68,7 +70,8 @@ final class SystemSettingsCheck {
                     .map(_ -> new Finding(
                             FindingCode.KERNEL_SETTING,
                             name,
-                            "IPv6 is turned off on " + name, spec.name() + " needs it.",
+                            "IPv6 is turned off on " + name,
+                            spec.name() + " needs it.",
                             "sysctl -w " + key + "=0"))
                     .toList();
         }
@@ -80,7 +83,8 @@ final class SystemSettingsCheck {
                 findings.add(new Finding(
                         FindingCode.KERNEL_SETTING,
                         name,
-                        "This host answers no ARP request for the addresses of " + spec.name(), key + " is 8.",
+                        "This host answers no ARP request for the addresses of " + spec.name(),
+                        key + " is 8.",
                         "sysctl -w " + key + "=0"));
             }
         }
@@ -105,7 +109,8 @@ final class SystemSettingsCheck {
         return List.of(new Finding(
                 FindingCode.NETWORKD_REMOVES_ADDRESS,
                 interfaceName,
-                "systemd-networkd removes the virtual address whenever it restarts", "It manages " + interfaceName + " by " + file.get() + ".",
+                "systemd-networkd removes the virtual address whenever it restarts",
+                "It manages " + interfaceName + " by " + file.get() + ".",
                 "mkdir -p " + dropInDirectory + " && printf '[Network]\\nKeepConfiguration=static\\n' > "
                         + dropInDirectory + "/holdfast.conf && networkctl reload"));
     }

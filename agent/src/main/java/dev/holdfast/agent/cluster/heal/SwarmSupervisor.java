@@ -1,8 +1,8 @@
 package dev.holdfast.agent.cluster.heal;
 
-import dev.holdfast.agent.runtime.ControlException;
 import dev.holdfast.agent.failover.vrrp.ArpProbes;
 import dev.holdfast.agent.failover.vrrp.MasterStateTracker;
+import dev.holdfast.agent.runtime.ControlException;
 import dev.holdfast.swarm.SwarmHealer;
 import dev.holdfast.swarm.api.Peers;
 import dev.holdfast.swarm.core.config.SwarmConfig;

@@ -36,7 +36,6 @@ public final class HostCertificates {
         return cached;
     }
 
-
     /** Trusts the first of these PEM files that exists, or else Java's own list. */
     static TrustManager[] trustManagers(List<Path> bundles) throws IOException, GeneralSecurityException {
         Optional<Path> bundle = bundles.stream().filter(Files::isRegularFile).findFirst();

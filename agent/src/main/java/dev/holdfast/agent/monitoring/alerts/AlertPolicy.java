@@ -104,8 +104,7 @@ final class AlertPolicy {
         Set<Integer> idsKnownToReceiver =
                 idsSentByThisHost == null ? history.lastReceipt().problems() : idsSentByThisHost;
         List<Finding> ongoing = firing.stream().filter(problems::isOngoing).toList();
-        List<Finding> ongoingErrors =
-                ongoing.stream().filter(Finding::isError).toList();
+        List<Finding> ongoingErrors = ongoing.stream().filter(Finding::isError).toList();
 
         boolean hasNewError = !idsKnownToReceiver.containsAll(ids(ongoingErrors));
         boolean urgent = hasNewError || !history.notices().isEmpty();
@@ -151,9 +150,10 @@ final class AlertPolicy {
     private boolean isDue(ClusterView cluster, List<Finding> firing, AlertHistory history, Timestamp now) {
         // Errors tend to clear one by one while the cluster recovers. Waiting avoids a message for each of them.
         boolean errorsMayClear = history.recovering() && firing.stream().anyMatch(Finding::isError);
-        // A repair is over when Holdfast has removed its pins. Until then they hide the warning about unpinned services.
-boolean repairIsEnding = lostHosts.isEmpty() && cluster.hasFinding(FindingCode.DATA_PINNED);
-boolean settled = !repairIsEnding && problems.isSettled() && !now.isBefore(settledAfter) && !errorsMayClear;
+        // A repair is over when Holdfast has removed its pins. Until then they hide the warning about unpinned
+        // services.
+        boolean repairIsEnding = lostHosts.isEmpty() && cluster.hasFinding(FindingCode.DATA_PINNED);
+        boolean settled = !repairIsEnding && problems.isSettled() && !now.isBefore(settledAfter) && !errorsMayClear;
         return hasLasted(urgentSince, GROUP_WAIT, now)
                 || hasLasted(changedSince, settled ? GROUP_WAIT : MAX_SETTLE_TIME, now);
     }

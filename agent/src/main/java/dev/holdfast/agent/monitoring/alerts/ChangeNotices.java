@@ -1,9 +1,9 @@
 package dev.holdfast.agent.monitoring.alerts;
 
-import dev.holdfast.agent.monitoring.history.Description;
-import dev.holdfast.agent.monitoring.history.PlannedAbsences;
 import dev.holdfast.agent.cluster.peers.Membership;
+import dev.holdfast.agent.monitoring.history.Description;
 import dev.holdfast.agent.monitoring.history.HistoryRecorder;
+import dev.holdfast.agent.monitoring.history.PlannedAbsences;
 import dev.holdfast.config.AlertsConfig;
 import dev.holdfast.config.HoldfastConfig;
 import dev.holdfast.config.loader.EffectiveSettings;
@@ -40,7 +40,8 @@ public final class ChangeNotices {
         formerWebhook.ifPresent(former -> alerts.notifyFormerReceiver(
                 former,
                 config.node(),
-                describe(change.after().setting(SettingKey.ALERTS).orElseThrow()).text()));
+                describe(change.after().setting(SettingKey.ALERTS).orElseThrow())
+                        .text()));
     }
 
     /** Returns the text of each notice, under a key that is the same on all hosts. */
@@ -55,7 +56,9 @@ public final class ChangeNotices {
             String address = member.details().addresses().stream().findFirst().orElse("an unknown address");
             notices.put(
                     PlannedAbsences.JOIN_KEY_PREFIX + member.name() + "/" + member.generation(),
-                    Description.of(member.name(), member.name() + " has joined the cluster").and("It is at " + address + ".").withRemedy(SECURITY_ADVICE));
+                    Description.of(member.name(), member.name() + " has joined the cluster")
+                            .and("It is at " + address + ".")
+                            .withRemedy(SECURITY_ADVICE));
         }
         changedSettings(change)
                 .forEach(setting ->
@@ -113,6 +116,8 @@ public final class ChangeNotices {
                         ? "The alert URL was removed"
                         : "The alert URL has changed";
         };
-        return Description.of(setting.key().label(), summary).and("That was set on " + setting.setBy() + ".").withRemedy(SECURITY_ADVICE);
+        return Description.of(setting.key().label(), summary)
+                .and("That was set on " + setting.setBy() + ".")
+                .withRemedy(SECURITY_ADVICE);
     }
 }

@@ -1,15 +1,12 @@
 package dev.holdfast.agent.monitoring.alerts;
 
-import java.time.Duration;
 import dev.holdfast.agent.monitoring.history.AlertHistory;
 import dev.holdfast.agent.monitoring.status.ClusterReport;
-import dev.holdfast.agent.monitoring.status.ForceStatus;
 import dev.holdfast.agent.monitoring.status.HostReport;
 import dev.holdfast.agent.monitoring.status.SwarmReport;
-import dev.holdfast.swarm.core.cluster.Quorum;
 import dev.holdfast.swarm.core.cluster.SwarmState;
-import dev.holdfast.swarm.core.finding.Finding;
 import dev.holdfast.swarm.core.finding.FindingCode;
+import java.time.Duration;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
@@ -42,7 +39,9 @@ record ClusterView(ClusterReport report) {
         return lostHosts().size() >= respondingHosts().size();
     }
 
-boolean isCutOff() { return !lostHosts().isEmpty() && ClusterReport.isCutOff(report.agents()); }
+    boolean isCutOff() {
+        return !lostHosts().isEmpty() && ClusterReport.isCutOff(report.agents());
+    }
 
     Stream<SwarmReport> swarmReports() {
         return report.agents().stream().flatMap(agent -> agent.swarm().stream());
@@ -67,7 +66,8 @@ boolean isCutOff() { return !lostHosts().isEmpty() && ClusterReport.isCutOff(rep
                 && !lostHosts().isEmpty()
                 && Stream.of(
                                 FindingCode.SWARM_NO_LEADER,
-                                FindingCode.REPAIR_RUNNING, FindingCode.TWO_LEADERS,
+                                FindingCode.REPAIR_RUNNING,
+                                FindingCode.TWO_LEADERS,
                                 FindingCode.DOCKER_DOWN,
                                 FindingCode.NETWORK_BROKEN)
                         .noneMatch(this::hasFinding);
@@ -84,11 +84,14 @@ boolean isCutOff() { return !lostHosts().isEmpty() && ClusterReport.isCutOff(rep
 
     /** Returns whether a host is away for a reboot or an upgrade. */
     boolean hasPlannedAbsence() {
-        return report.findings().anyMatch(finding -> finding.code() == FindingCode.HOST_UNREACHABLE && !finding.isProblem());
+        return report.findings()
+                .anyMatch(finding -> finding.code() == FindingCode.HOST_UNREACHABLE && !finding.isProblem());
     }
 
     /** Returns whether Docker has stopped, started or found a leader on some host within the given time. */
     boolean hasDockerChangedWithin(Duration time) {
-        return swarmReports().flatMap(swarm -> swarm.lastPoll().since().stream()).anyMatch(since -> report.at().isBefore(since.plus(time)));
+        return swarmReports()
+                .flatMap(swarm -> swarm.lastPoll().since().stream())
+                .anyMatch(since -> report.at().isBefore(since.plus(time)));
     }
 }

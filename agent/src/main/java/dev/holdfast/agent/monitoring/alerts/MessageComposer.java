@@ -34,8 +34,7 @@ record MessageComposer(ClusterView cluster, AlertHistory history, List<Finding> 
         Optional<Finding> newProblem = problems.stream()
                 .filter(finding -> !history.lastReceipt().problems().contains(OpenProblems.id(finding)))
                 .findFirst();
-        List<String> lines =
-                new ArrayList<>(toLines(history.notices().stream().map(Event::text)));
+        List<String> lines = new ArrayList<>(toLines(history.notices().stream().map(Event::text)));
         if (!history.notices().isEmpty() && newProblem.isEmpty()) {
             return composeNotice(lines);
         }
@@ -46,20 +45,27 @@ record MessageComposer(ClusterView cluster, AlertHistory history, List<Finding> 
         }
         Finding mainProblem = newProblem.orElseGet(problems::getFirst);
         String title = newProblem.isEmpty() ? "Some problems are over, but not all" : title(mainProblem);
-appendProblems(mainProblem, title, lines);
+        appendProblems(mainProblem, title, lines);
         return newMessage(
                 AlertMessage.Kind.PROBLEM,
-                mainProblem.isError() && newProblem.isPresent() ? Event.Level.ERROR : Event.Level.WARNING, title,
+                mainProblem.isError() && newProblem.isPresent() ? Event.Level.ERROR : Event.Level.WARNING,
+                title,
                 lines);
     }
 
     private AlertMessage composeNotice(List<String> lines) {
         Event notice = findForce().orElse(history.notices().getLast());
-        
-        String title = findForce().isPresent() ? notice.host() + " is repairing the Swarm" : notice.description().title();
-        if (lines.size() == 1 && title.equals(notice.description().title())) { notice.description().body().ifPresent(body -> lines.set(0, body)); }
-if (!problems.isEmpty()) { appendProblems(problems.getFirst(), title, lines); }
-return newMessage(AlertMessage.Kind.NOTICE, notice.kind().level(), title, lines);
+
+        String title = findForce().isPresent()
+                ? notice.host() + " is repairing the Swarm"
+                : notice.description().title();
+        if (lines.size() == 1 && title.equals(notice.description().title())) {
+            notice.description().body().ifPresent(body -> lines.set(0, body));
+        }
+        if (!problems.isEmpty()) {
+            appendProblems(problems.getFirst(), title, lines);
+        }
+        return newMessage(AlertMessage.Kind.NOTICE, notice.kind().level(), title, lines);
     }
 
     private Optional<Event> findForce() {
@@ -79,8 +85,10 @@ return newMessage(AlertMessage.Kind.NOTICE, notice.kind().level(), title, lines)
         // An error may have affected clients in a way that was not measured, so "no outage" requires that none ended.
         boolean onlyHostsReturned = !history.endings().isEmpty()
                 && history.endings().stream().noneMatch(event -> event.kind() == Event.Kind.ERROR_OVER);
-        lines.addAll(toLines(history.clientWaits().entrySet().stream().map(wait -> "Clients of " + wait.getKey() + " waited up to " + TextFormat.duration(wait.getValue().plusMillis(999)) + ".")));
-if (history.clientWaits().isEmpty() && onlyHostsReturned) {
+        lines.addAll(toLines(history.clientWaits().entrySet().stream()
+                .map(wait -> "Clients of " + wait.getKey() + " waited up to "
+                        + TextFormat.duration(wait.getValue().plusMillis(999)) + ".")));
+        if (history.clientWaits().isEmpty() && onlyHostsReturned) {
             lines.add("Holdfast saw no outage for clients.");
         }
         lines.addAll(toLines(problems.stream().map(finding -> "Still open: " + finding.text())));
@@ -91,7 +99,6 @@ if (history.clientWaits().isEmpty() && onlyHostsReturned) {
                 problems.isEmpty() ? "All is well again" : "All is well again, apart from warnings",
                 lines);
     }
-
 
     /** Appends the lost hosts, the other problems, the impact on clients, the planned repair and the next step. */
     private void appendProblems(Finding mainProblem, String title, List<String> lines) {
@@ -106,7 +113,10 @@ if (history.clientWaits().isEmpty() && onlyHostsReturned) {
         }
         lines.addAll(toLines(Stream.concat(Stream.of(mainProblem), problems.stream())
                 .filter(finding -> finding.code() != FindingCode.HOST_UNREACHABLE)
-                .flatMap(finding -> (lines.isEmpty() && finding.title().equals(title) ? finding.detail() : Optional.of(finding.text())).stream())));
+                .flatMap(finding -> (lines.isEmpty() && finding.title().equals(title)
+                                ? finding.detail()
+                                : Optional.of(finding.text()))
+                        .stream())));
         List<String> impacts = toLines(problems.stream().flatMap(finding -> Advice.impact(finding).stream()));
         boolean clientsUnaffected = impacts.isEmpty() && findForce().isEmpty();
         lines.addAll(clientsUnaffected ? describeAddresses() : impacts);
@@ -119,8 +129,12 @@ if (history.clientWaits().isEmpty() && onlyHostsReturned) {
                 .filter(group -> group.holder().isPresent())
                 .map(group -> "Clients reach " + Excerpt.join(", ", group.addresses()) + " on "
                         + group.holder().get() + ".");
-Stream<String> ofServices = cluster.report().agents().getFirst().status().stream().flatMap(local -> local.vrrp().serviceAddresses().stream()).filter(address -> !address.holders().isEmpty()).map(address -> "Clients reach " + address.address() + " on " + TextFormat.joinWithAnd(address.holders()) + ".");
-return toLines(Stream.concat(shared, ofServices));
+        Stream<String> ofServices = cluster.report().agents().getFirst().status().stream()
+                .flatMap(local -> local.vrrp().serviceAddresses().stream())
+                .filter(address -> !address.holders().isEmpty())
+                .map(address -> "Clients reach " + address.address() + " on "
+                        + TextFormat.joinWithAnd(address.holders()) + ".");
+        return toLines(Stream.concat(shared, ofServices));
     }
 
     /** Returns what Holdfast does about a lost quorum, or empty if no repair is needed or under way. */
@@ -133,7 +147,8 @@ return toLines(Stream.concat(shared, ofServices));
             return Optional.of(
                     "Services stop meanwhile, and come back by themselves. Those with data on a lost host wait for it.");
         }
-        if (cluster.findHealerReport().isEmpty() && !ClusterReport.lacksQuorum(cluster.report().agents())) {
+        if (cluster.findHealerReport().isEmpty()
+                && !ClusterReport.lacksQuorum(cluster.report().agents())) {
             return Optional.empty();
         }
         List<String> lost = cluster.lostHosts();
@@ -153,12 +168,14 @@ return toLines(Stream.concat(shared, ofServices));
         Optional<String> delay = healer.flatMap(this::formatDelay);
         if (cluster.isHealWithheld()) {
             String period = delay.map(time -> "for the next " + time).orElse("for now");
-            return Printable.shortLine("Holdfast does not repair it " + period + ". The host that would do it says: " + healer.orElseThrow().forcePlan().explanation() + ".");
+            return Printable.shortLine("Holdfast does not repair it " + period + ". The host that would do it says: "
+                    + healer.orElseThrow().forcePlan().explanation() + ".");
         }
-        if (cluster.report().agents().stream().anyMatch(agent -> agent.isUnreachableBecause(ClusterReport.UnreachableReason.EXPECTED_BACK))) {
-return "Before it repairs that, Holdfast gives hosts that were shut down time to return.";
-}
-return "Holdfast will repair it" + TextFormat.prefixIfPresent(" in ", delay)
+        if (cluster.report().agents().stream()
+                .anyMatch(agent -> agent.isUnreachableBecause(ClusterReport.UnreachableReason.EXPECTED_BACK))) {
+            return "Before it repairs that, Holdfast gives hosts that were shut down time to return.";
+        }
+        return "Holdfast will repair it" + TextFormat.prefixIfPresent(" in ", delay)
                 + ", if services were lost and a repair is safe.";
     }
 
@@ -175,16 +192,21 @@ return "Holdfast will repair it" + TextFormat.prefixIfPresent(" in ", delay)
     private String describeNextStep(Finding mainProblem) {
         // For an error, the advice addresses its root cause, such as the lost host behind a missing service.
         Finding cause = mainProblem.isError() ? findRootCause(mainProblem) : mainProblem;
-        boolean aboutLostHost = cause.flatten().anyMatch(finding -> finding.code() == FindingCode.HOST_UNREACHABLE && finding.isError());
-        boolean wasTold = cluster.lostHosts().stream().allMatch(host -> history.lastReceipt().problems().contains(OpenProblems.id(FindingCode.HOST_UNREACHABLE, host)));
-if (aboutLostHost && wasTold && cause.code() != FindingCode.TWO_LEADERS) {
-// The first message had the alternatives.
-return "To do: " + cause.remedy().getFirst();
-}
-if (cause.remedy().size() == 1 || (aboutLostHost && cause.code() != FindingCode.TWO_LEADERS)) {
+        boolean aboutLostHost = cause.flatten()
+                .anyMatch(finding -> finding.code() == FindingCode.HOST_UNREACHABLE && finding.isError());
+        boolean wasTold = cluster.lostHosts().stream()
+                .allMatch(host ->
+                        history.lastReceipt().problems().contains(OpenProblems.id(FindingCode.HOST_UNREACHABLE, host)));
+        if (aboutLostHost && wasTold && cause.code() != FindingCode.TWO_LEADERS) {
+            // The first message had the alternatives.
+            return "To do: " + cause.remedy().getFirst();
+        }
+        if (cause.remedy().size() == 1 || (aboutLostHost && cause.code() != FindingCode.TWO_LEADERS)) {
             return "To do: " + String.join("\n", cause.remedy());
         }
-        return cause.remedy().isEmpty() ? NOTHING_TO_DO : "To do: " + Advice.remedy(cause.code(), cause.host().orElse(cluster.self()));
+        return cause.remedy().isEmpty()
+                ? NOTHING_TO_DO
+                : "To do: " + Advice.remedy(cause.code(), cause.host().orElse(cluster.self()));
     }
 
     private Finding findRootCause(Finding problem) {
@@ -208,14 +230,15 @@ if (cause.remedy().size() == 1 || (aboutLostHost && cause.code() != FindingCode.
             return "The Swarm is repaired, but " + Excerpt.join(", ", missing) + (missing.size() == 1 ? " is" : " are")
                     + " not back";
         }
-        return cluster.report().lostHostsTitle().filter(_ -> mainProblem.code() == FindingCode.HOST_UNREACHABLE).orElse(mainProblem.title());
+        return cluster.report()
+                .lostHostsTitle()
+                .filter(_ -> mainProblem.code() == FindingCode.HOST_UNREACHABLE)
+                .orElse(mainProblem.title());
     }
-
 
     private static List<String> toLines(Stream<String> sentences) {
         return TextFormat.firstFew(sentences.map(text -> Printable.line(Printable.truncate(text, MAX_LINE_LENGTH))));
     }
-
 
     private AlertMessage newMessage(AlertMessage.Kind kind, Event.Level level, String title, List<String> lines) {
         return new AlertMessage(

@@ -42,8 +42,14 @@ final class OpenProblems {
     /** The firing delay for warnings, and for errors while the cluster is recovering. */
     private static final Duration LONG_DELAY = Duration.ofMinutes(2);
 
-    private static final Set<FindingCode> FOLLOW_DOCKER_RESTART = Set.of(FindingCode.DOCKER_DOWN, FindingCode.SWARM_NO_LEADER, FindingCode.NODE_DOWN,
-            FindingCode.NETWORK_BROKEN, FindingCode.SERVICES_DEGRADED, FindingCode.SERVICE_UNREACHED, FindingCode.WAITS_FOR_HOST);
+    private static final Set<FindingCode> FOLLOW_DOCKER_RESTART = Set.of(
+            FindingCode.DOCKER_DOWN,
+            FindingCode.SWARM_NO_LEADER,
+            FindingCode.NODE_DOWN,
+            FindingCode.NETWORK_BROKEN,
+            FindingCode.SERVICES_DEGRADED,
+            FindingCode.SERVICE_UNREACHED,
+            FindingCode.WAITS_FOR_HOST);
 
     private final Map<Integer, Problem> problems = new LinkedHashMap<>();
     private final Set<Integer> idsInLatestReport = new HashSet<>();
@@ -94,13 +100,18 @@ final class OpenProblems {
         if (!reportedHosts.containsAll(firingHosts())) {
             // The message about a lost host names the services that already wait for it, so none follows for them.
             problems.values().stream()
-                    .filter(problem -> problem.finding.code() == FindingCode.WAITS_FOR_HOST && !problem.silenced && !problem.isAbsent())
+                    .filter(problem -> problem.finding.code() == FindingCode.WAITS_FOR_HOST
+                            && !problem.silenced
+                            && !problem.isAbsent())
                     .forEach(problem -> problem.firing = true);
         }
     }
 
     private List<String> firingHosts() {
-        return firing().stream().filter(finding -> finding.code() == FindingCode.HOST_UNREACHABLE).map(Finding::subject).toList();
+        return firing().stream()
+                .filter(finding -> finding.code() == FindingCode.HOST_UNREACHABLE)
+                .map(Finding::subject)
+                .toList();
     }
 
     private void trackReportedProblems(ClusterView cluster, AlertHistory history, Timestamp now) {
@@ -202,13 +213,14 @@ final class OpenProblems {
         boolean quorumStaysLost = finding.code() == FindingCode.SWARM_NO_LEADER
                 && cluster.isHealWithheld()
                 && !cluster.lostHosts().isEmpty();
-        boolean followsDockerRestart = FOLLOW_DOCKER_RESTART.contains(finding.code()) && cluster.hasDockerChangedWithin(LONG_DELAY);
+        boolean followsDockerRestart =
+                FOLLOW_DOCKER_RESTART.contains(finding.code()) && cluster.hasDockerChangedWithin(LONG_DELAY);
         // A service waits for a living host if that was drained, which may come before its maintenance.
-boolean mayBeDrained = finding.code() == FindingCode.WAITS_FOR_HOST && cluster.lostHosts().isEmpty();
-boolean mayBeTransient = (history.recovering() || mayBeDrained || followsDockerRestart) && !quorumStaysLost;
+        boolean mayBeDrained = finding.code() == FindingCode.WAITS_FOR_HOST
+                && cluster.lostHosts().isEmpty();
+        boolean mayBeTransient = (history.recovering() || mayBeDrained || followsDockerRestart) && !quorumStaysLost;
         return finding.isError() && !mayBeTransient ? ERROR_DELAY : LONG_DELAY;
     }
-
 
     /** Returns the problems that a message would list, errors first. */
     List<Finding> firing() {
@@ -234,7 +246,6 @@ boolean mayBeTransient = (history.recovering() || mayBeDrained || followsDockerR
 
     /** Returns whether no problem is about to fire or to be resolved. */
     boolean isSettled() {
-        return problems.values().stream()
-                .allMatch(problem -> problem.firing ? !problem.isAbsent() : problem.silenced);
+        return problems.values().stream().allMatch(problem -> problem.firing ? !problem.isAbsent() : problem.silenced);
     }
 }

@@ -112,7 +112,8 @@ public record AddressMove(
             String self, Optional<String> peer, String vipText, String key, Duration age) {
         List<LocalEvent> events = new ArrayList<>();
         describeReleaseCause().ifPresent(cause -> {
-            Description text = Description.of(vipText, self + " gives up " + vipText).because(cause);
+            Description text =
+                    Description.of(vipText, self + " gives up " + vipText).because(cause);
             events.add(new LocalEvent(LocalEvent.Phase.ONE_OFF, Event.Kind.ADDRESS_RELEASED, key, text, age));
         });
         if (peer.isPresent() && YIELD_REASONS.contains(reason)) {
@@ -139,11 +140,18 @@ public record AddressMove(
         String title = self + " takes " + vipText + TextFormat.prefixIfPresent(" from ", previousMaster);
         Description text = Description.of(vipText, title);
         if (previousMaster.isEmpty()) {
-            return reason == TransitionReason.MASTER_DOWN ? text.and("It hears no other holder.") : text.because(reason.text());
+            return reason == TransitionReason.MASTER_DOWN
+                    ? text.and("It hears no other holder.")
+                    : text.because(reason.text());
         }
         return switch (reason) {
-            case MASTER_DOWN -> Description.of(vipText, title + ", which fell silent")
-                    .and(String.format(Locale.ROOT, "Clients of %s waited up to %.1f s.", vipText, sinceLastAdvert.toMillis() / 1e3));
+            case MASTER_DOWN ->
+                Description.of(vipText, title + ", which fell silent")
+                        .and(String.format(
+                                Locale.ROOT,
+                                "Clients of %s waited up to %.1f s.",
+                                vipText,
+                                sinceLastAdvert.toMillis() / 1e3));
             case MASTER_RESIGNED -> Description.of(vipText, title + ", which hands over");
             case PREEMPTED_LOWER_PRIORITY -> Description.of(vipText, title + ", which has a lower priority");
             default -> text.because(reason.text());

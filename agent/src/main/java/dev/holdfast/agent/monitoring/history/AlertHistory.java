@@ -1,16 +1,16 @@
 package dev.holdfast.agent.monitoring.history;
 
-import java.util.function.BinaryOperator;
-import java.util.stream.Collectors;
-import java.util.Map;
-import java.util.TreeMap;
 import java.time.Duration;
 import java.util.Comparator;
 import java.util.EnumSet;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.TreeMap;
+import java.util.function.BinaryOperator;
+import java.util.stream.Collectors;
 
 /**
  * The part of the event log that the alert policy needs in order to decide on the next message to one receiver
@@ -50,8 +50,8 @@ public record AlertHistory(
     /** Problems that are found within this time after a forced new cluster are attributed to the force. */
     static final Duration FORCE_EFFECT_WINDOW = Duration.ofMinutes(5);
 
-    private static final Set<Event.Kind> DISTURBANCES =
-            EnumSet.of(Event.Kind.MAINTENANCE, Event.Kind.HOST_LOST, Event.Kind.HOST_BACK, Event.Kind.FORCED, Event.Kind.ACTED);
+    private static final Set<Event.Kind> DISTURBANCES = EnumSet.of(
+            Event.Kind.MAINTENANCE, Event.Kind.HOST_LOST, Event.Kind.HOST_BACK, Event.Kind.FORCED, Event.Kind.ACTED);
 
     /**
      * A summary of the messages to one receiver. The times are on the logical clock, and 0 before the first message.
@@ -141,8 +141,12 @@ public record AlertHistory(
         return incident.stream()
                 .filter(item -> item.clientWait().isPositive())
                 .collect(Collectors.toMap(
-                        item -> item.event().kind() == Event.Kind.HOST_BACK ? "all hosts" : item.event().description().subject(),
-                        Timeline.Item::clientWait, BinaryOperator.maxBy(Comparator.naturalOrder()), TreeMap::new));
+                        item -> item.event().kind() == Event.Kind.HOST_BACK
+                                ? "all hosts"
+                                : item.event().description().subject(),
+                        Timeline.Item::clientWait,
+                        BinaryOperator.maxBy(Comparator.naturalOrder()),
+                        TreeMap::new));
     }
 
     private static boolean isNotice(Timeline.Item item) {

@@ -1,8 +1,9 @@
 package dev.holdfast.agent.monitoring.history;
 
-import java.util.Optional;
 import dev.holdfast.agent.runtime.text.Printable;
 import dev.holdfast.agent.runtime.text.TextFormat;
+import java.util.Optional;
+
 /**
  * The texts of an event. They are shown whole: no code may parse or cut them.
  *
@@ -26,7 +27,8 @@ public record Description(String subject, String title, Optional<String> detail,
 
     /** Returns a copy with a further sentence in its detail. */
     public Description and(String sentence) {
-        return new Description(subject, title, Optional.of(detail.map(text -> text + " ").orElse("") + sentence), remedy);
+        return new Description(
+                subject, title, Optional.of(detail.map(text -> text + " ").orElse("") + sentence), remedy);
     }
 
     Description because(String reason) {
@@ -39,10 +41,14 @@ public record Description(String subject, String title, Optional<String> detail,
 
     /** Returns the title, the detail and the remedy in one line. */
     public String text() {
-        return title + "." + TextFormat.prefixIfPresent(" ", body()); }
+        return title + "." + TextFormat.prefixIfPresent(" ", body());
+    }
 
-/** Returns the sentences that follow the title. */
-public Optional<String> body() { return detail.map(text -> text + TextFormat.prefixIfPresent(" ", remedy)).or(() -> remedy); }
+    /** Returns the sentences that follow the title. */
+    public Optional<String> body() {
+        return detail.map(text -> text + TextFormat.prefixIfPresent(" ", remedy))
+                .or(() -> remedy);
+    }
 
     private static String limit(String text, int maxLength) {
         return Printable.line(Printable.truncate(text, maxLength));

@@ -13,7 +13,12 @@ import java.time.Instant;
  * @param key identifies the subject, such as {@code host/cube01}; the start and the end of a problem share a key
  * @param host the host that caused or observed the event
  */
-public record Event(Instant at, Kind kind, String key, String host, @JsonUnwrapped Description description) {
+public record Event(
+        Instant at,
+        Kind kind,
+        String key,
+        String host,
+        @JsonUnwrapped Description description) {
     /** Returns the whole description in one line. */
     @JsonProperty
     public String text() {

@@ -1,7 +1,7 @@
 package dev.holdfast.agent.monitoring.history;
 
-import dev.holdfast.swarm.core.world.KnownPeers;
 import dev.holdfast.swarm.core.time.Timestamp;
+import dev.holdfast.swarm.core.world.KnownPeers;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -48,14 +48,17 @@ final class EventDetector {
         Map<String, LogEntry> openProblems = timeline.openProblemsOn(snapshot.self());
         keysRecordedInThisRun.retainAll(openProblems.keySet());
         HostSnapshot known = snapshot.withoutUnstartedMembers(timeline);
-// After a boot the network may be late, which makes everything look broken from here.
-boolean awaitsFirstContact = !known.members().isEmpty() && known.hosts().all().isEmpty() && started.isYoungerThan(KnownPeers.FIRST_CONTACT_TIMEOUT, snapshot.now());
-List<ProblemDetector.Change> changes = ProblemDetector.findChanges(known, openProblems);
+        // After a boot the network may be late, which makes everything look broken from here.
+        boolean awaitsFirstContact = !known.members().isEmpty()
+                && known.hosts().all().isEmpty()
+                && started.isYoungerThan(KnownPeers.FIRST_CONTACT_TIMEOUT, snapshot.now());
+        List<ProblemDetector.Change> changes = ProblemDetector.findChanges(known, openProblems);
         for (ProblemDetector.Change change : changes) {
             LocalEvent event = change.event();
             PendingChange id = new PendingChange(event.phase(), event.key(), event.isHidden());
             Timestamp since = pendingSince.getOrDefault(id, snapshot.now());
-            boolean debouncing = since.isYoungerThan(change.debounce(), snapshot.now()) || (awaitsFirstContact && change.debounce().isPositive());
+            boolean debouncing = since.isYoungerThan(change.debounce(), snapshot.now())
+                    || (awaitsFirstContact && change.debounce().isPositive());
             if (debouncing || mayBeFoundAgain(change, snapshot.now())) {
                 stillPending.put(id, since);
             } else {

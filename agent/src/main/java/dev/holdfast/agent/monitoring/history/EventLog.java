@@ -95,7 +95,11 @@ final class EventLog {
         if (steppedAgain) {
             clockStep = step;
             toWrite.add(new LocalEvent(
-                    LocalEvent.Phase.ONE_OFF, Event.Kind.ACTED, "clock", /* description= */ Optional.empty(), Duration.ZERO));
+                    LocalEvent.Phase.ONE_OFF,
+                    Event.Kind.ACTED,
+                    "clock",
+                    /* description= */ Optional.empty(),
+                    Duration.ZERO));
         }
         List<LogEntry> written = new ArrayList<>();
         for (LocalEvent event : toWrite) {
@@ -107,12 +111,11 @@ final class EventLog {
     }
 
     synchronized AlertHistory alertHistory(String receiver) {
-        return AlertHistory.of(
-                timeline, receiver, logicalTime());
+        return AlertHistory.of(timeline, receiver, logicalTime());
     }
 
     synchronized long logicalTime() {
- return advanceClock(timeSource.get().wall().toEpochMilli());
+        return advanceClock(timeSource.get().wall().toEpochMilli());
     }
 
     /** Advances the logical clock to at least the given time, and returns the clock's new value. */

@@ -1,6 +1,5 @@
 package dev.holdfast.agent.monitoring.history;
 
-import java.util.Set;
 import dev.holdfast.agent.runtime.schedule.Scheduler;
 import dev.holdfast.swarm.api.Peers;
 import dev.holdfast.swarm.core.finding.Finding;
@@ -17,6 +16,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.Queue;
+import java.util.Set;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.ThreadLocalRandom;
@@ -229,7 +229,8 @@ public final class HistoryRecorder implements AutoCloseable {
         List<LocalEvent> events = new ArrayList<>();
         if (state == State.CATCHING_UP) {
             state = State.RECORDING;
-            events.add(LocalEvent.agentStarted(host, BootClock.nanos() < RECENT_BOOT.toNanos()).backdatedBy(now.since(started)));
+            events.add(LocalEvent.agentStarted(host, BootClock.nanos() < RECENT_BOOT.toNanos())
+                    .backdatedBy(now.since(started)));
         }
         while (!moves.isEmpty() && (stopTime.isPresent() || moves.element().isDue(now.nanos()))) {
             List<AddressMove> batch = removeOldestBatchOfMoves();
@@ -254,8 +255,6 @@ public final class HistoryRecorder implements AutoCloseable {
         moves.removeAll(batch);
         return batch;
     }
-
-
 
     private void saveAndReplicate() {
         Timeline timeline = log.timeline();

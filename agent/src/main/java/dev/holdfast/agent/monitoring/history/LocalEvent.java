@@ -63,7 +63,10 @@ record LocalEvent(
     }
 
     static LocalEvent agentStarted(String host, boolean justBooted) {
-        return aboutHost(Event.Kind.AGENT_STARTED, host, "Holdfast starts on " + host + (justBooted ? ", which has just booted" : ""));
+        return aboutHost(
+                Event.Kind.AGENT_STARTED,
+                host,
+                "Holdfast starts on " + host + (justBooted ? ", which has just booted" : ""));
     }
 
     static LocalEvent agentStopped(String host) {
@@ -120,7 +123,6 @@ record LocalEvent(
     boolean isFailover() {
         return clientWait.isPositive();
     }
-
 
     /** Returns the NAME part of the key, such as a host or a service. */
     String subject() {

@@ -51,7 +51,10 @@ final class OperationEvents {
                 String pinKey = key + "/" + pin.serviceId();
                 recentKeys.add(pinKey);
                 if (isNew(pinKey, timeline)) {
-                    Description text = Description.of(snapshot.self(), snapshot.self() + " pins " + Operation.ServicePin.describe(List.of(pin))).because(Reason.KEEP_WITH_DATA.text());
+                    Description text = Description.of(
+                                    snapshot.self(),
+                                    snapshot.self() + " pins " + Operation.ServicePin.describe(List.of(pin)))
+                            .because(Reason.KEEP_WITH_DATA.text());
                     Duration age = snapshot.now().since(entry.endedAt());
                     events.add(new LocalEvent(LocalEvent.Phase.ONE_OFF, Event.Kind.ACTED, pinKey, text, age));
                 }
@@ -68,8 +71,11 @@ final class OperationEvents {
         LocalEvent event =
                 new LocalEvent(LocalEvent.Phase.ONE_OFF, kind, key, describeEntry(snapshot.self(), entry, world), age);
         if (entry.operation() instanceof Operation.Force force && force.hasUnnamedVolumes()) {
-            Description text = Description.of(snapshot.self(), snapshot.self() + " keeps its tasks' old unnamed volumes in stopped containers").withRemedy("List them with docker ps -a -f label="
-                    + ServiceGateway.KEPT_LABEL + "; that label has the command that deletes them.");
+            Description text = Description.of(
+                            snapshot.self(),
+                            snapshot.self() + " keeps its tasks' old unnamed volumes in stopped containers")
+                    .withRemedy("List them with docker ps -a -f label=" + ServiceGateway.KEPT_LABEL
+                            + "; that label has the command that deletes them.");
             return List.of(
                     event, new LocalEvent(LocalEvent.Phase.ONE_OFF, Event.Kind.ACTED, key + "/volumes", text, age));
         }
@@ -137,11 +143,15 @@ final class OperationEvents {
             return Optional.empty();
         }
         Description text = Description.of(self, self + " " + description.get());
-        return Optional.of(switch (entry.result()) {
-            case FAILURE -> text.and("The call fails: " + entry.message() + ".");
-            case UNKNOWN -> text.and("The agent ends before it learns the result.");
-            default -> entry.action() == Action.DRAIN ? text.and("That keeps new tasks away until the old ones have ended.") : text.because(entry.act().reason().text());
-        });
+        return Optional.of(
+                switch (entry.result()) {
+                    case FAILURE -> text.and("The call fails: " + entry.message() + ".");
+                    case UNKNOWN -> text.and("The agent ends before it learns the result.");
+                    default ->
+                        entry.action() == Action.DRAIN
+                                ? text.and("That keeps new tasks away until the old ones have ended.")
+                                : text.because(entry.act().reason().text());
+                });
     }
 
     /** Returns a verb phrase for the operation, or empty for a minor step. */

@@ -1,10 +1,11 @@
 package dev.holdfast.agent.monitoring.history;
 
+import dev.holdfast.swarm.core.time.Timestamp;
+import dev.holdfast.swarm.core.world.KnownPeers;
 import java.time.Duration;
 import java.util.HashSet;
-import dev.holdfast.swarm.core.world.KnownPeers;
 import java.util.Set;
-import dev.holdfast.swarm.core.time.Timestamp;
+
 /** Finds the hosts whose silence is expected: their agent was stopped, as in a reboot or an upgrade, or has just joined. */
 public final class PlannedAbsences {
     /** The start of the key of a notice that a host has joined. The notice's subject is that host. */
@@ -28,12 +29,15 @@ public final class PlannedAbsences {
             Event event = item.event();
             if (event.kind() == Event.Kind.AGENT_STOPPED || event.key().startsWith(JOIN_KEY_PREFIX)) {
                 hosts.add(event.description().subject());
-            } else if (event.kind() == Event.Kind.AGENT_STARTED && item.source().eventTime() < clock - CONNECT_TIME.toMillis()) {
+            } else if (event.kind() == Event.Kind.AGENT_STARTED
+                    && item.source().eventTime() < clock - CONNECT_TIME.toMillis()) {
                 hosts.remove(event.host());
             }
         }
         peers.all().stream()
-                .filter(peer -> peer.shutDownAt().filter(time -> time.isYoungerThan(MAX_ABSENCE, now)).isPresent())
+                .filter(peer -> peer.shutDownAt()
+                        .filter(time -> time.isYoungerThan(MAX_ABSENCE, now))
+                        .isPresent())
                 .forEach(peer -> hosts.add(peer.name()));
         return hosts;
     }

@@ -1,7 +1,6 @@
 package dev.holdfast.agent.monitoring.history;
 
 import dev.holdfast.agent.monitoring.history.Event.Kind;
-import dev.holdfast.agent.runtime.text.TextFormat;
 import dev.holdfast.swarm.core.cluster.CheckResult;
 import dev.holdfast.swarm.core.cluster.Excerpt;
 import dev.holdfast.swarm.core.cluster.SwarmNode;
@@ -68,7 +67,7 @@ final class ProblemDetector {
     private static final Duration RECENT_FORCE = Duration.ofSeconds(8);
 
     /** Tasks that go missing within this time after the loss of a host are attributed to that loss. It outlasts a planned absence. */
-private static final Duration LOSS_ATTRIBUTION_WINDOW = Duration.ofMinutes(6);
+    private static final Duration LOSS_ATTRIBUTION_WINDOW = Duration.ofMinutes(6);
 
     /** The kinds whose number of open problems is capped, because every service can cause one. */
     private static final Set<Kind> CAPPED_KINDS = EnumSet.of(Kind.ERROR, Kind.TO_DO);
@@ -147,12 +146,16 @@ private static final Duration LOSS_ATTRIBUTION_WINDOW = Duration.ofMinutes(6);
 
     private void detectLostHosts() {
         if (hasLostAllHostsAtOnce()) {
-            Description text = Description.of(self, self + " has lost contact with " + Excerpt.join(", ", unreachableHosts)).and("They are down, or it is cut off.");
+            Description text = Description.of(
+                            self, self + " has lost contact with " + Excerpt.join(", ", unreachableHosts))
+                    .and("They are down, or it is cut off.");
             addLostHost(LocalEvent.allHostsLostKey(self), unreachableHosts.getFirst(), text);
             return;
         }
         for (String host : unreachableHosts) {
-            Description text = wasStopped(host) ? Description.of(host, host + " is away").and("Its agent was stopped.") : Description.of(host, host + " is lost").and(self + " hears nothing from it.");
+            Description text = wasStopped(host)
+                    ? Description.of(host, host + " is away").and("Its agent was stopped.")
+                    : Description.of(host, host + " is lost").and(self + " hears nothing from it.");
             addLostHost(LocalEvent.hostLostKey(host), host, text);
         }
     }
@@ -160,7 +163,9 @@ private static final Duration LOSS_ATTRIBUTION_WINDOW = Duration.ofMinutes(6);
     private boolean hasLostAllHostsAtOnce() {
         // In a cluster of two, only a link that is down suggests that the fault is on this side.
         boolean mayBeIsolated = unreachableHosts.size() > 1 || (snapshot.linkDown() && !unreachableHosts.isEmpty());
-        return mayBeIsolated && !unreachableHosts.stream().allMatch(this::wasStopped) && unreachableHosts.equals(snapshot.members())
+        return mayBeIsolated
+                && !unreachableHosts.stream().allMatch(this::wasStopped)
+                && unreachableHosts.equals(snapshot.members())
                 && unreachableHosts.stream()
                         .noneMatch(host -> recordedProblems.containsKey(LocalEvent.hostLostKey(host)));
     }
@@ -298,7 +303,9 @@ private static final Duration LOSS_ATTRIBUTION_WINDOW = Duration.ofMinutes(6);
             addProblem(
                     Kind.SERVICES_DOWN,
                     LocalEvent.SERVICE_OUTAGE_KEY,
-                    Description.of(Excerpt.join(", ", unreported), "Services have lost tasks: " + Excerpt.join(", ", unreported)),
+                    Description.of(
+                            Excerpt.join(", ", unreported),
+                            "Services have lost tasks: " + Excerpt.join(", ", unreported)),
                     age,
                     debounce);
         }
@@ -306,8 +313,12 @@ private static final Duration LOSS_ATTRIBUTION_WINDOW = Duration.ofMinutes(6);
 
     /** Returns whether the service is reported as a separate problem, and so is left out of the general outage. */
     private boolean hasOwnError(String service) {
-        boolean expected = snapshot.findings().stream().anyMatch(finding -> !finding.isProblem() && finding.code().isServiceFault() && finding.subject().equals(service));
- return expected || hasFinding(FindingCode.WAITS_FOR_HOST, service)
+        boolean expected = snapshot.findings().stream()
+                .anyMatch(finding -> !finding.isProblem()
+                        && finding.code().isServiceFault()
+                        && finding.subject().equals(service));
+        return expected
+                || hasFinding(FindingCode.WAITS_FOR_HOST, service)
                 || LEADER_ONLY_CODES.stream()
                         .anyMatch(code -> recordedProblems.containsKey(code.label() + "/" + service));
     }
@@ -320,12 +331,10 @@ private static final Duration LOSS_ATTRIBUTION_WINDOW = Duration.ofMinutes(6);
     /** Adds why the healer does not force. Its routine waits, for the hold time or for fresh data, are no problem. */
     private void detectHealRefusal(Plan plan) {
         switch (plan) {
-            case Plan.Refuse _ ->
-                addRefusal(plan, "does not heal the Swarm", SHORT_DEBOUNCE);
+            case Plan.Refuse _ -> addRefusal(plan, "does not heal the Swarm", SHORT_DEBOUNCE);
             case Plan.WouldAct _ -> addRefusal(plan, "would heal the Swarm, but its policy is observe", SHORT_DEBOUNCE);
             case Plan.Wait _
-            when !isRoutineWait(plan) ->
-                addRefusal(plan, "does not heal the Swarm yet", MEDIUM_DEBOUNCE);
+            when !isRoutineWait(plan) -> addRefusal(plan, "does not heal the Swarm yet", MEDIUM_DEBOUNCE);
             default -> {}
         }
     }
@@ -337,7 +346,12 @@ private static final Duration LOSS_ATTRIBUTION_WINDOW = Duration.ofMinutes(6);
     private void addRefusal(Plan plan, String verbPhrase, Duration debounce) {
         String key = "heal/" + plan.reasonLabel() + "@" + self;
         Description text = Description.of(self, self + " " + verbPhrase);
- addProblem(Kind.REFUSED, key, plan instanceof Plan.WouldAct ? text : text.because(plan.explanation()), Duration.ZERO, debounce);
+        addProblem(
+                Kind.REFUSED,
+                key,
+                plan instanceof Plan.WouldAct ? text : text.because(plan.explanation()),
+                Duration.ZERO,
+                debounce);
     }
 
     private void addFinding(Finding finding) {
@@ -349,14 +363,18 @@ private static final Duration LOSS_ATTRIBUTION_WINDOW = Duration.ofMinutes(6);
         };
         boolean isWarning = kind == Kind.TO_DO;
         // The hosts tend to have the same warnings, and hear the same strangers. Those keys omit the host.
-        String key = isWarning || code == FindingCode.ADVERTS_REFUSED ? code.label() + "/" + finding.subject() : finding.key();
+        String key = isWarning || code == FindingCode.ADVERTS_REFUSED
+                ? code.label() + "/" + finding.subject()
+                : finding.key();
         // An outage causes many warnings that end with it, so no new warning is opened meanwhile.
         boolean warningDuringOutage = isWarning && (!unreachableHosts.isEmpty() || snapshot.isSwarmLeaderless());
-        if ((!finding.isProblem() || isCoveredByOtherEvent(finding) || warningDuringOutage) && !recordedProblems.containsKey(key)) {
+        if ((!finding.isProblem() || isCoveredByOtherEvent(finding) || warningDuringOutage)
+                && !recordedProblems.containsKey(key)) {
             return;
         }
         Description text = code == FindingCode.SWARM_NO_LEADER
-                ? Description.of(self, self + " has no contact with a leader of the Swarm") : new Description(finding.subject(), finding.title(), finding.detail(), Optional.empty());
+                ? Description.of(self, self + " has no contact with a leader of the Swarm")
+                : new Description(finding.subject(), finding.title(), finding.detail(), Optional.empty());
         Duration debounce = isWarning ? LONG_DEBOUNCE : debounceFor(finding);
         addProblem(kind, key, text, ageOf(finding), debounce);
     }
@@ -435,21 +453,21 @@ private static final Duration LOSS_ATTRIBUTION_WINDOW = Duration.ofMinutes(6);
         boolean hasLeader = snapshot.anyPeerReports(SwarmState.HAS_LEADER)
                 || snapshot.world().filter(World::hasLeader).isPresent();
         // If no host has a leader, this host has left the Swarm, which ends the problem without a recovery.
-        Optional<Description> text =
-                hasLeader ? Optional.of(Description.of(Finding.SWARM, "The Swarm has a leader again, as " + self + " sees")) : Optional.empty();
+        Optional<Description> text = hasLeader
+                ? Optional.of(Description.of(Finding.SWARM, "The Swarm has a leader again, as " + self + " sees"))
+                : Optional.empty();
         return ended(Kind.QUORUM_BACK, key, text, Duration.ZERO);
     }
 
     private Optional<Change> endWarning(LocalEvent start) {
-boolean hiddenByOwnPin = start.code() == FindingCode.DATA_NOT_PINNED && snapshot.world().stream().flatMap(world -> world.persistentState().taskMap().services().stream()).anyMatch(service -> service.spec().isPinned());
-if (snapshot.isSwarmLeaderless() || hiddenByOwnPin) {
+        boolean hiddenByOwnPin = start.code() == FindingCode.DATA_NOT_PINNED
+                && snapshot.world().stream()
+                        .flatMap(world -> world.persistentState().taskMap().services().stream())
+                        .anyMatch(service -> service.spec().isPinned());
+        if (snapshot.isSwarmLeaderless() || hiddenByOwnPin) {
             return Optional.empty();
         }
-        return ended(
-                Kind.DONE,
-                start.key(),
-                describeEnd(start),
-                LONG_DEBOUNCE);
+        return ended(Kind.DONE, start.key(), describeEnd(start), LONG_DEBOUNCE);
     }
 
     private Optional<Change> endError(LocalEvent start) {
@@ -465,7 +483,11 @@ if (snapshot.isSwarmLeaderless() || hiddenByOwnPin) {
             // The service no longer waits for its node, but still lacks tasks, so its clients are still waiting.
             return Optional.empty();
         }
-        return ended(Kind.ERROR_OVER, key, Description.of(subject, subject + " no longer waits for its host"), MEDIUM_DEBOUNCE);
+        return ended(
+                Kind.ERROR_OVER,
+                key,
+                Description.of(subject, subject + " no longer waits for its host"),
+                MEDIUM_DEBOUNCE);
     }
 
     /** Ends the problem that a force has opened, once every node with the manager role is a healthy Raft member. */
@@ -480,8 +502,9 @@ if (snapshot.isSwarmLeaderless() || hiddenByOwnPin) {
         }
         String names = Excerpt.join(
                 ", ", managers.stream().map(SwarmNode::name).sorted().toList());
-        Optional<Description> text =
-                managers.size() < 2 ? Optional.empty() : Optional.of(Description.of(names, "All managers are back (" + names + ")"));
+        Optional<Description> text = managers.size() < 2
+                ? Optional.empty()
+                : Optional.of(Description.of(names, "All managers are back (" + names + ")"));
         return ended(Kind.MANAGERS_BACK, MANAGERS_REMOVED_KEY, text, MEDIUM_DEBOUNCE);
     }
 
@@ -510,7 +533,11 @@ if (snapshot.isSwarmLeaderless() || hiddenByOwnPin) {
         return ended(
                 Kind.SERVICES_BACK,
                 LocalEvent.SERVICE_OUTAGE_KEY,
-                Description.of(failingServices.isEmpty() ? start.description().map(Description::subject).orElse("the services on " + self) : "the other services", "All services" + exceptions + " run again"),
+                Description.of(
+                        failingServices.isEmpty()
+                                ? start.description().map(Description::subject).orElse("the services on " + self)
+                                : "the other services",
+                        "All services" + exceptions + " run again"),
                 MEDIUM_DEBOUNCE);
     }
 
@@ -523,6 +550,7 @@ if (snapshot.isSwarmLeaderless() || hiddenByOwnPin) {
     }
 
     private static Optional<Description> describeEnd(LocalEvent start) {
-        return start.description().map(problem -> Description.of(problem.subject(), "No longer true: \"" + problem.title() + "\""));
+        return start.description()
+                .map(problem -> Description.of(problem.subject(), "No longer true: \"" + problem.title() + "\""));
     }
 }

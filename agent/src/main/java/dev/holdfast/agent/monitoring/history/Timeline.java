@@ -1,6 +1,5 @@
 package dev.holdfast.agent.monitoring.history;
 
-import java.util.function.UnaryOperator;
 import dev.holdfast.agent.runtime.text.TextFormat;
 import java.time.Duration;
 import java.time.Instant;
@@ -16,6 +15,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.Predicate;
+import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
 
 /**
@@ -121,8 +121,12 @@ final class Timeline {
     /** Shows the entry, unless it is hidden. What the other entries reveal may complete its description. */
     private void addItem(LogEntry entry, UnaryOperator<Description> complete, Duration clientWait) {
         LocalEvent event = entry.event();
-        event.description().map(complete).ifPresent(description -> items.add(new Item(
-                entry, new Event(wallTimeOf(entry), event.kind(), event.key(), entry.host(), description), clientWait)));
+        event.description()
+                .map(complete)
+                .ifPresent(description -> items.add(new Item(
+                        entry,
+                        new Event(wallTimeOf(entry), event.kind(), event.key(), entry.host(), description),
+                        clientWait)));
     }
 
     /** Returns the isolation of the entry's writer during which the event happened, if there was one. */
@@ -200,7 +204,10 @@ final class Timeline {
         }
         if (Isolation.isAboutTotalContactLoss(entry) && isolationOf(entry).isPresent()) {
             // The writer could not know whether the others were down. Their entries have since shown that they ran.
-            addItem(entry, _ -> Description.of(entry.host(), entry.host() + " is cut off from the other hosts"), Duration.ZERO);
+            addItem(
+                    entry,
+                    _ -> Description.of(entry.host(), entry.host() + " is cut off from the other hosts"),
+                    Duration.ZERO);
         } else if (isFirstReport && !isArtifactOfIsolation(entry)) {
             addItem(entry, UnaryOperator.identity(), Duration.ZERO);
         }
@@ -238,10 +245,19 @@ final class Timeline {
         if (clocksDisagree) {
             addItem(end, UnaryOperator.identity(), Duration.ZERO);
         } else if (endsOutage(end)) {
-            addItem(end, text -> text.and("Clients of " + text.subject() + " waited up to " + TextFormat.duration(duration) + "."), duration);
+            addItem(
+                    end,
+                    text -> text.and(
+                            "Clients of " + text.subject() + " waited up to " + TextFormat.duration(duration) + "."),
+                    duration);
         } else {
-            boolean quotesProblem = end.event().kind() == Event.Kind.ERROR_OVER || end.event().kind() == Event.Kind.DONE;
-addItem(end, text -> text.and((quotesProblem ? "It lasted " : "That took ") + TextFormat.duration(duration) + "."), Duration.ZERO);
+            boolean quotesProblem =
+                    end.event().kind() == Event.Kind.ERROR_OVER || end.event().kind() == Event.Kind.DONE;
+            addItem(
+                    end,
+                    text -> text.and(
+                            (quotesProblem ? "It lasted " : "That took ") + TextFormat.duration(duration) + "."),
+                    Duration.ZERO);
         }
     }
 

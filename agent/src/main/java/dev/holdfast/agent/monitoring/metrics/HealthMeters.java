@@ -34,8 +34,8 @@ final class HealthMeters extends SnapshotMeters<Scrape> {
                 .forEach(code -> counts.put(code, 0L));
         Stream.concat(HostFindings.of(status).stream(), clusterFindings.orElse(List.of()).stream())
                 // An expected problem must not fire the alert rule of its code.
-.filter(finding -> finding.severity() == finding.code().severity())
-.forEach(finding -> counts.merge(finding.code(), 1L, Long::sum));
+                .filter(finding -> finding.severity() == finding.code().severity())
+                .forEach(finding -> counts.merge(finding.code(), 1L, Long::sum));
         Stream.Builder<Row> rows = Stream.builder();
         counts.forEach((code, count) -> rows.add(
                 row(count, "code", code.label(), "severity", code.severity().label())));

@@ -1,6 +1,5 @@
 package dev.holdfast.agent.monitoring.status;
 
-import dev.holdfast.vrrp.fsm.TransitionReason;
 import dev.holdfast.agent.cluster.SettingStatus;
 import dev.holdfast.agent.cluster.heal.HealerStatus;
 import dev.holdfast.agent.cluster.peers.PeersStatus;
@@ -11,6 +10,7 @@ import dev.holdfast.config.report.ConfigWarning;
 import dev.holdfast.swarm.core.address.ServiceAddress;
 import dev.holdfast.vrrp.engine.status.EngineStatus;
 import dev.holdfast.vrrp.engine.status.InstanceStatus;
+import dev.holdfast.vrrp.fsm.TransitionReason;
 import dev.holdfast.vrrp.wire.RejectReason;
 import java.util.List;
 import java.util.Map;
@@ -60,9 +60,12 @@ public record AgentStatus(
     }
 
     /** Returns whether all interfaces that VRRP uses are down. */
-public boolean linkDown() { return !instances.isEmpty() && instances.stream().allMatch(instance -> instance.vrrp().reason() == TransitionReason.INTERFACE_DOWN); }
+    public boolean linkDown() {
+        return !instances.isEmpty()
+                && instances.stream().allMatch(instance -> instance.vrrp().reason() == TransitionReason.INTERFACE_DOWN);
+    }
 
-/** Returns the virtual addresses that a Swarm service can claim with the label {@code holdfast.address}. */
+    /** Returns the virtual addresses that a Swarm service can claim with the label {@code holdfast.address}. */
     public List<ServiceAddress> serviceAddresses() {
         return healing.map(healing -> ServiceAddress.listAll(healing.round().world()))
                 .orElse(List.of());

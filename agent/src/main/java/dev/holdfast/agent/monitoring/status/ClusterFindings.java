@@ -1,17 +1,17 @@
 package dev.holdfast.agent.monitoring.status;
 
-import dev.holdfast.swarm.core.reason.Reason;
-import dev.holdfast.swarm.core.cluster.SwarmState;
 import dev.holdfast.agent.cluster.SettingStatus;
 import dev.holdfast.agent.monitoring.status.ClusterReport.Agent;
 import dev.holdfast.agent.monitoring.status.ClusterReport.UnreachableReason;
 import dev.holdfast.agent.runtime.text.Printable;
 import dev.holdfast.agent.runtime.text.TextFormat;
 import dev.holdfast.swarm.core.address.ServiceAddress;
+import dev.holdfast.swarm.core.cluster.SwarmState;
 import dev.holdfast.swarm.core.finding.Finding;
 import dev.holdfast.swarm.core.finding.FindingCode;
 import dev.holdfast.swarm.core.finding.RootCauses;
 import dev.holdfast.swarm.core.peer.SettingKey;
+import dev.holdfast.swarm.core.reason.Reason;
 import dev.holdfast.vrrp.fsm.VrrpState;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -47,13 +47,14 @@ public final class ClusterFindings {
     private final List<Agent> agents;
 
     private final boolean lacksQuorum;
-private final boolean cutOff;
+    private final boolean cutOff;
     private final Instant now;
     private final List<Finding> findings = new ArrayList<>();
 
     private ClusterFindings(List<Agent> agents, boolean lacksQuorum, boolean cutOff, Instant now) {
         this.agents = agents;
- this.lacksQuorum = lacksQuorum; this.cutOff = cutOff;
+        this.lacksQuorum = lacksQuorum;
+        this.cutOff = cutOff;
         this.now = now;
     }
 
@@ -63,10 +64,13 @@ private final boolean cutOff;
                 .filter(agent -> !agent.isUnreachableBecause(UnreachableReason.NOT_STARTED))
                 .filter(agent -> !agent.isUnreachableBecause(UnreachableReason.MAINTENANCE))
                 .toList();
-        ClusterFindings collector = new ClusterFindings(expectedToRun, ClusterReport.lacksQuorum(agents), ClusterReport.isCutOff(agents), now);
+        ClusterFindings collector = new ClusterFindings(
+                expectedToRun, ClusterReport.lacksQuorum(agents), ClusterReport.isCutOff(agents), now);
         collector.compareHosts();
         agents.forEach(collector::addReported);
-        if (agents.stream().anyMatch(agent -> agent.isInMaintenance() || agent.isUnreachableBecause(UnreachableReason.EXPECTED_BACK))) {
+        if (agents.stream()
+                .anyMatch(agent ->
+                        agent.isInMaintenance() || agent.isUnreachableBecause(UnreachableReason.EXPECTED_BACK))) {
             // An operator who takes a host out of service accepts that an address may have no standby host.
             collector.findings.removeIf(finding -> finding.code() == FindingCode.NOBODY_TAKES_OVER);
         }
@@ -86,8 +90,11 @@ private final boolean cutOff;
                 case SWARM_NO_LEADER -> narrowToHostIfLeaderExists(finding);
                 case NODE_DOWN, NETWORK_BROKEN -> withAgentName(finding, agent);
                 // Another witness would not help a host that is cut off.
-case HEALING_BLOCKED -> cutOff && finding.subject().equals(Reason.WITNESS_SILENT.label()) ? finding.withRemedy(List.of()) : finding;
-default -> finding;
+                case HEALING_BLOCKED ->
+                    cutOff && finding.subject().equals(Reason.WITNESS_SILENT.label())
+                            ? finding.withRemedy(List.of())
+                            : finding;
+                default -> finding;
             };
             // The subject is the host's name only if the finding was narrowed above: the Swarm itself has a leader.
             boolean causedByMaintenance = agent.isInMaintenance()
@@ -107,10 +114,17 @@ default -> finding;
                     .flatMap(swarm -> swarm.membership().leader())
                     .isPresent();
             if (seesLeader) {
-                return noLeader.reworded(host, host + " has no contact with the Swarm's leader", Optional.of(agent.name() + " sees one."));
+                return noLeader.reworded(
+                        host,
+                        host + " has no contact with the Swarm's leader",
+                        Optional.of(agent.name() + " sees one."));
             }
         }
-        return cutOff ? noLeader.reworded(Finding.SWARM, host + " has no contact with a leader of the Swarm", Optional.empty()) : noLeader; }
+        return cutOff
+                ? noLeader.reworded(
+                        Finding.SWARM, host + " has no contact with a leader of the Swarm", Optional.empty())
+                : noLeader;
+    }
 
     /** Replaces the Swarm's name for a node with the name of its agent, so that the finding joins that host's others. */
     private Finding withAgentName(Finding finding, Agent reporter) {
@@ -154,40 +168,78 @@ default -> finding;
         FindingCode code = FindingCode.HOST_UNREACHABLE;
         String firewall = "a firewall blocks the agents' port (usually 9652).";
         if (agent.self()) {
-            add(code, host, "The agent on " + host + " hangs", "Its event loop does not answer.", "sudo systemctl restart holdfast");
+            add(
+                    code,
+                    host,
+                    "The agent on " + host + " hangs",
+                    "Its event loop does not answer.",
+                    "sudo systemctl restart holdfast");
         } else if (!isMember(agent)) {
-            add(FindingCode.HOST_NOT_JOINED, host, host + " has not joined",
-                    (isHeardAsMaster(agent) ? "It is MASTER. It runs keepalived, or " : "It is down, Holdfast does not run there, or ") + firewall,
-                    "Install Holdfast on " + host + " and let it join. If it is gone for good, remove it from the Swarm and from the configuration.");
+            add(
+                    FindingCode.HOST_NOT_JOINED,
+                    host,
+                    host + " has not joined",
+                    (isHeardAsMaster(agent)
+                                    ? "It is MASTER. It runs keepalived, or "
+                                    : "It is down, Holdfast does not run there, or ")
+                            + firewall,
+                    "Install Holdfast on " + host
+                            + " and let it join. If it is gone for good, remove it from the Swarm and from the configuration.");
         } else if (isExcused(agent)) {
-            findings.add(new Finding(code, host, host + " is away, and expected back",
-                    "Its agent was stopped, as in a reboot or an upgrade, or it has just joined.", List.of()).asNote());
+            findings.add(new Finding(
+                            code,
+                            host,
+                            host + " is away, and expected back",
+                            "Its agent was stopped, as in a reboot or an upgrade, or it has just joined.",
+                            List.of())
+                    .asNote());
         } else if (agent.isUnreachableBecause(UnreachableReason.ONE_WAY)) {
-            add(code, host, agents.getFirst().name() + " can't reach " + host,
-                    "It reported a moment ago. So Holdfast has just stopped there, or " + firewall, "sudo holdfast doctor");
+            add(
+                    code,
+                    host,
+                    agents.getFirst().name() + " can't reach " + host,
+                    "It reported a moment ago. So Holdfast has just stopped there, or " + firewall,
+                    "sudo holdfast doctor");
         } else if (cutOff) {
-add(code, host, agents.getFirst().name() + " is cut off from the network", "It gets no answer from " + TextFormat.joinWithAnd(silentMembers()) + ", which may be well.", checkCable(agents.getFirst()));
-} else { String cause = isHeardAsMaster(agent) ? "It is still MASTER, so it runs keepalived, or " : "It is off or cut off, Holdfast does not run there, or ";
+            add(
+                    code,
+                    host,
+                    agents.getFirst().name() + " is cut off from the network",
+                    "It gets no answer from " + TextFormat.joinWithAnd(silentMembers()) + ", which may be well.",
+                    checkCable(agents.getFirst()));
+        } else {
+            String cause = isHeardAsMaster(agent)
+                    ? "It is still MASTER, so it runs keepalived, or "
+                    : "It is off or cut off, Holdfast does not run there, or ";
             add(code, host, host + " is down", cause + firewall, remedyForLostHosts());
         }
     }
 
-    static String checkCable(Agent agent) { return "Check the cable of " + agent.name() + ", the switch and the router."; }
+    static String checkCable(Agent agent) {
+        return "Check the cable of " + agent.name() + ", the switch and the router.";
+    }
 
-/** Returns whether the host is away on purpose, and the quorum holds. Docker runs on while its agent is upgraded. */
-private boolean isExcused(Agent agent) {
-boolean allPlanned = agents.stream().allMatch(other -> other.isResponding() || other.isUnreachableBecause(UnreachableReason.EXPECTED_BACK));
-boolean hasLeader = agents.stream().flatMap(other -> other.freshSwarm(now).stream()).anyMatch(swarm -> swarm.is(SwarmState.HAS_LEADER));
-return agent.isUnreachableBecause(UnreachableReason.EXPECTED_BACK) && (!lacksQuorum || (allPlanned && hasLeader));
-}
+    /** Returns whether the host is away on purpose, and the quorum holds. Docker runs on while its agent is upgraded. */
+    private boolean isExcused(Agent agent) {
+        boolean allPlanned = agents.stream()
+                .allMatch(other -> other.isResponding() || other.isUnreachableBecause(UnreachableReason.EXPECTED_BACK));
+        boolean hasLeader = agents.stream()
+                .flatMap(other -> other.freshSwarm(now).stream())
+                .anyMatch(swarm -> swarm.is(SwarmState.HAS_LEADER));
+        return agent.isUnreachableBecause(UnreachableReason.EXPECTED_BACK)
+                && (!lacksQuorum || (allPlanned && hasLeader));
+    }
 
-private List<String> silentMembers() { return agents.stream()
+    private List<String> silentMembers() {
+        return agents.stream()
                 .filter(other -> !other.isResponding() && isMember(other) && !isExcused(other))
                 .map(Agent::name)
                 .sorted()
-                .toList(); }
+                .toList();
+    }
 
-private String remedyForLostHosts() { List<String> lost = silentMembers();
+    private String remedyForLostHosts() {
+        List<String> lost = silentMembers();
         boolean noneInService = agents.stream().filter(Agent::isResponding).allMatch(Agent::isInMaintenance);
         return (noneInService ? END_MAINTENANCE + "\n" : "") + "Switch on " + TextFormat.joinWithAnd(lost)
                 + ", or check the cable and that Holdfast runs there.\n"
@@ -213,8 +265,10 @@ private String remedyForLostHosts() { List<String> lost = silentMembers();
     private void checkClock(Agent agent) {
         long skew = agent.clockSkewSeconds();
         if (Math.abs(skew) > TOLERATED_SKEW_SECONDS) {
-            String title = "The clocks of " + agent.name() + " and " + agents.getFirst().name() + " differ";
-String detail = "That of " + agent.name() + " is " + Math.abs(skew) + " s " + (skew > 0 ? "ahead." : "behind.");
+            String title = "The clocks of " + agent.name() + " and "
+                    + agents.getFirst().name() + " differ";
+            String detail =
+                    "That of " + agent.name() + " is " + Math.abs(skew) + " s " + (skew > 0 ? "ahead." : "behind.");
             add(FindingCode.CLOCK_SKEW, agent.name(), title, detail, "sudo timedatectl set-ntp true   # on both hosts");
         }
     }
@@ -226,8 +280,8 @@ String detail = "That of " + agent.name() + " is " + Math.abs(skew) + " s " + (s
             add(
                     FindingCode.ALERTS_MISSING,
                     "alerts",
-                    "Alerts are not set on " + String.join(" and ", withoutAlerts)
-                            , "No message would tell you of the loss of " + String.join(" and ", withAlerts) + ".",
+                    "Alerts are not set on " + String.join(" and ", withoutAlerts),
+                    "No message would tell you of the loss of " + String.join(" and ", withAlerts) + ".",
                     "Give all hosts a URL with sudo holdfast set alerts URL, or copy alerts.command into the file of each.");
         }
     }
@@ -267,8 +321,9 @@ String detail = "That of " + agent.name() + " is " + Math.abs(skew) + " s " + (s
             add(
                     FindingCode.SETTING_DIFFERS,
                     key.label(),
-                    "The file on " + TextFormat.joinWithAnd(overridingHosts) + " overrides the cluster's " + key.label()
-                            , "It is " + values + ".",
+                    "The file on " + TextFormat.joinWithAnd(overridingHosts) + " overrides the cluster's "
+                            + key.label(),
+                    "It is " + values + ".",
                     "Remove " + key.path() + " from the file on " + TextFormat.joinWithAnd(overridingHosts)
                             + ", and reload there. Then holdfast set chooses for all hosts.");
         }
@@ -290,7 +345,12 @@ String detail = "That of " + agent.name() + " is " + Math.abs(skew) + " s " + (s
                     !address.ready().isEmpty() && hostsInMaintenance.containsAll(address.ready());
             if (address.holders().isEmpty() && readyOnlyInMaintenance) {
                 String detail = "It has a container only on " + TextFormat.joinWithAnd(address.ready()) + ".";
-                add(FindingCode.NO_MASTER, address.address(), "No host holds " + address.address(), detail, END_MAINTENANCE);
+                add(
+                        FindingCode.NO_MASTER,
+                        address.address(),
+                        "No host holds " + address.address(),
+                        detail,
+                        END_MAINTENANCE);
             }
         }
     }
@@ -312,8 +372,8 @@ String detail = "That of " + agent.name() + " is " + Math.abs(skew) + " s " + (s
                 add(
                         FindingCode.TWO_LEADERS,
                         Finding.SWARM,
-                        String.join(" and ", leaders.values())
-                                + " each say that they lead this Swarm", "An old leader soon stops that. Otherwise the Swarm is split and its tasks may run twice.",
+                        String.join(" and ", leaders.values()) + " each say that they lead this Swarm",
+                        "An old leader soon stops that. Otherwise the Swarm is split and its tasks may run twice.",
                         """
                         docker node ls   # on each of them; if both still lead, keep the one with more nodes
                         docker service ls; docker secret ls; docker config ls   # on both: what only the other has will be lost

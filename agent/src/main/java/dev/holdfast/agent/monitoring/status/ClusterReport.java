@@ -1,21 +1,21 @@
 package dev.holdfast.agent.monitoring.status;
 
-import dev.holdfast.swarm.core.finding.FindingCode;
-import dev.holdfast.swarm.core.cluster.Quorum;
-import java.util.StringJoiner;
 import static com.fasterxml.jackson.annotation.JsonInclude.Include.NON_ABSENT;
 
 import com.fasterxml.jackson.annotation.JsonInclude;
 import com.fasterxml.jackson.annotation.JsonProperty;
 import dev.holdfast.agent.runtime.text.AbsentAsEmptyString;
 import dev.holdfast.agent.runtime.text.TextFormat;
+import dev.holdfast.swarm.core.cluster.Quorum;
 import dev.holdfast.swarm.core.finding.Finding;
+import dev.holdfast.swarm.core.finding.FindingCode;
 import dev.holdfast.swarm.core.reason.LabelledEnum;
 import dev.holdfast.vrrp.fsm.VrrpState;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
+import java.util.StringJoiner;
 import java.util.stream.Stream;
 
 /**
@@ -197,28 +197,39 @@ public record ClusterReport(
     /** Returns whether the silent hosts cost the Swarm its quorum. Docker itself takes up to 45 s to notice that. */
     public static boolean lacksQuorum(List<Agent> agents) {
         List<Agent> silent = agents.stream()
-                .filter(agent -> !agent.isResponding() && ClusterFindings.isMember(agent) && !agent.isUnreachableBecause(UnreachableReason.NOT_STARTED))
+                .filter(agent -> !agent.isResponding()
+                        && ClusterFindings.isMember(agent)
+                        && !agent.isUnreachableBecause(UnreachableReason.NOT_STARTED))
                 .toList();
-        return agents.stream().flatMap(agent -> agent.swarm().stream()).map(swarm -> swarm.membership().managers()).anyMatch(managers -> {
-            long remaining = managers.stream()
-                    .filter(manager -> silent.stream().noneMatch(agent -> agent.hostsManager(manager)))
-                    .count();
-            return remaining > 0 && !new Quorum(managers.size(), (int) remaining).hasMajority();
-        });
+        return agents.stream()
+                .flatMap(agent -> agent.swarm().stream())
+                .map(swarm -> swarm.membership().managers())
+                .anyMatch(managers -> {
+                    long remaining = managers.stream()
+                            .filter(manager -> silent.stream().noneMatch(agent -> agent.hostsManager(manager)))
+                            .count();
+                    return remaining > 0 && !new Quorum(managers.size(), (int) remaining).hasMajority();
+                });
     }
 
     /**
      * Returns whether this host has evidence that it is itself disconnected: it is in the minority, and its link is
      * down or no witness (a reference host such as the gateway) responds.
      */
-public static boolean isCutOff(List<Agent> agents) {
-List<ForceStatus.WitnessStatus> witnesses = agents.stream().flatMap(agent -> agent.swarm().stream()).flatMap(swarm -> swarm.force().witnesses().stream()).toList();
-boolean witnessesUnreachable = !witnesses.isEmpty() && witnesses.stream().noneMatch(ForceStatus.WitnessStatus::answers);
-boolean linkDown = agents.getFirst().status().filter(HostReport::linkDown).isPresent();
-return 2 * agents.stream().filter(Agent::isResponding).count() <= agents.size() && (linkDown || witnessesUnreachable);
-}
+    public static boolean isCutOff(List<Agent> agents) {
+        List<ForceStatus.WitnessStatus> witnesses = agents.stream()
+                .flatMap(agent -> agent.swarm().stream())
+                .flatMap(swarm -> swarm.force().witnesses().stream())
+                .toList();
+        boolean witnessesUnreachable =
+                !witnesses.isEmpty() && witnesses.stream().noneMatch(ForceStatus.WitnessStatus::answers);
+        boolean linkDown =
+                agents.getFirst().status().filter(HostReport::linkDown).isPresent();
+        return 2 * agents.stream().filter(Agent::isResponding).count() <= agents.size()
+                && (linkDown || witnessesUnreachable);
+    }
 
-/** Returns the sorted names of the members that unexpectedly do not respond. */
+    /** Returns the sorted names of the members that unexpectedly do not respond. */
     public List<String> lostHosts() {
         return lostHostFindings().map(Finding::subject).sorted().toList();
     }
@@ -230,7 +241,9 @@ return 2 * agents.stream().filter(Agent::isResponding).count() <= agents.size() 
     /** Returns one title for all {@link #lostHosts}, or empty if there is none. */
     public Optional<String> lostHostsTitle() {
         int lost = lostHosts().size();
-        return lost > 1 && !hasOneWayHost() && !isCutOff(agents) ? Optional.of(lost + " of " + agents.size() + " hosts are down") : lostHostFindings().findFirst().map(Finding::title);
+        return lost > 1 && !hasOneWayHost() && !isCutOff(agents)
+                ? Optional.of(lost + " of " + agents.size() + " hosts are down")
+                : lostHostFindings().findFirst().map(Finding::title);
     }
 
     /** Returns whether a host is heard but can't be reached, which points to a firewall. */
@@ -241,20 +254,26 @@ return 2 * agents.stream().filter(Agent::isResponding).count() <= agents.size() 
     /** Returns the sentences with which the status and the page begin: what is down, and what to do. Empty without errors. */
     @JsonProperty
     public Optional<String> summary() {
-if (isCutOff(agents) && !lostHosts().isEmpty()) {
-// Its other findings say nothing about the hosts that it can't see.
-return lostHostFindings().findFirst().map(finding -> finding.text() + " " + ClusterFindings.checkCable(agents.getFirst()));
-}
+        if (isCutOff(agents) && !lostHosts().isEmpty()) {
+            // Its other findings say nothing about the hosts that it can't see.
+            return lostHostFindings()
+                    .findFirst()
+                    .map(finding -> finding.text() + " " + ClusterFindings.checkCable(agents.getFirst()));
+        }
         List<String> others = problems.stream()
-                .flatMap(cause -> Stream.concat(Stream.of(cause), cause.effects().stream().filter(cause::leavesVisible)))
+                .flatMap(cause ->
+                        Stream.concat(Stream.of(cause), cause.effects().stream().filter(cause::leavesVisible)))
                 .filter(finding -> finding.code() != FindingCode.HOST_UNREACHABLE)
                 .filter(finding -> finding.isError() || finding.code() == FindingCode.REPAIR_RUNNING)
                 .map(finding -> finding.title() + ".")
                 .toList();
         StringJoiner text = new StringJoiner(" ");
         // A host that its clone hides is not down.
-boolean hostsAreLost = problems.stream().filter(cause -> cause.code() != FindingCode.DUPLICATE_NAME).flatMap(Finding::flatten).anyMatch(lostHostFindings().toList()::contains);
-lostHostsTitle().filter(_ -> hostsAreLost).ifPresent(title -> text.add(title + "."));
+        boolean hostsAreLost = problems.stream()
+                .filter(cause -> cause.code() != FindingCode.DUPLICATE_NAME)
+                .flatMap(Finding::flatten)
+                .anyMatch(lostHostFindings().toList()::contains);
+        lostHostsTitle().filter(_ -> hostsAreLost).ifPresent(title -> text.add(title + "."));
         TextFormat.firstFew(others.stream()).forEach(text::add);
         if (hostsAreLost && !hasOneWayHost() && agents.getFirst().isResponding()) {
             text.add("Switch on " + TextFormat.joinWithAnd(lostHosts()) + ".");

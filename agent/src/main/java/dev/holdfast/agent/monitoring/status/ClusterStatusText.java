@@ -39,8 +39,10 @@ public final class ClusterStatusText {
         String swarm = selectSwarmSource(report.agents(), clock.instant())
                 .map(source -> formatSwarm(source, report.agents(), clock.instant()))
                 .orElse("");
-        String problems = verbose ? TextFormat.findings(report.problems()) : TextFormat.foldedFindings(report.problems());
- return report.summary().map(summary -> summary + "\n\n").orElse("") + TextFormat.table(List.of("ADDRESS", "HOST", "SINCE", "NEXT"), addressRows(report.agents(), clock))
+        String problems =
+                verbose ? TextFormat.findings(report.problems()) : TextFormat.foldedFindings(report.problems());
+        return report.summary().map(summary -> summary + "\n\n").orElse("")
+                + TextFormat.table(List.of("ADDRESS", "HOST", "SINCE", "NEXT"), addressRows(report.agents(), clock))
                 + serviceAddresses + "\n"
                 + TextFormat.table(List.of("HOST", "ADDRESS", "STATE"), hosts)
                 + formatJoinHint(report)
@@ -155,7 +157,8 @@ public final class ClusterStatusText {
         if (swarm.membership().leader().isEmpty()) {
             return "\nSwarm, as " + source.name() + " sees it: " + HealText.formatState(swarm) + "\n" + plan;
         }
-        return "\nSwarm: leader " + swarm.membership().leader().get() + "\n" + plan + formatManagers(swarm, agents, now);
+        return "\nSwarm: leader " + swarm.membership().leader().get() + "\n" + plan
+                + formatManagers(swarm, agents, now);
     }
 
     private static String formatPlan(Agent source, SwarmReport swarm, Instant now) {
@@ -163,7 +166,9 @@ public final class ClusterStatusText {
             return "";
         }
         String attribution = source.self() ? "" : ", says " + source.name();
-        return "  now" + attribution + ": " + swarm.forcePlan().explanation() + "\n  next" + attribution + ": " + NextStepText.describe(swarm, source.status().flatMap(HostReport::repairs), now) + "\n  more: holdfast status " + source.name() + "\n";
+        return "  now" + attribution + ": " + swarm.forcePlan().explanation() + "\n  next" + attribution + ": "
+                + NextStepText.describe(swarm, source.status().flatMap(HostReport::repairs), now)
+                + "\n  more: holdfast status " + source.name() + "\n";
     }
 
     /** Returns how many managers may fail, or a caveat if Docker still lists a lost manager as reachable. */
@@ -182,7 +187,9 @@ public final class ClusterStatusText {
     private static boolean isLost(Agent agent, Instant now) {
         if (!agent.isResponding()) {
             // After a minute Docker would have noticed, so only the agent is missing.
-return agent.answeredAt().map(time -> time.until(now).toMinutes() < 1).orElse(agent.unreachableReason().isEmpty());
+            return agent.answeredAt()
+                    .map(time -> time.until(now).toMinutes() < 1)
+                    .orElse(agent.unreachableReason().isEmpty());
         }
         return agent.swarm().filter(swarm -> swarm.is(SwarmState.DOCKER_DOWN)).isPresent();
     }

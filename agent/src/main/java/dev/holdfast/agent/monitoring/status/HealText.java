@@ -7,7 +7,6 @@ import static dev.holdfast.agent.runtime.text.TextFormat.utc;
 
 import dev.holdfast.agent.runtime.text.TextFormat;
 import dev.holdfast.swarm.core.cluster.SwarmState;
-import dev.holdfast.swarm.core.reason.LabelledEnum;
 import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
@@ -35,7 +34,9 @@ final class HealText {
                 .formatted(plan.kind().label().replace('-', ' '), plan.reasonLabel(), plan.explanation()));
         text.append("Next: " + NextStepText.describe(swarm, report.repairs(), now) + "\n");
 
-        swarm.diagnosis().ifPresent(diagnosis -> text.append("Problem of its Swarm node [" + diagnosis.reason() + "]: " + diagnosis.text() + "\n"));
+        swarm.diagnosis()
+                .ifPresent(diagnosis -> text.append(
+                        "Problem of its Swarm node [" + diagnosis.reason() + "]: " + diagnosis.text() + "\n"));
         swarm.services().ifPresent(services -> text.append("Services: " + formatServices(services)));
         text.append(prefixIfPresent(
                 "A force needs all of this:\n", lines(swarm.force().conditions(), HealText::formatCondition)));
@@ -46,12 +47,10 @@ final class HealText {
         swarm.membership().leader().ifPresent(leader -> text.append("Leader: " + leader + "\n"));
         text.append(lines(swarm.membership().managers(), manager -> "Manager: " + formatManager(manager)));
         text.append(formatFaultTolerance(Stream.of(swarm)));
-        report.repairs()
-                .ifPresent(repairs -> text.append(prefixIfPresent("Repairs:\n", formatRulePlans(repairs))));
-        
+        report.repairs().ifPresent(repairs -> text.append(prefixIfPresent("Repairs:\n", formatRulePlans(repairs))));
+
         return text.toString();
     }
-
 
     static String formatState(SwarmReport swarm) {
         return swarm.lastPoll().state().map(SwarmState::toString).orElse("not checked yet");
@@ -104,7 +103,8 @@ final class HealText {
         if (!faults.isEmpty()) {
             summary = checks.failed() ? "some don't work" : "not known yet";
         }
-        String repair = checks.repair().map(plan -> "    repair: " + plan + "\n").orElse("");
+        String repair =
+                checks.repair().map(plan -> "    repair: " + plan + "\n").orElse("");
         return summary + "\n" + lines(faults, fault -> "    " + fault) + repair;
     }
 
@@ -117,7 +117,6 @@ final class HealText {
         return text.toString();
     }
 
-
     private static String formatCondition(ForceStatus.ConditionStatus condition) {
         String objection = condition.objection().map(text -> " Now: " + text).orElse("");
         return (condition.holds() ? "  yes  " : "  no   ") + condition.text() + objection;
@@ -129,7 +128,6 @@ final class HealText {
         manager.reachability().ifPresent(reachability -> text.add(reachability.label()));
         return text.toString();
     }
-
 
     private static String formatAge(Instant time, Instant now) {
         return TextFormat.roughDuration(time.until(now).toSeconds());

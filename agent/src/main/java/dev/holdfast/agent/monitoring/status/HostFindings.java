@@ -1,18 +1,16 @@
 package dev.holdfast.agent.monitoring.status;
 
-import dev.holdfast.swarm.core.world.TaskMap;
 import dev.holdfast.agent.cluster.heal.HealerStatus;
 import dev.holdfast.agent.cluster.peers.PeersStatus;
 import dev.holdfast.agent.failover.track.TrackerEffect;
 import dev.holdfast.agent.runtime.text.TextFormat;
 import dev.holdfast.config.report.ConfigWarning;
 import dev.holdfast.config.report.ConfigWarning.WarningReason;
-import dev.holdfast.swarm.core.cluster.SwarmNode;
-import dev.holdfast.swarm.core.cluster.SwarmSnapshot;
 import dev.holdfast.swarm.core.finding.Advice;
 import dev.holdfast.swarm.core.finding.Finding;
 import dev.holdfast.swarm.core.finding.FindingCode;
 import dev.holdfast.swarm.core.finding.Findings;
+import dev.holdfast.swarm.core.world.TaskMap;
 import dev.holdfast.swarm.core.world.World;
 import dev.holdfast.vrrp.engine.spec.InstanceSpec;
 import dev.holdfast.vrrp.engine.spec.VipAddress;
@@ -107,24 +105,40 @@ public final class HostFindings {
 
     private void checkHooksAndAlerts() {
         for (var hook : status.hooks().failing()) {
-            add(FindingCode.HOOK_FAILED, hook.subject(), "A hook has failed on " + status.node(), "Seen: " + hook.text() + ".", "journalctl -u holdfast | grep hook");
+            add(
+                    FindingCode.HOOK_FAILED,
+                    hook.subject(),
+                    "A hook has failed on " + status.node(),
+                    "Seen: " + hook.text() + ".",
+                    "journalctl -u holdfast | grep hook");
         }
         status.alerts().failing().forEach((receiver, error) -> {
             String title = status.node() + " could not send its last message by " + receiver;
-            add(FindingCode.ALERTS_FAILING, receiver, title, "The reason: " + error + ".", Advice.remedy(FindingCode.ALERTS_FAILING));
+            add(
+                    FindingCode.ALERTS_FAILING,
+                    receiver,
+                    title,
+                    "The reason: " + error + ".",
+                    Advice.remedy(FindingCode.ALERTS_FAILING));
         });
     }
 
     private void checkProcess(AgentStatus.ProcessCounters process) {
         for (String task : process.failingTasks()) {
             String title = "A part of Holdfast fails on " + status.node();
-            add(FindingCode.CHECK_FAILED, task, title, "It is the task " + task + ".", Advice.remedy(FindingCode.CHECK_FAILED));
+            add(
+                    FindingCode.CHECK_FAILED,
+                    task,
+                    title,
+                    "It is the task " + task + ".",
+                    Advice.remedy(FindingCode.CHECK_FAILED));
         }
         if (!process.httpOpen()) {
             add(
                     FindingCode.HTTP_CLOSED,
                     status.node(),
-                    "The port for metrics and the page can't be opened on " + status.node(), "Another program may have it.",
+                    "The port for metrics and the page can't be opened on " + status.node(),
+                    "Another program may have it.",
                     "sudo ss -ltnp   # look for the port of http.listen, usually 9651");
         }
     }
@@ -137,7 +151,8 @@ public final class HostFindings {
         add(
                 FindingCode.DUPLICATE_NAME,
                 name,
-                "The hosts at " + TextFormat.joinWithAnd(addresses) + " are both named " + name, "They count as one. Usually a disk was cloned.",
+                "The hosts at " + TextFormat.joinWithAnd(addresses) + " are both named " + name,
+                "They count as one. Usually a disk was cloned.",
                 "On the copy, stop Holdfast, change the host name and delete /var/lib/holdfast. Then let it join with --force.");
     }
 
@@ -149,7 +164,8 @@ public final class HostFindings {
             add(
                     FindingCode.ADVERTS_UNSIGNED,
                     "adverts",
-                    "Adverts need no signature yet", "Any device on the network can take the address.",
+                    "Adverts need no signature yet",
+                    "Any device on the network can take the address.",
                     "sudo holdfast sign   # on one host, once no keepalived is left and all hosts have run holdfast join");
         }
     }
@@ -161,7 +177,7 @@ public final class HostFindings {
             if (isFirstForAddress) {
                 String address = conflict.address().toString();
                 String title = status.node() + " and another host both hold " + address;
-String detail = "The two don't hear each other. The other has the MAC " + conflict.mac() + ".";
+                String detail = "The two don't hear each other. The other has the MAC " + conflict.mac() + ".";
                 add(FindingCode.ADDRESS_CONFLICT, address, title, detail, Advice.remedy(FindingCode.ADDRESS_CONFLICT));
             }
         }
@@ -184,7 +200,12 @@ String detail = "The two don't hear each other. The other has the MAC " + confli
                 .ifPresent(sender -> addRefusedAdverts(vrrp.spec(), sender));
         if (vrrp.clock().isPresent()) {
             String title = "The clocks of " + status.node() + " and another host differ";
-            add(FindingCode.CLOCK_SKEW, vrrp.spec().name(), title, "Seen: " + vrrp.clock().get() + ".", "sudo timedatectl set-ntp true   # on both hosts");
+            add(
+                    FindingCode.CLOCK_SKEW,
+                    vrrp.spec().name(),
+                    title,
+                    "Seen: " + vrrp.clock().get() + ".",
+                    "sudo timedatectl set-ntp true   # on both hosts");
         }
     }
 
@@ -196,15 +217,16 @@ String detail = "The two don't hear each other. The other has the MAC " + confli
                 .flatMap(effect -> effect.tracker().detail().stream())
                 .collect(Collectors.joining("; "));
         String title = status.node() + " can't hold " + summarize(vrrp.spec().addresses());
-String detail = "The reason: " + cause + TextFormat.parenthesized(details) + ".";
+        String detail = "The reason: " + cause + TextFormat.parenthesized(details) + ".";
         add(FindingCode.INSTANCE_FAULT, name, title, detail, Advice.remedy(FindingCode.INSTANCE_FAULT));
     }
 
     private void addNatProblem(InstanceSpec spec, RefusedSender sender) {
         String title = status.node() + " refuses the adverts for " + spec.name() + " from " + sender.host();
-String detail = "Most likely a NAT rule (SNAT or MASQUERADE) on the sender changes their source, so both hosts may hold "
-                + summarize(spec.addresses()) + ".";
- String iptables = sender.host().family() == IpFamily.IPV6 ? "ip6tables" : "iptables";
+        String detail =
+                "Most likely a NAT rule (SNAT or MASQUERADE) on the sender changes their source, so both hosts may hold "
+                        + summarize(spec.addresses()) + ".";
+        String iptables = sender.host().family() == IpFamily.IPV6 ? "ip6tables" : "iptables";
         // The remedy disables connection tracking, because a new NAT rule would not apply to an already tracked flow.
         String remedy = "for chain in OUTPUT PREROUTING; do sudo " + iptables
                 + " -t raw -I $chain -p 112 -j CT --notrack; done   # on each host: exempts VRRP from NAT. Add it to your saved rules too";
@@ -220,7 +242,12 @@ String detail = "Most likely a NAT rule (SNAT or MASQUERADE) on the sender chang
         } else {
             remedy = "sudoedit " + status.configuration().file() + "   # use the same settings on both hosts";
         }
-        add(FindingCode.ADVERTS_REFUSED, spec.name(), "Another device's adverts for " + summarize(spec.addresses()) + " are refused", detail, remedy);
+        add(
+                FindingCode.ADVERTS_REFUSED,
+                spec.name(),
+                "Another device's adverts for " + summarize(spec.addresses()) + " are refused",
+                detail,
+                remedy);
     }
 
     /**
@@ -262,10 +289,8 @@ String detail = "Most likely a NAT rule (SNAT or MASQUERADE) on the sender chang
             case FOREIGN_ROUTER -> host + "uses the virtual router id of " + instance + " for other addresses";
             case DESTINATION -> host + "sends to another group, or by unicast, for " + instance;
             case TTL -> host + "is heard through a router (its TTL is not 255) for " + instance;
-            case OWN_ADDRESS ->
-                host + "is used by two hosts that send adverts for " + instance;
-            default ->
-                host + "sends adverts for " + instance + " that can't be read";
+            case OWN_ADDRESS -> host + "is used by two hosts that send adverts for " + instance;
+            default -> host + "sends adverts for " + instance + " that can't be read";
         };
     }
 
@@ -280,7 +305,7 @@ String detail = "Most likely a NAT rule (SNAT or MASQUERADE) on the sender chang
     private void checkConfiguration(AgentStatus.Configuration configuration) {
         if (configuration.reloadError().isPresent()) {
             String title = "The configuration file on " + status.node() + " is wrong";
-String detail = "It is not used, and the next start would fail: "
+            String detail = "It is not used, and the next start would fail: "
                     + configuration.reloadError().get();
             String remedy = "sudoedit " + configuration.file() + " && sudo holdfast reload";
             add(FindingCode.CONFIGURATION_REFUSED, configuration.file(), title, detail, remedy);
@@ -295,7 +320,8 @@ String detail = "It is not used, and the next start would fail: "
                 .map(warning -> new Finding(
                         codeFor(warning.reason()),
                         warning.position().toString(),
-                        "The configuration on " + host + " needs a change", warning.message(),
+                        "The configuration on " + host + " needs a change",
+                        warning.message(),
                         "sudoedit " + file + " && sudo holdfast reload"))
                 .toList();
     }
@@ -344,7 +370,12 @@ String detail = "It is not used, and the next start would fail: "
                         !awaitsFirstContainer(finding, healing.round().world()))
                 .forEach(problems::add);
         if (!status.peers().enabled() && healing.round().world().managers().size() > 1) {
-            add(FindingCode.NO_TOKEN, status.node(), status.node() + " has not joined the other hosts", PeersStatus.NO_TOKEN_WARNING + ".", PeersStatus.HOW_TO_JOIN);
+            add(
+                    FindingCode.NO_TOKEN,
+                    status.node(),
+                    status.node() + " has not joined the other hosts",
+                    PeersStatus.NO_TOKEN_WARNING + ".",
+                    PeersStatus.HOW_TO_JOIN);
         }
     }
 }

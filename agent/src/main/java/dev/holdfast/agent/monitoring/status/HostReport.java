@@ -47,7 +47,8 @@ public record HostReport(
         PeersStatus peers,
         Optional<AlertStatus> alerts,
         List<SettingStatus> settings,
-        boolean maintenance, boolean linkDown,
+        boolean maintenance,
+        boolean linkDown,
         Optional<AgentStatus.ProcessCounters> process,
         @JsonUnwrapped Network network) {
 
@@ -81,7 +82,8 @@ public record HostReport(
                 status.peers(),
                 Optional.of(status.alerts()),
                 status.settings(),
-                status.plannedWork().inMaintenance(), status.linkDown(),
+                status.plannedWork().inMaintenance(),
+                status.linkDown(),
                 Optional.of(status.process()),
                 network);
     }

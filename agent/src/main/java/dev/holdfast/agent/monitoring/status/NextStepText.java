@@ -111,8 +111,7 @@ final class NextStepText {
             case SWARM_LOCKED -> "nothing: unlock the Swarm with its key (docker swarm unlock)";
             case AUTOLOCK -> "nothing: a Swarm with autolock can't be forced, so other managers have to come back";
             case NOT_IN_SWARM -> "nothing: this host is not in a Swarm";
-            case NOT_A_MANAGER ->
-                "nothing: this host is a worker. So is a manager that returns after a heal, at first";
+            case NOT_A_MANAGER -> "nothing: this host is a worker. So is a manager that returns after a heal, at first";
             case NODE_BROKEN -> "nothing by itself: see Docker's log (journalctl -u docker)";
             case CERTIFICATE_EXPIRED,
                     CLOCK_WRONG,

@@ -61,7 +61,9 @@ public final class ReportCodec {
         truncateArray(status, "problems", ClusterFindings.MAX_PER_HOST);
         String advice = Advice.remedy(FindingCode.OTHER, name);
         for (String field : List.of("remedy", "advice")) {
-            status.findParents(field).stream().filter(parent -> !"".equals(parent.get(field).textValue())).forEach(parent -> ((ObjectNode) parent).put(field, advice));
+            status.findParents(field).stream()
+                    .filter(parent -> !"".equals(parent.get(field).textValue()))
+                    .forEach(parent -> ((ObjectNode) parent).put(field, advice));
         }
         status.findParents("steps")
                 .forEach(parent -> ((ObjectNode) parent).putArray("steps").add(advice));

@@ -1,6 +1,5 @@
 package dev.holdfast.agent.monitoring.status;
 
-import java.util.stream.Stream;
 import com.fasterxml.jackson.annotation.JsonProperty;
 import dev.holdfast.agent.runtime.text.AbsentAsEmptyString;
 import dev.holdfast.swarm.core.cluster.Endpoint;
@@ -12,6 +11,7 @@ import dev.holdfast.swarm.core.peer.StateVersion;
 import dev.holdfast.swarm.core.world.World;
 import java.util.List;
 import java.util.Optional;
+import java.util.stream.Stream;
 
 /**
  * The part of a {@link SwarmReport} that identifies the Swarm and lists its managers and nodes.
@@ -93,6 +93,14 @@ public record SwarmMembership(
         return new Quorum(managers.size(), (int) reachable);
     }
 
-/** Returns the nodes. Docker lists none without a leader, and then only the managers are known. */
-public Stream<Node> knownNodes() { return nodes.isEmpty() ? managers.stream().map(manager -> new Node(manager.id(), manager.hostname(), manager.toManager().endpoint().map(Endpoint::host))) : nodes.stream(); }
+    /** Returns the nodes. Docker lists none without a leader, and then only the managers are known. */
+    public Stream<Node> knownNodes() {
+        return nodes.isEmpty()
+                ? managers.stream()
+                        .map(manager -> new Node(
+                                manager.id(),
+                                manager.hostname(),
+                                manager.toManager().endpoint().map(Endpoint::host)))
+                : nodes.stream();
+    }
 }

@@ -1,6 +1,5 @@
 package dev.holdfast.agent.monitoring.status;
 
-import dev.holdfast.swarm.core.world.KnownPeers;
 import dev.holdfast.agent.monitoring.status.AddressGroup.Member;
 import dev.holdfast.agent.monitoring.status.ClusterReport.Agent;
 import dev.holdfast.agent.monitoring.status.ClusterReport.UnreachableReason;
@@ -11,6 +10,7 @@ import dev.holdfast.config.TrackerKind;
 import dev.holdfast.swarm.core.finding.Advice;
 import dev.holdfast.swarm.core.finding.Finding;
 import dev.holdfast.swarm.core.finding.FindingCode;
+import dev.holdfast.swarm.core.world.KnownPeers;
 import dev.holdfast.vrrp.fsm.VrrpState;
 import dev.holdfast.vrrp.policy.PriorityRange;
 import java.time.Duration;
@@ -52,7 +52,12 @@ final class VrrpFindings {
     /** A finding without its addresses, with which its title ends. */
     private record Template(FindingCode code, String title, String detail, String remedy) {
         Finding toFinding(List<String> addresses) {
-            return new Finding(code, addresses.getFirst(), Printable.shortLine(title + AddressGroup.summarize(addresses)), Printable.shortLine(detail), remedy);
+            return new Finding(
+                    code,
+                    addresses.getFirst(),
+                    Printable.shortLine(title + AddressGroup.summarize(addresses)),
+                    Printable.shortLine(detail),
+                    remedy);
         }
     }
 
@@ -103,10 +108,17 @@ final class VrrpFindings {
         boolean hasMaster = !group.membersIn(VrrpState.MASTER).isEmpty()
                 || group.advertisingMaster().isPresent();
         // A host that this agent has never heard may well hold the address.
-        boolean heardAll = agents.stream().allMatch(agent -> agent.isResponding() || agent.answeredAt().isPresent())
-                && (agents.size() > 1 || agents.getFirst().status().filter(local -> local.peers().configured() > 0).isPresent());
+        boolean heardAll = agents.stream()
+                        .allMatch(agent ->
+                                agent.isResponding() || agent.answeredAt().isPresent())
+                && (agents.size() > 1
+                        || agents.getFirst()
+                                .status()
+                                .filter(local -> local.peers().configured() > 0)
+                                .isPresent());
         Duration settleTime = heardAll ? SETTLE_TIME : KnownPeers.FIRST_CONTACT_TIMEOUT;
-        boolean settled = group.members().stream().noneMatch(member -> now.isBefore(member.since().plus(settleTime)));
+        boolean settled = group.members().stream()
+                .noneMatch(member -> now.isBefore(member.since().plus(settleTime)));
         boolean otherHostsUnknown = agents.getFirst().lacksPeerChannel() || ClusterReport.isCutOff(agents);
         if (hasMaster || !settled || otherHostsUnknown) {
             return;
@@ -167,8 +179,8 @@ final class VrrpFindings {
         String multicast =
                 hostNames(group.membersWhere(instance -> instance.config().transport() == TransportMode.MULTICAST));
         if (group.membersIn(VrrpState.MASTER).size() < 2 && !unicast.isEmpty() && !multicast.isEmpty()) {
-            String explanation =
-                    "They may not hear each other after a take-over: unicast on " + unicast + ", multicast on " + multicast + ".";
+            String explanation = "They may not hear each other after a take-over: unicast on " + unicast
+                    + ", multicast on " + multicast + ".";
             add(
                     FindingCode.CONFIGURATION,
                     "The hosts mix unicast and multicast for ",

@@ -8,8 +8,6 @@ import dev.holdfast.agent.monitoring.status.AgentStatus;
 import dev.holdfast.agent.monitoring.status.HostFindings;
 import dev.holdfast.agent.runtime.schedule.Scheduler;
 import dev.holdfast.swarm.core.finding.Finding;
-import dev.holdfast.swarm.core.finding.FindingCode;
-import dev.holdfast.vrrp.fsm.TransitionReason;
 import java.time.Duration;
 import java.util.List;
 import java.util.function.BooleanSupplier;
@@ -37,7 +35,6 @@ public final class ClusterMonitor {
 
     /** Whether all hosts are reporting and there are no errors. */
     private volatile boolean healthy;
-
 
     public ClusterMonitor(StatusService statusService, HistoryRecorder history, Alerts alerts) {
         this.statusService = statusService;
@@ -67,7 +64,8 @@ public final class ClusterMonitor {
         history.submitSnapshot(
                 members.stream().flatMap(peer -> peer.name().stream()).toList(),
                 status.healing().map(HealerStatus::round),
-                findings, status.linkDown());
+                findings,
+                status.linkDown());
     }
 
     private void checkCluster() {

@@ -13,7 +13,6 @@ import dev.holdfast.config.InstanceConfig;
 import dev.holdfast.swarm.api.Peers;
 import dev.holdfast.swarm.core.cluster.SwarmSnapshot;
 import dev.holdfast.swarm.core.finding.Finding;
-import dev.holdfast.swarm.core.peer.Member;
 import dev.holdfast.swarm.core.peer.MemberList;
 import dev.holdfast.swarm.core.peer.PeerReply;
 import dev.holdfast.swarm.core.peer.PeerRequest;
@@ -122,7 +121,6 @@ public final class StatusService implements StatusSource {
                 .map(status.plannedWork()::applyTo)
                 .toList();
     }
-
 
     /**
      * Returns the known peers, plus the hosts that are named in the configured VRRP priorities but have never

@@ -6,7 +6,6 @@ import dev.holdfast.agent.monitoring.status.ClusterReport;
 import dev.holdfast.config.TrackerKind;
 import dev.holdfast.swarm.core.cluster.Manager;
 import dev.holdfast.swarm.core.cluster.Placements;
-import dev.holdfast.swarm.core.finding.Finding;
 import dev.holdfast.swarm.core.peer.PeerReply;
 import dev.holdfast.swarm.core.peer.PeerRequest;
 import java.util.ArrayList;
@@ -171,10 +170,10 @@ public record WhatIf(
                 case TWO_MASTERS, ADDRESS_CONFLICT, ADVERTS_REFUSED ->
                     notes.add(
                             "Some hosts don't hear each other now, so this forecast may be wrong. See: holdfast status");
-                case DATA_NOT_PINNED, HEALING_BLOCKED -> notes.add(finding.text() + " To fix it: " + String.join("; ", finding.remedy()));
+                case DATA_NOT_PINNED, HEALING_BLOCKED ->
+                    notes.add(finding.text() + " To fix it: " + String.join("; ", finding.remedy()));
                 default -> {}
             }
         });
     }
-
 }

@@ -163,28 +163,44 @@ public final class JsonCodec {
             String severity,
             String key,
             String subject,
-            String title, Optional<String> detail, String remedy,
+            String title,
+            Optional<String> detail,
+            String remedy,
             @AbsentAsEmptyString Optional<String> host,
             boolean remote,
             List<Finding> effects,
- List<String> folded) {
+            List<String> folded) {
         static Problem of(Finding finding) {
             return new Problem(
                     finding.code().label(),
                     finding.severity().label(),
                     finding.key(),
                     finding.subject(),
-                    finding.title(), finding.detail(),
+                    finding.title(),
+                    finding.detail(),
                     String.join("\n", finding.remedy()),
                     finding.host(),
                     finding.remote(),
-                    finding.effects(), finding.effects().stream().filter(effect -> !finding.leavesVisible(effect)).map(Finding::key).toList());
+                    finding.effects(),
+                    finding.effects().stream()
+                            .filter(effect -> !finding.leavesVisible(effect))
+                            .map(Finding::key)
+                            .toList());
         }
 
         Finding finding() {
             FindingCode known = FindingCode.fromLabel(code);
-Finding finding = new Finding(known, known.severity(), subject, title, detail, remedy.lines().toList(), host, remote, effects);
-return severity.equals(FindingCode.Severity.NOTE.label()) ? finding.asNote() : finding;
+            Finding finding = new Finding(
+                    known,
+                    known.severity(),
+                    subject,
+                    title,
+                    detail,
+                    remedy.lines().toList(),
+                    host,
+                    remote,
+                    effects);
+            return severity.equals(FindingCode.Severity.NOTE.label()) ? finding.asNote() : finding;
         }
     }
 

@@ -1,6 +1,5 @@
 package dev.holdfast.agent.runtime.text;
 
-import java.util.function.BiPredicate;
 import dev.holdfast.swarm.core.finding.Finding;
 import java.time.Clock;
 import java.time.Duration;
@@ -14,6 +13,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.BiPredicate;
 import java.util.function.Function;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
@@ -40,11 +40,14 @@ public final class TextFormat {
         for (Finding cause : findings) {
             Set<List<String>> printed = new HashSet<>();
             text.append(cause.severity().label() + ": " + formatFinding(cause, printed));
-            List<Finding> shown = cause.effects().stream().filter(effect -> showsEffect.test(cause, effect)).toList();
+            List<Finding> shown = cause.effects().stream()
+                    .filter(effect -> showsEffect.test(cause, effect))
+                    .toList();
             shown.forEach(effect -> text.append(("also: " + formatFinding(effect, printed)).indent(2)));
             int folded = cause.effects().size() - shown.size();
             if (folded > 0) {
-                text.append("  " + folded + (folded == 1 ? " more consequence" : " more consequences") + ": holdfast status --verbose\n");
+                text.append("  " + folded + (folded == 1 ? " more consequence" : " more consequences")
+                        + ": holdfast status --verbose\n");
             }
         }
         return text.toString();
@@ -66,7 +69,9 @@ public final class TextFormat {
         if (all.size() <= MAX_SENTENCES) {
             return all;
         }
-        return Stream.concat(all.stream().limit(MAX_SENTENCES), Stream.of("And " + (all.size() - MAX_SENTENCES) + " more.")).toList();
+        return Stream.concat(
+                        all.stream().limit(MAX_SENTENCES), Stream.of("And " + (all.size() - MAX_SENTENCES) + " more."))
+                .toList();
     }
 
     /** Formats a table with left-aligned columns. */

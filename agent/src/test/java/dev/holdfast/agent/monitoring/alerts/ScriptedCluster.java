@@ -1,74 +1,73 @@
 package dev.holdfast.agent.monitoring.alerts;
 
-import dev.holdfast.swarm.core.config.HealConfig;
-import dev.holdfast.swarm.core.world.PersistentState;
-import dev.holdfast.swarm.core.config.SwarmConfig;
-import dev.holdfast.vrrp.policy.EffectivePriority;
-import dev.holdfast.swarm.core.plan.Action;
-import dev.holdfast.swarm.core.world.ActionHistory;
+import dev.holdfast.agent.cluster.heal.HealerStatus;
+import dev.holdfast.agent.cluster.peers.Membership;
+import dev.holdfast.agent.cluster.peers.PeersStatus;
+import dev.holdfast.agent.failover.notify.HookCounters;
+import dev.holdfast.agent.failover.track.TrackerEffect;
+import dev.holdfast.agent.failover.track.TrackerStatus;
 import dev.holdfast.agent.monitoring.history.AddressMove;
-import dev.holdfast.swarm.core.address.AddressPolicy;
-import dev.holdfast.swarm.core.peer.AddressReport;
-import dev.holdfast.swarm.core.peer.AgentReport;
-import dev.holdfast.swarm.core.gate.AgentReportFactory;
+import dev.holdfast.agent.monitoring.history.Event;
+import dev.holdfast.agent.monitoring.history.SimulatedHistory;
 import dev.holdfast.agent.monitoring.status.AgentStatus;
 import dev.holdfast.agent.monitoring.status.AlertStatus;
-import java.util.ArrayList;
-import dev.holdfast.swarm.core.cluster.Claimant;
-import java.time.Clock;
 import dev.holdfast.agent.monitoring.status.ClusterReport;
-import java.util.stream.Collectors;
-import java.util.Comparator;
-import java.time.Duration;
-import dev.holdfast.vrrp.engine.status.EngineStatus;
-import dev.holdfast.agent.monitoring.history.Event;
-import dev.holdfast.swarm.core.finding.Finding;
-import java.util.function.Function;
-import dev.holdfast.swarm.core.gate.Gate;
-import dev.holdfast.agent.cluster.heal.HealerStatus;
-import dev.holdfast.agent.failover.notify.HookCounters;
 import dev.holdfast.agent.monitoring.status.HostReport;
-import java.io.IOException;
-import java.net.InetAddress;
-import dev.holdfast.vrrp.engine.spec.InstanceSpec;
-import dev.holdfast.vrrp.engine.status.InstanceStatus;
-import java.time.Instant;
-import dev.holdfast.vrrp.net.IpAddress;
-import dev.holdfast.agent.runtime.text.JsonCodec;
-import dev.holdfast.swarm.core.world.KnownPeers;
-import java.util.List;
-import java.util.Map;
-import dev.holdfast.swarm.core.peer.MemberList;
-import dev.holdfast.agent.cluster.peers.Membership;
-import dev.holdfast.swarm.core.world.Observation;
-import java.util.Optional;
-import dev.holdfast.agent.cluster.peers.PeersStatus;
 import dev.holdfast.agent.monitoring.status.PlannedWork;
-import dev.holdfast.swarm.core.world.Query;
-import dev.holdfast.vrrp.wire.RejectReason;
 import dev.holdfast.agent.monitoring.status.ReportCodec;
-import dev.holdfast.vrrp.policy.RiseFall;
-import dev.holdfast.swarm.core.gate.Round;
-import java.util.Set;
-import dev.holdfast.agent.monitoring.history.SimulatedHistory;
-import java.util.stream.Stream;
+import dev.holdfast.agent.runtime.text.JsonCodec;
 import dev.holdfast.agent.runtime.text.TextFormat;
-import dev.holdfast.swarm.core.time.Timestamp;
-import dev.holdfast.agent.failover.track.TrackerEffect;
 import dev.holdfast.config.TrackerKind;
-import dev.holdfast.agent.failover.track.TrackerStatus;
-import dev.holdfast.vrrp.fsm.TransitionReason;
-import java.util.TreeMap;
-import java.io.UncheckedIOException;
-import dev.holdfast.vrrp.engine.spec.VipAddress;
-import dev.holdfast.vrrp.fsm.VrrpState;
-import dev.holdfast.swarm.core.world.World;
-import dev.holdfast.agent.monitoring.status.WorldFixtures;
-import java.time.ZoneOffset;
+import dev.holdfast.swarm.core.address.AddressPolicy;
+import dev.holdfast.swarm.core.cluster.Claimant;
+import dev.holdfast.swarm.core.config.HealConfig;
+import dev.holdfast.swarm.core.config.SwarmConfig;
+import dev.holdfast.swarm.core.finding.Finding;
+import dev.holdfast.swarm.core.gate.AgentReportFactory;
+import dev.holdfast.swarm.core.gate.Gate;
+import dev.holdfast.swarm.core.gate.Round;
+import dev.holdfast.swarm.core.peer.AddressReport;
+import dev.holdfast.swarm.core.peer.AgentReport;
+import dev.holdfast.swarm.core.peer.Member;
+import dev.holdfast.swarm.core.peer.MemberList;
+import dev.holdfast.swarm.core.plan.Action;
 import dev.holdfast.swarm.core.plan.Plan;
 import dev.holdfast.swarm.core.plan.Result;
-import dev.holdfast.swarm.core.peer.Member;
 import dev.holdfast.swarm.core.rules.Rules;
+import dev.holdfast.swarm.core.time.Timestamp;
+import dev.holdfast.swarm.core.world.ActionHistory;
+import dev.holdfast.swarm.core.world.KnownPeers;
+import dev.holdfast.swarm.core.world.Observation;
+import dev.holdfast.swarm.core.world.PersistentState;
+import dev.holdfast.swarm.core.world.Query;
+import dev.holdfast.swarm.core.world.World;
+import dev.holdfast.vrrp.engine.spec.InstanceSpec;
+import dev.holdfast.vrrp.engine.spec.VipAddress;
+import dev.holdfast.vrrp.engine.status.EngineStatus;
+import dev.holdfast.vrrp.engine.status.InstanceStatus;
+import dev.holdfast.vrrp.fsm.TransitionReason;
+import dev.holdfast.vrrp.fsm.VrrpState;
+import dev.holdfast.vrrp.net.IpAddress;
+import dev.holdfast.vrrp.policy.EffectivePriority;
+import dev.holdfast.vrrp.policy.RiseFall;
+import dev.holdfast.vrrp.wire.RejectReason;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.net.InetAddress;
+import java.time.Clock;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.ZoneOffset;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.function.Function;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /**
  * Runs the real healing rules, findings, reports, event logs and alert policies of cube01, cube02 and cube03 on a
@@ -105,7 +104,8 @@ public final class ScriptedCluster {
     }
 
     public void write(String heading, String text) {
-        transcript.append(TextFormat.localTime(now.wall(), clock()) + " " + heading + "\n" + text.indent(4).replaceAll(" +\n", "\n") + "\n");
+        transcript.append(TextFormat.localTime(now.wall(), clock()) + " " + heading + "\n"
+                + text.indent(4).replaceAll(" +\n", "\n") + "\n");
     }
 
     public Clock clock() {
@@ -132,13 +132,29 @@ public final class ScriptedCluster {
     }
 
     private static SwarmConfig config() {
-HealConfig usual = HealConfig.defaults();
-HealConfig heal = new HealConfig(usual.mode(), usual.hold(), usual.witnesses(), usual.backoffMin(), usual.backoffMax(), usual.bootGrace(), usual.patience(), HealConfig.RESTART_BY_SYSTEMD, usual.rejoin());
-return new SwarmConfig(true, SwarmConfig.DEFAULT_DOCKER_HOST, Optional.empty(), heal, Set.of());
-}
+        HealConfig usual = HealConfig.defaults();
+        HealConfig heal = new HealConfig(
+                usual.mode(),
+                usual.hold(),
+                usual.witnesses(),
+                usual.backoffMin(),
+                usual.backoffMax(),
+                usual.bootGrace(),
+                usual.patience(),
+                HealConfig.RESTART_BY_SYSTEMD,
+                usual.rejoin());
+        return new SwarmConfig(true, SwarmConfig.DEFAULT_DOCKER_HOST, Optional.empty(), heal, Set.of());
+    }
 
-private MemberList members() {
-        return new MemberList(hosts.stream().filter(host -> host.generation > 0).map(Host::member).toList(), MemberList.Signing.REQUIRED, List.of(), List.of());
+    private MemberList members() {
+        return new MemberList(
+                hosts.stream()
+                        .filter(host -> host.generation > 0)
+                        .map(Host::member)
+                        .toList(),
+                MemberList.Signing.REQUIRED,
+                List.of(),
+                List.of());
     }
 
     /** One machine and its agent. */
@@ -163,7 +179,11 @@ private MemberList members() {
 
         private Host(ScriptedSwarm.Node node) {
             this.node = node;
-            this.spec = InstanceSpec.builder("VI_1", "eth0", 70).priority(100 - 10 * swarm.nodes.indexOf(node)).preempt(false).addresses(List.of(VipAddress.parse("10.0.0.70/24"))).build();
+            this.spec = InstanceSpec.builder("VI_1", "eth0", 70)
+                    .priority(100 - 10 * swarm.nodes.indexOf(node))
+                    .preempt(false)
+                    .addresses(List.of(VipAddress.parse("10.0.0.70/24")))
+                    .build();
             this.history = new SimulatedHistory(node.name, () -> now);
         }
 
@@ -174,7 +194,11 @@ private MemberList members() {
         public void join() {
             MemberList before = members();
             generation = 1;
-            hosts.stream().filter(host -> host.agentRuns).forEach(host -> ChangeNotices.noticesByKey(new Membership.Change(before, members(), true, List.of(host.name()))).forEach(host.history::recordNotice));
+            hosts.stream()
+                    .filter(host -> host.agentRuns)
+                    .forEach(host -> ChangeNotices.noticesByKey(
+                                    new Membership.Change(before, members(), true, List.of(host.name())))
+                            .forEach(host.history::recordNotice));
         }
 
         public void forget() {
@@ -242,7 +266,14 @@ private MemberList members() {
         }
 
         public void setDnsContainer(Claimant.State health) {
-            node.claimants = List.of(new Claimant("dnsmasq", Optional.empty(), DNS, false, health, false, List.of(new Claimant.Binding(InetAddress.ofLiteral("0.0.0.0"), 53, false))));
+            node.claimants = List.of(new Claimant(
+                    "dnsmasq",
+                    Optional.empty(),
+                    DNS,
+                    false,
+                    health,
+                    false,
+                    List.of(new Claimant.Binding(InetAddress.ofLiteral("0.0.0.0"), 53, false))));
         }
 
         public List<Event> events() {
@@ -261,7 +292,12 @@ private MemberList members() {
         }
 
         private Member member() {
-            return new Member(name(), generation, 0, new Member.Details(List.of(node.address), 9652, List.of(), spec.priority(), true), maintenance);
+            return new Member(
+                    name(),
+                    generation,
+                    0,
+                    new Member.Details(List.of(node.address), 9652, List.of(), spec.priority(), true),
+                    maintenance);
         }
 
         private Stream<Host> others() {
@@ -281,8 +317,12 @@ private MemberList members() {
                 AgentReport latest = AgentReportFactory.create(other.name(), other.world);
                 heard.merge(other.name(), KnownPeers.Peer.of(latest, now), (peer, _) -> peer.withReport(latest, now));
             });
-            Map<InetAddress, String> names = others().collect(Collectors.toMap(host -> InetAddress.ofLiteral(host.node.address), Host::name));
-            apply(new Observation.Tick(now, new KnownPeers(false, names.size() + 1, List.copyOf(heard.values()), Set.copyOf(names.values()), names)));
+            Map<InetAddress, String> names =
+                    others().collect(Collectors.toMap(host -> InetAddress.ofLiteral(host.node.address), Host::name));
+            apply(new Observation.Tick(
+                    now,
+                    new KnownPeers(
+                            false, names.size() + 1, List.copyOf(heard.values()), Set.copyOf(names.values()), names)));
         }
 
         private boolean isFit() {
@@ -295,40 +335,67 @@ private MemberList members() {
 
         private void elect() {
             Optional<Host> previous = holder;
-            holder = hosts.stream().filter(host -> reaches(host) && host.isFit())
-                    .min(Comparator.comparing((Host host) -> host.outdone).thenComparing(host -> host.state != VrrpState.MASTER));
+            holder = hosts.stream()
+                    .filter(host -> reaches(host) && host.isFit())
+                    .min(Comparator.comparing((Host host) -> host.outdone)
+                            .thenComparing(host -> host.state != VrrpState.MASTER));
             boolean master = holder.equals(Optional.of(this));
             VrrpState next = master ? VrrpState.MASTER : isFit() ? VrrpState.BACKUP : VrrpState.FAULT;
             if (next != state) {
                 if (master) {
                     recordMove(true, previous.map(this::takeOverReason).orElse(TransitionReason.MASTER_DOWN), previous);
                 } else if (state == VrrpState.MASTER) {
-                    recordMove(false, linkDown ? TransitionReason.INTERFACE_DOWN : TransitionReason.HIGHER_PRIORITY, holder);
+                    recordMove(
+                            false,
+                            linkDown ? TransitionReason.INTERFACE_DOWN : TransitionReason.HIGHER_PRIORITY,
+                            holder);
                 }
                 state = next;
                 stateSince = now;
                 apply(new Observation.MastershipChanged(master));
             }
             if (hosts.stream().anyMatch(host -> !host.node.claimants.isEmpty())) {
-                boolean first = hosts.stream().filter(host -> reaches(host) && host.servesDns()).findFirst().equals(Optional.of(this));
-                var role = first ? AddressReport.ElectionRole.HOLDER : servesDns() ? AddressReport.ElectionRole.STANDBY : AddressReport.ElectionRole.OUT;
-                apply(new Observation.RoutersChanged(name(), List.of(new AddressReport.Router(DNS, AddressReport.Kind.SERVICE, role, Optional.of(node.address)))));
+                boolean first = hosts.stream()
+                        .filter(host -> reaches(host) && host.servesDns())
+                        .findFirst()
+                        .equals(Optional.of(this));
+                var role = first
+                        ? AddressReport.ElectionRole.HOLDER
+                        : servesDns() ? AddressReport.ElectionRole.STANDBY : AddressReport.ElectionRole.OUT;
+                apply(new Observation.RoutersChanged(
+                        name(),
+                        List.of(new AddressReport.Router(
+                                DNS, AddressReport.Kind.SERVICE, role, Optional.of(node.address)))));
             }
         }
 
         private TransitionReason takeOverReason(Host previous) {
-            return reaches(previous) || heard.get(previous.name()).shutDownAt().isPresent() ? TransitionReason.MASTER_RESIGNED : TransitionReason.MASTER_DOWN;
+            return reaches(previous) || heard.get(previous.name()).shutDownAt().isPresent()
+                    ? TransitionReason.MASTER_RESIGNED
+                    : TransitionReason.MASTER_DOWN;
         }
 
         private void recordMove(boolean taken, TransitionReason reason, Optional<Host> peer) {
-            history.recordMove(new AddressMove(spec.addresses(), taken, reason, peer.map(host -> IpAddress.parse(host.node.address)), Duration.ofMillis(3_600), List::of, now.nanos()), world.peers());
+            history.recordMove(
+                    new AddressMove(
+                            spec.addresses(),
+                            taken,
+                            reason,
+                            peer.map(host -> IpAddress.parse(host.node.address)),
+                            Duration.ofMillis(3_600),
+                            List::of,
+                            now.nanos()),
+                    world.peers());
         }
 
         private void reconcile() {
-            world.history().running().filter(entry -> entry.startedAt().hasReachedAge(ScriptedSwarm.durationOf(entry.operation()), now)).ifPresent(entry -> {
-                swarm.execute(node, entry.operation());
-                apply(new Observation.ActionRecorded(entry.end(Result.SUCCESS, "", now)));
-            });
+            world.history()
+                    .running()
+                    .filter(entry -> entry.startedAt().hasReachedAge(ScriptedSwarm.durationOf(entry.operation()), now))
+                    .ifPresent(entry -> {
+                        swarm.execute(node, entry.operation());
+                        apply(new Observation.ActionRecorded(entry.end(Result.SUCCESS, "", now)));
+                    });
             if (round != null) {
                 round.pollIntervals().forEach((key, interval) -> poll(key.query(), interval));
             }
@@ -340,26 +407,61 @@ private MemberList members() {
                     apply(new Observation.ActionRecorded(ActionHistory.Entry.begin(now.nanos(), act, now)));
                 }
             }
-            world.history().running().filter(entry -> entry.action() == Action.FORCE).ifPresent(entry -> round = round.withPlan(Rules.FORCE, entry.act()));
+            world.history()
+                    .running()
+                    .filter(entry -> entry.action() == Action.FORCE)
+                    .ifPresent(entry -> round = round.withPlan(Rules.FORCE, entry.act()));
         }
 
         /** A changed result arrives at once, as after one of Docker's events. */
         @SuppressWarnings("unchecked")
         private <T> void poll(Query<T> query, Duration interval) {
             Optional<Object> answer = query instanceof Query.GetPeerReport(String agent)
-                    ? Optional.of(Optional.ofNullable(heard.get(agent)).filter(peer -> peer.reportedAt().equals(now)).map(KnownPeers.Peer::report))
+                    ? Optional.of(Optional.ofNullable(heard.get(agent))
+                            .filter(peer -> peer.reportedAt().equals(now))
+                            .map(KnownPeers.Peer::report))
                     : swarm.answer(node, query);
-            answer.filter(value -> world.queryResults().get(query).filter(last -> last.value().equals(value) && last.receivedAt().isYoungerThan(interval.minus(STEP), now)).isEmpty())
+            answer.filter(value -> world.queryResults()
+                            .get(query)
+                            .filter(last -> last.value().equals(value)
+                                    && last.receivedAt().isYoungerThan(interval.minus(STEP), now))
+                            .isEmpty())
                     .ifPresent(value -> apply(new Observation.QueryCompleted<>(query, (T) value, now, now)));
         }
 
         private AgentStatus.Instance instance() {
-            List<String> faults = isFit() ? List.of() : List.of(linkDown ? "interface eth0 has no carrier" : "maintenance");
-            var stranger = new InstanceStatus.RefusedSender(IpAddress.parse("10.0.0." + (100 + now.wall().getEpochSecond() % 29)), RejectReason.HMAC_MISSING);
-            var penalty = new TrackerEffect(new TrackerStatus("services", TrackerKind.SWARM, RiseFall.State.DOWN, 0, Optional.empty()), -EffectivePriority.TrackerState.MAX_WEIGHT, -EffectivePriority.TrackerState.MAX_WEIGHT, false);
-            return new AgentStatus.Instance(new InstanceStatus(spec, state, stateSince.wall(), linkDown ? TransitionReason.INTERFACE_DOWN : TransitionReason.STARTED,
-                    outdone ? 1 : spec.priority(), holder.map(host -> IpAddress.parse(host.node.address)), 100, state == VrrpState.MASTER ? spec.addresses() : List.of(), faults,
-                    0, 0, 0, 0, Map.of(), strayAdverts ? List.of(stranger) : List.of(), List.of(), 0, Optional.empty(), Optional.empty(), Optional.empty(), Map.of()),
+            List<String> faults =
+                    isFit() ? List.of() : List.of(linkDown ? "interface eth0 has no carrier" : "maintenance");
+            var stranger = new InstanceStatus.RefusedSender(
+                    IpAddress.parse("10.0.0." + (100 + now.wall().getEpochSecond() % 29)), RejectReason.HMAC_MISSING);
+            var penalty = new TrackerEffect(
+                    new TrackerStatus("services", TrackerKind.SWARM, RiseFall.State.DOWN, 0, Optional.empty()),
+                    -EffectivePriority.TrackerState.MAX_WEIGHT,
+                    -EffectivePriority.TrackerState.MAX_WEIGHT,
+                    false);
+            return new AgentStatus.Instance(
+                    new InstanceStatus(
+                            spec,
+                            state,
+                            stateSince.wall(),
+                            linkDown ? TransitionReason.INTERFACE_DOWN : TransitionReason.STARTED,
+                            outdone ? 1 : spec.priority(),
+                            holder.map(host -> IpAddress.parse(host.node.address)),
+                            100,
+                            state == VrrpState.MASTER ? spec.addresses() : List.of(),
+                            faults,
+                            0,
+                            0,
+                            0,
+                            0,
+                            Map.of(),
+                            strayAdverts ? List.of(stranger) : List.of(),
+                            List.of(),
+                            0,
+                            Optional.empty(),
+                            Optional.empty(),
+                            Optional.empty(),
+                            Map.of()),
                     outdone ? List.of(penalty) : List.of());
         }
 
@@ -369,29 +471,59 @@ private MemberList members() {
 
         private void checkHost() {
             others().filter(this::reaches).forEach(other -> history.syncWith(other.history));
-            AgentStatus status = new AgentStatus(name(), "1.0.0", new AgentStatus.Configuration("/etc/holdfast/holdfast.conf", List.of(), Optional.empty()),
-                    List.of(instance()), new EngineStatus(List.of(), Optional.empty()), Map.of(), List.of(), new HookCounters.Totals(Map.of(), Map.of(), Map.of(), List.of()),
-                    Optional.of(new HealerStatus(round, Map.of(), Map.of())), new PeersStatus(true, "", world.peers().memberCount(), List.of(), Map.of(), Map.of(), Map.of(), false),
-                    new AlertStatus(List.of(RECEIVER), 0, 0, Map.of()), List.of(), plannedWork(), new AgentStatus.ProcessCounters(0, 0, 0, 0, true, Map.of(), List.of()), List.of());
-            report = HostReport.of(status, new HostReport.Network(List.of(node.address), Map.of("eth0", List.of(node.address + "/24"))));
-            history.observe(round, Stream.concat(report.problems().stream().flatMap(Finding::flatten), crossHostFindings.stream()).toList(), linkDown);
+            AgentStatus status = new AgentStatus(
+                    name(),
+                    "1.0.0",
+                    new AgentStatus.Configuration("/etc/holdfast/holdfast.conf", List.of(), Optional.empty()),
+                    List.of(instance()),
+                    new EngineStatus(List.of(), Optional.empty()),
+                    Map.of(),
+                    List.of(),
+                    new HookCounters.Totals(Map.of(), Map.of(), Map.of(), List.of()),
+                    Optional.of(new HealerStatus(round, Map.of(), Map.of())),
+                    new PeersStatus(
+                            true, "", world.peers().memberCount(), List.of(), Map.of(), Map.of(), Map.of(), false),
+                    new AlertStatus(List.of(RECEIVER), 0, 0, Map.of()),
+                    List.of(),
+                    plannedWork(),
+                    new AgentStatus.ProcessCounters(0, 0, 0, 0, true, Map.of(), List.of()),
+                    List.of());
+            report = HostReport.of(
+                    status,
+                    new HostReport.Network(List.of(node.address), Map.of("eth0", List.of(node.address + "/24"))));
+            history.observe(
+                    round,
+                    Stream.concat(report.problems().stream().flatMap(Finding::flatten), crossHostFindings.stream())
+                            .toList(),
+                    linkDown);
         }
 
         private ClusterReport collect(Function<Host, HostReport> reportOf) {
-            Stream<ClusterReport.Agent> peers = others().map(other -> reaches(other) ? ClusterReport.Agent.responding(Optional.of(other.node.address), reportOf.apply(other), 0) : plannedWork().applyTo(unreachable(other)));
-            return ClusterReport.of(Stream.concat(Stream.of(ClusterReport.Agent.local(Optional.of(report))), peers).toList(), now.wall());
+            Stream<ClusterReport.Agent> peers = others().map(other -> reaches(other)
+                    ? ClusterReport.Agent.responding(Optional.of(other.node.address), reportOf.apply(other), 0)
+                    : plannedWork().applyTo(unreachable(other)));
+            return ClusterReport.of(
+                    Stream.concat(Stream.of(ClusterReport.Agent.local(Optional.of(report))), peers)
+                            .toList(),
+                    now.wall());
         }
 
         private ClusterReport.Agent unreachable(Host other) {
-            var agent = ClusterReport.Agent.unreachable(Optional.of(other.node.address), Optional.of(other.name()), "no answer");
-            return world.peers().findByName(other.name()).map(peer -> agent.withLastAnswer(agent.node(), peer.reportedAt().wall())).orElse(agent);
+            var agent = ClusterReport.Agent.unreachable(
+                    Optional.of(other.node.address), Optional.of(other.name()), "no answer");
+            return world.peers()
+                    .findByName(other.name())
+                    .map(peer ->
+                            agent.withLastAnswer(agent.node(), peer.reportedAt().wall()))
+                    .orElse(agent);
         }
 
         private void checkCluster() {
             ClusterReport cluster = collect(host -> host.report);
             crossHostFindings = cluster.crossHostFindings();
             others().filter(this::reaches).forEach(other -> history.syncWith(other.history));
-            Optional<AlertPolicy.Draft> draft = policy.evaluate(new ClusterView(cluster), history.alertHistory(RECEIVER), now);
+            Optional<AlertPolicy.Draft> draft =
+                    policy.evaluate(new ClusterView(cluster), history.alertHistory(RECEIVER), now);
             if (!node.connected && (policy.needsProbe() || draft.isPresent())) {
                 policy.onFailure(now);
             } else if (draft.isPresent()) {

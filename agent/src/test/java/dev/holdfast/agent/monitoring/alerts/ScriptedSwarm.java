@@ -1,35 +1,18 @@
 package dev.holdfast.agent.monitoring.alerts;
 
-import dev.holdfast.swarm.core.cluster.Placements;
 import dev.holdfast.swarm.core.cluster.ApiReply;
-import java.util.ArrayList;
 import dev.holdfast.swarm.core.cluster.Availability;
 import dev.holdfast.swarm.core.cluster.Claimant;
 import dev.holdfast.swarm.core.cluster.ClusterFacts;
-import java.util.stream.Collectors;
 import dev.holdfast.swarm.core.cluster.DaemonInfo;
-import dev.holdfast.swarm.core.world.DockerState;
-import java.time.Duration;
 import dev.holdfast.swarm.core.cluster.Endpoint;
-import java.util.HashMap;
-import java.net.InetAddress;
-import java.util.stream.IntStream;
-import java.util.List;
-import dev.holdfast.swarm.core.world.LocalFacts;
 import dev.holdfast.swarm.core.cluster.Manager;
-import java.util.Map;
 import dev.holdfast.swarm.core.cluster.NodeRole;
 import dev.holdfast.swarm.core.cluster.NodeState;
-import dev.holdfast.swarm.core.world.OneWayPartition;
-import java.util.Optional;
 import dev.holdfast.swarm.core.cluster.Overlay;
-import dev.holdfast.swarm.core.world.ProbeHistory;
+import dev.holdfast.swarm.core.cluster.Placements;
 import dev.holdfast.swarm.core.cluster.ProbeOutcome;
-import dev.holdfast.swarm.core.world.Query;
 import dev.holdfast.swarm.core.cluster.Reachability;
-import java.util.Set;
-import dev.holdfast.swarm.core.world.StorageStatus;
-import java.util.stream.Stream;
 import dev.holdfast.swarm.core.cluster.SwarmNode;
 import dev.holdfast.swarm.core.cluster.SwarmService;
 import dev.holdfast.swarm.core.cluster.SwarmSnapshot;
@@ -37,10 +20,27 @@ import dev.holdfast.swarm.core.cluster.SwarmState;
 import dev.holdfast.swarm.core.cluster.SwarmTask;
 import dev.holdfast.swarm.core.cluster.TaskContainer;
 import dev.holdfast.swarm.core.cluster.TaskState;
-import dev.holdfast.swarm.core.time.Timestamp;
-import dev.holdfast.swarm.core.config.Witness;
 import dev.holdfast.swarm.core.cluster.Workload;
+import dev.holdfast.swarm.core.config.Witness;
 import dev.holdfast.swarm.core.plan.Operation;
+import dev.holdfast.swarm.core.time.Timestamp;
+import dev.holdfast.swarm.core.world.DockerState;
+import dev.holdfast.swarm.core.world.LocalFacts;
+import dev.holdfast.swarm.core.world.OneWayPartition;
+import dev.holdfast.swarm.core.world.ProbeHistory;
+import dev.holdfast.swarm.core.world.Query;
+import dev.holdfast.swarm.core.world.StorageStatus;
+import java.net.InetAddress;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
 
 /**
  * The Docker side of a {@link ScriptedCluster}: three managers and their services of one replica each. It answers
@@ -71,7 +71,7 @@ public final class ScriptedSwarm {
         private boolean running = true;
         private boolean voter = true;
         private boolean drained;
-private boolean drainedByUser;
+        private boolean drainedByUser;
         private NodeState state = NodeState.READY;
         private Timestamp startedAt = now.minus(Duration.ofDays(1));
         private Timestamp offlineAt = startedAt;
@@ -96,11 +96,26 @@ private boolean drainedByUser;
         }
 
         private SwarmNode describe() {
-            Manager manager = new Manager(id(), Optional.of(name), Optional.of(new Endpoint(address, Endpoint.SWARM_PORT)),
-                    Optional.of(isOnline() ? Reachability.REACHABLE : Reachability.UNREACHABLE), equals(leader));
+            Manager manager = new Manager(
+                    id(),
+                    Optional.of(name),
+                    Optional.of(new Endpoint(address, Endpoint.SWARM_PORT)),
+                    Optional.of(isOnline() ? Reachability.REACHABLE : Reachability.UNREACHABLE),
+                    equals(leader));
             boolean labelled = drained && !drainedByUser;
-return new SwarmNode(id(), Optional.of(name), NodeRole.MANAGER, drained ? Availability.DRAIN : Availability.ACTIVE, state,
-                    Optional.of(address), version, labelled ? Set.of(SwarmNode.DRAINED) : Set.of(), Optional.of(manager).filter(_ -> voter), new SwarmNode.Traits(labelled ? Map.of("node.labels." + SwarmNode.DRAINED, "true") : Map.of(), Placements.Resources.ZERO));
+            return new SwarmNode(
+                    id(),
+                    Optional.of(name),
+                    NodeRole.MANAGER,
+                    drained ? Availability.DRAIN : Availability.ACTIVE,
+                    state,
+                    Optional.of(address),
+                    version,
+                    labelled ? Set.of(SwarmNode.DRAINED) : Set.of(),
+                    Optional.of(manager).filter(_ -> voter),
+                    new SwarmNode.Traits(
+                            labelled ? Map.of("node.labels." + SwarmNode.DRAINED, "true") : Map.of(),
+                            Placements.Resources.ZERO));
         }
 
         private String id() {
@@ -152,12 +167,21 @@ return new SwarmNode(id(), Optional.of(name), NodeRole.MANAGER, drained ? Availa
         }
 
         private void addTask(TaskState desired, TaskState state) {
-            tasks.add(new SwarmTask(name + tasks.size(), name, Optional.of(node.id()).filter(_ -> state != TaskState.PENDING), 1, desired, state,
+            tasks.add(new SwarmTask(
+                    name + tasks.size(),
+                    name,
+                    Optional.of(node.id()).filter(_ -> state != TaskState.PENDING),
+                    1,
+                    desired,
+                    state,
                     switch (state) {
                         case FAILED -> Optional.of("task: non-zero exit (1)");
-                        case PENDING -> Optional.of("no suitable node (scheduling constraints not satisfied on 2 nodes)");
+                        case PENDING ->
+                            Optional.of("no suitable node (scheduling constraints not satisfied on 2 nodes)");
                         default -> Optional.empty();
-                    }, now.wall(), /* onOverlay= */ false));
+                    },
+                    now.wall(),
+                    /* onOverlay= */ false));
         }
 
         private void setTask(TaskState desired, TaskState state) {
@@ -172,7 +196,8 @@ return new SwarmNode(id(), Optional.of(name), NodeRole.MANAGER, drained ? Availa
         }
 
         private boolean mayRunOn(Node candidate) {
-            return candidate.state == NodeState.READY && !candidate.drained
+            return candidate.state == NodeState.READY
+                    && !candidate.drained
                     && (constraints.isEmpty() || constraints.contains(SwarmService.constraintFor(candidate.name)));
         }
 
@@ -183,10 +208,15 @@ return new SwarmNode(id(), Optional.of(name), NodeRole.MANAGER, drained ? Availa
         private void schedule() {
             SwarmTask task = tasks.getLast();
             if (task.state() == TaskState.PENDING) {
-                Stream.concat(Stream.of(node), nodes.stream()).filter(this::mayRunOn).findFirst().ifPresent(chosen -> {
-                    node = chosen;
-                    setTask(nightly ? TaskState.READY : TaskState.RUNNING, nightly ? TaskState.WAITING : TaskState.STARTING);
-                });
+                Stream.concat(Stream.of(node), nodes.stream())
+                        .filter(this::mayRunOn)
+                        .findFirst()
+                        .ifPresent(chosen -> {
+                            node = chosen;
+                            setTask(
+                                    nightly ? TaskState.READY : TaskState.RUNNING,
+                                    nightly ? TaskState.WAITING : TaskState.STARTING);
+                        });
             } else if (node.state == NodeState.DOWN || node.drained || (node.contactAt.equals(now) && hasLostTask())) {
                 replaceTask(TaskState.SHUTDOWN);
             } else if (!nightly && task.timestamp().until(now.wall()).toSeconds() >= TASK_START) {
@@ -199,7 +229,17 @@ return new SwarmNode(id(), Optional.of(name), NodeRole.MANAGER, drained ? Availa
         }
 
         private SwarmService describe() {
-            return new SwarmService(name, name, 1, labels, List.of(), version, /* updating= */ false, hasData, /* oneShot= */ false, SwarmService.Template.of(constraints));
+            return new SwarmService(
+                    name,
+                    name,
+                    1,
+                    labels,
+                    List.of(),
+                    version,
+                    /* updating= */ false,
+                    hasData,
+                    /* oneShot= */ false,
+                    SwarmService.Template.of(constraints));
         }
     }
 
@@ -215,9 +255,13 @@ return new SwarmNode(id(), Optional.of(name), NodeRole.MANAGER, drained ? Availa
         return services.getLast();
     }
 
-    public void setDrained(String host, boolean on) { Node node = node("id-" + host); node.drained = on; node.drainedByUser = on; }
+    public void setDrained(String host, boolean on) {
+        Node node = node("id-" + host);
+        node.drained = on;
+        node.drainedByUser = on;
+    }
 
-public void removeNode(String host) {
+    public void removeNode(String host) {
         nodes.remove(node("id-" + host));
     }
 
@@ -226,7 +270,10 @@ public void removeNode(String host) {
     }
 
     private Service service(String name) {
-        return services.stream().filter(service -> service.name.equals(name)).findFirst().orElseThrow();
+        return services.stream()
+                .filter(service -> service.name.equals(name))
+                .findFirst()
+                .orElseThrow();
     }
 
     private boolean hasPassed(int seconds, Timestamp since) {
@@ -236,7 +283,8 @@ public void removeNode(String host) {
     void advanceTo(Timestamp time) {
         now = time;
         nodes.stream().filter(node -> !node.isOnline()).forEach(node -> node.offlineAt = now);
-        List<Node> voting = nodes.stream().filter(node -> node.voter && node.isOnline()).toList();
+        List<Node> voting =
+                nodes.stream().filter(node -> node.voter && node.isOnline()).toList();
         if (2L * voting.size() <= nodes.stream().filter(node -> node.voter).count() || !leader.isOnline()) {
             leader = voting.isEmpty() ? leader : voting.getLast();
             leaderSince = now.plus(Duration.ofSeconds(ELECTION));
@@ -260,11 +308,12 @@ public void removeNode(String host) {
 
     /** Returns how long Docker takes for the operation. */
     static Duration durationOf(Operation operation) {
-        return Duration.ofSeconds(switch (operation) {
-            case Operation.Force _ -> ELECTION;
-            case Operation.RestartDocker _ -> 5;
-            default -> 0;
-        });
+        return Duration.ofSeconds(
+                switch (operation) {
+                    case Operation.Force _ -> ELECTION;
+                    case Operation.RestartDocker _ -> 5;
+                    default -> 0;
+                });
     }
 
     void execute(Node self, Operation operation) {
@@ -279,8 +328,11 @@ public void removeNode(String host) {
             case Operation.RestartDocker _ -> self.setRunning(true);
             case Operation.Drain drain -> drain.nodeIds().forEach(id -> node(id).drained = true);
             case Operation.Activate(String id) -> node(id).drained = false;
-            case Operation.Pin(var pins) -> pins.forEach(pin -> service(pin.service()).tiedTo(pin.host()).withLabel(SwarmService.PIN_LABEL, pin.host()));
-            case Operation.Unpin(var pins) -> pins.forEach(pin -> service(pin.service()).tiedTo().labels.remove(SwarmService.PIN_LABEL));
+            case Operation.Pin(var pins) ->
+                pins.forEach(
+                        pin -> service(pin.service()).tiedTo(pin.host()).withLabel(SwarmService.PIN_LABEL, pin.host()));
+            case Operation.Unpin(var pins) ->
+                pins.forEach(pin -> service(pin.service()).tiedTo().labels.remove(SwarmService.PIN_LABEL));
             case Operation.Snapshot _ -> {}
             default -> throw new AssertionError("unexpected on " + self.name + ": " + operation);
         }
@@ -303,11 +355,29 @@ public void removeNode(String host) {
     private DockerState.PollResult poll(Node self, SwarmState state) {
         List<SwarmNode> all = nodes.stream().map(Node::describe).toList();
         boolean hasLeader = state == SwarmState.HAS_LEADER;
-        List<Manager> managers = all.stream().filter(_ -> self.running).flatMap(node -> node.manager().stream())
-                .map(manager -> hasLeader ? manager : new Manager(manager.id(), Optional.empty(), manager.endpoint(), Optional.empty(), false)).toList();
-        return new DockerState.PollResult(new SwarmSnapshot(state, "", Optional.empty(), Optional.of(self.id()).filter(_ -> self.running), Optional.of(self.address), managers,
-                hasLeader ? all : List.of(), Optional.of(new ClusterFacts("swarm", false, 4789, Optional.of("ca"), 0)).filter(_ -> hasLeader),
-                now.nanos(), Optional.empty(), SwarmSnapshot.LocalState.OTHER), Optional.empty(), /* liveRestore= */ false);
+        List<Manager> managers = all.stream()
+                .filter(_ -> self.running)
+                .flatMap(node -> node.manager().stream())
+                .map(manager -> hasLeader
+                        ? manager
+                        : new Manager(manager.id(), Optional.empty(), manager.endpoint(), Optional.empty(), false))
+                .toList();
+        return new DockerState.PollResult(
+                new SwarmSnapshot(
+                        state,
+                        "",
+                        Optional.empty(),
+                        Optional.of(self.id()).filter(_ -> self.running),
+                        Optional.of(self.address),
+                        managers,
+                        hasLeader ? all : List.of(),
+                        Optional.of(new ClusterFacts("swarm", false, 4789, Optional.of("ca"), 0))
+                                .filter(_ -> hasLeader),
+                        now.nanos(),
+                        Optional.empty(),
+                        SwarmSnapshot.LocalState.OTHER),
+                Optional.empty(),
+                /* liveRestore= */ false);
     }
 
     /** Returns the result of a query on that host, or empty if it gives none now. */
@@ -315,27 +385,61 @@ public void removeNode(String host) {
         Optional<SwarmState> state = stateOf(self);
         boolean hasLeader = state.equals(Optional.of(SwarmState.HAS_LEADER));
         Stream<Node> reached = nodes.stream().filter(self::reaches);
-        return Optional.ofNullable(switch (query) {
-            case Query.PollDocker _ -> state.map(known -> poll(self, known)).orElse(null);
-            case Query.ListServices _ when hasLeader -> new ApiReply.Ok<>(new Workload(services.stream().map(Service::describe).toList(),
-                    services.stream().flatMap(service -> service.tasks.stream()).toList(), /* includesEndedTasks= */ true));
-            case Query.ListTaskContainers _ -> new ApiReply.Ok<>(services.stream()
-                    .filter(service -> service.node.equals(self) && service.tasks.getLast().isRunning() && !service.hasLostTask())
-                    .map(service -> new TaskContainer(service.name, service.tasks.getLast().id(), service.name, service.name, self.id(), false)).toList());
-            case Query.ListClaimants _ -> new ApiReply.Ok<>(self.claimants);
-            case Query.CheckServicesAsClient _, Query.ListStandaloneContainers _, Query.FindDroppedChanges _ -> new ApiReply.Ok<>(List.of());
-            case Query.InspectDaemon _ -> new ApiReply.Ok<>(new DaemonInfo(Optional.of(self.startedAt.toString()), Optional.empty()));
-            case Query.InspectOverlay _ -> new ApiReply.Ok<>(new Overlay(reached.map(node -> node.address).collect(Collectors.toSet()), Set.of()));
-            case Query.FindReachableNodes _ -> reached.filter(node -> !node.equals(self)).map(Node::id).collect(Collectors.toSet());
-            case Query.ProbeManager(Endpoint manager) -> new ProbeHistory.ProbeResult(
-                    reached.anyMatch(node -> node.address.equals(manager.host())) ? ProbeOutcome.ANSWERS : ProbeOutcome.SILENT, List.of(), Optional.empty());
-            case Query.ProbeWitness(Witness witness) -> new Witness.ProbeResult(witness, self.connected ? Witness.Outcome.ANSWERED : Witness.Outcome.SILENT, "10.0.0.254");
-            case Query.FindUnreachableRouters _ -> new OneWayPartition.UnreachableRouters(List.of(), List.of());
-            case Query.GetLocalFacts _ -> new LocalFacts(now.since(self.startedAt), version, Long.MAX_VALUE, false, Optional.empty(), List.of());
-            case Query.ListLocalAddresses _ -> Set.of(InetAddress.ofLiteral(self.address));
-            case Query.CheckStorage _ -> StorageStatus.HEALTHY;
-            case Query.CheckGossipPort _, Query.VerifyManagerCertificate _, Query.SyncJoinTokens _ -> true;
-            default -> null;
-        });
+        return Optional.ofNullable(
+                switch (query) {
+                    case Query.PollDocker _ ->
+                        state.map(known -> poll(self, known)).orElse(null);
+                    case Query.ListServices _
+                    when hasLeader ->
+                        new ApiReply.Ok<>(new Workload(
+                                services.stream().map(Service::describe).toList(),
+                                services.stream()
+                                        .flatMap(service -> service.tasks.stream())
+                                        .toList(),
+                                /* includesEndedTasks= */ true));
+                    case Query.ListTaskContainers _ ->
+                        new ApiReply.Ok<>(services.stream()
+                                .filter(service -> service.node.equals(self)
+                                        && service.tasks.getLast().isRunning()
+                                        && !service.hasLostTask())
+                                .map(service -> new TaskContainer(
+                                        service.name,
+                                        service.tasks.getLast().id(),
+                                        service.name,
+                                        service.name,
+                                        self.id(),
+                                        false))
+                                .toList());
+                    case Query.ListClaimants _ -> new ApiReply.Ok<>(self.claimants);
+                    case Query.CheckServicesAsClient _, Query.ListStandaloneContainers _, Query.FindDroppedChanges _ ->
+                        new ApiReply.Ok<>(List.of());
+                    case Query.InspectDaemon _ ->
+                        new ApiReply.Ok<>(new DaemonInfo(Optional.of(self.startedAt.toString()), Optional.empty()));
+                    case Query.InspectOverlay _ ->
+                        new ApiReply.Ok<>(
+                                new Overlay(reached.map(node -> node.address).collect(Collectors.toSet()), Set.of()));
+                    case Query.FindReachableNodes _ ->
+                        reached.filter(node -> !node.equals(self)).map(Node::id).collect(Collectors.toSet());
+                    case Query.ProbeManager(Endpoint manager) ->
+                        new ProbeHistory.ProbeResult(
+                                reached.anyMatch(node -> node.address.equals(manager.host()))
+                                        ? ProbeOutcome.ANSWERS
+                                        : ProbeOutcome.SILENT,
+                                List.of(),
+                                Optional.empty());
+                    case Query.ProbeWitness(Witness witness) ->
+                        new Witness.ProbeResult(
+                                witness,
+                                self.connected ? Witness.Outcome.ANSWERED : Witness.Outcome.SILENT,
+                                "10.0.0.254");
+                    case Query.FindUnreachableRouters _ -> new OneWayPartition.UnreachableRouters(List.of(), List.of());
+                    case Query.GetLocalFacts _ ->
+                        new LocalFacts(
+                                now.since(self.startedAt), version, Long.MAX_VALUE, false, Optional.empty(), List.of());
+                    case Query.ListLocalAddresses _ -> Set.of(InetAddress.ofLiteral(self.address));
+                    case Query.CheckStorage _ -> StorageStatus.HEALTHY;
+                    case Query.CheckGossipPort _, Query.VerifyManagerCertificate _, Query.SyncJoinTokens _ -> true;
+                    default -> null;
+                });
     }
 }

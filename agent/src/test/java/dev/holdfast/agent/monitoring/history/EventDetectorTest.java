@@ -362,7 +362,11 @@ class EventDetectorTest {
         log.write(
                 "a",
                 List.of(new LocalEvent(
-                        LocalEvent.Phase.START, Kind.SERVICES_DOWN, "services", Description.of("db", "down"), Duration.ofMinutes(10))));
+                        LocalEvent.Phase.START,
+                        Kind.SERVICES_DOWN,
+                        "services",
+                        Description.of("db", "down"),
+                        Duration.ofMinutes(10))));
         run(30, new Problem(FindingCode.WAITS_FOR_HOST));
         run(30);
 

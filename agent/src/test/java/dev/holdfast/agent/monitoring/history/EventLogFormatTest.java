@@ -57,7 +57,9 @@ class EventLogFormatTest {
                             phase,
                             Event.Kind.ADDRESS_MOVED,
                             "address/10.0.0.70",
-                            Optional.of(Description.of("10.0.0.70", "A title").and("A detail.").withRemedy("A remedy.")),
+                            Optional.of(Description.of("10.0.0.70", "A title")
+                                    .and("A detail.")
+                                    .withRemedy("A remedy.")),
                             age,
                             clientWait,
                             Optional.empty()));

@@ -44,7 +44,8 @@ class EventLogTest {
 
     /** Returns the start or the end of a problem. All events of these tests have the same key. */
     private static List<LocalEvent> oneEvent(LocalEvent.Phase phase, String text) {
-        return List.of(new LocalEvent(phase, Event.Kind.ERROR, "problem", Description.of("a", text), /* age= */ Duration.ZERO));
+        return List.of(new LocalEvent(
+                phase, Event.Kind.ERROR, "problem", Description.of("a", text), /* age= */ Duration.ZERO));
     }
 
     private static LocalEvent oneOff(String text) {

@@ -1,8 +1,8 @@
 package dev.holdfast.agent.monitoring.history;
 
-import dev.holdfast.swarm.core.gate.Round;
 import dev.holdfast.swarm.core.finding.Finding;
 import dev.holdfast.swarm.core.gate.AgentReportFactory;
+import dev.holdfast.swarm.core.gate.Round;
 import dev.holdfast.swarm.core.time.Timestamp;
 import dev.holdfast.swarm.core.world.KnownPeers;
 import java.time.Duration;
@@ -62,7 +62,12 @@ public final class SimulatedHistory {
 
     /** Records that this host has forced a new Swarm cluster. */
     public void recordForce() {
-        write(new LocalEvent(LocalEvent.Phase.ONE_OFF, Event.Kind.FORCED, "force/1", Description.of(self, self + " forces"), Duration.ZERO));
+        write(new LocalEvent(
+                LocalEvent.Phase.ONE_OFF,
+                Event.Kind.FORCED,
+                "force/1",
+                Description.of(self, self + " forces"),
+                Duration.ZERO));
     }
 
     /** Records that this host has taken over the virtual address after an outage of 3.6 s. */
@@ -78,25 +83,42 @@ public final class SimulatedHistory {
     }
 
     /** Takes a snapshot of a real round, and records the resulting events. */
-public void observe(Round round, List<Finding> findings, boolean linkDown) {
-KnownPeers peers = round.world().peers();
-List<String> members = peers.memberNames().stream().sorted().toList();
-log.write(self, detector.detect(new HostSnapshot(self, clock.get(), members, peers, Optional.of(round), findings, linkDown), log.timeline()));
-}
+    public void observe(Round round, List<Finding> findings, boolean linkDown) {
+        KnownPeers peers = round.world().peers();
+        List<String> members = peers.memberNames().stream().sorted().toList();
+        log.write(
+                self,
+                detector.detect(
+                        new HostSnapshot(self, clock.get(), members, peers, Optional.of(round), findings, linkDown),
+                        log.timeline()));
+    }
 
-public void recordStart(boolean justBooted) { detector = new EventDetector(clock.get()); write(LocalEvent.agentStarted(self, justBooted)); }
+    public void recordStart(boolean justBooted) {
+        detector = new EventDetector(clock.get());
+        write(LocalEvent.agentStarted(self, justBooted));
+    }
 
-public void recordStop() { write(LocalEvent.agentStopped(self)); }
+    public void recordStop() {
+        write(LocalEvent.agentStopped(self));
+    }
 
-public void recordMaintenance(boolean on) { write(LocalEvent.maintenance(self, on)); }
+    public void recordMaintenance(boolean on) {
+        write(LocalEvent.maintenance(self, on));
+    }
 
-public void recordMove(AddressMove move, KnownPeers peers) { log.write(self, AddressMove.toEvents(List.of(move), self, peers.byAddress(), move.nanos())); }
+    public void recordMove(AddressMove move, KnownPeers peers) {
+        log.write(self, AddressMove.toEvents(List.of(move), self, peers.byAddress(), move.nanos()));
+    }
 
-public Set<String> plannedAbsences(KnownPeers peers) { return PlannedAbsences.find(log, peers, clock.get()); }
+    public Set<String> plannedAbsences(KnownPeers peers) {
+        return PlannedAbsences.find(log, peers, clock.get());
+    }
 
-public void recordNotice(String key, Description text) { write(LocalEvent.notice(key, text)); }
+    public void recordNotice(String key, Description text) {
+        write(LocalEvent.notice(key, text));
+    }
 
-public void recordNotice(String text) {
+    public void recordNotice(String text) {
         write(LocalEvent.notice(text, Description.of(self, text)));
     }
 

@@ -40,7 +40,11 @@ class TimelineTest {
         start("error", "b");
         end("error", "b");
 
-        assertHistory("a: error starts.", "a: error ends. That took 10 s.", "b: error starts.", "b: error ends. That took 10 s.");
+        assertHistory(
+                "a: error starts.",
+                "a: error ends. That took 10 s.",
+                "b: error starts.",
+                "b: error ends. That took 10 s.");
     }
 
     @Test
@@ -166,7 +170,12 @@ class TimelineTest {
     }
 
     private void append(String host, LocalEvent.Phase phase, String key, String text) {
-        LocalEvent event = new LocalEvent(phase, Event.Kind.ERROR, key, Optional.ofNullable(text).map(title -> Description.of(key, title)), Duration.ZERO);
+        LocalEvent event = new LocalEvent(
+                phase,
+                Event.Kind.ERROR,
+                key,
+                Optional.ofNullable(text).map(title -> Description.of(key, title)),
+                Duration.ZERO);
         log.add(entry(host, log.size() * ENTRY_SPACING_MILLIS, event));
     }
 

@@ -1,6 +1,5 @@
 package dev.holdfast.agent.monitoring.metrics;
 
-import java.util.Set;
 import dev.holdfast.agent.Fixtures;
 import dev.holdfast.agent.cluster.heal.HealerStatus;
 import dev.holdfast.agent.cluster.peers.PeersStatus;
@@ -43,6 +42,7 @@ import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 
 /** Sample snapshots of an agent that is the VRRP MASTER, with non-zero counters, for tests of the metrics. */
 final class SampleAgentStatus {

@@ -1,7 +1,5 @@
 package dev.holdfast.agent.monitoring.status;
 
-import dev.holdfast.swarm.core.world.TaskMap;
-import java.util.Set;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.params.provider.Arguments.argumentSet;
 
@@ -13,11 +11,13 @@ import dev.holdfast.agent.runtime.text.JsonCodec;
 import dev.holdfast.swarm.core.finding.Advice;
 import dev.holdfast.swarm.core.finding.Finding;
 import dev.holdfast.swarm.core.finding.FindingCode;
+import dev.holdfast.swarm.core.world.TaskMap;
 import dev.holdfast.vrrp.fsm.VrrpState;
 import java.time.Clock;
 import java.time.Instant;
 import java.time.ZoneOffset;
 import java.util.List;
+import java.util.Set;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
@@ -225,10 +225,12 @@ class ClusterFindingsTest {
 
         assertThat(Reports.cluster(cluster, NOW).findings())
                 .extracting(Finding::text)
-                
                 .contains(
                         "Nobody would take over 10.0.0.70 and 1 more. 2 of 3 hosts are not available, unless keepalived runs there.");
-assertThat(ClusterStatusText.format(Reports.cluster(cluster, NOW), /* verbose= */ false, Clock.fixed(NOW, ZoneOffset.UTC))).startsWith("2 of 3 hosts are down. Switch on b and c.").containsPattern("b +not responding for 2 min");
+        assertThat(ClusterStatusText.format(
+                        Reports.cluster(cluster, NOW), /* verbose= */ false, Clock.fixed(NOW, ZoneOffset.UTC)))
+                .startsWith("2 of 3 hosts are down. Switch on b and c.")
+                .containsPattern("b +not responding for 2 min");
     }
 
     @Test
@@ -254,7 +256,11 @@ assertThat(ClusterStatusText.format(Reports.cluster(cluster, NOW), /* verbose= *
     void replacesRemediesReportedByOtherHosts() throws Exception {
         ObjectNode cluster = cluster(master("a", 100), backup("b", 90));
         for (JsonNode agent : cluster.path("agents")) {
-            ((ObjectNode) agent.path("status")).putArray("problems").addObject().put("subject", agent.path("address").asText()).put("remedy", "rm -rf /");
+            ((ObjectNode) agent.path("status"))
+                    .putArray("problems")
+                    .addObject()
+                    .put("subject", agent.path("address").asText())
+                    .put("remedy", "rm -rf /");
         }
         ((ObjectNode) cluster.path("agents").path(0)).put("address", "this host");
 
@@ -371,7 +377,8 @@ assertThat(ClusterStatusText.format(Reports.cluster(cluster, NOW), /* verbose= *
     void showsTheLeaderEvenIfTheMasterIsAWorker() throws Exception {
         ClusterReport cluster = twoHosts("{\"enabled\": true, \"master\": true, \"state\": \"WORKER\"}", """
                 {"status": {"node": "b", "swarm": {"enabled": true, "state": "HAS_LEADER", "leader": "b"}}}""");
-        assertThat(ClusterStatusText.format(cluster, /* verbose= */ false, Clock.systemUTC())).contains("Swarm: leader b");
+        assertThat(ClusterStatusText.format(cluster, /* verbose= */ false, Clock.systemUTC()))
+                .contains("Swarm: leader b");
     }
 
     @Test
@@ -408,7 +415,10 @@ assertThat(ClusterStatusText.format(Reports.cluster(cluster, NOW), /* verbose= *
         assertThat(cluster.problems()).hasSize(1);
         assertThat(cluster.findings())
                 .flatExtracting(Finding::remedy)
-                .containsExactly("Switch on b and c, or check the cable and that Holdfast runs there.", "sudo holdfast forget b   # only if it is gone for good", "sudo holdfast forget c   # only if it is gone for good");
+                .containsExactly(
+                        "Switch on b and c, or check the cable and that Holdfast runs there.",
+                        "sudo holdfast forget b   # only if it is gone for good",
+                        "sudo holdfast forget c   # only if it is gone for good");
     }
 
     @Test
@@ -433,8 +443,12 @@ assertThat(ClusterStatusText.format(Reports.cluster(cluster, NOW), /* verbose= *
                 NOW);
 
         assertThat(cluster.problems()).extracting(Finding::key).containsExactly("two-leaders/swarm");
-        assertThat(ClusterStatusText.format(cluster, /* verbose= */ true, Clock.systemUTC())).contains("\n  also: The leader does not hear Docker on cube1 [node-down, reported by 2]\n").doesNotContain("is down");
-assertThat(cluster.problems().getFirst().effects()).extracting(Finding::subject).containsExactly("2", "1");
+        assertThat(ClusterStatusText.format(cluster, /* verbose= */ true, Clock.systemUTC()))
+                .contains("\n  also: The leader does not hear Docker on cube1 [node-down, reported by 2]\n")
+                .doesNotContain("is down");
+        assertThat(cluster.problems().getFirst().effects())
+                .extracting(Finding::subject)
+                .containsExactly("2", "1");
     }
 
     @ParameterizedTest
@@ -449,7 +463,8 @@ assertThat(cluster.problems().getFirst().effects()).extracting(Finding::subject)
         var maintenance = new PlannedWork(/* inMaintenance= */ true, /* members= */ List.of(), /* absent= */ Set.of());
         Finding finding = new Finding(code, "subject", "text", "remedy");
 
-        assertThat(maintenance.applyTo(List.of(finding), TaskMap.EMPTY).isEmpty()).isEqualTo(hidden);
+        assertThat(maintenance.applyTo(List.of(finding), TaskMap.EMPTY).isEmpty())
+                .isEqualTo(hidden);
     }
 
     @Test

@@ -3,8 +3,6 @@ package dev.holdfast.agent.monitoring.status;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.time.Instant;
-import java.util.List;
-import java.util.Optional;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -47,6 +45,7 @@ class HealTextTest {
     }
 
     private static HostReport reportOf(String swarmJson) {
-        return Reports.read(Reports.withHostDefaults(Reports.parse("{\"swarm\": " + swarmJson + "}")), HostReport.class);
+        return Reports.read(
+                Reports.withHostDefaults(Reports.parse("{\"swarm\": " + swarmJson + "}")), HostReport.class);
     }
 }

@@ -1,6 +1,5 @@
 package dev.holdfast.agent.monitoring.status;
 
-import java.util.Set;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.holdfast.agent.cluster.heal.HealerStatus;
@@ -21,6 +20,7 @@ import dev.holdfast.vrrp.engine.status.EngineStatus;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import org.junit.jupiter.api.Test;
 
 /**

@@ -52,7 +52,8 @@ final class SampleReports {
                         Map.of("alerts.url", "no answer [timeout]"))),
                 List.of(new SettingStatus(
                         SettingKey.POLICY, "guarded", /* inFile= */ true, /* overridesCluster= */ true)),
-                /* maintenance= */ true, /* linkDown= */ false,
+                /* maintenance= */ true,
+                /* linkDown= */ false,
                 Optional.of(new AgentStatus.ProcessCounters(
                         /* reloads= */ 1,
                         /* reloadsRefused= */ 2,
@@ -94,9 +95,11 @@ final class SampleReports {
     static Finding problem() {
         Finding effect = new Finding(FindingCode.NODE_DOWN, "cube03", "node cube03 is down", "start it");
         return new Finding(
-                FindingCode.SWARM_NO_LEADER, FindingCode.Severity.ERROR,
+                FindingCode.SWARM_NO_LEADER,
+                FindingCode.Severity.ERROR,
                 Finding.SWARM,
-                "the Swarm has no leader", Optional.of("A detail."),
+                "the Swarm has no leader",
+                Optional.of("A detail."),
                 List.of("first step", "second step"),
                 Optional.of("cube02"),
                 /* remote= */ true,

@@ -1,9 +1,9 @@
 package dev.holdfast.agent.monitoring.status;
 
-import dev.holdfast.agent.monitoring.history.Description;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.holdfast.agent.api.commands.ControlCommands;
+import dev.holdfast.agent.monitoring.history.Description;
 import dev.holdfast.agent.monitoring.history.Event;
 import dev.holdfast.agent.runtime.text.JsonCodec;
 import dev.holdfast.swarm.core.address.ServiceAddress;
@@ -39,7 +39,12 @@ class StatusFormatTest {
 
     private static ControlCommands.HistoryResponse historyWithEveryKindOfEvent() {
         List<Event> events = Stream.of(Event.Kind.values())
-                .map(kind -> new Event(SampleReports.TIME, kind, "host/cube02", "cube01", Description.of("cube02", "A title").and("A detail.")))
+                .map(kind -> new Event(
+                        SampleReports.TIME,
+                        kind,
+                        "host/cube02",
+                        "cube01",
+                        Description.of("cube02", "A title").and("A detail.")))
                 .toList();
         return new ControlCommands.HistoryResponse(events, List.of(SampleReports.problem()));
     }

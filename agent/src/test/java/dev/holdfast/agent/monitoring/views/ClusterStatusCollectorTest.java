@@ -125,7 +125,8 @@ class ClusterStatusCollectorTest {
                  "swarm": {"enabled": true, "master": true, "plan": "wait", "explanation": "do that", "diagnosis": {"steps": ["evil"]}}}""")).toString());
 
         assertThat(cluster.toString()).doesNotContain("evil").contains("?[2J");
-        assertThat(ClusterStatusText.format(Reports.read(cluster, ClusterReport.class), /* verbose= */ false, Clock.systemUTC()))
+        assertThat(ClusterStatusText.format(
+                        Reports.read(cluster, ClusterReport.class), /* verbose= */ false, Clock.systemUTC()))
                 .contains("b?    do it [other, reported by b]", "holdfast status on b", "now, says b: do that");
     }
 }

@@ -1,12 +1,11 @@
 package dev.holdfast.swarm.core.finding;
 
-import dev.holdfast.swarm.core.cluster.SwarmTask;
 import dev.holdfast.swarm.core.address.ServiceAddress;
 import dev.holdfast.swarm.core.cluster.AdvertiseAddress;
 import dev.holdfast.swarm.core.cluster.Claimant;
 import dev.holdfast.swarm.core.cluster.Claimant.State;
 import dev.holdfast.swarm.core.cluster.SwarmService;
-import dev.holdfast.swarm.core.cluster.SwarmState;
+import dev.holdfast.swarm.core.cluster.SwarmTask;
 import dev.holdfast.swarm.core.peer.AddressReport;
 import dev.holdfast.swarm.core.peer.AddressReport.Claim;
 import dev.holdfast.swarm.core.peer.AddressReport.Kind;
@@ -67,17 +66,22 @@ public final class AddressFindings {
         checkSamePorts(address, world).ifPresent(findings::add);
         State bestState = AddressReport.bestState(ServiceAddress.claimsOn(world, address));
         // A newly started agent has not yet received the claims of the other hosts.
-        boolean agentJustStarted =
-                world.transientState().startedAt().isYoungerThan(world.peers().hasHeardAll() ? KnownPeers.PRESENCE_TIMEOUT : KnownPeers.FIRST_CONTACT_TIMEOUT, world.now());
+        boolean agentJustStarted = world.transientState()
+                .startedAt()
+                .isYoungerThan(
+                        world.peers().hasHeardAll() ? KnownPeers.PRESENCE_TIMEOUT : KnownPeers.FIRST_CONTACT_TIMEOUT,
+                        world.now());
         // The states below UNHEALTHY: stopping, published on another address, or down.
         boolean noContainerCanServe = State.UNHEALTHY.isBetterThan(bestState);
         if (bestState == State.UNHEALTHY) {
-            findings.add(new Finding(
-                    FindingCode.HEALTH_CHECK_FAILS,
-                    address,
-                    "The health check of " + status.service().orElse("its service") + " fails on every host", address
-                            + " stays on a host where it runs, but clients may get no answer.",
-                    List.of("docker inspect --format '{{json .State.Health}}' $(docker ps -qf health=unhealthy)   # there; shows why it fails")));
+            findings.add(
+                    new Finding(
+                            FindingCode.HEALTH_CHECK_FAILS,
+                            address,
+                            "The health check of " + status.service().orElse("its service") + " fails on every host",
+                            address + " stays on a host where it runs, but clients may get no answer.",
+                            List.of(
+                                    "docker inspect --format '{{json .State.Health}}' $(docker ps -qf health=unhealthy)   # there; shows why it fails")));
         } else if (noContainerCanServe && !agentJustStarted) {
             findings.add(new Finding(
                     FindingCode.ADDRESS_NOT_SERVED,
@@ -94,17 +98,20 @@ public final class AddressFindings {
     /** Services may share an address if each can stand in for the others. Unknown ports are taken to match. */
     private static Optional<Finding> checkSamePorts(String address, World world) {
         List<Claim> claims = ServiceAddress.claimsOn(world, address)
-                .filter(claim -> claim.state().isBetterThan(State.STOPPING) && !claim.publishedPorts().isEmpty())
+                .filter(claim -> claim.state().isBetterThan(State.STOPPING)
+                        && !claim.publishedPorts().isEmpty())
                 .toList();
-        List<String> services = claims.stream().map(Claim::service).distinct().sorted().toList();
-        if (services.size() < 2 || claims.stream().map(Claim::publishedPorts).distinct().count() < 2) {
+        List<String> services =
+                claims.stream().map(Claim::service).distinct().sorted().toList();
+        if (services.size() < 2
+                || claims.stream().map(Claim::publishedPorts).distinct().count() < 2) {
             return Optional.empty();
         }
         return Optional.of(new Finding(
                 FindingCode.ADDRESS_CLAIMED_TWICE,
                 address,
-                String.join(" and ", services) + " claim " + address
-                        + " but publish different ports", "Clients reach only those on the host that holds it.",
+                String.join(" and ", services) + " claim " + address + " but publish different ports",
+                "Clients reach only those on the host that holds it.",
                 List.of("Publish the same ports, or give each service its own address.")));
     }
 
@@ -116,8 +123,8 @@ public final class AddressFindings {
             return Stream.of(new Finding(
                     FindingCode.ADDRESS_UNUSABLE,
                     router.address(),
-                    router.address() + " can't follow a label on " + host
-                            , "Another instance has the address or its router id, or none has its IP version.",
+                    router.address() + " can't follow a label on " + host,
+                    "Another instance has the address or its router id, or none has its IP version.",
                     List.of(
                             "sudo holdfast address remove " + router.address(),
                             "sudo holdfast address allow " + router.address() + "   # on " + host)));
@@ -131,7 +138,8 @@ public final class AddressFindings {
         return Stream.of(new Finding(
                 FindingCode.PORTS_UNREACHABLE,
                 host,
-                host + " leaves " + router.address() + " to another host", "The reason: " + assessment.explanation() + ".",
+                host + " leaves " + router.address() + " to another host",
+                "The reason: " + assessment.explanation() + ".",
                 List.of(
                         "docker ps   # on " + host + ": does the task run?",
                         "sysctl net.ipv4.ip_forward   # must be 1; also check the firewall")));
@@ -163,12 +171,14 @@ public final class AddressFindings {
                 && service.addressLabel().isEmpty()
                 && world.workload().stream()
                         .flatMap(workload -> workload.tasks().stream())
-                        .filter(task -> task.serviceId().equals(service.id()) && task.nodeId().equals(world.nodeId()))
+                        .filter(task -> task.serviceId().equals(service.id())
+                                && task.nodeId().equals(world.nodeId()))
                         .anyMatch(task -> service.updating() ? hasHadTimeToListen(task, world) : task.isWanted());
     }
 
     private static boolean hasHadTimeToListen(SwarmTask task, World world) {
-        return task.isRunning() && task.timestamp().plus(PORT_GRACE_PERIOD).isBefore(world.now().wall());
+        return task.isRunning()
+                && task.timestamp().plus(PORT_GRACE_PERIOD).isBefore(world.now().wall());
     }
 
     private static Stream<Finding> checkContainer(Claimant container, Set<String> allowed, String host) {
@@ -179,7 +189,8 @@ public final class AddressFindings {
             return claimedAddresses.map(address -> new Finding(
                     FindingCode.ADDRESS_LABEL_MISPLACED,
                     name,
-                    name + " does not get " + address , "Its label holdfast.address comes from its image.",
+                    name + " does not get " + address,
+                    "Its label holdfast.address comes from its image.",
                     List.of("Build the image without that label. If it should get the address, label the container.")));
         }
         return Stream.concat(
@@ -205,8 +216,8 @@ public final class AddressFindings {
         return Optional.of(new Finding(
                 FindingCode.ADDRESS_NOT_PUBLISHED,
                 container.service(),
-                "Clients can't reach " + container.service() + " on " + host + " at " + address, problem
-                        + " published there.",
+                "Clients can't reach " + container.service() + " on " + host + " at " + address,
+                problem + " published there.",
                 List.of(remedy)));
     }
 
@@ -241,7 +252,8 @@ public final class AddressFindings {
             return Stream.of(new Finding(
                     FindingCode.ADDRESS_LABEL_MISPLACED,
                     name,
-                    name + " has holdfast.address under deploy.labels", "Workers can't see it there.",
+                    name + " has holdfast.address under deploy.labels",
+                    "Workers can't see it there.",
                     List.of("Move it to labels, beside image. With docker service create, use --container-label.")));
         }
         List<String> ingressPortRemedies = service.ports().stream()

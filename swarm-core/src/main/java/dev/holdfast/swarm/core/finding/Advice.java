@@ -63,19 +63,17 @@ public final class Advice {
             case SWARM_NODE_UNHEALTHY -> "Repair that host's Swarm node, or make it join again.";
             case NODE_DOWN -> "Start that host and its Docker, and check that it reaches the managers on port 2377.";
             case DUPLICATE_NAME -> "Give the copy another host name, and let it join again.";
-case NODE_NOT_REMOVED -> "Demote and remove that node on a manager.";
+            case NODE_NOT_REMOVED -> "Demote and remove that node on a manager.";
             case NETWORK_BROKEN ->
                 "If that host is up, allow ports 7946 (TCP and UDP) and 4789 (UDP) between the hosts. If they are open, restart Docker on that host.";
-            case SERVICES_DEGRADED ->
-                "Find out what keeps its tasks from running.";
+            case SERVICES_DEGRADED -> "Find out what keeps its tasks from running.";
             case SERVICE_UNREACHED, PORTS_UNREACHABLE ->
                 "Check that the service listens on its port, and that no firewall blocks it.";
             case DATA_PINNED -> "Nothing: this ends by itself.";
             case WAITS_FOR_HOST -> "Switch on the host that has the data.";
             case DATA_NOT_PINNED -> "Run sudo holdfast pin --all on a manager.";
             case PIN_NOT_IN_STACK_FILE -> "Add the lines that sudo holdfast pin prints on a manager, and deploy.";
-            case DATA_LEFT_BEHIND ->
-                "Tie the service to the host that has its data, with a placement constraint.";
+            case DATA_LEFT_BEHIND -> "Tie the service to the host that has its data, with a placement constraint.";
             case PORT_NOT_AT_VIP -> "Make the service global, or give it an address of its own.";
             case ADDRESS_NOT_SERVED -> "Start a healthy container with that address in its holdfast.address label.";
             case HEALTH_CHECK_FAILS -> "Repair the service, or its health check if the service works.";

@@ -1,9 +1,9 @@
 package dev.holdfast.swarm.core.finding;
 
-import dev.holdfast.swarm.core.cluster.SwarmService;
 import dev.holdfast.swarm.core.cluster.ApiReply;
 import dev.holdfast.swarm.core.cluster.Excerpt;
 import dev.holdfast.swarm.core.cluster.SwarmNode;
+import dev.holdfast.swarm.core.cluster.SwarmService;
 import dev.holdfast.swarm.core.cluster.SwarmSnapshot;
 import dev.holdfast.swarm.core.cluster.TaskContainer;
 import dev.holdfast.swarm.core.cluster.Workload;
@@ -21,7 +21,6 @@ import dev.holdfast.swarm.core.world.TaskMap;
 import dev.holdfast.swarm.core.world.World;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -70,7 +69,9 @@ public final class DataFindings {
     public static List<Finding> of(World world) {
         TaskMap taskMap = world.persistentState().taskMap();
         // Until the services are listed again, the map may be from before a boot.
-if (!taskMap.nodeId().equals(world.nodeId()) || !world.hasLeader() || world.result(new Query.ListServices()).isEmpty()) {
+        if (!taskMap.nodeId().equals(world.nodeId())
+                || !world.hasLeader()
+                || world.result(new Query.ListServices()).isEmpty()) {
             return List.of();
         }
         List<Finding> findings = new ArrayList<>(PlacementFindings.of(world, taskMap));
@@ -92,8 +93,8 @@ if (!taskMap.nodeId().equals(world.nodeId()) || !world.hasLeader() || world.resu
                 .map(node -> new Finding(
                         FindingCode.NODE_DRAINED,
                         node.name(),
-                        "Holdfast has drained " + node.name()
-                                , "That lasts until its old tasks have ended, so that no volume gets two writers.",
+                        "Holdfast has drained " + node.name(),
+                        "That lasts until its old tasks have ended, so that no volume gets two writers.",
                         List.of()))
                 .toList();
     }
@@ -120,7 +121,8 @@ if (!taskMap.nodeId().equals(world.nodeId()) || !world.hasLeader() || world.resu
         return Optional.of(new Finding(
                 FindingCode.PIN_NOT_IN_STACK_FILE,
                 Finding.SWARM,
-                "Some pins are not in your stack files yet", "The next deploy removes them from: " + names(unsaved.stream()) + ".",
+                "Some pins are not in your stack files yet",
+                "The next deploy removes them from: " + names(unsaved.stream()) + ".",
                 "sudo holdfast pin   # prints the lines"));
     }
 
@@ -143,18 +145,25 @@ if (!taskMap.nodeId().equals(world.nodeId()) || !world.hasLeader() || world.resu
         Finding last = findings.get(MAX_DETAILED_FINDINGS - 1);
         String text =
                 "What is said of " + last.subject() + " also holds for " + Excerpt.join(", ", omittedSubjects) + ".";
-        Finding summary = new Finding(last.code(), Finding.SWARM, omittedSubjects.size() + " more are affected", text, List.of());
+        Finding summary =
+                new Finding(last.code(), Finding.SWARM, omittedSubjects.size() + " more are affected", text, List.of());
         return Stream.concat(findings.stream().limit(MAX_DETAILED_FINDINGS), Stream.of(summary));
     }
 
     private static Finding notPinnedFinding(List<DataRisk> risks) {
         String text = "Any reboot, crash or update can start these without their data: "
                 + names(risks.stream().map(DataRisk::spec)) + ".";
-        String unpinnable = names(risks.stream().filter(risk -> risk.pin().isEmpty()).map(DataRisk::spec));
+        String unpinnable =
+                names(risks.stream().filter(risk -> risk.pin().isEmpty()).map(DataRisk::spec));
         if (!unpinnable.isEmpty()) {
             text += " A heal could not protect " + unpinnable + ", so Holdfast may not heal a lost quorum by itself.";
         }
-        return new Finding(FindingCode.DATA_NOT_PINNED, Finding.SWARM, "Some services are not tied to their data", text, "sudo holdfast pin --all");
+        return new Finding(
+                FindingCode.DATA_NOT_PINNED,
+                Finding.SWARM,
+                "Some services are not tied to their data",
+                text,
+                "sudo holdfast pin --all");
     }
 
     private static String names(Stream<SwarmService> services) {

@@ -1,12 +1,10 @@
 package dev.holdfast.swarm.core.finding;
 
-import dev.holdfast.swarm.core.cluster.SwarmNode;
 import dev.holdfast.swarm.core.cluster.ConnectionFault;
 import dev.holdfast.swarm.core.cluster.Quorum;
+import dev.holdfast.swarm.core.cluster.SwarmNode;
 import dev.holdfast.swarm.core.cluster.SwarmSnapshot;
 import dev.holdfast.swarm.core.force.Diagnosis;
-import dev.holdfast.swarm.core.plan.Plan;
-import dev.holdfast.swarm.core.services.Recovery;
 import dev.holdfast.swarm.core.time.Timed;
 import dev.holdfast.swarm.core.world.DockerState;
 import dev.holdfast.swarm.core.world.World;
@@ -35,8 +33,7 @@ final class DockerFindings {
                 .orElse(List.of());
     }
 
-    private static List<Finding> checkState(
-            Timed<DockerState.PollResult> poll, World world, String host) {
+    private static List<Finding> checkState(Timed<DockerState.PollResult> poll, World world, String host) {
         SwarmSnapshot snapshot = poll.value().snapshot();
         boolean changedRecently = poll.unchangedSince().isYoungerThan(STARTUP_GRACE_PERIOD, poll.receivedAt());
         return switch (snapshot.state()) {
@@ -48,7 +45,8 @@ final class DockerFindings {
                 List.of(new Finding(
                         FindingCode.SWARM_NODE_UNHEALTHY,
                         host,
-                        "The Swarm is locked on " + host, "That host runs no tasks.",
+                        "The Swarm is locked on " + host,
+                        "That host runs no tasks.",
                         "docker swarm unlock"));
             case BROKEN -> brokenNode(world, host);
             case DOCKER_DOWN -> dockerDown(world, snapshot, host);
@@ -70,7 +68,8 @@ final class DockerFindings {
 
     private static List<Finding> leaderUnknown(String host) {
         return noLeader(
-                "Docker on " + host + " can't tell whether the Swarm has a leader", "During an election that is normal.");
+                "Docker on " + host + " can't tell whether the Swarm has a leader",
+                "During an election that is normal.");
     }
 
     private static List<Finding> noLeader(String title, String detail) {
@@ -83,7 +82,8 @@ final class DockerFindings {
             return List.of(new Finding(
                     FindingCode.DOCKER_DOWN,
                     host,
-                    "The agent on " + host + " may not use Docker's socket", "It neither watches nor heals the Swarm.",
+                    "The agent on " + host + " may not use Docker's socket",
+                    "It neither watches nor heals the Swarm.",
                     "Run the agent as root, or add its user to the group docker."));
         }
         if (!world.persistentState().everInSwarm()) {
@@ -94,24 +94,29 @@ final class DockerFindings {
         return List.of(new Finding(
                 FindingCode.DOCKER_DOWN,
                 host,
-                "Docker does not answer on " + host
-                        , master ? "That host is MASTER. Without track.swarm, the address stays there." : "It runs no tasks.",
+                "Docker does not answer on " + host,
+                master ? "That host is MASTER. Without track.swarm, the address stays there." : "It runs no tasks.",
                 "sudo systemctl start docker"
                         + (master ? "   # to move the address now: sudo holdfast handover" : "")));
     }
 
     /** Warns if losing one more manager would cost the quorum, except in the obvious case of a single manager. */
-    private static List<Finding> checkFaultTolerance(World world) { Quorum quorum = Quorum.ofReachable(world.managers());
+    private static List<Finding> checkFaultTolerance(World world) {
+        Quorum quorum = Quorum.ofReachable(world.managers());
         if (quorum.members() < 2 || quorum.spareVotes() > 0) {
             return List.of();
         }
-        Finding finding = new Finding(FindingCode.NO_MANAGER_MAY_FAIL,
+        Finding finding = new Finding(
+                FindingCode.NO_MANAGER_MAY_FAIL,
                 Finding.SWARM,
-                "No manager of the Swarm may fail now", quorum.requiredVotes() + " of " + quorum.members()
-                        + " are needed, and no more are reachable.",
-                quorum.members() == 2 ? "Add a third manager: join another host, or promote a worker." : "docker node ls   # bring back an unreachable manager, or add one; aim for three or five");
-// A manager that returns after a force gets its vote back by itself.
-boolean managerReturns = world.nodes().stream().anyMatch(node -> node.isReady() && node.membership() == SwarmNode.Membership.MANAGER_OUTSIDE);
-return List.of(managerReturns ? finding.asNote().withRemedy(List.of()) : finding);
+                "No manager of the Swarm may fail now",
+                quorum.requiredVotes() + " of " + quorum.members() + " are needed, and no more are reachable.",
+                quorum.members() == 2
+                        ? "Add a third manager: join another host, or promote a worker."
+                        : "docker node ls   # bring back an unreachable manager, or add one; aim for three or five");
+        // A manager that returns after a force gets its vote back by itself.
+        boolean managerReturns = world.nodes().stream()
+                .anyMatch(node -> node.isReady() && node.membership() == SwarmNode.Membership.MANAGER_OUTSIDE);
+        return List.of(managerReturns ? finding.asNote().withRemedy(List.of()) : finding);
     }
 }

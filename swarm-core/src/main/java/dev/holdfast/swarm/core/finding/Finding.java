@@ -1,9 +1,9 @@
 package dev.holdfast.swarm.core.finding;
 
+import dev.holdfast.swarm.core.finding.FindingCode.Severity;
 import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
-import dev.holdfast.swarm.core.finding.FindingCode.Severity;
 
 /**
  * A current problem and its remedy. The status, the web page, {@code holdfast doctor}, the log, the alerts and
@@ -19,8 +19,16 @@ import dev.holdfast.swarm.core.finding.FindingCode.Severity;
  * @param remote whether the texts were received from another host
  * @param effects the findings that this problem causes; see {@link RootCauses}
  */
-public record Finding(FindingCode code, Severity severity, String subject, String title, Optional<String> detail,
-        List<String> remedy, Optional<String> host, boolean remote, List<Finding> effects) {
+public record Finding(
+        FindingCode code,
+        Severity severity,
+        String subject,
+        String title,
+        Optional<String> detail,
+        List<String> remedy,
+        Optional<String> host,
+        boolean remote,
+        List<Finding> effects) {
     /** The subject of a finding about the whole Swarm. */
     public static final String SWARM = "swarm";
 
@@ -62,10 +70,24 @@ public record Finding(FindingCode code, Severity severity, String subject, Strin
 
     /** Returns whether one of the effects tells the operator more than this cause does. The others are folded away. */
     public boolean leavesVisible(Finding effect) {
-if (flatten().takeWhile(other -> !other.equals(effect)).anyMatch(earlier -> earlier.text().equals(effect.text()))) { return false; }
+        if (flatten()
+                .takeWhile(other -> !other.equals(effect))
+                .anyMatch(earlier -> earlier.text().equals(effect.text()))) {
+            return false;
+        }
         return switch (effect.code) {
-            case HOST_UNREACHABLE, DOCKER_DOWN, WAITS_FOR_HOST, REPAIR_REFUSED, HEALING_BLOCKED, ADDRESS_LABEL_MISPLACED, ADVERTS_REFUSED, ADVERTS_REWRITTEN -> true;
-            case SERVICES_DEGRADED -> flatten().noneMatch(other -> other.code == FindingCode.WAITS_FOR_HOST && other.subject.equals(effect.subject));
+            case HOST_UNREACHABLE,
+                    DOCKER_DOWN,
+                    WAITS_FOR_HOST,
+                    REPAIR_REFUSED,
+                    HEALING_BLOCKED,
+                    ADDRESS_LABEL_MISPLACED,
+                    ADVERTS_REFUSED,
+                    ADVERTS_REWRITTEN -> true;
+            case SERVICES_DEGRADED ->
+                flatten()
+                        .noneMatch(other ->
+                                other.code == FindingCode.WAITS_FOR_HOST && other.subject.equals(effect.subject));
             default -> effect.code == code;
         };
     }

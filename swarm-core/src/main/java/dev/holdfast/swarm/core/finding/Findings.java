@@ -1,22 +1,22 @@
 package dev.holdfast.swarm.core.finding;
 
-import dev.holdfast.swarm.core.plan.Action;
-import java.util.stream.Collectors;
-import dev.holdfast.swarm.core.services.Recovery;
-import java.util.Set;
-import dev.holdfast.swarm.core.cluster.SwarmService;
 import dev.holdfast.swarm.core.cluster.OwnNode;
+import dev.holdfast.swarm.core.cluster.SwarmService;
 import dev.holdfast.swarm.core.gate.Round;
+import dev.holdfast.swarm.core.plan.Action;
 import dev.holdfast.swarm.core.plan.Plan;
 import dev.holdfast.swarm.core.reason.Reason;
 import dev.holdfast.swarm.core.rules.Rules;
+import dev.holdfast.swarm.core.services.Recovery;
 import dev.holdfast.swarm.core.time.Timestamp;
 import dev.holdfast.swarm.core.world.World;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.function.Function;
+import java.util.stream.Collectors;
 
 /**
  * Collects all {@link Finding}s about Docker and the Swarm from one reconciliation round, for the agent's
@@ -27,8 +27,13 @@ public final class Findings {
     private static final Duration REFUSAL_GRACE_PERIOD = Duration.ofMinutes(1);
 
     /** Every force and its recovery cause these for a while. They are reported if the recovery ends or stalls. */
-    private static final Set<FindingCode> SIDE_EFFECTS_OF_REPAIR = Set.of(FindingCode.DOCKER_DOWN, FindingCode.SWARM_NO_LEADER,
-            FindingCode.SWARM_NODE_UNHEALTHY, FindingCode.NETWORK_BROKEN, FindingCode.SERVICE_UNREACHED, FindingCode.SERVICES_DEGRADED);
+    private static final Set<FindingCode> SIDE_EFFECTS_OF_REPAIR = Set.of(
+            FindingCode.DOCKER_DOWN,
+            FindingCode.SWARM_NO_LEADER,
+            FindingCode.SWARM_NODE_UNHEALTHY,
+            FindingCode.NETWORK_BROKEN,
+            FindingCode.SERVICE_UNREACHED,
+            FindingCode.SERVICES_DEGRADED);
 
     private Findings() {}
 
@@ -50,27 +55,40 @@ public final class Findings {
             } catch (RuntimeException e) {
                 findings.add(new Finding(
                         FindingCode.CHECK_FAILED,
-                        host, "Holdfast can't check for some problems on " + host, "The reason: " + Plan.internalError(e).explanation() + ".",
+                        host,
+                        "Holdfast can't check for some problems on " + host,
+                        "The reason: " + Plan.internalError(e).explanation() + ".",
                         List.of()));
             }
         }
-        round.plans().forEach((rule, plan) -> checkRefusal(rule, plan, world, host).ifPresent(findings::add));
+        round.plans()
+                .forEach((rule, plan) -> checkRefusal(rule, plan, world, host).ifPresent(findings::add));
         Set<String> inessential = world.workload().stream()
                 .flatMap(workload -> workload.services().stream())
                 .filter(service -> !service.isEssential())
                 .map(SwarmService::name)
                 .collect(Collectors.toSet());
-        findings.replaceAll(finding -> finding.code().isServiceFault() && inessential.contains(finding.subject()) ? finding.asNote() : finding);
+        findings.replaceAll(finding -> finding.code().isServiceFault() && inessential.contains(finding.subject())
+                ? finding.asNote()
+                : finding);
         if (isRepairing(world)) {
             findings.removeIf(finding -> SIDE_EFFECTS_OF_REPAIR.contains(finding.code()));
-            findings.add(new Finding(FindingCode.REPAIR_RUNNING, Finding.SWARM, host + " is repairing the Swarm",
-                    "That restarts Docker and the services there.", List.of()));
+            findings.add(new Finding(
+                    FindingCode.REPAIR_RUNNING,
+                    Finding.SWARM,
+                    host + " is repairing the Swarm",
+                    "That restarts Docker and the services there.",
+                    List.of()));
         }
         return findings;
     }
 
     private static boolean isRepairing(World world) {
-        return Recovery.isInProgress(world) || world.history().running().filter(entry -> entry.action() == Action.FORCE).isPresent();
+        return Recovery.isInProgress(world)
+                || world.history()
+                        .running()
+                        .filter(entry -> entry.action() == Action.FORCE)
+                        .isPresent();
     }
 
     /** Reports a rule that keeps refusing its repair. */
@@ -86,7 +104,8 @@ public final class Findings {
         return Optional.of(new Finding(
                 FindingCode.REPAIR_REFUSED,
                 rule.label(),
-                "Holdfast leaves a repair on " + host + " to you", "The reason: " + plan.explanation() + ".",
+                "Holdfast leaves a repair on " + host + " to you",
+                "The reason: " + plan.explanation() + ".",
                 remedy(plan.reason(), world)));
     }
 

@@ -31,7 +31,9 @@ public final class ForceFindings {
 
     public static List<Finding> of(World world, String host) {
         List<Finding> findings = new ArrayList<>();
-        Diagnosis.find(world).map(diagnosis -> brokenNodeFinding(diagnosis, host)).ifPresent(findings::add);
+        Diagnosis.find(world)
+                .map(diagnosis -> brokenNodeFinding(diagnosis, host))
+                .ifPresent(findings::add);
         findings.addAll(checkBlockers(world, host));
         checkDiskSpace(world, host).ifPresent(findings::add);
         checkManualForce(world).ifPresent(findings::add);
@@ -40,7 +42,11 @@ public final class ForceFindings {
 
     private static Finding brokenNodeFinding(Diagnosis diagnosis, String host) {
         return new Finding(
-                FindingCode.SWARM_NODE_UNHEALTHY, host, "The Swarm node on " + host + " needs a repair", "The reason: " + diagnosis.text() + ".", diagnosis.steps());
+                FindingCode.SWARM_NODE_UNHEALTHY,
+                host,
+                "The Swarm node on " + host + " needs a repair",
+                "The reason: " + diagnosis.text() + ".",
+                diagnosis.steps());
     }
 
     private static List<Finding> checkBlockers(World world, String host) {
@@ -55,7 +61,8 @@ public final class ForceFindings {
                 findings.add(new Finding(
                         FindingCode.HEALING_BLOCKED,
                         blocker.reasonLabel(),
-                        host + " could not heal the Swarm if it had to", "The reason: " + blocker.explanation() + ".",
+                        host + " could not heal the Swarm if it had to",
+                        "The reason: " + blocker.explanation() + ".",
                         List.of(remedy(blocker.reason()))));
             }
         }
@@ -69,7 +76,8 @@ public final class ForceFindings {
                 .map(disk -> new Finding(
                         FindingCode.HEALING_BLOCKED,
                         Reason.STATE_NOT_SAVED.label(),
-                        "The disk of " + host + " is full", disk.detail() + ". Healing ends when the journal's reserve is used up.",
+                        "The disk of " + host + " is full",
+                        disk.detail() + ". Healing ends when the journal's reserve is used up.",
                         List.of("Free some space there.")));
     }
 
@@ -81,7 +89,8 @@ public final class ForceFindings {
                 .map(force -> new Finding(
                         FindingCode.FORCED_BY_OTHERS,
                         force.host(),
-                        "A new cluster was forced on " + force.host() + ", but not by Holdfast", "Seen: " + force.describe() + ".",
+                        "A new cluster was forced on " + force.host() + ", but not by Holdfast",
+                        "Seen: " + force.describe() + ".",
                         List.of(
                                 "docker service ls   # check the services",
                                 "If a script did it, remove that script. By hand, use: holdfast heal now")));
@@ -106,7 +115,8 @@ public final class ForceFindings {
         return List.of(new Finding(
                 FindingCode.RESTART_PENDING,
                 host,
-                "Docker on " + host + " needs a restart once the other managers are back", "That is not urgent. Until then, a disk error could make it repeat its force.",
+                "Docker on " + host + " needs a restart once the other managers are back",
+                "That is not urgent. Until then, a disk error could make it repeat its force.",
                 List.of(
                         "sudo holdfast handover   # if this host holds the address",
                         "sudo systemctl restart docker   # stops this host's tasks once more",
@@ -129,5 +139,4 @@ public final class ForceFindings {
             default -> "Set swarm.advertise-address to a fixed address of this host.";
         };
     }
-
 }

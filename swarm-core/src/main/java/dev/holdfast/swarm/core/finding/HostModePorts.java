@@ -34,12 +34,13 @@ final class HostModePorts {
         if (remotePorts.isEmpty()) {
             return Optional.empty();
         }
-        return Optional.of(new Finding(
-                FindingCode.PORT_NOT_AT_VIP,
-                host,
-                "Some ports don't answer at the virtual address",
-                host + " holds it, but " + Excerpt.join("; ", remotePorts) + " (host mode).",
-                "Make that service global, tie it to its host, or give it an address of its own with the label holdfast.address."));
+        return Optional.of(
+                new Finding(
+                        FindingCode.PORT_NOT_AT_VIP,
+                        host,
+                        "Some ports don't answer at the virtual address",
+                        host + " holds it, but " + Excerpt.join("; ", remotePorts) + " (host mode).",
+                        "Make that service global, tie it to its host, or give it an address of its own with the label holdfast.address."));
     }
 
     /** Returns whether this host is the only MASTER. Otherwise, a port may be meant for another host's address. */

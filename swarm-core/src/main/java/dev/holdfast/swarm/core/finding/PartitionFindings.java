@@ -57,7 +57,8 @@ public final class PartitionFindings {
                 new Finding(
                         FindingCode.CHANGES_MAY_BE_DROPPED,
                         Finding.SWARM,
-                        "The network may be split", "The managers have a quorum, but have lost " + Manager.displayNames(lostManagers)
+                        "The network may be split",
+                        "The managers have a quorum, but have lost " + Manager.displayNames(lostManagers)
                                 + " together with their witness. If it forces on the other side, changes made here may be dropped.",
                         List.of(
                                 "Mend the network before you deploy or change anything. Holdfast keeps the specs that change, but no secrets.")));
@@ -96,7 +97,12 @@ public final class PartitionFindings {
             String outcome = superseded.droppedCount().isEmpty()
                     ? "What Docker has dropped is not known yet."
                     : "No change of theirs is missing.";
-            return new Finding(FindingCode.QUORUM_OVERRULED, Finding.SWARM, "A living quorum was overruled", cause + outcome, List.of(dismiss));
+            return new Finding(
+                    FindingCode.QUORUM_OVERRULED,
+                    Finding.SWARM,
+                    "A living quorum was overruled",
+                    cause + outcome,
+                    List.of(dismiss));
         }
         List<String> remedy = new ArrayList<>();
         for (DroppedChange change : dropped) {
@@ -107,22 +113,21 @@ public final class PartitionFindings {
                 remedy.add("docker secret create " + change.name() + " FILE   # a secret can't be read back");
             }
         }
-        remedy.add(
-                "sudo holdfast dropped   # on " + reportingHost + ": lists what was kept. Deploy that again");
+        remedy.add("sudo holdfast dropped   # on " + reportingHost + ": lists what was kept. Deploy that again");
         remedy.add(dismiss + ", and gives the rest up");
         int unlisted = superseded.droppedCount().orElseThrow() - dropped.size();
         String changes = dropped.stream().map(DroppedChange::describe).collect(Collectors.joining(", "));
         return new Finding(
                 FindingCode.CHANGES_DROPPED,
                 Finding.SWARM,
-                "Changes to the Swarm were lost in a repair", cause + "Docker has dropped: " + changes + (unlisted > 0 ? " and " + unlisted + " more." : "."),
+                "Changes to the Swarm were lost in a repair",
+                cause + "Docker has dropped: " + changes + (unlisted > 0 ? " and " + unlisted + " more." : "."),
                 remedy);
     }
 
     private static String describeForce(Superseded superseded) {
         if (superseded.quorumHadLeader()) {
-            return superseded.forcedBy()
-                    + " forced while the other managers had a leader. ";
+            return superseded.forcedBy() + " forced while the other managers had a leader. ";
         }
         return superseded.forcedBy() + " forced with an older copy of the Swarm. ";
     }

@@ -95,7 +95,8 @@ final class PlacementFindings {
             text +=
                     " Holdfast has pinned it there, which costs its docker service rollback. A docker stack deploy removes the pin.";
         }
-        return new Finding(FindingCode.WAITS_FOR_HOST, spec.name(), spec.name() + " waits for " + dataHost, text, remedy);
+        return new Finding(
+                FindingCode.WAITS_FOR_HOST, spec.name(), spec.name() + " waits for " + dataHost, text, remedy);
     }
 
     /** Reports a service that is back with its original data, but has written to another host's volume meanwhile. */
@@ -105,7 +106,8 @@ final class PlacementFindings {
         return new Finding(
                 FindingCode.DATA_LEFT_BEHIND,
                 spec.name(),
-                spec.name() + " is back with its data on " + dataHost, "What it wrote meanwhile is in a volume on " + String.join(", ", dataHosts.former()) + ".",
+                spec.name() + " is back with its data on " + dataHost,
+                "What it wrote meanwhile is in a volume on " + String.join(", ", dataHosts.former()) + ".",
                 List.of(
                         "# copy what you need from there, then:",
                         updateCommand(spec, /* constraintsToRemove= */ List.of(), options)));
@@ -134,8 +136,8 @@ final class PlacementFindings {
                 FindingCode.DATA_LEFT_BEHIND,
                 spec.name(),
                 (spec.replicas() > 1 ? "A replica of " : "") + spec.name() + " was moved to "
-                        + String.join(" or ", dataHosts.current()) + " without its data", "The old volume is on "
-                        + formerHosts + ".",
+                        + String.join(" or ", dataHosts.current()) + " without its data",
+                "The old volume is on " + formerHosts + ".",
                 remedy);
     }
 

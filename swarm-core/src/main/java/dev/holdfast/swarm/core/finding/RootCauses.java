@@ -233,7 +233,9 @@ public final class RootCauses {
      * each of its own findings separately.
      */
     private static boolean isSameFailure(Finding first, Finding second) {
-        if (first.code() != second.code() || first.severity() != second.severity() || first.code().scope() == FindingCode.Scope.DOCTOR) {
+        if (first.code() != second.code()
+                || first.severity() != second.severity()
+                || first.code().scope() == FindingCode.Scope.DOCTOR) {
             return false;
         }
         return first.subject().equals(second.subject()) || first.code() == HOST_UNREACHABLE;

@@ -1,19 +1,19 @@
 package dev.holdfast.swarm.core.finding;
 
-import java.util.Collections;
-import java.util.Set;
-import dev.holdfast.swarm.core.world.TaskMap;
 import dev.holdfast.swarm.core.cluster.CheckResult;
 import dev.holdfast.swarm.core.cluster.Excerpt;
 import dev.holdfast.swarm.core.cluster.SwarmNode;
 import dev.holdfast.swarm.core.cluster.SwarmSnapshot;
 import dev.holdfast.swarm.core.services.ServiceHealth;
+import dev.holdfast.swarm.core.world.TaskMap;
 import dev.holdfast.swarm.core.world.World;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 
 /**
  * Turns the failed checks of {@link ServiceHealth} into {@link Finding}s, merging the failures of the same kind
@@ -44,8 +44,8 @@ public final class ServiceFindings {
             messagesByKey.computeIfAbsent(key, _ -> new ArrayList<>()).add(fault.text());
         }
         List<Finding> findings = new ArrayList<>();
-        messagesByKey.forEach((key, messages) -> findings.add(
-                toFinding(key, "Seen: " + Excerpt.join("; ", messages) + ".", world)));
+        messagesByKey.forEach(
+                (key, messages) -> findings.add(toFinding(key, "Seen: " + Excerpt.join("; ", messages) + ".", world)));
         return findings;
     }
 
@@ -53,21 +53,38 @@ public final class ServiceFindings {
         FindingCode code = key.code();
         String name = key.subject();
         return switch (code) {
-            case SERVICES_UNKNOWN -> new Finding(code, name, "Some services are starting, or have not reported yet", detail, List.of());
-            case NODE_DOWN -> new Finding(code, name, "The Swarm's leader does not hear Docker on " + name, Advice.remedy(code));
-            case NETWORK_BROKEN -> new Finding(code, name, "The overlay networks don't work on " + name, detail, Advice.remedy(code));
+            case SERVICES_UNKNOWN ->
+                new Finding(code, name, "Some services are starting, or have not reported yet", detail, List.of());
+            case NODE_DOWN ->
+                new Finding(code, name, "The Swarm's leader does not hear Docker on " + name, Advice.remedy(code));
+            case NETWORK_BROKEN ->
+                new Finding(code, name, "The overlay networks don't work on " + name, detail, Advice.remedy(code));
             // The subject may also be a container that belongs to no service.
-            case SERVICE_UNREACHED -> new Finding(code, name, name + " can't be reached", detail, "docker ps --all --filter name=" + name);
-            default -> name.equals(Finding.SWARM)
-                    ? new Finding(code, name, "Docker does not list the services", "Holdfast can't check them.", "docker service ls")
-                    : new Finding(code, name, name + (hasRunningTask(name, world) ? " has lost tasks" : " does not run"), detail, "docker service ps --no-trunc " + name);
+            case SERVICE_UNREACHED ->
+                new Finding(code, name, name + " can't be reached", detail, "docker ps --all --filter name=" + name);
+            default ->
+                name.equals(Finding.SWARM)
+                        ? new Finding(
+                                code,
+                                name,
+                                "Docker does not list the services",
+                                "Holdfast can't check them.",
+                                "docker service ls")
+                        : new Finding(
+                                code,
+                                name,
+                                name + (hasRunningTask(name, world) ? " has lost tasks" : " does not run"),
+                                detail,
+                                "docker service ps --no-trunc " + name);
         };
     }
 
     private static boolean hasRunningTask(String name, World world) {
         TaskMap taskMap = world.persistentState().taskMap();
         Set<String> readyNodes = world.docker().snapshot().orElseThrow().readyNodeIds();
-        return taskMap.findService(name).filter(service -> !Collections.disjoint(service.runningOn(), readyNodes)).isPresent();
+        return taskMap.findService(name)
+                .filter(service -> !Collections.disjoint(service.runningOn(), readyNodes))
+                .isPresent();
     }
 
     /**

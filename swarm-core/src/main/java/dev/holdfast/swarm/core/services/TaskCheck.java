@@ -317,7 +317,8 @@ public record TaskCheck(Map<String, SwarmNode> unreadyNodes, Set<SwarmTask> stop
     private boolean isBetweenRuns(SwarmTask next, List<SwarmTask> slot, SwarmService service) {
         return next.state() == TaskState.WAITING
                 && slot.stream()
-                        .filter(task -> task.state() == TaskState.COMPLETE || stoppedByHealing.contains(task)
+                        .filter(task -> task.state() == TaskState.COMPLETE
+                                || stoppedByHealing.contains(task)
                                 || (task.hasFailedSince(Instant.EPOCH) && !task.hasLostContainer()))
                         .max(Comparator.comparing(SwarmTask::timestamp))
                         .map(this::hasCompleted)

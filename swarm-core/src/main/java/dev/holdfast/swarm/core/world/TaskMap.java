@@ -158,7 +158,9 @@ public record TaskMap(
     }
 
     public Optional<Service> findService(String name) {
-        return services.stream().filter(service -> service.spec().name().equals(name)).findFirst();
+        return services.stream()
+                .filter(service -> service.spec().name().equals(name))
+                .findFirst();
     }
 
     public DataNodes dataNodesOf(Service service) {

@@ -64,8 +64,7 @@ class PinsTest {
     @Test
     void warnsButDoesNotPinInHealthySwarm() {
         assertThat(swarm.describePlan(Rules.PIN)).isEmpty();
-        assertThat(swarm.findingText(FindingCode.DATA_NOT_PINNED))
-                .isEqualTo("""
+        assertThat(swarm.findingText(FindingCode.DATA_NOT_PINNED)).isEqualTo("""
                 Some services are not tied to their data. Any reboot, crash or update can start these without their data: db.
                 sudo holdfast pin --all""");
     }

@@ -111,7 +111,8 @@ class SupersededQuorumTest {
         dropped = DROPPED_SECRET;
         builder.runSeconds(WORKING_SECONDS);
         reuniteAfterForceByM3(/* secondsAgo= */ 40);
-        assertWarningEverywhere("Changes .* host3 forced while the other managers had a leader.* dropped: secret key \\(created\\).");
+        assertWarningEverywhere(
+                "Changes .* host3 forced while the other managers had a leader.* dropped: secret key \\(created\\).");
     }
 
     @Test
@@ -145,7 +146,8 @@ class SupersededQuorumTest {
         dropped = DROPPED_SECRET;
         workThenPowerOff(WORKING_SECONDS, OFF_SECONDS);
         reuniteAfterForceByM3(/* secondsAgo= */ 500);
-        assertWarningEverywhere("Changes to the Swarm were lost in a repair. host3 forced with an older copy.* secret key.*");
+        assertWarningEverywhere(
+                "Changes to the Swarm were lost in a repair. host3 forced with an older copy.* secret key.*");
     }
 
     @Test
