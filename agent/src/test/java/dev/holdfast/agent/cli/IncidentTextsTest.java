@@ -210,6 +210,14 @@ class IncidentTextsTest {
     }
 
     @Test
+    void labelEndsAlarmAboutHobbyService() throws IOException {
+        start();
+        step("shop_web begins to crash", () -> web.setCrashing(true), 90);
+        step("it gets the label holdfast.essential=false", () -> web.withLabel(SwarmService.ESSENTIAL_LABEL, "false"), 60);
+        finish("labelled-afterwards", "shop_web does not run");
+    }
+
+    @Test
     void hobbyServiceIsShownButRaisesNoAlarm() throws IOException {
         var game = cluster.swarm().deploy("minecraft", "cube03").withLabel(SwarmService.ESSENTIAL_LABEL, "false");
         start();

@@ -95,10 +95,6 @@ final class JournalCodec {
         return StateFolder.JSON.createObjectNode().put("at", at.toString()).put("event", event);
     }
 
-    /** Returns the lines that are complete JSON objects. */
-    static Stream<String> validLines(String text) {
-        return parseLines(text).map(ObjectNode::toString);
-    }
 
     /** Returns an entry for each line that describes an operation. Notes and invalid lines are skipped. */
     static Stream<ActionHistory.Entry> decodeEntries(String text, Timestamp now, Optional<String> bootId) {
@@ -136,7 +132,7 @@ final class JournalCodec {
         }
     }
 
-    private static Stream<ObjectNode> parseLines(String text) {
+    static Stream<ObjectNode> parseLines(String text) {
         return SEPARATOR.splitAsStream(text).flatMap(line -> parseObject(line).stream());
     }
 

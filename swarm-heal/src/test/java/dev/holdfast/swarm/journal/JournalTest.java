@@ -108,7 +108,7 @@ class JournalTest {
             journal.note("policy", "line " + i);
             journal.flushNotes();
         });
-        assertThat(JournalCodec.validLines(Files.readString(directory.resolve(Journal.FILE))))
+        assertThat(validLines(Files.readString(directory.resolve(Journal.FILE))))
                 .hasSize(150);
     }
 
@@ -278,7 +278,7 @@ class JournalTest {
         IntStream.range(0, 5).forEach(i -> journal.note("policy", "line " + i));
         journal.begin(1, DEMOTION);
         assertThat(writes).as("one write for the notes, one for the operation").hasValue(2);
-        assertThat(JournalCodec.validLines(new String(folder.read(Journal.FILE).orElseThrow(), StandardCharsets.UTF_8)))
+        assertThat(validLines(new String(folder.read(Journal.FILE).orElseThrow(), StandardCharsets.UTF_8)))
                 .hasSize(6);
     }
 
@@ -295,5 +295,9 @@ class JournalTest {
         assertThat(readEntries())
                 .extracting(ActionHistory.Entry::result)
                 .containsExactly(Result.SUCCESS, Result.UNKNOWN);
+    }
+
+    private static Stream<String> validLines(String text) {
+        return JournalCodec.parseLines(text).map(Object::toString);
     }
 }

@@ -25,13 +25,16 @@ public final class HostCertificates {
             List.of(Path.of("/etc/ssl/certs/ca-certificates.crt"), Path.of("/etc/pki/tls/certs/ca-bundle.crt"));
 
     private static TrustManager @Nullable [] cached;
+    private static long cachedVersion;
 
     private HostCertificates() {}
 
-    /** Returns trust managers for the host's bundle, which is read once and then cached. */
+    /** Returns trust managers for the host's bundle, which is read again only after it has changed. */
     public static synchronized TrustManager[] trustManagers() throws IOException, GeneralSecurityException {
-        if (cached == null) {
+        long version = BUNDLES.stream().mapToLong(bundle -> bundle.toFile().lastModified()).sum();
+if (cached == null || version != cachedVersion) {
             cached = trustManagers(BUNDLES);
+cachedVersion = version;
         }
         return cached;
     }

@@ -114,7 +114,7 @@ final class AlertPolicy {
         urgentSince = urgent ? Optional.of(urgentSince.orElse(now)) : Optional.empty();
         changedSince = changed ? Optional.of(changedSince.orElse(now)) : Optional.empty();
 
-        if (!isDue(cluster, firing, history, now) || isInQuietPeriod(now) || !isSender(cluster, history)) {
+        if (!isDue(firing, history, now) || isInQuietPeriod(now) || !isSender(cluster, history)) {
             return Optional.empty();
         }
 
@@ -147,13 +147,10 @@ final class AlertPolicy {
                 .collect(Collectors.toSet());
     }
 
-    private boolean isDue(ClusterView cluster, List<Finding> firing, AlertHistory history, Timestamp now) {
+    private boolean isDue(List<Finding> firing, AlertHistory history, Timestamp now) {
         // Errors tend to clear one by one while the cluster recovers. Waiting avoids a message for each of them.
         boolean errorsMayClear = history.recovering() && firing.stream().anyMatch(Finding::isError);
-        // A repair is over when Holdfast has removed its pins. Until then they hide the warning about unpinned
-        // services.
-        boolean repairIsEnding = lostHosts.isEmpty() && cluster.hasFinding(FindingCode.DATA_PINNED);
-        boolean settled = !repairIsEnding && problems.isSettled() && !now.isBefore(settledAfter) && !errorsMayClear;
+        boolean settled =  problems.isSettled() && !now.isBefore(settledAfter) && !errorsMayClear;
         return hasLasted(urgentSince, GROUP_WAIT, now)
                 || hasLasted(changedSince, settled ? GROUP_WAIT : MAX_SETTLE_TIME, now);
     }

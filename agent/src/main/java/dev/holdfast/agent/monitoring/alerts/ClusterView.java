@@ -82,6 +82,10 @@ record ClusterView(ClusterReport report) {
         return findHealerReport().filter(swarm -> !swarm.isAboutToForce()).isPresent();
     }
 
+    boolean areAllHostsInService() {
+        return report.agents().stream().allMatch(agent -> agent.isResponding() && !agent.isInMaintenance());
+    }
+
     /** Returns whether a host is away for a reboot or an upgrade. */
     boolean hasPlannedAbsence() {
         return report.findings()

@@ -32,7 +32,7 @@ record MessageComposer(ClusterView cluster, AlertHistory history, List<Finding> 
     AlertMessage compose() {
         boolean hasErrors = problems.stream().anyMatch(Finding::isError);
         Optional<Finding> newProblem = problems.stream()
-                .filter(finding -> !history.lastReceipt().problems().contains(OpenProblems.id(finding)))
+                .filter(this::isNew)
                 .findFirst();
         List<String> lines = new ArrayList<>(toLines(history.notices().stream().map(Event::text)));
         if (!history.notices().isEmpty() && newProblem.isEmpty()) {
@@ -51,6 +51,10 @@ record MessageComposer(ClusterView cluster, AlertHistory history, List<Finding> 
                 mainProblem.isError() && newProblem.isPresent() ? Event.Level.ERROR : Event.Level.WARNING,
                 title,
                 lines);
+    }
+
+    private boolean isNew(Finding finding) {
+        return !history.lastReceipt().problems().contains(OpenProblems.id(finding));
     }
 
     private AlertMessage composeNotice(List<String> lines) {
@@ -111,7 +115,7 @@ record MessageComposer(ClusterView cluster, AlertHistory history, List<Finding> 
             lines.add("To do: Check the cable of " + cluster.self() + ", the switch and the router.");
             return;
         }
-        lines.addAll(toLines(Stream.concat(Stream.of(mainProblem), problems.stream())
+        lines.addAll(toLines(Stream.concat(Stream.of(mainProblem), problems.stream().filter(finding -> finding.isError() || isNew(finding)))
                 .filter(finding -> finding.code() != FindingCode.HOST_UNREACHABLE)
                 .flatMap(finding -> (lines.isEmpty() && finding.title().equals(title)
                                 ? finding.detail()
@@ -204,8 +208,7 @@ record MessageComposer(ClusterView cluster, AlertHistory history, List<Finding> 
         if (cause.remedy().size() == 1 || (aboutLostHost && cause.code() != FindingCode.TWO_LEADERS)) {
             return "To do: " + String.join("\n", cause.remedy());
         }
-        return cause.remedy().isEmpty()
-                ? NOTHING_TO_DO
+        return !cause.isProblem() ? NOTHING_TO_DO
                 : "To do: " + Advice.remedy(cause.code(), cause.host().orElse(cluster.self()));
     }
 
@@ -217,9 +220,7 @@ record MessageComposer(ClusterView cluster, AlertHistory history, List<Finding> 
     }
 
     private String title(Finding mainProblem) {
-        if (cluster.isCutOff()) {
-            return cluster.self() + " is cut off from the network";
-        }
+        
         if (cluster.isRepaired(history) && OpenProblems.isMissingService(mainProblem)) {
             List<String> missing = problems.stream()
                     .filter(OpenProblems::isMissingService)
@@ -232,7 +233,7 @@ record MessageComposer(ClusterView cluster, AlertHistory history, List<Finding> 
         }
         return cluster.report()
                 .lostHostsTitle()
-                .filter(_ -> mainProblem.code() == FindingCode.HOST_UNREACHABLE)
+                .filter(_ -> cluster.isCutOff() || mainProblem.code() == FindingCode.HOST_UNREACHABLE)
                 .orElse(mainProblem.title());
     }
 

@@ -119,6 +119,10 @@ final class OpenProblems {
         List<String> lostHosts = cluster.lostHosts();
         for (Finding cause : cluster.report().problems()) {
             for (Finding finding : cause.flatten().toList()) {
+                // An alarm that has become a note ends, unless it only waits for a host to return.
+                if (!finding.isProblem() && cluster.areAllHostsInService()) {
+                    continue;
+                }
                 // A message that gets delivered need not report that deliveries fail.
                 if (finding.code() == FindingCode.ALERTS_FAILING || idsInLatestReport.contains(id(finding))) {
                     continue;

@@ -460,11 +460,7 @@ final class ProblemDetector {
     }
 
     private Optional<Change> endWarning(LocalEvent start) {
-        boolean hiddenByOwnPin = start.code() == FindingCode.DATA_NOT_PINNED
-                && snapshot.world().stream()
-                        .flatMap(world -> world.persistentState().taskMap().services().stream())
-                        .anyMatch(service -> service.spec().isPinned());
-        if (snapshot.isSwarmLeaderless() || hiddenByOwnPin) {
+        if (snapshot.isSwarmLeaderless()) {
             return Optional.empty();
         }
         return ended(Kind.DONE, start.key(), describeEnd(start), LONG_DEBOUNCE);

@@ -65,8 +65,6 @@ public final class ReportCodec {
                     .filter(parent -> !"".equals(parent.get(field).textValue()))
                     .forEach(parent -> ((ObjectNode) parent).put(field, advice));
         }
-        status.findParents("steps")
-                .forEach(parent -> ((ObjectNode) parent).putArray("steps").add(advice));
         return JsonCodec.read(status.put("node", name), HostReport.class);
     }
 

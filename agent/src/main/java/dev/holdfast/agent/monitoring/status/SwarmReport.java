@@ -76,10 +76,10 @@ public record SwarmReport(
         }
     }
 
-    /** A defect such as an expired certificate: the label of its reason, a description, and the steps that fix it. */
-    public record NodeDiagnosis(String reason, String text, List<String> steps) {
+    /** A defect such as an expired certificate: the label of its reason, and a description. */
+    public record NodeDiagnosis(String reason, String text) {
         static NodeDiagnosis of(Diagnosis diagnosis) {
-            return new NodeDiagnosis(diagnosis.reason().label(), diagnosis.text(), diagnosis.steps());
+            return new NodeDiagnosis(diagnosis.reason().label(), diagnosis.text());
         }
     }
 

@@ -171,7 +171,7 @@ final class SampleReports {
                 Optional.of(ConnectionFault.NOT_RUNNING),
                 Optional.of(TIME.minusSeconds(30)),
                 Optional.of(TIME));
-        var diagnosis = new SwarmReport.NodeDiagnosis("disk-full", "the disk is full", List.of("free some space"));
+        var diagnosis = new SwarmReport.NodeDiagnosis("disk-full", "the disk is full");
         return new SwarmReport(
                 /* enabled= */ true,
                 poll,

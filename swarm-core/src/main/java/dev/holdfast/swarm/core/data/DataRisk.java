@@ -45,7 +45,12 @@ public record DataRisk(TaskMap.Service service, List<String> dataHosts, Kind kin
                 .toList();
     }
 
-    static boolean isAtRisk(TaskMap.Service service, TaskMap taskMap) {
+    /** Returns whether the service needs a constraint of the user's. The pin of a heal is none, because it ends. */
+    static boolean needsConstraint(TaskMap.Service service, TaskMap taskMap) {
+        return service.spec().isPinned() || isAtRisk(service, taskMap);
+    }
+
+    private static boolean isAtRisk(TaskMap.Service service, TaskMap taskMap) {
         SwarmService spec = service.spec();
         List<String> dataHosts = taskMap.dataNodesOf(service).current();
         // A global service, whose replica count is negative, has tasks that never move.

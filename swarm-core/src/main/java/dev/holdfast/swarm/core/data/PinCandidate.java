@@ -66,8 +66,9 @@ public record PinCandidate(
     public static PinCandidate of(SwarmService spec, Details details, TaskMap taskMap) {
         Optional<TaskMap.Service> service = taskMap.findService(spec.name());
         DataNodes data = service.map(taskMap::dataNodesOf).orElse(DataNodes.EMPTY);
-        Status status = classify(
-                spec, service.filter(placed -> isAtRisk(placed, taskMap)).isPresent(), data);
+        boolean atRisk = service.filter(placed -> DataRisk.needsConstraint(placed, taskMap))
+.filter(placed -> !spec.oneShot() || taskMap.isRunning(placed)).isPresent();
+Status status = classify(spec, atRisk, data);
         List<String> hosts =
                 Stream.concat(data.current().stream(), data.former().stream()).toList();
         Optional<String> pin = status.needsPin() && hosts.size() == 1
@@ -77,11 +78,6 @@ public record PinCandidate(
                 spec.id(), spec.name(), status, hosts, spec.template().constraints(), pin, details);
     }
 
-    private static boolean isAtRisk(TaskMap.Service service, TaskMap taskMap) {
-        boolean hasEnded = service.spec().oneShot() && !taskMap.isRunning(service);
-        // The pin of a heal ends with the recovery.
-        return service.spec().isPinned() || (DataRisk.isAtRisk(service, taskMap) && !hasEnded);
-    }
 
     private static Status classify(SwarmService spec, boolean atRisk, DataNodes data) {
         if (!atRisk) {
@@ -98,10 +94,13 @@ public record PinCandidate(
         if (!data.former().isEmpty()) {
             return Status.MOVED;
         }
+        if (spec.updating()) {
+return Status.UPDATING;
+}
         if (spec.addressLabel().isPresent()
                 || spec.ports().stream().anyMatch(port -> ENTRY_PORTS.contains(port.port()))) {
             return Status.ENTRY_POINT;
         }
-        return spec.updating() ? Status.UPDATING : Status.AT_RISK;
+        return Status.AT_RISK;
     }
 }

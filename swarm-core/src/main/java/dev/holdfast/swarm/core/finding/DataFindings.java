@@ -1,5 +1,6 @@
 package dev.holdfast.swarm.core.finding;
 
+import java.util.Comparator;
 import dev.holdfast.swarm.core.cluster.ApiReply;
 import dev.holdfast.swarm.core.cluster.Excerpt;
 import dev.holdfast.swarm.core.cluster.SwarmNode;
@@ -40,8 +41,6 @@ public final class DataFindings {
     /** Maximum number of detailed findings per code. Further subjects are listed in one summary finding. */
     private static final int MAX_DETAILED_FINDINGS = 20;
 
-    /** How long Holdfast has to pin a service after {@code --force-new-cluster}, before the risk is reported. */
-    private static final Duration PIN_GRACE_PERIOD = Duration.ofMinutes(1);
 
     private DataFindings() {}
 
@@ -76,7 +75,7 @@ public final class DataFindings {
         }
         List<Finding> findings = new ArrayList<>(PlacementFindings.of(world, taskMap));
         findings.addAll(checkDrainedNodes(world, taskMap));
-        checkUnpinnedServices(world, taskMap).ifPresent(findings::add);
+        checkUnpinnedServices(taskMap).ifPresent(findings::add);
         checkStackFiles(taskMap).ifPresent(findings::add);
         Map<FindingCode, List<Finding>> byCode =
                 findings.stream().collect(Collectors.groupingBy(Finding::code, TreeMap::new, Collectors.toList()));
@@ -99,15 +98,25 @@ public final class DataFindings {
                 .toList();
     }
 
-    private static Optional<Finding> checkUnpinnedServices(World world, TaskMap taskMap) {
-        Set<String> aboutToBePinned = findServicesAboutToBePinned(world);
-        List<DataRisk> risks = DataRisk.findAll(taskMap).stream()
-                .filter(risk -> risk.mayMoveTo(taskMap.nodes().keySet(), taskMap))
-                .filter(risk -> !aboutToBePinned.contains(risk.spec().id()))
-                // For a service that has already moved, the remedy would constrain it to the empty volume.
-                .filter(risk -> taskMap.dataNodesOf(risk.service()).former().isEmpty())
+    private static Optional<Finding> checkUnpinnedServices(TaskMap taskMap) {
+        List<DataRisk> risks = DataRisk.findAll(taskMap).stream().filter(risk -> risk.mayMoveTo(taskMap.nodes().keySet(), taskMap)).toList();
+// The pin of a heal ends, so it does not end the warning.
+Stream<SwarmService> pinnedByHeal = taskMap.services().stream().map(TaskMap.Service::spec).filter(SwarmService::isPinned);
+List<SwarmService> services = Stream.concat(risks.stream().map(DataRisk::spec), pinnedByHeal).sorted(Comparator.comparing(SwarmService::name))
                 .toList();
-        return risks.isEmpty() ? Optional.empty() : Optional.of(notPinnedFinding(risks));
+        if (services.isEmpty()) {
+            return Optional.empty();
+        }
+        // The subject changes with the list, so that a further service gets a message of its own.
+        String subject = services.size() == 1 ? services.getFirst().name() : services.size() + " services";
+        String title = subject + (services.size() == 1 ? " is not tied to its data" : " are not tied to their data");
+        String detail = "Any reboot, crash or update can start these without their data: " + names(services.stream()) + ".";
+        String unpinnable = names(risks.stream().filter(risk -> risk.pin().isEmpty())
+                .map(DataRisk::spec));
+        if (!unpinnable.isEmpty()) {
+            detail += " A heal could not protect " + unpinnable + ", so Holdfast may not heal a lost quorum by itself.";
+        }
+        return Optional.of(new Finding(FindingCode.DATA_NOT_PINNED, subject, title, detail, "sudo holdfast pin --all"));
     }
 
     private static Optional<Finding> checkStackFiles(TaskMap taskMap) {
@@ -126,13 +135,6 @@ public final class DataFindings {
                 "sudo holdfast pin   # prints the lines"));
     }
 
-    private static Set<String> findServicesAboutToBePinned(World world) {
-        return world.history().lastExecuted(Action.FORCE).stream()
-                .filter(force -> force.endedAt().isYoungerThan(PIN_GRACE_PERIOD, world.now()))
-                .flatMap(force -> ((Operation.Force) force.operation()).pins().stream())
-                .map(Operation.ServicePin::serviceId)
-                .collect(Collectors.toSet());
-    }
 
     private static Stream<Finding> truncate(List<Finding> findings) {
         List<String> omittedSubjects = findings.stream()
@@ -150,21 +152,6 @@ public final class DataFindings {
         return Stream.concat(findings.stream().limit(MAX_DETAILED_FINDINGS), Stream.of(summary));
     }
 
-    private static Finding notPinnedFinding(List<DataRisk> risks) {
-        String text = "Any reboot, crash or update can start these without their data: "
-                + names(risks.stream().map(DataRisk::spec)) + ".";
-        String unpinnable =
-                names(risks.stream().filter(risk -> risk.pin().isEmpty()).map(DataRisk::spec));
-        if (!unpinnable.isEmpty()) {
-            text += " A heal could not protect " + unpinnable + ", so Holdfast may not heal a lost quorum by itself.";
-        }
-        return new Finding(
-                FindingCode.DATA_NOT_PINNED,
-                Finding.SWARM,
-                "Some services are not tied to their data",
-                text,
-                "sudo holdfast pin --all");
-    }
 
     private static String names(Stream<SwarmService> services) {
         return Excerpt.join(", ", services.map(SwarmService::name).toList());

@@ -57,8 +57,7 @@ public final class Findings {
                         FindingCode.CHECK_FAILED,
                         host,
                         "Holdfast can't check for some problems on " + host,
-                        "The reason: " + Plan.internalError(e).explanation() + ".",
-                        List.of()));
+                        "The reason: " + Plan.internalError(e).explanation() + ".", Advice.remedy(FindingCode.CHECK_FAILED)));
             }
         }
         round.plans()

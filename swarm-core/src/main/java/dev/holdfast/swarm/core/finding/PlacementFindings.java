@@ -88,7 +88,7 @@ final class PlacementFindings {
 
     private static Finding waitingFinding(SwarmService spec, String dataHost, TaskMap taskMap) {
         List<String> remedy = new ArrayList<>(stepsToMakeAvailable(dataHost, taskMap));
-        remedy.add("# or start it elsewhere without its data:");
+        remedy.add("or start it elsewhere without its data:");
         remedy.add(updateCommand(spec, hostConstraints(spec), abandonOption(List.of(dataHost))));
         String text = "That host has its data.";
         if (spec.isPinned()) {
@@ -109,7 +109,7 @@ final class PlacementFindings {
                 spec.name() + " is back with its data on " + dataHost,
                 "What it wrote meanwhile is in a volume on " + String.join(", ", dataHosts.former()) + ".",
                 List.of(
-                        "# copy what you need from there, then:",
+                        "copy what you need from there, then:",
                         updateCommand(spec, /* constraintsToRemove= */ List.of(), options)));
     }
 
@@ -124,12 +124,12 @@ final class PlacementFindings {
 
         if (dataHosts.current().size() == 1) {
             String dataHost = dataHosts.former().getFirst();
-            remedy.add("# to go back to the data on " + dataHost + ", without what was written since:");
+            remedy.add("to go back to the data on " + dataHost + ", without what was written since:");
             remedy.addAll(stepsToMakeAvailable(dataHost, taskMap));
             remedy.add(updateCommand(spec, hostConstraints(spec), constraintOption(dataHost, taskMap)));
             stayOption = optionToStayOn(dataHosts.current().getFirst(), spec, taskMap);
         }
-        remedy.add("# to go on without the data on " + formerHosts + ":");
+        remedy.add("to go on without the data on " + formerHosts + ":");
         remedy.add(updateCommand(
                 spec, /* constraintsToRemove= */ List.of(), stayOption + abandonOption(dataHosts.former())));
         return new Finding(
@@ -145,7 +145,7 @@ final class PlacementFindings {
     private static List<String> stepsToMakeAvailable(String host, TaskMap taskMap) {
         Optional<TaskMap.Node> node = findLiveNode(host, taskMap);
         if (node.isEmpty()) {
-            return List.of("# bring " + host + " back");
+            return List.of("bring " + host + " back");
         }
         return node.get().active() ? List.of() : List.of("docker node update --availability active " + host);
     }

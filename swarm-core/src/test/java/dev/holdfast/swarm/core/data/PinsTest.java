@@ -65,7 +65,7 @@ class PinsTest {
     void warnsButDoesNotPinInHealthySwarm() {
         assertThat(swarm.describePlan(Rules.PIN)).isEmpty();
         assertThat(swarm.findingText(FindingCode.DATA_NOT_PINNED)).isEqualTo("""
-                Some services are not tied to their data. Any reboot, crash or update can start these without their data: db.
+                db is not tied to its data. Any reboot, crash or update can start these without their data: db.
                 sudo holdfast pin --all""");
     }
 
@@ -148,7 +148,7 @@ class PinsTest {
                 .poll();
         assertThat(swarm.findingText(FindingCode.DATA_LEFT_BEHIND))
                 .containsSubsequence("--availability active host3", "--constraint-add node.hostname==host3");
-        assertThat(swarm.findingText(FindingCode.DATA_NOT_PINNED)).isEmpty();
+        assertThat(swarm.pinCandidate().pin()).as("a pin to the empty volume").isEmpty();
 
         swarm.constraints.add("node.hostname==host3");
         swarm.removeTasks().poll();
@@ -374,14 +374,9 @@ class PinsTest {
     }
 
     @Test
-    void suppressesWarningWhilePinIsPending() {
-        swarm.loseLeader().force(Result.SUCCESS).poll();
-        assertThat(swarm.findingText(FindingCode.DATA_NOT_PINNED)).isEmpty();
-
-        swarm.advanceSeconds(60);
-        assertThat(swarm.findingText(FindingCode.DATA_NOT_PINNED))
-                .as("the pin was not applied within a minute")
-                .contains("db");
+    void keepsWarningWhileOnlyHealPinsService() {
+        String warning = swarm.findingText(FindingCode.DATA_NOT_PINNED);
+        assertThat(forceAndPinToLostHost().findingText(FindingCode.DATA_NOT_PINNED)).isNotEmpty().isEqualTo(warning);
     }
 
     @Test
