@@ -70,7 +70,7 @@ class ViewsAgreeTest {
         assertAllViewsSay(List.of(b, a), "weight-too-small");
         assertThat(a.tryCommand("check", hostA.folder().resolve("holdfast.conf").toString())
                         .err())
-                .contains("a failed check can never move " + Router.VIP);
+                .contains("A failed check can never move " + Router.VIP);
 
         a.reload(config(hostA, 200, "track.scripts = [broken]"));
         assertAllViewsSay(List.of(b, a), "instance-fault", "nobody-takes-over");

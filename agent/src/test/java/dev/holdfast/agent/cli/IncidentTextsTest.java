@@ -69,6 +69,15 @@ class IncidentTextsTest {
     }
 
     @Test
+    void deathOfAHostThatJoinedWhileRunningIsUrgent() throws IOException {
+        start(List.of(cube02, cube03));
+        step("cube01 starts with a copy of the token", () -> cube01.startAgent(false), 5);
+        step("it joins by itself", cube01::join, 60);
+        step("it loses power", cube01::losePower, 5);
+        finish("join-then-death", "cube01 is down");
+    }
+
+    @Test
     void hostThatStaysAwayIsUrgent() throws IOException {
         start();
         step("cube02 shuts down", cube02::shutDown, 480);

@@ -1,5 +1,6 @@
 package dev.holdfast.agent.monitoring.history;
 
+import java.util.List;
 import dev.holdfast.swarm.core.time.Timestamp;
 import dev.holdfast.swarm.core.world.KnownPeers;
 import java.time.Duration;
@@ -24,14 +25,28 @@ public final class PlannedAbsences {
      */
     static Set<String> find(EventLog log, KnownPeers peers, Timestamp now) {
         Set<String> hosts = new HashSet<>();
+        Set<String> running = new HashSet<>();
         long clock = log.logicalTime();
-        for (Timeline.Item item : log.timeline().itemsAfter(clock - MAX_ABSENCE.toMillis())) {
+        List<Timeline.Item> items = log.timeline().itemsAfter(clock - MAX_ABSENCE.toMillis());
+        for (Timeline.Item item : items) {
             Event event = item.event();
-            if (event.kind() == Event.Kind.AGENT_STOPPED || event.key().startsWith(JOIN_KEY_PREFIX)) {
-                hosts.add(event.description().subject());
+            String host = event.description().subject();
+            if (event.kind() == Event.Kind.AGENT_STOPPED) {
+                hosts.add(host);
+                running.remove(host);
+            } else if (event.key().startsWith(JOIN_KEY_PREFIX)) {
+                // An agent with the token may also join while it runs, and then no start follows.
+                Duration age = Duration.ofMillis(clock - item.source().eventTime());
+                boolean heardSince = peers.findByName(host)
+                        .filter(peer -> peer.reportedAt().isYoungerThan(age.minus(CONNECT_TIME), now))
+                        .isPresent();
+                if (!running.contains(host) && (!heardSince || hasStart(host, items))) {
+                    hosts.add(host);
+                }
             } else if (event.kind() == Event.Kind.AGENT_STARTED
                     && item.source().eventTime() < clock - CONNECT_TIME.toMillis()) {
-                hosts.remove(event.host());
+                hosts.remove(host);
+                running.add(host);
             }
         }
         peers.all().stream()
@@ -40,5 +55,11 @@ public final class PlannedAbsences {
                         .isPresent())
                 .forEach(peer -> hosts.add(peer.name()));
         return hosts;
+    }
+
+    private static boolean hasStart(String host, List<Timeline.Item> items) {
+        return items.stream()
+                .map(Timeline.Item::event)
+                .anyMatch(event -> event.kind() == Event.Kind.AGENT_STARTED && event.host().equals(host));
     }
 }
