@@ -1,7 +1,6 @@
 package dev.holdfast.swarm.docker;
 
 import static dev.holdfast.swarm.docker.DockerJson.orEmpty;
-import static dev.holdfast.swarm.docker.DockerJson.orZero;
 import static dev.holdfast.swarm.docker.DockerJson.text;
 
 import com.fasterxml.jackson.databind.JsonNode;

@@ -79,15 +79,7 @@ final class DockerJson {
             entry(ContainerSpec.class, Set.of("Image", "Labels", "Mounts")),
             entry(
                     LabelledContainer.class,
-                    Set.of(
-                            "Id",
-                            "State",
-                            "Status",
-                            "Labels",
-                            "Image",
-                            "ImageID",
-                            "Ports",
-                            "NetworkSettings")),
+                    Set.of("Id", "State", "Status", "Labels", "Image", "ImageID", "Ports", "NetworkSettings")),
             entry(SwarmSpec.class, Set.of()),
             entry(SwarmNodeEngineDescription.class, Set.of("Labels")),
             entry(Container.class, Set.of("Id", "State", "Labels", "NetworkSettings", "Mounts")),

@@ -65,7 +65,8 @@ class VirtualRouterTest {
             advert(router, T0 + SECOND, 100, SECOND);
             advert(router, T0 + 2 * SECOND, lastAdvert, SECOND);
         }
-        assertThat(doubting.deadlineNanos() - healthy.deadlineNanos()).isCloseTo(79 * SECOND / 256 + 106 * (SECOND / 5) / 256, within(1L));
+        assertThat(doubting.deadlineNanos() - healthy.deadlineNanos())
+                .isCloseTo(79 * SECOND / 256 + 106 * (SECOND / 5) / 256, within(1L));
     }
 
     @ParameterizedTest

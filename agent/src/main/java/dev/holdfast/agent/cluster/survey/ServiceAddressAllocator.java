@@ -94,7 +94,8 @@ public final class ServiceAddressAllocator {
                         + " is not a host address in the network of a configured virtual address. For another network,"
                         + " add an instance to the configuration of each host, and run sudo holdfast reload:"
                         + " holdfast.vrrp.instances.VI_2 { interface = INTERFACE, virtual-router-id = FREE_ID,"
-                        + " priority = AS_IN_VI_1, addresses = [\"" + address + "\"], track.swarm = auto, preempt = false }"));
+                        + " priority = AS_IN_VI_1, addresses = [\"" + address
+                        + "\"], track.swarm = auto, preempt = false }"));
     }
 
     /** Returns whether the address is in the subnet, and is neither its network nor its broadcast address. */

@@ -259,15 +259,14 @@ class PeerCodecTest {
         List<Integer> ports = IntStream.range(60_000, 61_000).boxed().toList();
         var router = new AddressReport.Router(
                 address, AddressReport.Kind.CONFIGURED, AddressReport.ElectionRole.LAST_RESORT, Optional.of(address));
-        var claim =
-                new AddressReport.Claim(address, name, Claimant.State.UNHEALTHY, ports, ports);
+        var claim = new AddressReport.Claim(address, name, Claimant.State.UNHEALTHY, ports, ports);
         var probe =
                 new AddressReport.PortProbeResult(address, ports.subList(0, 2 * AddressReport.MAX_PORTS), List.of());
         return new AddressReport(
                 Collections.nCopies(1000, router),
                 Collections.nCopies(1000, claim),
                 Optional.of(ports),
-Collections.nCopies(1000, new AddressReport.UpdatingPort(name, 60_000)),
+                Collections.nCopies(1000, new AddressReport.UpdatingPort(name, 60_000)),
                 Collections.nCopies(AddressReport.MAX_PORT_PROBES, probe));
     }
 }

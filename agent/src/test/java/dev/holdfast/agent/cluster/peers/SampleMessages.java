@@ -134,12 +134,14 @@ final class SampleMessages {
                 AddressReport.Kind.SERVICE,
                 AddressReport.ElectionRole.HOLDER,
                 Optional.of(HOST_ADDRESS));
-        var claim = new AddressReport.Claim(
-                VIRTUAL_ADDRESS,
-                "web",
-Claimant.State.UNHEALTHY, ports, ports);
+        var claim = new AddressReport.Claim(VIRTUAL_ADDRESS, "web", Claimant.State.UNHEALTHY, ports, ports);
         var probe = new AddressReport.PortProbeResult("10.0.0.2", ports, /* closedPorts= */ List.of(443));
-        return new AddressReport(List.of(router), List.of(claim), Optional.of(ports), List.of(new AddressReport.UpdatingPort("cube02", 80)), List.of(probe));
+        return new AddressReport(
+                List.of(router),
+                List.of(claim),
+                Optional.of(ports),
+                List.of(new AddressReport.UpdatingPort("cube02", 80)),
+                List.of(probe));
     }
 
     static MemberList memberList() {

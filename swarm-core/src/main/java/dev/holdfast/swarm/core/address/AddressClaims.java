@@ -4,9 +4,7 @@ import dev.holdfast.swarm.core.cluster.Claimant;
 import dev.holdfast.swarm.core.cluster.SwarmService;
 import dev.holdfast.swarm.core.cluster.SwarmTask;
 import dev.holdfast.swarm.core.cluster.TaskState;
-import dev.holdfast.swarm.core.peer.AddressReport;
 import dev.holdfast.swarm.core.peer.AddressReport.Claim;
-import dev.holdfast.swarm.core.peer.AddressReport.ElectionRole;
 import dev.holdfast.swarm.core.peer.AddressReport.Kind;
 import dev.holdfast.swarm.core.peer.AddressReport.Router;
 import dev.holdfast.swarm.core.peer.PeerRequest;
@@ -17,11 +15,8 @@ import dev.holdfast.swarm.core.world.Query;
 import dev.holdfast.swarm.core.world.World;
 import java.net.InetAddress;
 import java.time.Duration;
-import java.util.ArrayList;
-import java.util.Comparator;
 import java.util.HashSet;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Collectors;
@@ -105,7 +100,9 @@ final class AddressClaims {
                 .map(container -> new Claim(
                         router.address(),
                         container.service(),
-effectiveState(container, router), container.probedPorts(), container.portsAt(InetAddress.ofLiteral(router.address()))))
+                        effectiveState(container, router),
+                        container.probedPorts(),
+                        container.portsAt(InetAddress.ofLiteral(router.address()))))
                 .toList();
     }
 

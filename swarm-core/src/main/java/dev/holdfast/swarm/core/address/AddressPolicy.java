@@ -8,7 +8,6 @@ import dev.holdfast.swarm.core.peer.AddressReport.Kind;
 import dev.holdfast.swarm.core.peer.AddressReport.Router;
 import dev.holdfast.swarm.core.peer.AgentReport;
 import dev.holdfast.swarm.core.rules.RejoinGossipRule;
-import dev.holdfast.swarm.core.time.Timed;
 import dev.holdfast.swarm.core.time.Timestamp;
 import dev.holdfast.swarm.core.world.AddressTracking;
 import dev.holdfast.swarm.core.world.AddressTracking.Assessment;
@@ -131,7 +130,8 @@ public final class AddressPolicy {
                 new AddressReport(
                         previous.routers(),
                         localClaims,
-                        ports.clusterPorts(), ServicePorts.updating(world),
+                        ports.clusterPorts(),
+                        ServicePorts.updating(world),
                         ports.localProbeResults()));
     }
 
@@ -161,7 +161,8 @@ public final class AddressPolicy {
         State state = AddressReport.bestState(localClaims.stream());
         List<Integer> claimedPorts =
                 AddressReport.limitPorts(localClaims.stream().flatMap(claim -> claim.ports().stream()));
-        Optional<List<Integer>> relevantPorts = lastClaimed.isPresent() ? Optional.of(claimedPorts) : ports.clusterPorts();
+        Optional<List<Integer>> relevantPorts =
+                lastClaimed.isPresent() ? Optional.of(claimedPorts) : ports.clusterPorts();
         PortStatus portStatus = ports.compareWithPeers(router, relevantPorts, state, previousAssessment.portStatus());
         Verdict verdict = rateByContainers(router, state, claimedPorts, lastClaimed.isPresent(), previousAssessment)
                 .or(() -> rateByOverlay(router))
@@ -197,7 +198,7 @@ public final class AddressPolicy {
             Router router,
             State state,
             List<Integer> claimedPorts,
-boolean claimedLately,
+            boolean claimedLately,
             Assessment previousAssessment) {
         if (router.kind() == Kind.CONFIGURED || state == State.READY) {
             return Optional.empty();
@@ -224,9 +225,10 @@ boolean claimedLately,
     /** Returns whether a peer that could take the address has a better container, and ports that are no worse. */
     private boolean hasBetterPeer(Router router, State localState, List<Integer> claimedPorts) {
         return peers.entrySet().stream()
-                .anyMatch(peer -> peer.getValue().claimStateFor(router.address()).isBetterThan(localState)
-                        && peer.getValue().roleFor(router.address()).isCandidate()
-                        && !ports.hasBetterPortsThan(peer.getKey(), router, claimedPorts));
+                .anyMatch(
+                        peer -> peer.getValue().claimStateFor(router.address()).isBetterThan(localState)
+                                && peer.getValue().roleFor(router.address()).isCandidate()
+                                && !ports.hasBetterPortsThan(peer.getKey(), router, claimedPorts));
     }
 
     /**
@@ -272,10 +274,11 @@ boolean claimedLately,
             String portList = portStatus.missingPorts().stream()
                     .map(port -> "port " + port)
                     .collect(Collectors.joining(", "));
-            String cause = ports.isUpdatingHere(portStatus.missingPorts()) ? "an update is replacing its task at " : "the other hosts get no answer at ";
+            String cause = ports.isUpdatingHere(portStatus.missingPorts())
+                    ? "an update is replacing its task at "
+                    : "the other hosts get no answer at ";
             boolean stillWorse = portStatus.comparison() == PortComparison.BEHIND;
-            return new Verdict(
-                    Fitness.OUTDONE, cause + portList, /* handOver= */ stillWorse);
+            return new Verdict(Fitness.OUTDONE, cause + portList, /* handOver= */ stillWorse);
         }
         if (portStatus.proven() || router.kind() == Kind.SERVICE) {
             return new Verdict(Fitness.FIT, "it can serve", /* handOver= */ false);

@@ -44,7 +44,8 @@ final class ClaimPolling {
         boolean nothingClaimable =
                 world.addressTracking().routers().stream().allMatch(router -> router.kind() == Kind.CONFIGURED);
         List<PollRequest> requests = new ArrayList<>();
-        requests.add(new PollRequest(new Query.ListClaimants(), nothingClaimable ? IDLE_POLL_INTERVAL : containerPollInterval(world)));
+        requests.add(new PollRequest(
+                new Query.ListClaimants(), nothingClaimable ? IDLE_POLL_INTERVAL : containerPollInterval(world)));
         var lastListing = world.queryResults().get(new Query.ListServices());
         if (mayBeStoppingTasks(world) && lastListing.isPresent()) {
             // Listing a large Swarm is slow, so the interval grows with the duration of the last request.
@@ -69,7 +70,8 @@ final class ClaimPolling {
                 || hasRecentEvent(world, Query.EventType.NODE, FAST_POLL_WINDOW);
         boolean recentUpdate = hasRecentEvent(world, Query.EventType.SERVICE, MAX_UPDATE_DURATION);
         return AddressClaims.services(world)
-                .filter(service -> service.addressLabel().isPresent() || !ServicePorts.comparedInHostMode(service, world).isEmpty())
+                .filter(service -> service.addressLabel().isPresent()
+                        || !ServicePorts.comparedInHostMode(service, world).isEmpty())
                 .anyMatch(service -> recentEvent || (service.updating() && recentUpdate));
     }
 

@@ -1,13 +1,12 @@
 package dev.holdfast.swarm.core.address;
 
-import dev.holdfast.swarm.core.peer.AddressReport.UpdatingPort;
 import dev.holdfast.swarm.core.cluster.AdvertiseAddress;
 import dev.holdfast.swarm.core.cluster.Claimant;
-import dev.holdfast.swarm.core.cluster.SwarmService;
 import dev.holdfast.swarm.core.peer.AddressReport;
 import dev.holdfast.swarm.core.peer.AddressReport.ElectionRole;
 import dev.holdfast.swarm.core.peer.AddressReport.PortProbeResult;
 import dev.holdfast.swarm.core.peer.AddressReport.Router;
+import dev.holdfast.swarm.core.peer.AddressReport.UpdatingPort;
 import dev.holdfast.swarm.core.time.Timestamp;
 import dev.holdfast.swarm.core.world.AddressTracking;
 import dev.holdfast.swarm.core.world.AddressTracking.PortComparison;
@@ -79,7 +78,9 @@ final class PortRanking {
         this.clusterPorts = ServicePorts.compared(world);
         this.updatingPorts = world.workload().isPresent()
                 ? ServicePorts.updating(world)
-                : peers.values().stream().flatMap(peer -> peer.updatingPorts().stream()).toList();
+                : peers.values().stream()
+                        .flatMap(peer -> peer.updatingPorts().stream())
+                        .toList();
         this.localName = world.addressTracking().agentName().orElseThrow();
     }
 
@@ -136,7 +137,12 @@ final class PortRanking {
     }
 
     static PortStatus initialState(Timestamp now) {
-        return new PortStatus(PortComparison.UNKNOWN, now, /* proven= */ false, /* missingPorts= */ List.of(), /* worseSince= */ Optional.empty());
+        return new PortStatus(
+                PortComparison.UNKNOWN,
+                now,
+                /* proven= */ false,
+                /* missingPorts= */ List.of(),
+                /* worseSince= */ Optional.empty());
     }
 
     /**
@@ -159,17 +165,29 @@ final class PortRanking {
         // A MASTER without a container is not probed at the ports of this host's container.
         boolean fullyProbed = ports.isPresent()
                 && local.covers(relevantPorts)
-                && (betterThanMaster || otherMasters(router).allMatch(master -> portsOf(master, router).covers(relevantPorts)));
+                && (betterThanMaster
+                        || otherMasters(router)
+                                .allMatch(master -> portsOf(master, router).covers(relevantPorts)));
         PortComparison latest = PortComparison.UNKNOWN;
         if (!missingPorts.isEmpty()) {
             latest = PortComparison.BEHIND;
         } else if (fullyProbed || expectsNoProbes(ports)) {
             latest = PortComparison.LEVEL;
         }
-        // A returning host often serves before it can take the address. That time counts towards the delay.
-        boolean worse = peers.keySet().stream().anyMatch(peer -> portsOf(peer, router).isBetterThan(local, relevantPorts));
-        Optional<Timestamp> worseSince = worse ? Optional.of(previous.worseSince().orElse(now)) : Optional.empty();
+        Optional<Timestamp> worseSince = previous.worseSince();
+        if (local.covers(relevantPorts)) {
+            worseSince =
+                    mayBeWorse(local, router, relevantPorts) ? Optional.of(worseSince.orElse(now)) : Optional.empty();
+        }
         return debounce(latest, missingPorts, worseSince, betterThanMaster, previous);
+    }
+
+    /** A returning host often serves before its agent is back. That time counts towards {@link #DOWNGRADE_DELAY}. */
+    private boolean mayBeWorse(ProbedPorts local, Router router, List<Integer> ports) {
+        return !local.open().containsAll(ports)
+                && world.peers().all().stream()
+                        .map(peer -> portsOf(peer.name(), router))
+                        .anyMatch(remote -> !remote.covers(ports) || remote.isBetterThan(local, ports));
     }
 
     /** Returns the ports that are closed on this host, but open on a better peer that could take the address. */
@@ -197,7 +215,9 @@ final class PortRanking {
     }
 
     private AddressReport reportOf(String host) {
-        return host.equals(localName) ? world.addressTracking().report() : peers.getOrDefault(host, AddressReport.EMPTY);
+        return host.equals(localName)
+                ? world.addressTracking().report()
+                : peers.getOrDefault(host, AddressReport.EMPTY);
     }
 
     /** Returns whether no probe result will ever arrive, because this host has no peers, or no ports and no Swarm. */
@@ -209,12 +229,15 @@ final class PortRanking {
 
     /** Keeps the previous outcome until the latest comparison has been stable for long enough. */
     private PortStatus debounce(
-            PortComparison latest, List<Integer> missingPorts, Optional<Timestamp> worseSince, boolean betterThanMaster, PortStatus previous) {
+            PortComparison latest,
+            List<Integer> missingPorts,
+            Optional<Timestamp> worseSince,
+            boolean betterThanMaster,
+            PortStatus previous) {
         Timestamp now = world.now();
         Timestamp since = latest == previous.comparison() ? previous.since() : now;
         boolean stable = switch (latest) {
-            case BEHIND -> worseSince.orElse(since).hasReachedAge(DOWNGRADE_DELAY, now)
-                    || isUpdatingHere(missingPorts);
+            case BEHIND -> worseSince.orElse(since).hasReachedAge(DOWNGRADE_DELAY, now) || isUpdatingHere(missingPorts);
             // There is no delay after a start, or if waiting would leave the address with a worse MASTER.
             case LEVEL -> !previous.proven() || betterThanMaster || since.hasReachedAge(RECOVERY_DELAY, now);
             case UNKNOWN -> since.hasReachedAge(PROBE_RESULT_TIMEOUT, now);

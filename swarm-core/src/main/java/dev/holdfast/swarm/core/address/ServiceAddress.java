@@ -1,7 +1,7 @@
 package dev.holdfast.swarm.core.address;
 
-import dev.holdfast.swarm.core.cluster.Excerpt;
 import dev.holdfast.swarm.core.cluster.Claimant;
+import dev.holdfast.swarm.core.cluster.Excerpt;
 import dev.holdfast.swarm.core.peer.AddressReport;
 import dev.holdfast.swarm.core.peer.AddressReport.Claim;
 import dev.holdfast.swarm.core.peer.AddressReport.ElectionRole;
@@ -47,7 +47,8 @@ public record ServiceAddress(String address, Optional<String> service, List<Stri
     }
 
     private static Optional<String> serviceNames(World world, String address) {
-        List<String> names = claimsOn(world, address).map(Claim::service).distinct().sorted().toList();
+        List<String> names =
+                claimsOn(world, address).map(Claim::service).distinct().sorted().toList();
         return names.isEmpty() ? Optional.empty() : Optional.of(Excerpt.join(", ", names));
     }
 

@@ -57,7 +57,8 @@ final class ServicePorts {
 
     /** A label has no effect until its address is allowed. */
     private static boolean claimsAddress(SwarmService service, World world) {
-        List<String> addresses = service.addressLabel().map(Claimant::parseAddresses).orElse(List.of());
+        List<String> addresses =
+                service.addressLabel().map(Claimant::parseAddresses).orElse(List.of());
         return world.addressTracking().routers().stream()
                 .anyMatch(router -> router.kind() != Kind.CONFIGURED && addresses.contains(router.address()));
     }

@@ -98,7 +98,10 @@ public record Claimant(
 
     /** Returns the TCP and UDP ports that are published at the address. */
     public List<Integer> portsAt(InetAddress address) {
-        return bindings.stream().filter(binding -> binding.covers(address)).map(Binding::port).toList();
+        return bindings.stream()
+                .filter(binding -> binding.covers(address))
+                .map(Binding::port)
+                .toList();
     }
 
     /**

@@ -1,12 +1,11 @@
 package dev.holdfast.swarm.core.finding;
 
-import dev.holdfast.swarm.core.cluster.SwarmTask;
 import dev.holdfast.swarm.core.address.ServiceAddress;
 import dev.holdfast.swarm.core.cluster.AdvertiseAddress;
 import dev.holdfast.swarm.core.cluster.Claimant;
 import dev.holdfast.swarm.core.cluster.Claimant.State;
 import dev.holdfast.swarm.core.cluster.SwarmService;
-import dev.holdfast.swarm.core.cluster.SwarmState;
+import dev.holdfast.swarm.core.cluster.SwarmTask;
 import dev.holdfast.swarm.core.peer.AddressReport;
 import dev.holdfast.swarm.core.peer.AddressReport.Claim;
 import dev.holdfast.swarm.core.peer.AddressReport.Kind;
@@ -94,18 +93,23 @@ public final class AddressFindings {
     /** Services may share an address if each can stand in for the others. Unknown ports are taken to match. */
     private static Optional<Finding> checkSamePorts(String address, World world) {
         List<Claim> claims = ServiceAddress.claimsOn(world, address)
-                .filter(claim -> claim.state().isBetterThan(State.STOPPING) && !claim.publishedPorts().isEmpty())
+                .filter(claim -> claim.state().isBetterThan(State.STOPPING)
+                        && !claim.publishedPorts().isEmpty())
                 .toList();
-        List<String> services = claims.stream().map(Claim::service).distinct().sorted().toList();
-        if (services.size() < 2 || claims.stream().map(Claim::publishedPorts).distinct().count() < 2) {
+        List<String> services =
+                claims.stream().map(Claim::service).distinct().sorted().toList();
+        if (services.size() < 2
+                || claims.stream().map(Claim::publishedPorts).distinct().count() < 2) {
             return Optional.empty();
         }
-        return Optional.of(new Finding(
-                FindingCode.ADDRESS_CLAIMED_TWICE,
-                address,
-                String.join(" and ", services) + " claim " + address
-                        + " but publish different ports. Clients reach only those on the host that holds it.",
-                List.of("Publish the same ports, or give each service its own address after: sudo holdfast address allow ADDRESS")));
+        return Optional.of(
+                new Finding(
+                        FindingCode.ADDRESS_CLAIMED_TWICE,
+                        address,
+                        String.join(" and ", services) + " claim " + address
+                                + " but publish different ports. Clients reach only those on the host that holds it.",
+                        List.of(
+                                "Publish the same ports, or give each service its own address after: sudo holdfast address allow ADDRESS")));
     }
 
     /** Checks this host's VRRP instance for one address: whether it can run, and whether this host's ports answer. */
@@ -163,12 +167,14 @@ public final class AddressFindings {
                 && service.addressLabel().isEmpty()
                 && world.workload().stream()
                         .flatMap(workload -> workload.tasks().stream())
-                        .filter(task -> task.serviceId().equals(service.id()) && task.nodeId().equals(world.nodeId()))
+                        .filter(task -> task.serviceId().equals(service.id())
+                                && task.nodeId().equals(world.nodeId()))
                         .anyMatch(task -> service.updating() ? hasHadTimeToListen(task, world) : task.isWanted());
     }
 
     private static boolean hasHadTimeToListen(SwarmTask task, World world) {
-        return task.isRunning() && task.timestamp().plus(PORT_GRACE_PERIOD).isBefore(world.now().wall());
+        return task.isRunning()
+                && task.timestamp().plus(PORT_GRACE_PERIOD).isBefore(world.now().wall());
     }
 
     private static Stream<Finding> checkContainer(Claimant container, Set<String> allowed, String host) {

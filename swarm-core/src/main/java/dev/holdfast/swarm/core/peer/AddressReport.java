@@ -18,9 +18,14 @@ import java.util.stream.Stream;
  * @param portProbes the results of this host's probes of other hosts' ports
  */
 public record AddressReport(
-        List<Router> routers, List<Claim> claims, Optional<List<Integer>> ports, List<UpdatingPort> updatingPorts, List<PortProbeResult> portProbes) {
+        List<Router> routers,
+        List<Claim> claims,
+        Optional<List<Integer>> ports,
+        List<UpdatingPort> updatingPorts,
+        List<PortProbeResult> portProbes) {
     /** The report of an agent that does not monitor Docker. */
-    public static final AddressReport EMPTY = new AddressReport(List.of(), List.of(), Optional.empty(), List.of(), List.of());
+    public static final AddressReport EMPTY =
+            new AddressReport(List.of(), List.of(), Optional.empty(), List.of(), List.of());
     /** The maximum number of routers, and of claims. */
     public static final int MAX_ADDRESSES = 64;
     /** The maximum number of ports that are considered for one address. */
@@ -61,10 +66,7 @@ public record AddressReport(
 
     /** Returns the best state among the claims. The states are declared best first. */
     public static Claimant.State bestState(Stream<Claim> claims) {
-        return claims
-                .map(Claim::state)
-                .min(Comparator.naturalOrder())
-                .orElse(Claimant.State.DOWN);
+        return claims.map(Claim::state).min(Comparator.naturalOrder()).orElse(Claimant.State.DOWN);
     }
 
     /** Returns the host's own address in the network of a virtual address, where other hosts probe its ports. */
@@ -117,7 +119,8 @@ public record AddressReport(
      * @param ports the container's TCP ports that other hosts can probe
      * @param publishedPorts its TCP and UDP ports at the address; empty on the host network and the ingress network
      */
-    public record Claim(String address, String service, Claimant.State state, List<Integer> ports, List<Integer> publishedPorts) {
+    public record Claim(
+            String address, String service, Claimant.State state, List<Integer> ports, List<Integer> publishedPorts) {
         public Claim {
             ports = limitPorts(ports.stream());
             publishedPorts = limitPorts(publishedPorts.stream());

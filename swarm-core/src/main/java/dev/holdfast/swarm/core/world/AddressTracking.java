@@ -2,7 +2,6 @@ package dev.holdfast.swarm.core.world;
 
 import dev.holdfast.swarm.core.cluster.Claimant;
 import dev.holdfast.swarm.core.peer.AddressReport;
-import dev.holdfast.swarm.core.time.Timed;
 import dev.holdfast.swarm.core.time.Timestamp;
 import java.util.List;
 import java.util.Map;
@@ -64,9 +63,14 @@ public record AddressTracking(
      * @param proven whether this host has had a stable result other than {@code BEHIND} since its router joined the
      *     election
      * @param missingPorts the ports that count as failed on this host
-     * @param worseSince since when another host has had better ports, whether or not it could take the address
+     * @param worseSince since when another host may have had better ports, whether or not it could take the address
      */
-    public record PortStatus(PortComparison comparison, Timestamp since, boolean proven, List<Integer> missingPorts, Optional<Timestamp> worseSince) {}
+    public record PortStatus(
+            PortComparison comparison,
+            Timestamp since,
+            boolean proven,
+            List<Integer> missingPorts,
+            Optional<Timestamp> worseSince) {}
 
     /** The result of comparing this host's reachable ports with those of the other hosts. */
     public enum PortComparison {
