@@ -157,6 +157,18 @@ public final class Swarm {
         manager.docker(command.toArray(String[]::new));
     }
 
+    /** Replaces each task of a service in a rolling update, and waits until that has ended. */
+    public static void update(Dockerd manager, String service, Duration limit) {
+        manager.docker("service", "update", "--detach", "--no-resolve-image", "--force", service);
+        Await.untilEqual(
+                "the update of " + service,
+                limit,
+                () -> manager.get("/services/" + service)
+                        .at("/UpdateStatus/State")
+                        .asText(),
+                "completed");
+    }
+
     /** Makes a secret. */
     public static void createSecret(Dockerd manager, String name, String value) {
         create(manager, "secret", name, value);

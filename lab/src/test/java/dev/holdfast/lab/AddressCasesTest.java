@@ -8,6 +8,7 @@ import java.io.IOException;
 import java.net.Socket;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -167,11 +168,40 @@ class AddressCasesTest {
         web.stopListening(a);
         lab.awaitSoleHolder(b.host(), VIP, PROMPTLY);
         web.listen(a);
-        lab.awaitSoleHolder(a.host(), VIP, SOON);
-
+        web.stopListening(b);
+        lab.awaitSoleHolder(a.host(), VIP, PROMPTLY);
+        web.listen(b);
         a.host().exec("iptables", "-I", "DOCKER-USER", "-i", a.host().interfaceName(), "-j", "DROP");
         lab.awaitSoleHolder(b.host(), VIP, PROMPTLY);
         awaitStatus("ports-silent");
+    }
+
+    @Test
+    void theRefusalOfAnAddressInAnotherNetworkGivesALineThatWorks(Lab lab) throws IOException {
+        Host host = lab.host("a");
+        lab.gateway();
+        AgentProcess agent = joined.add(host, "");
+        host.attach("vlan5", "10.78.0.1/24");
+        agent.process().awaitLine("Peers: listening", SOON);
+        String line = "holdfast.vrrp.instances.VI_2 { interface = INTERFACE, virtual-router-id = FREE_ID,"
+                + " priority = AS_IN_VI_1, addresses = [\"10.78.0.53\"], track.swarm = auto, preempt = false }";
+
+        assertThat(agent.tryCommand("address", "allow", "10.78.0.53").err().strip())
+                .endsWith(
+                        "other-network: 10.78.0.53 is not a host address in the network of a configured virtual address."
+                                + " For another network, add an instance to the configuration of each host,"
+                                + " and run sudo holdfast reload: " + line);
+
+        Files.writeString(
+                host.folder().resolve("holdfast.conf"),
+                "\n"
+                        + line.replace("INTERFACE", "vlan5")
+                                .replace("FREE_ID", "53")
+                                .replace("AS_IN_VI_1", "100"),
+                StandardOpenOption.APPEND);
+        agent.command("reload");
+        agent.command("address", "allow", "10.78.0.53");
+        agent.process().awaitLine("(VI_2) Entering MASTER", SOON);
     }
 
     @Test

@@ -146,7 +146,11 @@ class ServiceAddressTest {
         awaitStatus(agents.getFirst(), "address-label-misplaced");
         // The rival's containers count too, and would keep the address on a host without nginx.
         manager.docker("service", "rm", "rival");
-        site.engines().forEach(engine -> Await.until("the rival to end", SOON, () -> engine.docker("ps", "-q", "--filter=name=rival").isBlank()));
+        site.engines()
+                .forEach(engine -> Await.until(
+                        "the rival to end",
+                        SOON,
+                        () -> engine.docker("ps", "-q", "--filter=name=rival").isBlank()));
 
         if (Browser.isInstalled()) {
             try (Browser browser = Browser.start(manager.host())) {

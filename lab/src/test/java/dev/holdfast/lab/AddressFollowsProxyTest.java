@@ -1,0 +1,124 @@
+package dev.holdfast.lab;
+
+import static dev.holdfast.lab.AgentCluster.VIP;
+import static dev.holdfast.lab.Examples.ADDRESS;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+
+/** Restarts and updates on two managers and a worker, with the configuration that init and join write. */
+@EndToEnd
+@Tag("soak")
+class AddressFollowsProxyTest {
+    private static final Duration SOON = Duration.ofMinutes(2);
+    private static final Duration PROMPTLY = Duration.ofSeconds(5);
+
+    /** Longer than a silent port takes to move the address, and to cause a warning. */
+    private static final Duration WATCH = Duration.ofSeconds(12);
+
+    private SwarmCluster cluster;
+    private Dockerd manager;
+    private List<AgentProcess> agents;
+
+    private void start(Lab lab) {
+        cluster = SwarmCluster.start(lab, 2, 1);
+        manager = cluster.managers().getFirst();
+        manager.docker("service", "rm", "web");
+        AgentCluster joined = new AgentCluster();
+        agents =
+                cluster.engines().stream().map(engine -> joined.add(engine, "")).toList();
+    }
+
+    private void deployOn(Dockerd engine, String name, int port, String... more) {
+        List<String> options = new ArrayList<>(List.of(more));
+        options.add("--publish=mode=host,target=80,published=" + port);
+        options.add("--constraint=node.hostname==" + engine.host().name());
+        Swarm.createWebService(manager, name, options);
+        awaitPort(engine.host().address(), port, SOON);
+    }
+
+    private void awaitPort(String address, int port, Duration limit) {
+        String url = "http://" + address + ":" + port + "/";
+        Await.until(url, limit, () -> cluster.gateway().succeeds("curl", "-s", "-m", "0.5", "--noproxy", "*", url));
+    }
+
+    private void assertNoWarningAboutTheAddress() {
+        assertThat(agents.getFirst().cluster().toString())
+                .doesNotContain(
+                        "weight-too-small",
+                        "ports-silent",
+                        "address-claimed-twice",
+                        "nobody-takes-over",
+                        "port-not-at-vip");
+    }
+
+    @Test
+    void theAddressReturnsToTheOnlyProxy(Lab lab) {
+        start(lab);
+        Dockerd edge = cluster.engines().getLast();
+        AgentProcess agent = agents.getLast();
+        deployOn(edge, "proxy", 80);
+        awaitPort(VIP, 80, PROMPTLY);
+        deployOn(manager, "dns", 53, "--mode=global");
+        Await.holdsFor("the address stays", WATCH, () -> edge.host().holds(VIP));
+        assertNoWarningAboutTheAddress();
+
+        agent.terminate();
+        agent.restart();
+        agent.process().awaitLine("Peers: listening", SOON);
+        awaitPort(VIP, 80, PROMPTLY);
+
+        edge.stop();
+        Await.until("the address to leave", SOON, () -> !edge.host().holds(VIP));
+        edge.relaunch(lab);
+        awaitPort(edge.host().address(), 80, SOON);
+        awaitPort(VIP, 80, PROMPTLY);
+
+        // A reboot that lasts until the other hosts no longer count as worse.
+        agent.terminate();
+        edge.stop();
+        Await.until(
+                "the penalty to end",
+                SOON,
+                () -> !agents.getFirst().status().toString().contains("another host serves better"));
+        edge.relaunch(lab);
+        agent.restart();
+        agent.process().awaitLine("Peers: listening", SOON);
+        awaitPort(edge.host().address(), 80, SOON);
+        awaitPort(VIP, 80, PROMPTLY);
+    }
+
+    @Test
+    void oneServiceForEachHostSharesAnAddress(Lab lab) {
+        start(lab);
+        Dockerd second = cluster.engines().getLast();
+        agents.getFirst().command("address", "allow", ADDRESS);
+        deployOn(manager, "dns1", 53, "--container-label=holdfast.address=" + ADDRESS);
+        lab.awaitSoleHolder(manager.host(), ADDRESS, SOON);
+        deployOn(second, "dns2", 53, "--container-label=holdfast.address=" + ADDRESS);
+        Await.holdsFor("the address stays", WATCH, () -> manager.host().holds(ADDRESS));
+        assertNoWarningAboutTheAddress();
+
+        manager.host().link().unplug();
+        awaitPort(ADDRESS, 53, PROMPTLY);
+    }
+
+    @Test
+    void aRollingUpdateOfAnUnlabelledProxyLeavesNoGap(Lab lab) {
+        start(lab);
+        List<String> options = new ArrayList<>(Swarm.AT_PORT_80_OF_EACH_HOST);
+        options.addAll(List.of("--network=backend", "--update-delay=5s", "--stop-signal=KILL"));
+        Swarm.createService(manager, "proxy", options, "sh", "-c", "hostname >/index.html; sleep 2; httpd -f -h /");
+        cluster.engines().forEach(engine -> awaitPort(engine.host().address(), 80, SOON));
+
+        try (ShortRequests client = new ShortRequests(cluster.gateway(), VIP)) {
+            ShortRequests.Tally tally = client.during(() -> Swarm.update(manager, "proxy", SOON));
+            assertThat(tally.longestGap()).isLessThan(Duration.ofSeconds(1));
+        }
+        assertNoWarningAboutTheAddress();
+    }
+}
