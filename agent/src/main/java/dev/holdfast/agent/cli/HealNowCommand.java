@@ -105,7 +105,7 @@ record HealNowCommand(Output output) implements Subcommand {
             }
             case FAILURE -> "the force did not help (" + outcome.detail() + ")";
             case CANCELLED -> "nothing was forced: " + outcome.detail();
-            case RUNNING, UNKNOWN -> "the result is not known; see: holdfast heal status";
+            case RUNNING, UNKNOWN, INCOMPLETE -> "the result is not known; see: holdfast heal status";
         };
     }
 }

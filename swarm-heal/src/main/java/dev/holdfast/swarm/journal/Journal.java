@@ -6,6 +6,7 @@ import dev.holdfast.swarm.core.plan.Plan;
 import dev.holdfast.swarm.core.plan.Result;
 import dev.holdfast.swarm.core.rules.Rules;
 import dev.holdfast.swarm.core.world.ActionHistory;
+import dev.holdfast.swarm.core.world.Outcomes;
 import dev.holdfast.swarm.core.world.StorageStatus;
 import dev.holdfast.swarm.host.HealClock;
 import dev.holdfast.swarm.host.StateFolder;
@@ -142,20 +143,7 @@ public final class Journal {
 
     /** Records and logs the result of an operation. */
     public synchronized ActionHistory.Entry end(ActionHistory.Entry entry, Result result, String message) {
-        return recordResult(entry.end(result, message, clock.timestamp()));
-    }
-
-    /** Records that an operation with an unknown result has in fact succeeded. Idempotent; keeps the entry's time. */
-    public synchronized void confirmSuccess(ActionHistory.Entry entry) {
-        if (history != null && history.entries().contains(entry)) {
-            recordResult(
-                    entry.end(Result.SUCCESS, "the agent stopped meanwhile, but the call has worked", entry.endedAt()));
-        }
-    }
-
-    private ActionHistory.Entry recordResult(ActionHistory.Entry ended) {
-        Result result = ended.result();
-        String message = ended.message();
+        ActionHistory.Entry ended = entry.end(result, message, clock.timestamp());
         String action = ended.action().label();
         counts.merge(new Outcome(ended.action(), result), 1L, Long::sum);
         switch (result) {
@@ -175,6 +163,34 @@ public final class Journal {
             }
         }
         return publish(ended);
+    }
+
+    /**
+     * Records the results that {@link Outcomes} has settled, because the evidence for them may be gone after the next
+     * start. Returns whether all of them are on disk.
+     */
+    public synchronized boolean recordSettled(ActionHistory settled) {
+        for (ActionHistory.Entry entry : settled.entries()) {
+            if (history != null && history.entries().stream().anyMatch(recorded -> corrects(entry, recorded))) {
+                try {
+                    write(JournalCodec.encodeEntry(entry, bootId));
+                } catch (IOException _) {
+                    return false;
+                }
+                history = history.with(entry);
+                counts.merge(new Outcome(entry.action(), entry.result()), 1L, Long::sum);
+                LOG.warn(
+                        "Swarm: {}: {}, {}",
+                        entry.action().label(),
+                        entry.result().label(),
+                        entry.message());
+            }
+        }
+        return true;
+    }
+
+    private static boolean corrects(ActionHistory.Entry entry, ActionHistory.Entry recorded) {
+        return entry.id() == recorded.id() && entry.wasExecuted() && entry.result() != recorded.result();
     }
 
     private ActionHistory.Entry publish(ActionHistory.Entry entry) {

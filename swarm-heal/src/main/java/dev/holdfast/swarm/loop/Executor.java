@@ -332,7 +332,10 @@ final class Executor {
                 .await(() -> queries.run(new Query.PollDocker()).snapshot().selfIsLeader(), LEADERSHIP_TIMEOUT);
         SwarmSnapshot snapshot = world.get().docker().snapshot().orElseThrow();
         String text = reply.describe() + "; afterwards: " + snapshot.state() + ", " + snapshot.detail();
-        return isLeader ? new ApiReply.Ok<>(text) : new ApiReply.Failed<>(ConnectionFault.NO_ANSWER, text);
+        // After an error, a leader among several managers has won an ordinary election.
+        boolean forced = isLeader
+                && (reply instanceof ApiReply.Ok<String> || snapshot.managers().size() == 1);
+        return forced ? new ApiReply.Ok<>(text) : new ApiReply.Failed<>(ConnectionFault.NO_ANSWER, text);
     }
 
     /**

@@ -8,11 +8,9 @@ import dev.holdfast.swarm.core.peer.PeerReply;
 import dev.holdfast.swarm.core.peer.PeerRequest;
 import dev.holdfast.swarm.core.plan.Action;
 import dev.holdfast.swarm.core.plan.Plan;
-import dev.holdfast.swarm.core.plan.Result;
 import dev.holdfast.swarm.core.reason.Reason;
 import dev.holdfast.swarm.core.rules.DrainRequests;
 import dev.holdfast.swarm.core.rules.Rules;
-import dev.holdfast.swarm.core.services.Recovery;
 import dev.holdfast.swarm.core.time.Timestamp;
 import dev.holdfast.swarm.core.whatif.Forecaster;
 import dev.holdfast.swarm.core.world.ActionHistory;
@@ -67,6 +65,9 @@ public final class Reconciler {
     private final AtomicBoolean saving = new AtomicBoolean();
     /** The state that was last loaded or successfully written. */
     private volatile PersistentState savedState;
+
+    /** The last history whose settled results are all in the journal. */
+    private volatile ActionHistory savedHistory = ActionHistory.EMPTY;
     /** The state at the start of the last background write. Used only by the thread that runs the rounds. */
     private @Nullable PersistentState lastSaveAttempt;
     /** The action in progress, or null. A round sets it, and the executor's thread clears it. */
@@ -169,8 +170,8 @@ public final class Reconciler {
     private void saveInBackground(World current) {
         PersistentState state = current.persistentState();
         boolean shouldSave = shouldSaveState(current);
-        Optional<ActionHistory.Entry> confirmedForce = findInterruptedForceThatSucceeded(current);
-        boolean hasWork = journal.hasPendingNotes() || shouldSave || confirmedForce.isPresent();
+        boolean historyChanged = !current.history().equals(savedHistory);
+        boolean hasWork = journal.hasPendingNotes() || shouldSave || historyChanged;
         if (!hasWork || !saving.compareAndSet(false, true)) {
             return;
         }
@@ -180,7 +181,9 @@ public final class Reconciler {
                 if (shouldSave) {
                     writeState(state);
                 }
-                confirmedForce.ifPresent(journal::confirmSuccess);
+                if (historyChanged && journal.recordSettled(current.history())) {
+                    savedHistory = current.history();
+                }
                 journal.flushNotes();
             } finally {
                 saving.set(false);
@@ -201,17 +204,6 @@ public final class Reconciler {
         if (saved) {
             savedState = state;
         }
-    }
-
-    /**
-     * If the agent stops during {@code --force-new-cluster}, the journal lacks the result. The force has succeeded if
-     * this node is now the only manager.
-     */
-    private static Optional<ActionHistory.Entry> findInterruptedForceThatSucceeded(World current) {
-        return Recovery.of(current)
-                .map(Recovery::forceEntry)
-                .filter(force ->
-                        force.result() == Result.UNKNOWN && current.docker().isSoleManager());
     }
 
     /** Evaluates all rules now, without acting. A rule whose action is running keeps that action as its plan. */

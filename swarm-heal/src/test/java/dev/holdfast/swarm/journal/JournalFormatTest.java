@@ -81,6 +81,7 @@ class JournalFormatTest {
                         Result.FAILURE,
                         Result.CANCELLED,
                         Result.UNKNOWN,
+                        Result.INCOMPLETE,
                         Result.UNKNOWN); // written by amend, while still running
     }
 

@@ -255,7 +255,8 @@ class JournalTest {
         openJournal().begin(1, DEMOTION);
         openJournal().begin(2, DEMOTION);
         Journal journal = openJournal();
-        journal.confirmSuccess(readEntries().getFirst());
+        ActionHistory.Entry first = readEntries().getFirst();
+        journal.recordSettled(ActionHistory.EMPTY.with(first.end(Result.SUCCESS, "", first.endedAt())));
         journal.noteDecision(
                 Rules.FORCE, new Plan.Refuse(Reason.WITNESS_SILENT, "x".repeat(ROTATION_BYTES)), Optional.empty());
         journal.flushNotes();

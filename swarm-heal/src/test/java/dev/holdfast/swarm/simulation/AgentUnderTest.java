@@ -39,9 +39,9 @@ interface AgentUnderTest {
     /** Returns whether the agent's status shows a refusal for any of the given reasons. */
     boolean isRefusing(Reason... reasons);
 
-    /** Returns whether the agent's last force has an unknown result, and planned to pin the service to the host. */
-    boolean hasPinFromInterruptedForce(String serviceId, String host);
-
     /** Returns whether the agent's status lists the config from {@link Fault.Kind#CONFIG} as a dropped change. */
     boolean reportsDroppedConfig();
+
+    /** Returns whether the agent's journal has its last force as a success. */
+    boolean knowsThatItForced();
 }

@@ -145,20 +145,8 @@ final class DataChecker {
             simulation.report(new Violation(
                     Violation.Kind.STARTED_WITHOUT_DATA,
                     "s%d starts on %s, and its data is on %s".formatted(task.service(), host, dataHost),
-                    Exemption.firstOf(
-                            findExemption(branch, hadTimeToPin),
-                            Exemption.FORCE_RESULT_LOST.when(isPinnedByInterruptedForce(branch, task, host)))));
+                    findExemption(branch, hadTimeToPin)));
         }
-    }
-
-    private boolean isPinnedByInterruptedForce(RaftBranch branch, RaftStore.Task task, SimulatedHost host) {
-        RaftStore.Service service = branch.store.services().get(task.service());
-        return service.constraints().contains("node.hostname==" + host.name)
-                && simulation.daemons.stream()
-                        .filter(docker ->
-                                docker.host.isAgentRunning() && !branch.forcedDaemon.equals(Optional.of(docker)))
-                        .anyMatch(docker ->
-                                docker.host.process.agent.hasPinFromInterruptedForce(service.id(), host.name));
     }
 
     /** Reports any older container of the same replica that still runs on the host, and so shares the volume. */

@@ -50,10 +50,17 @@ final class EndStateChecker {
     /** The hosts that refused to restart Docker after their force. Their status shows the refusal only for an hour. */
     private final Set<SimulatedHost> refusedRestart = new HashSet<>();
 
+    /** The hosts that have told the operator that they do not know the result of a force. */
+    private final Set<SimulatedHost> reportedDoubt = new HashSet<>();
+
+    /** For how long since its last force each host's agent could record that its node was the only manager. */
+    private final int[] soleManagerSeconds;
+
     EndStateChecker(Simulation simulation) {
         this.simulation = simulation;
         this.scenario = simulation.scenario;
         this.missingForceChecker = new MissingForceChecker(simulation);
+        this.soleManagerSeconds = new int[scenario.hosts() + 1];
         this.stalledSeconds = new int[scenario.hosts() + 1];
         this.tokenVisibleSeconds = new int[scenario.hosts() + 1];
         this.configVisibleSeconds = new int[scenario.hosts() + 1];
@@ -66,12 +73,20 @@ final class EndStateChecker {
             if (docker.forced == SimulatedDocker.Forced.BY_AGENT && host.isRefusing(Reason.WOULD_LOSE_QUORUM)) {
                 refusedRestart.add(host);
             }
+            if (docker.forced == SimulatedDocker.Forced.BY_AGENT && host.isRefusing(Reason.RESULT_UNKNOWN)) {
+                reportedDoubt.add(host);
+            }
             checkStalledConnection(host);
             trackConfigVisibility(host);
             boolean canSave =
                     host.isAgentRunning() && !host.has(Fault.Kind.READ_ONLY) && !host.has(Fault.Kind.DISK_FULL);
             if (canSave && docker.hasLeader()) {
                 tokenVisibleSeconds[host.id]++;
+            }
+            if (docker.forcing) {
+                soleManagerSeconds[host.id] = 0;
+            } else if (canSave && docker.hasLeader() && docker.replica.memberCount() == 1) {
+                soleManagerSeconds[host.id]++;
             }
         }
     }
@@ -240,6 +255,7 @@ final class EndStateChecker {
                     Violation.Kind.OVERLAY_BROKEN,
                     docker + " is cut off from the gossip",
                     Exemption.FORCED_BY_OPERATOR.when(docker.branch.forcedByOperator),
+                    Exemption.HEALER_UNAVAILABLE.when(hasMissedItsForce(docker.gossipCutOffBy)),
                     exemptionForGivingUp(host, OperationChecker.Change.RESTART),
                     Exemption.SWITCHED_OFF.when(!scenario.hasPeerChannel()),
                     Exemption.AGENT_UNREACHABLE.when(!host.reachesAgentOf(docker.gossipCutOffBy.host)),
@@ -340,7 +356,17 @@ final class EndStateChecker {
         return Exemption.firstOf(
                 exemptionForGivingUp(docker.host, OperationChecker.Change.RESTART),
                 Exemption.FORCED_BY_OPERATOR.when(docker.forced == SimulatedDocker.Forced.BY_OPERATOR),
+                // Another force has evicted the node. Its repair is then the rejoin, which also renews its networks.
+                Exemption.SWITCHED_OFF.when(docker.stuckOutsideRaft && isRejoinDisabled()),
+                Exemption.HEALER_UNAVAILABLE.when(hasMissedItsForce(docker) && reportedDoubt.contains(docker.host)),
                 Exemption.RESTART_COSTS_QUORUM.when(refusedRestart.contains(docker.host) && voteStillNeeded));
+    }
+
+    /** Returns whether the agent could not record the result of its force before other managers had rejoined. */
+    private boolean hasMissedItsForce(SimulatedDocker docker) {
+        return soleManagerSeconds[docker.host.id] < SECONDS_TO_RECORD_CHANGE
+                && docker.host.isAgentRunning()
+                && !docker.host.process.agent.knowsThatItForced();
     }
 
     private Optional<Exemption> exemptionForGivingUp(SimulatedHost host, OperationChecker.Change change) {

@@ -32,11 +32,7 @@ enum Exemption {
     MEMBER_UNSEEN(1),
     /** A task with data was moving when the leader was lost, so the location of its newest data is unknown. */
     DATA_MOVING(2),
-    /**
-     * The agent died during a force that failed. It takes a later move by Swarm for an effect of that force, and pins
-     * the service back to its original data.
-     */
-    FORCE_RESULT_LOST(1),
+
     /** No witness on the Swarm's network is reachable, so the host itself may be isolated. */
     NO_WITNESS(2),
     /** A manager is reachable but its agent is not, so that agent may be healing at the same time. */
@@ -51,7 +47,7 @@ enum Exemption {
     STARTED_BY_OTHER_BRANCH(1),
 
     // The agents were unable to act.
-    /** The forced host was off, paused or without a working agent when Swarm started the task. */
+    /** The forced host was off, paused or without a working agent when it had to act, or to see its force work. */
     HEALER_UNAVAILABLE(1),
     /** Docker was rejecting the agent's requests when Swarm started the task. */
     CALLS_REFUSED(2),

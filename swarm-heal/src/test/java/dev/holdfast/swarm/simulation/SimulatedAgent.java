@@ -16,9 +16,7 @@ import dev.holdfast.swarm.core.peer.AgentReport;
 import dev.holdfast.swarm.core.peer.PeerReply;
 import dev.holdfast.swarm.core.peer.PeerRequest;
 import dev.holdfast.swarm.core.plan.Action;
-import dev.holdfast.swarm.core.plan.Operation;
 import dev.holdfast.swarm.core.plan.Plan;
-import dev.holdfast.swarm.core.plan.Result;
 import dev.holdfast.swarm.core.reason.Reason;
 import dev.holdfast.swarm.core.rules.ForceNewClusterRule;
 import dev.holdfast.swarm.core.rules.Rule;
@@ -236,14 +234,14 @@ final class SimulatedAgent implements AgentUnderTest, Peers, ManagerProbe, HealL
     }
 
     @Override
-    public boolean hasPinFromInterruptedForce(String serviceId, String pinnedHost) {
-        if (latestRound == null) {
-            return false;
-        }
-        return latestRound.world().history().lastExecuted(Action.FORCE).stream()
-                .filter(entry -> entry.result() == Result.UNKNOWN)
-                .flatMap(entry -> ((Operation.Force) entry.operation()).pins().stream())
-                .anyMatch(pin -> pin.serviceId().equals(serviceId) && pin.host().equals(pinnedHost));
+    public boolean knowsThatItForced() {
+        return latestRound != null
+                && latestRound
+                        .world()
+                        .history()
+                        .lastExecuted(Action.FORCE)
+                        .filter(ActionHistory.Entry::succeeded)
+                        .isPresent();
     }
 
     @Override

@@ -345,6 +345,8 @@ final class SimulatedDocker {
     void leave() {
         stopTasks();
         nodeId = null;
+        // Docker keeps the force option with the Swarm node, which a leave discards.
+        forced = Forced.NO;
         replica = null;
         stuckOutsideRaft = false;
         joinHangs = false;

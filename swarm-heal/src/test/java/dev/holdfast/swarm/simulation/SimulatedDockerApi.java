@@ -471,8 +471,7 @@ final class SimulatedDockerApi implements SwarmGateway, ServiceGateway, SwarmAdm
 
     @Override
     public ApiReply<List<LoadBalancer>> listLoadBalancers(Optional<String> nodeAddress) {
-        return callLeader(
-                store -> simulation.scenario.has(Scenario.Trait.INGRESS) ? List.of(ingressBalancer(store)) : List.of());
+        return callLeader(store -> List.of(ingressBalancer(store)));
     }
 
     private LoadBalancer ingressBalancer(RaftStore store) {
@@ -481,7 +480,10 @@ final class SimulatedDockerApi implements SwarmGateway, ServiceGateway, SwarmAdm
                 "lb" + docker.balancerGeneration,
                 docker.balancerCreated,
                 isGossiping(docker) ? Set.of("g" + docker.gossipGeneration) : Set.of(),
-                store.services().stream().map(RaftStore.Service::id).collect(Collectors.toSet()));
+                store.services().stream()
+                        .filter(_ -> simulation.scenario.has(Scenario.Trait.INGRESS))
+                        .map(RaftStore.Service::id)
+                        .collect(Collectors.toSet()));
     }
 
     @Override

@@ -135,6 +135,7 @@ final class OperationEvents {
         }
         String outcome = switch (entry.result()) {
             case FAILURE -> ", but the call fails: " + entry.message();
+            case INCOMPLETE -> ", but the agent ends before it is done";
             case UNKNOWN -> "; the agent ends before it learns the result";
             default -> ": " + entry.act().reason().text();
         };

@@ -13,7 +13,6 @@ import dev.holdfast.swarm.core.finding.FindingCode;
 import dev.holdfast.swarm.core.gate.Round;
 import dev.holdfast.swarm.core.plan.Action;
 import dev.holdfast.swarm.core.plan.Plan;
-import dev.holdfast.swarm.core.plan.Result;
 import dev.holdfast.swarm.core.reason.Reason;
 import dev.holdfast.swarm.core.rules.Rules;
 import dev.holdfast.swarm.core.services.ServiceHealth;
@@ -213,8 +212,8 @@ final class ProblemDetector {
 
     private Optional<ActionHistory.Entry> findCurrentForce(ActionHistory history) {
         Optional<ActionHistory.Entry> justFinished = history.lastExecuted(Action.FORCE)
-                .filter(entry -> entry.result() != Result.FAILURE
-                        && entry.endedAt().isYoungerThan(RECENT_FORCE, snapshot.now()));
+                .filter(entry ->
+                        entry.mayHaveSucceeded() && entry.endedAt().isYoungerThan(RECENT_FORCE, snapshot.now()));
         return history.running().filter(entry -> entry.action() == Action.FORCE).or(() -> justFinished);
     }
 

@@ -379,7 +379,8 @@ class EventDetectorTest {
                                         "solo",
                                         /* running= */ true,
                                         /* startsWithDaemon= */ false,
-                                        Instant.EPOCH))),
+                                        Instant.EPOCH)),
+                                Optional.empty()),
                         new Operation.StartContainer("d6ec"),
                         new Operation.StopContainer("d6ec")))
                 .contains("a starts the container solo", "a stops the container solo");

@@ -2,7 +2,6 @@ package dev.holdfast.swarm.core.force;
 
 import dev.holdfast.swarm.core.config.HealConfig;
 import dev.holdfast.swarm.core.plan.Action;
-import dev.holdfast.swarm.core.plan.Result;
 import dev.holdfast.swarm.core.time.Timestamp;
 import dev.holdfast.swarm.core.world.ActionHistory;
 import dev.holdfast.swarm.core.world.World;
@@ -40,17 +39,17 @@ public final class ForceAttempts {
     }
 
     /**
-     * Returns the backoff after the given force: zero after a success, the maximum if the result is unknown, and
+     * Returns the backoff after the given force: zero after a success, the maximum after an interruption, and
      * exponential after failures. The journal entry's random id serves as jitter, so that two hosts do not retry
      * together.
      */
     static Duration backoffAfter(ActionHistory.Entry lastForce, World world) {
         HealConfig heal = world.config().heal();
-        if (lastForce.result() != Result.FAILURE) {
-            return lastForce.result() == Result.SUCCESS ? Duration.ZERO : heal.backoffMax();
+        if (!lastForce.failed()) {
+            return lastForce.succeeded() ? Duration.ZERO : heal.backoffMax();
         }
         long failures = world.history().executed(Action.FORCE).reversed().stream()
-                .takeWhile(force -> force.result() != Result.SUCCESS)
+                .takeWhile(force -> !force.succeeded())
                 .count();
         long minNanos = heal.backoffMin().toNanos();
         long maxNanos =

@@ -6,7 +6,6 @@ import dev.holdfast.swarm.core.cluster.SwarmState;
 import dev.holdfast.swarm.core.peer.AgentReport;
 import dev.holdfast.swarm.core.peer.StateVersion;
 import dev.holdfast.swarm.core.plan.Action;
-import dev.holdfast.swarm.core.plan.Result;
 import dev.holdfast.swarm.core.time.Timed;
 import dev.holdfast.swarm.core.world.DockerState;
 import dev.holdfast.swarm.core.world.LocalFacts;
@@ -107,8 +106,8 @@ record NodeFacts(
     private static boolean hasLastForceFailed(World world) {
         return world.history()
                 .lastExecuted(Action.FORCE)
-                .filter(last -> last.result() == Result.FAILURE
-                        && !last.endedAt().isBefore(world.docker().leaderSeenAt()))
+                .filter(last ->
+                        last.failed() && !last.endedAt().isBefore(world.docker().leaderSeenAt()))
                 .isPresent();
     }
 

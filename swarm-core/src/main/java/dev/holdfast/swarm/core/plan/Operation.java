@@ -79,8 +79,10 @@ public sealed interface Operation {
      * Restarts Docker.
      *
      * @param containers the standalone containers that the restart may stop or start, in their previous state
+     * @param daemonRunId identifies the run of the daemon that is to end, if known
      */
-    record RestartDocker(Set<String> tasks, List<StandaloneContainer> containers) implements Operation {}
+    record RestartDocker(Set<String> tasks, List<StandaloneContainer> containers, Optional<String> daemonRunId)
+            implements Operation {}
 
     /** Reactivates a node that Holdfast has drained. The subject is the node id. */
     record Activate(String subject) implements Operation {}

@@ -10,6 +10,8 @@ public enum Result implements LabelledEnum {
     FAILURE,
     /** The operation was not executed, typically because the final check right before it failed. */
     CANCELLED,
-    /** The agent stopped during the operation, which may or may not have taken effect. */
-    UNKNOWN
+    /** The agent stopped during the operation, and Docker's state has not shown whether it took effect. */
+    UNKNOWN,
+    /** The agent stopped during the operation, and Docker's state shows that it was not completed. */
+    INCOMPLETE
 }

@@ -138,6 +138,8 @@ public enum Reason implements LabelledEnum {
     STALE_VXLAN("the engine left a VXLAN link behind, so no task here can join that overlay network"),
 
     CANNOT_RESTART("Docker needs a restart after the force, and Holdfast can't do it; run systemctl restart docker"),
+    RESULT_UNKNOWN(
+            "the agent stopped in the middle of a heal, and can't tell whether Docker still needs its restart; to be safe, run systemctl restart docker"),
 
     // Rejoining: why a manager rejoins, waits, or needs no repair.
 

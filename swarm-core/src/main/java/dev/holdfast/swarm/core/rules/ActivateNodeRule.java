@@ -9,7 +9,6 @@ import dev.holdfast.swarm.core.cluster.Workload;
 import dev.holdfast.swarm.core.peer.AgentReport;
 import dev.holdfast.swarm.core.plan.Operation;
 import dev.holdfast.swarm.core.plan.Plan;
-import dev.holdfast.swarm.core.plan.Result;
 import dev.holdfast.swarm.core.reason.Reason;
 import dev.holdfast.swarm.core.services.Recovery;
 import dev.holdfast.swarm.core.time.Timestamp;
@@ -105,7 +104,7 @@ final class ActivateNodeRule implements Rule {
     private static Optional<Timestamp> findOwnDrainTime(String nodeId, World world) {
         Timestamp polledAt = world.docker().lastPoll().orElseThrow().requestedAt();
         for (ActionHistory.Entry entry : world.history().entries().reversed()) {
-            boolean activatedBeforePoll = entry.result() == Result.SUCCESS
+            boolean activatedBeforePoll = entry.succeeded()
                     && entry.operation().equals(new Operation.Activate(nodeId))
                     && !polledAt.isBefore(entry.endedAt());
             if (activatedBeforePoll) {

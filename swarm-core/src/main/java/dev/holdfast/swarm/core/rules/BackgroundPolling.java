@@ -2,10 +2,12 @@ package dev.holdfast.swarm.core.rules;
 
 import dev.holdfast.swarm.core.cluster.SwarmState;
 import dev.holdfast.swarm.core.force.ForceEvidence;
+import dev.holdfast.swarm.core.plan.Action;
 import dev.holdfast.swarm.core.services.ServiceCheckSchedule;
 import dev.holdfast.swarm.core.time.Timed;
 import dev.holdfast.swarm.core.time.Timestamp;
 import dev.holdfast.swarm.core.world.KnownPeers;
+import dev.holdfast.swarm.core.world.Outcomes;
 import dev.holdfast.swarm.core.world.PollRequest;
 import dev.holdfast.swarm.core.world.Query;
 import dev.holdfast.swarm.core.world.StorageStatus;
@@ -59,6 +61,9 @@ public final class BackgroundPolling {
             Query<Boolean> syncTokens = new Query.SyncJoinTokens(world.hasLeader());
             boolean tokensSynced = world.result(syncTokens).orElse(false);
             requests.add(new PollRequest(syncTokens, tokensSynced ? IDLE_INTERVAL : NORMAL_INTERVAL));
+        }
+        if (Outcomes.isUnknown(Action.RESTART_DOCKER, world) || Outcomes.isUnknown(Action.FORCE, world)) {
+            requests.add(new PollRequest(new Query.InspectDaemon(), FAST_INTERVAL));
         }
         requests.addAll(ServiceCheckSchedule.pollRequests(world));
         requests.addAll(ForceEvidence.backgroundPollRequests(world));

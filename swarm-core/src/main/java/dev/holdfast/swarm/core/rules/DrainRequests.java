@@ -12,11 +12,11 @@ import dev.holdfast.swarm.core.peer.PeerRequest;
 import dev.holdfast.swarm.core.plan.Action;
 import dev.holdfast.swarm.core.plan.Operation;
 import dev.holdfast.swarm.core.plan.Plan;
-import dev.holdfast.swarm.core.plan.Result;
 import dev.holdfast.swarm.core.reason.Reason;
 import dev.holdfast.swarm.core.services.NetworkCheck;
 import dev.holdfast.swarm.core.services.Recovery;
 import dev.holdfast.swarm.core.time.Timed;
+import dev.holdfast.swarm.core.world.ActionHistory;
 import dev.holdfast.swarm.core.world.Observation;
 import dev.holdfast.swarm.core.world.PollRequest;
 import dev.holdfast.swarm.core.world.Query;
@@ -62,17 +62,16 @@ public final class DrainRequests {
     }
 
     private static boolean wasDrainedOnRequest(SwarmNode node, World world) {
-        return node.isDrainedByHoldfast() && countRequestedDrains(node, world) > 0;
+        return node.isDrainedByHoldfast()
+                && requestedDrains(node, world).findAny().isPresent();
     }
 
-    /** Counts the node's requested drains since the force. In the journal, their reason is {@code OVERLAY_SPLIT}. */
-    private static long countRequestedDrains(SwarmNode node, World world) {
+    /** Returns the node's requested drains since the force. In the journal, their reason is {@code OVERLAY_SPLIT}. */
+    private static Stream<ActionHistory.Entry> requestedDrains(SwarmNode node, World world) {
         return Recovery.of(world).stream()
                 .flatMap(recovery -> recovery.steps().executed(Action.DRAIN).stream())
-                .filter(step -> step.result() != Result.FAILURE
-                        && step.act().reason() == Reason.OVERLAY_SPLIT
-                        && ((Operation.Drain) step.operation()).nodeIds().contains(node.id()))
-                .count();
+                .filter(step -> step.act().reason() == Reason.OVERLAY_SPLIT
+                        && ((Operation.Drain) step.operation()).nodeIds().contains(node.id()));
     }
 
     private static Stream<String> agentsRequestingDrain(World world) {
@@ -150,7 +149,7 @@ public final class DrainRequests {
                         Reason.CANNOT_RESTART, "it would end " + service.name() + ", whose restart policy is none"));
             }
         }
-        if (countRequestedDrains(node, world) >= MAX_DRAINS_PER_NODE) {
+        if (requestedDrains(node, world).filter(ActionHistory.Entry::succeeded).count() >= MAX_DRAINS_PER_NODE) {
             return Optional.of(new Plan.Refuse(Reason.LIMIT_REACHED, "drain"));
         }
         // A drain stops the same tasks as leaving the Swarm would, so the same check of their data applies.

@@ -3,7 +3,6 @@ package dev.holdfast.swarm.core.rules;
 import dev.holdfast.swarm.core.data.DataSafety;
 import dev.holdfast.swarm.core.plan.Operation;
 import dev.holdfast.swarm.core.plan.Plan;
-import dev.holdfast.swarm.core.plan.Result;
 import dev.holdfast.swarm.core.world.ActionHistory;
 import dev.holdfast.swarm.core.world.PollRequest;
 import dev.holdfast.swarm.core.world.Query;
@@ -83,7 +82,7 @@ final class PinRule implements Rule {
             } else if (entry.wasExecuted() && entry.operation() instanceof Operation.Force force) {
                 // If the agent died during the force, its watchdog process has applied these pins.
                 force.pins().forEach(pin -> ids.add(pin.serviceId()));
-            } else if (entry.result() == Result.SUCCESS && entry.operation() instanceof Operation.Unpin unpin) {
+            } else if (entry.succeeded() && entry.operation() instanceof Operation.Unpin unpin) {
                 unpin.pins().forEach(pin -> ids.remove(pin.serviceId()));
             }
         }

@@ -6,7 +6,6 @@ import dev.holdfast.swarm.core.cluster.Workload;
 import dev.holdfast.swarm.core.data.DataSafety;
 import dev.holdfast.swarm.core.plan.Action;
 import dev.holdfast.swarm.core.plan.Operation;
-import dev.holdfast.swarm.core.plan.Result;
 import dev.holdfast.swarm.core.services.Recovery;
 import dev.holdfast.swarm.core.world.ActionHistory;
 import dev.holdfast.swarm.core.world.Query;
@@ -55,8 +54,7 @@ record PinsAfterForce(World world, ActionHistory.Entry force) {
     }
 
     private static boolean mayNeedPins(ActionHistory.Entry force, World world) {
-        boolean mayBeRecovering =
-                force.result() != Result.FAILURE && force.endedAt().isYoungerThan(Recovery.MAX_DURATION, world.now());
+        boolean mayBeRecovering = !force.failed() && force.endedAt().isYoungerThan(Recovery.MAX_DURATION, world.now());
         return world.docker().isSoleManager() || mayBeRecovering;
     }
 
@@ -73,7 +71,8 @@ record PinsAfterForce(World world, ActionHistory.Entry force) {
     boolean canPinWithoutServiceList() {
         boolean isFirstAttempt =
                 world.history().after(force).lastExecuted(Action.PIN).isEmpty();
-        return isFirstAttempt
+        return force.succeeded()
+                && isFirstAttempt
                 && isWithinRescheduleWindow()
                 && !plannedPinsToThisHost().isEmpty();
     }
@@ -125,7 +124,7 @@ record PinsAfterForce(World world, ActionHistory.Entry force) {
         Map<String, Operation.ServicePin> pins = new HashMap<>();
         plannedPins().forEach(pin -> pins.put(pin.serviceId(), pin));
         for (ActionHistory.Entry entry : sinceForce.executed(Action.PIN)) {
-            if (entry.result() == Result.SUCCESS && entry.operation() instanceof Operation.Pin added) {
+            if (entry.succeeded() && entry.operation() instanceof Operation.Pin added) {
                 added.pins().forEach(pin -> pins.remove(pin.serviceId()));
             }
         }
@@ -150,8 +149,8 @@ record PinsAfterForce(World world, ActionHistory.Entry force) {
         if (operatorAcceptsNewHost || force.endedAt().hasReachedAge(MOVE_BACK_WINDOW, world.now())) {
             return false;
         }
-        // A force without effect has stopped only this host's tasks. Any other move is Swarm's own, and is not undone.
-        if (!isThisHost(plannedHost) && Recovery.of(world).isEmpty()) {
+        // Unless the force is known to have happened, the move may be Swarm's own, and is not undone.
+        if (!force.succeeded()) {
             return false;
         }
         boolean fitsPlannedHost = taskMap().nodes().keySet().stream()

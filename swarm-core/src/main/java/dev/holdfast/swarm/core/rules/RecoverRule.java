@@ -38,7 +38,10 @@ final class RecoverRule implements Rule {
 
     @Override
     public Plan decide(World world) {
-        return Recovery.of(world).map(recovery -> planNextStep(recovery, world)).orElseGet(Plan::nothingToDo);
+        return Recovery.of(world)
+                .map(recovery -> planNextStep(recovery, world))
+                .orElseGet(
+                        () -> Recovery.isInDoubt(world) ? new Plan.Refuse(Reason.RESULT_UNKNOWN) : Plan.nothingToDo());
     }
 
     private static Plan planNextStep(Recovery recovery, World world) {

@@ -6,7 +6,6 @@ import dev.holdfast.swarm.core.peer.AgentReport;
 import dev.holdfast.swarm.core.peer.PeerReply;
 import dev.holdfast.swarm.core.plan.Action;
 import dev.holdfast.swarm.core.plan.Plan;
-import dev.holdfast.swarm.core.plan.Result;
 import dev.holdfast.swarm.core.reason.LabelledEnum;
 import dev.holdfast.swarm.core.reason.Reason;
 import dev.holdfast.swarm.core.services.DaemonRestart;
@@ -19,7 +18,6 @@ import dev.holdfast.swarm.core.world.Query;
 import dev.holdfast.swarm.core.world.World;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.Collections;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
@@ -43,8 +41,6 @@ public final class RejoinGossipRule implements Rule {
     private static final Duration WORKER_GRACE = Duration.ofSeconds(65);
     /** Grace period for a manager. A returning manager was measured to need up to 77 s. */
     private static final Duration MANAGER_GRACE = Duration.ofSeconds(90);
-    /** Grace period after the agent crashed during the restart. It is short, because the node is still drained. */
-    private static final Duration RESUME_GRACE = Duration.ofSeconds(15);
 
     private static final Duration GOSSIP_POLL_INTERVAL = Duration.ofSeconds(3);
     private static final Duration RESTART_POLL_INTERVAL = Duration.ofSeconds(15);
@@ -74,14 +70,11 @@ public final class RejoinGossipRule implements Rule {
 
     @Override
     public Duration gracePeriod(Plan.Act action, World world) {
-        // The journal has the result UNKNOWN for an action during which the agent crashed.
-        boolean restartInterrupted = world.history()
-                .lastExecuted(Action.RESTART_DOCKER)
-                .filter(restart -> restart.result() == Result.UNKNOWN
-                        && restart.endedAt().isYoungerThan(MANAGER_GRACE, world.now()))
-                .isPresent();
-        if (restartInterrupted) {
-            return RESUME_GRACE;
+        // After an earlier attempt, the grace period has passed once, and the node may still be drained.
+        if (findRecentHealer(world)
+                .filter(healer -> !restartsSince(forceAge(healer), world).isEmpty())
+                .isPresent()) {
+            return Duration.ZERO;
         }
         return world.persistentState().nodeRoles().wasManager() ? MANAGER_GRACE : WORKER_GRACE;
     }
@@ -138,11 +131,15 @@ public final class RejoinGossipRule implements Rule {
 
     /** Returns whether no restart has succeeded since the force, and attempts are left. */
     private static boolean mayRestart(Duration forceAge, World world) {
-        List<Result> attempts = world.history().executed(Action.RESTART_DOCKER).stream()
+        List<ActionHistory.Entry> attempts = restartsSince(forceAge, world);
+        return attempts.stream().filter(ActionHistory.Entry::failed).count() < MAX_ATTEMPTS
+                && attempts.stream().noneMatch(ActionHistory.Entry::mayHaveSucceeded);
+    }
+
+    private static List<ActionHistory.Entry> restartsSince(Duration forceAge, World world) {
+        return world.history().executed(Action.RESTART_DOCKER).stream()
                 .filter(restart -> restart.endedAt().isYoungerThan(forceAge, world.now()))
-                .map(ActionHistory.Entry::result)
                 .toList();
-        return Collections.frequency(attempts, Result.FAILURE) < MAX_ATTEMPTS && !attempts.contains(Result.SUCCESS);
     }
 
     /**

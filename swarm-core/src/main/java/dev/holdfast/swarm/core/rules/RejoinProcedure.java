@@ -10,7 +10,6 @@ import dev.holdfast.swarm.core.peer.AgentReport;
 import dev.holdfast.swarm.core.plan.Action;
 import dev.holdfast.swarm.core.plan.Operation;
 import dev.holdfast.swarm.core.plan.Plan;
-import dev.holdfast.swarm.core.plan.Result;
 import dev.holdfast.swarm.core.reason.Reason;
 import dev.holdfast.swarm.core.world.ActionHistory;
 import dev.holdfast.swarm.core.world.World;
@@ -33,7 +32,7 @@ import java.util.stream.Stream;
  * </ol>
  *
  * <p>The progress is derived from the journal and from Docker's state, so the procedure resumes after a crash of
- * the agent. An action that a crash has interrupted has the result {@link Result#UNKNOWN}.
+ * the agent. An interrupted step is repeated if it is still needed.
  *
  * @param leaveEntry the journal entry of the leave
  * @param leave the leave operation, which carries the old node's identity and settings
@@ -69,8 +68,8 @@ record RejoinProcedure(World world, ActionHistory.Entry leaveEntry, Operation.Le
         if (state == SwarmState.INACTIVE) {
             return planJoin();
         }
-        boolean surelyLeft = leaveEntry.result() == Result.SUCCESS
-                || steps.lastExecuted(Action.JOIN).isPresent();
+        boolean surelyLeft =
+                leaveEntry.succeeded() || steps.lastExecuted(Action.JOIN).isPresent();
         // A broken daemon may report no node id, so only the journal shows whether it has left.
         boolean hasOldNodeId = snapshot.isOwnNode(leave.formerNode().id());
         if (hasOldNodeId || (state == SwarmState.BROKEN && !surelyLeft)) {
@@ -140,12 +139,12 @@ record RejoinProcedure(World world, ActionHistory.Entry leaveEntry, Operation.Le
     }
 
     private boolean isLabelStepDone() {
-        return completedAttempts(Action.LABEL).anyMatch(entry -> entry.result() == Result.SUCCESS)
+        return completedAttempts(Action.LABEL).anyMatch(ActionHistory.Entry::succeeded)
                 || completedAttempts(Action.LABEL).count() >= MAX_LABEL_ATTEMPTS;
     }
 
     private Stream<ActionHistory.Entry> completedAttempts(Action action) {
-        return steps.executed(action).stream().filter(entry -> entry.result() != Result.UNKNOWN);
+        return steps.executed(action).stream().filter(entry -> entry.succeeded() || entry.failed());
     }
 
     private Plan planJoin() {

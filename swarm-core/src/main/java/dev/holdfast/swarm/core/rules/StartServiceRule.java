@@ -7,7 +7,6 @@ import dev.holdfast.swarm.core.data.DataSafety;
 import dev.holdfast.swarm.core.plan.Action;
 import dev.holdfast.swarm.core.plan.Operation;
 import dev.holdfast.swarm.core.plan.Plan;
-import dev.holdfast.swarm.core.plan.Result;
 import dev.holdfast.swarm.core.reason.Reason;
 import dev.holdfast.swarm.core.services.Recovery;
 import dev.holdfast.swarm.core.services.StoppedTasks;
@@ -93,9 +92,9 @@ final class StartServiceRule implements Rule {
         if (attempts.isEmpty()) {
             return true;
         }
-        // An attempt with an unknown result was interrupted by a crash of the agent, and does not count.
+
         long completedAttempts = attempts.stream()
-                .filter(entry -> entry.result() != Result.UNKNOWN)
+                .filter(entry -> entry.succeeded() || entry.failed())
                 .count();
         boolean justAttempted = attempts.getLast().endedAt().isYoungerThan(RETRY_DELAY, world.now());
         return completedAttempts < MAX_ATTEMPTS && !service.updating() && !justAttempted;

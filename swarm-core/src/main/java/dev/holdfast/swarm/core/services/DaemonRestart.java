@@ -50,15 +50,14 @@ public final class DaemonRestart {
     public static Plan plan(World world, Reason reason) {
         List<StandaloneContainer> containers =
                 world.successfulResult(new Query.ListStandaloneContainers()).orElse(null);
-        if (containers == null
-                || world.successfulResult(new Query.InspectDaemon()).isEmpty()) {
+        DaemonInfo daemon = world.successfulResult(new Query.InspectDaemon()).orElse(null);
+        if (containers == null || daemon == null) {
             return new Plan.Wait(Reason.STALE_EVIDENCE, world.now());
         }
         List<StandaloneContainer> affected = containers.stream()
                 .filter(container -> container.running() || container.startsWithDaemon())
                 .toList();
-        return findBlocker(world)
-                .orElseGet(() ->
-                        new Plan.Act(new Operation.RestartDocker(StoppedTasks.localTaskIds(world), affected), reason));
+        Operation restart = new Operation.RestartDocker(StoppedTasks.localTaskIds(world), affected, daemon.runId());
+        return findBlocker(world).orElse(new Plan.Act(restart, reason));
     }
 }

@@ -7,15 +7,14 @@ import dev.holdfast.swarm.core.peer.AgentReport;
 import dev.holdfast.swarm.core.plan.Action;
 import dev.holdfast.swarm.core.plan.Operation;
 import dev.holdfast.swarm.core.plan.Plan;
-import dev.holdfast.swarm.core.plan.Result;
 import dev.holdfast.swarm.core.reason.Reason;
 import dev.holdfast.swarm.core.time.Timestamp;
 import dev.holdfast.swarm.core.world.ActionHistory;
 import dev.holdfast.swarm.core.world.KnownPeers;
+import dev.holdfast.swarm.core.world.Outcomes;
 import dev.holdfast.swarm.core.world.Query;
 import dev.holdfast.swarm.core.world.World;
 import java.time.Duration;
-import java.util.Collections;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
@@ -30,9 +29,7 @@ import java.util.Set;
  * impossible, it is left to the operator, and only the lost nodes are drained.
  *
  * <p>The phase is not stored. It is derived from the journal and from Docker's state, so the sequence resumes
- * after a crash of the agent. An action that a crash has interrupted has the result {@link Result#UNKNOWN}. A
- * restart is recognized by the daemon's <em>run id</em>, which identifies one daemon process but is not always
- * available.
+ * after a crash of the agent. {@link Outcomes} settles what an interrupted step has done.
  *
  * @param forceEntry the journal entry of the force
  * @param force the operation of that entry
@@ -40,11 +37,9 @@ import java.util.Set;
  */
 public record Recovery(World world, ActionHistory.Entry forceEntry, Operation.Force force, ActionHistory steps) {
     /** Time after which unfinished steps are left to the operator. */
-    public static final Duration MAX_DURATION = Duration.ofHours(1);
+    public static final Duration MAX_DURATION = Outcomes.MAX_AGE;
     /** A node that goes down within this time after the force counts as lost, and is drained too. */
     private static final Duration NODE_LOSS_WINDOW = Duration.ofMinutes(5);
-    /** Time for the daemon to stop. A restart command may return before the daemon has stopped. */
-    private static final Duration DAEMON_STOP_TIMEOUT = Duration.ofSeconds(20);
     /** Time without progress after which other rules stop waiting for the recovery. */
     private static final Duration STALL_TIMEOUT = Duration.ofSeconds(90);
 
@@ -71,18 +66,28 @@ public record Recovery(World world, ActionHistory.Entry forceEntry, Operation.Fo
     }
 
     /**
-     * Returns the recovery from this node's last force. Returns empty if the force is too old, if it had no effect,
-     * or if the node has left the Swarm since.
+     * Returns the recovery from this node's last force. Returns empty if the force is too old, if it is not known
+     * to have changed the node, or if the node has left the Swarm since.
      */
     public static Optional<Recovery> of(World world) {
+        return afterLastForce(world).filter(recovery -> recovery.forceEntry.succeeded() || recovery.isStuck());
+    }
+
+    /** Returns whether Docker may need a restart, after a force of which its state does not tell whether it happened. */
+    public static boolean isInDoubt(World world) {
+        return Outcomes.isUnknown(Action.FORCE, world)
+                && world.result(new Query.InspectOverlay()).isPresent()
+                && afterLastForce(world).filter(Recovery::needsRestart).isPresent();
+    }
+
+    private static Optional<Recovery> afterLastForce(World world) {
         ActionHistory.Entry entry = world.history().lastExecuted(Action.FORCE).orElse(null);
         if (entry == null || entry.endedAt().hasReachedAge(MAX_DURATION, world.now())) {
             return Optional.empty();
         }
         ActionHistory steps = world.history().after(entry);
         Recovery recovery = new Recovery(world, entry, (Operation.Force) entry.operation(), steps);
-        boolean hasLeftSwarm = steps.lastExecuted(Action.LEAVE).isPresent();
-        return recovery.hadEffect() && !hasLeftSwarm ? Optional.of(recovery) : Optional.empty();
+        return steps.lastExecuted(Action.LEAVE).isEmpty() ? Optional.of(recovery) : Optional.empty();
     }
 
     /** Returns whether a recovery is making progress, so that a further step may stop or start this host's tasks. */
@@ -105,29 +110,6 @@ public record Recovery(World world, ActionHistory.Entry forceEntry, Operation.Fo
         return !world.hasLeader()
                 && (forcing || isInProgress(world))
                 && world.clusterReports(KnownPeers.PRESENCE_TIMEOUT).stream().noneMatch(AgentReport::seesLeader);
-    }
-
-    /** Returns whether the force changed the node. Docker can report an error for a force that has worked. */
-    private boolean hadEffect() {
-        return forceEntry.result() == Result.SUCCESS
-                || world.docker().isSoleManager()
-                || isStuck()
-                || steps.lastExecuted(Action.DRAIN).isPresent()
-                || succeededDuringCrash();
-    }
-
-    /**
-     * Detects a successful force whose result was lost in a crash of the agent. Other managers may have rejoined by
-     * now, so the signs are that this node is the leader and that its earlier tasks are gone.
-     */
-    private boolean succeededDuringCrash() {
-        return forceEntry.result() == Result.UNKNOWN
-                && world.docker()
-                        .snapshotWithLeader()
-                        .filter(SwarmSnapshot::selfIsLeader)
-                        .isPresent()
-                && world.successfulResult(new Query.ListTaskContainers()).isPresent()
-                && Collections.disjoint(force.tasks(), StoppedTasks.localTaskIds(world));
     }
 
     /** Returns whether the force stopped the Swarm node without starting a new one, which only a restart repairs. */
@@ -192,7 +174,7 @@ public record Recovery(World world, ActionHistory.Entry forceEntry, Operation.Fo
      */
     private boolean wasAlreadyHandled(SwarmNode node) {
         return steps.entries().stream()
-                .filter(step -> step.result() == Result.SUCCESS)
+                .filter(ActionHistory.Entry::succeeded)
                 .anyMatch(step -> step.operation().equals(new Operation.Activate(node.id()))
                         || (step.operation() instanceof Operation.Drain drain
                                 && drain.nodeIds().contains(node.id())));
@@ -207,18 +189,21 @@ public record Recovery(World world, ActionHistory.Entry forceEntry, Operation.Fo
         if (attempts.isEmpty()) {
             return world.docker().isSoleManager() && isRestartNeededAndPossible();
         }
-        long failures = attempts.stream()
-                .filter(attempt -> attempt.result() == Result.FAILURE)
-                .count();
-        return world.hasLeader() && attempts.getLast().result() != Result.SUCCESS && failures < MAX_ATTEMPTS;
+        long failures = attempts.stream().filter(ActionHistory.Entry::failed).count();
+        return world.hasLeader() && !attempts.getLast().succeeded() && failures < MAX_ATTEMPTS;
     }
 
     private boolean isRestartUnderWay() {
         boolean commandJustRan = steps.lastExecuted(Action.RESTART_DOCKER)
-                .filter(restart -> restart.result() != Result.FAILURE)
-                .filter(restart -> restart.endedAt().isYoungerThan(DAEMON_STOP_TIMEOUT, world.now()))
+                .filter(restart -> restart.succeeded()
+                        && restart.endedAt().isYoungerThan(Outcomes.DAEMON_STOP_TIMEOUT, world.now()))
                 .isPresent();
-        return commandJustRan && canDetectRestart() && !hasDaemonRestarted();
+        return (commandJustRan || isRestartUnknown()) && force.daemonRunId().isPresent() && !hasDaemonRestarted();
+    }
+
+    private boolean isRestartUnknown() {
+        return steps.lastExecuted(Action.RESTART_DOCKER).isPresent()
+                && Outcomes.isUnknown(Action.RESTART_DOCKER, world);
     }
 
     private boolean isRestartNeededAndPossible() {
@@ -228,20 +213,11 @@ public record Recovery(World world, ActionHistory.Entry forceEntry, Operation.Fo
     /** Returns whether the daemon process that was forced still has to be restarted. */
     public boolean needsRestart() {
         return !hasDaemonRestarted()
-                && steps.executed(Action.RESTART_DOCKER).stream().noneMatch(this::countsAsRestart);
-    }
-
-    /** An interrupted attempt that cannot be verified counts as a restart, so that Docker is not restarted twice. */
-    private boolean countsAsRestart(ActionHistory.Entry attempt) {
-        return attempt.result() == Result.SUCCESS || (attempt.result() == Result.UNKNOWN && !canDetectRestart());
-    }
-
-    private boolean canDetectRestart() {
-        return force.daemonRunId().isPresent();
+                && steps.executed(Action.RESTART_DOCKER).stream().noneMatch(ActionHistory.Entry::succeeded);
     }
 
     private boolean hasDaemonRestarted() {
-        return canDetectRestart()
+        return force.daemonRunId().isPresent()
                 && world.successfulResult(new Query.InspectDaemon())
                         .filter(daemon -> !daemon.runId().equals(force.daemonRunId()))
                         .isPresent();
@@ -250,13 +226,15 @@ public record Recovery(World world, ActionHistory.Entry forceEntry, Operation.Fo
     /** Returns a refusal if the restart is impossible or has failed too often, and so is left to the operator. */
     public Optional<Plan> findRestartBlocker() {
         List<ActionHistory.Entry> failed = steps.executed(Action.RESTART_DOCKER).stream()
-                .filter(attempt -> attempt.result() == Result.FAILURE)
+                .filter(ActionHistory.Entry::failed)
                 .toList();
         if (failed.size() >= MAX_ATTEMPTS) {
             return Optional.of(
                     new Plan.Refuse(Reason.CANNOT_RESTART, failed.getLast().message()));
         }
-        return DaemonRestart.findBlocker(world);
+        return isRestartUnknown()
+                ? Optional.of(new Plan.Refuse(Reason.RESULT_UNKNOWN))
+                : DaemonRestart.findBlocker(world);
     }
 
     /** Returns when the latest step ended, or when the force ended if there is no step yet. */

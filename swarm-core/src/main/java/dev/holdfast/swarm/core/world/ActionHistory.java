@@ -17,7 +17,7 @@ import java.util.Optional;
  * next step.
  *
  * <p>Operations run one at a time. Each is recorded as {@code RUNNING} before it starts, and again under the same id
- * when it ends. Its result can be corrected later by recording it once more.
+ * when it ends. {@link Outcomes} may correct its result later.
  *
  * @param entries the operations, oldest first
  */
@@ -67,6 +67,21 @@ public record ActionHistory(List<Entry> entries) {
         /** Returns whether the attempt has ended without being cancelled, so that it may have changed something. */
         public boolean wasExecuted() {
             return result != Result.RUNNING && result != Result.CANCELLED;
+        }
+
+        /** Returns whether the operation is known to have worked. Only then may a destructive step build on it. */
+        public boolean succeeded() {
+            return result == Result.SUCCESS;
+        }
+
+        /** Returns whether the call failed. An attempt that the agent's own end has interrupted is no failure. */
+        public boolean failed() {
+            return result == Result.FAILURE;
+        }
+
+        /** Returns whether a success cannot be ruled out, so that a destructive operation must not be repeated. */
+        public boolean mayHaveSucceeded() {
+            return succeeded() || result == Result.UNKNOWN;
         }
     }
 
@@ -197,14 +212,14 @@ public record ActionHistory(List<Entry> entries) {
         Duration base = action.limit().backoff();
         long consecutiveFailures = attempts.stream()
                 .filter(Entry::wasExecuted)
-                .takeWhile(entry -> entry.result() == Result.FAILURE)
+                .takeWhile(Entry::failed)
                 .count();
         return switch (attempts.getFirst().result()) {
             case FAILURE -> exponentialBackoff(base, consecutiveFailures);
             // A procedure that is already under way may retry sooner, so that it is not left half done.
             case CANCELLED ->
                 action.step() == Action.Step.BEGINS ? BACKOFF_AFTER_CANCEL : min(BACKOFF_AFTER_CANCEL, base);
-            case RUNNING, SUCCESS, UNKNOWN -> Duration.ZERO;
+            case RUNNING, SUCCESS, UNKNOWN, INCOMPLETE -> Duration.ZERO;
         };
     }
 

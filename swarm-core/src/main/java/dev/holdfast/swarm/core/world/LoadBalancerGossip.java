@@ -3,9 +3,6 @@ package dev.holdfast.swarm.core.world;
 import dev.holdfast.swarm.core.cluster.LoadBalancer;
 import dev.holdfast.swarm.core.cluster.Overlay;
 import dev.holdfast.swarm.core.plan.Action;
-import dev.holdfast.swarm.core.plan.Result;
-import java.time.Duration;
-import java.time.Instant;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
@@ -31,8 +28,6 @@ public record LoadBalancerGossip(Map<String, String> gossipNames, Set<String> st
 
     static final LoadBalancerGossip EMPTY = new LoadBalancerGossip(Map.of(), Set.of());
 
-    private static final Duration MAX_FORCE_AGE = Duration.ofHours(1);
-
     /** Returns the stale load balancers that at least one service uses. */
     public List<LoadBalancer> findStale(Overlay overlay) {
         return overlay.balancers().stream()
@@ -55,39 +50,43 @@ public record LoadBalancerGossip(Map<String, String> gossipNames, Set<String> st
         for (LoadBalancer balancer : overlay.balancers()) {
             String id = balancer.endpointId();
             String knownName = gossipNames.get(id);
-            boolean gossipRestarted = knownName != null
-                    && !balancer.gossipNames().isEmpty()
-                    && !balancer.gossipNames().contains(knownName);
-            if (gossipRestarted || staleEndpointIds.contains(id) || isOlderThanOwnForce(balancer, world)) {
+            Optional<ActionHistory.Entry> force = findForceAfter(balancer, world);
+            boolean forced = force.filter(ActionHistory.Entry::succeeded).isPresent();
+            if (hasNewName(balancer).orElse(false) || staleEndpointIds.contains(id) || forced) {
                 staleIds.add(id);
             } else if (knownName != null) {
                 names.put(id, knownName);
-            } else if (balancer.gossipNames().size() == 1) {
+            } else if (balancer.gossipNames().size() == 1 && force.isEmpty()) {
                 names.put(id, balancer.gossipNames().iterator().next());
             }
         }
         return new LoadBalancerGossip(names, staleIds);
     }
 
-    /** Returns whether this agent forced after the load balancer was created, and has not restarted Docker since. */
-    private boolean isOlderThanOwnForce(LoadBalancer balancer, World world) {
-        Optional<ActionHistory.Entry> force = world.history().lastExecuted(Action.FORCE);
-        if (force.isEmpty() || !force.get().endedAt().isFresh(MAX_FORCE_AGE, world.now())) {
-            return false;
-        }
-        Instant forcedAt = force.get().startedAt().wall();
-        // After a boot without a real-time clock, a new load balancer has an old creation time.
-        boolean clockWasSetBack = world.now().wall().isBefore(forcedAt);
-        boolean dockerRestarted = world.history()
-                .after(force.get())
-                .lastExecuted(Action.RESTART_DOCKER)
-                .isPresent();
-        if (clockWasSetBack || dockerRestarted || !balancer.created().isBefore(forcedAt)) {
-            return false;
-        }
-        // The force must really have taken effect. Being the only manager proves that, even if the call failed.
-        // Otherwise the call's result decides, but only if there is no recorded gossip name to compare.
-        boolean notTrackedByName = !gossipNames.containsKey(balancer.endpointId());
-        return world.docker().isSoleManager() || (force.get().result() == Result.SUCCESS && notTrackedByName);
+    /** Returns whether the gossip has restarted, if a load balancer from before the operation can tell. */
+    Optional<Boolean> hasRestarted(Overlay overlay, ActionHistory.Entry since) {
+        return overlay.balancers().stream()
+                .filter(balancer ->
+                        balancer.created().isBefore(since.startedAt().wall()))
+                .flatMap(balancer -> hasNewName(balancer).stream())
+                .findFirst();
+    }
+
+    private Optional<Boolean> hasNewName(LoadBalancer balancer) {
+        return Optional.ofNullable(gossipNames.get(balancer.endpointId()))
+                .filter(_ -> !balancer.gossipNames().isEmpty())
+                .map(known -> !balancer.gossipNames().contains(known));
+    }
+
+    /** Returns this agent's force if it came after the load balancer's creation, and no restart has followed. */
+    private static Optional<ActionHistory.Entry> findForceAfter(LoadBalancer balancer, World world) {
+        ActionHistory history = world.history();
+        return history.lastExecuted(Action.FORCE)
+                .filter(force -> force.mayHaveSucceeded() && force.endedAt().isFresh(Outcomes.MAX_AGE, world.now()))
+                .filter(force -> balancer.created().isBefore(force.startedAt().wall()))
+                // After a boot without a real-time clock, a new load balancer has an old creation time.
+                .filter(force -> !world.now().wall().isBefore(force.startedAt().wall()))
+                .filter(force ->
+                        history.after(force).executed(Action.RESTART_DOCKER).isEmpty());
     }
 }

@@ -10,7 +10,6 @@ import dev.holdfast.swarm.core.peer.ForceReport;
 import dev.holdfast.swarm.core.peer.ForceReport.Superseded;
 import dev.holdfast.swarm.core.peer.PeerRequest;
 import dev.holdfast.swarm.core.plan.Action;
-import dev.holdfast.swarm.core.plan.Result;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -114,7 +113,7 @@ public record LostManagers(
     /** Returns the time since the latest force on this node, whether the agent or an operator ran it. */
     private static Optional<Duration> timeSinceOwnForce(World world) {
         Stream<Duration> byAgent = world.history().executed(Action.FORCE).stream()
-                .filter(entry -> entry.result() != Result.FAILURE)
+                .filter(ActionHistory.Entry::mayHaveSucceeded)
                 .map(entry -> world.now().since(entry.startedAt()));
         Stream<Duration> byOperator = world.persistentState().foreignForce().stream()
                 .filter(force -> isOwnHostName(force.host(), world))

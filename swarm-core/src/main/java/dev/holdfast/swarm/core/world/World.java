@@ -95,7 +95,7 @@ public record World(
                 responsibilities,
                 peers,
                 queryResults,
-                history,
+                observation instanceof Observation.QueryCompleted<?> ? Outcomes.settle(this) : history,
                 docker,
                 persistentState.update(observation, this),
                 transientState.update(observation, this));

@@ -41,7 +41,7 @@ import org.junit.jupiter.params.provider.ValueSource;
  */
 class DataSafetyTest {
     private static final Plan.Act RESTART =
-            new Plan.Act(new Operation.RestartDocker(Set.of(), List.of()), Reason.RECOVERING);
+            new Plan.Act(new Operation.RestartDocker(Set.of(), List.of(), Optional.empty()), Reason.RECOVERING);
     private final DataFixture swarm = new DataFixture();
 
     @ParameterizedTest

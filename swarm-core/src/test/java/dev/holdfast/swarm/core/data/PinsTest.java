@@ -122,20 +122,16 @@ class PinsTest {
         assertThat(swarm.findingText(FindingCode.DATA_LEFT_BEHIND)).contains("old volume is on host3");
     }
 
-    /** A force that left the old Raft group in place has stopped only the tasks of host1. */
+    /** The move may be Swarm's own, and the service has written to its new volume since. */
     @ParameterizedTest
-    @CsvSource(textBlock = """
-            # node before the force, expected plan
-            m3,                      pin db on host2
-            m1,                      pin db on host1
-            """)
-    void undoesOnlyOwnMovesAfterIneffectiveForce(String originalNode, String expectedPlan) {
+    @CsvSource({"m3", "m1"})
+    void undoesNoMoveUnlessTheForceIsKnownToHaveHappened(String originalNode) {
         swarm.runsOn(originalNode).poll().loseLeader().force(Result.UNKNOWN);
         swarm.builder.advanceClock(Duration.ofMinutes(2)).restartAgent();
         swarm.nodes.set(0, NodeBuilder.manager(1));
         swarm.nodes.set(1, NodeBuilder.leader(2));
         swarm.runsOn("m2").poll();
-        assertThat(swarm.describePlan(Rules.PIN)).isEqualTo(expectedPlan);
+        assertThat(swarm.describePlan(Rules.PIN)).isEqualTo("pin db on host2");
     }
 
     @Test

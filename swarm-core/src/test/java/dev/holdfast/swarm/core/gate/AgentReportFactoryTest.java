@@ -22,7 +22,7 @@ class AgentReportFactoryTest {
     private static final int SETTLE_SECONDS = 30;
 
     private static final Plan.Act RESTART =
-            new Plan.Act(new Operation.RestartDocker(Set.of(), List.of()), Reason.OVERLAY_SPLIT);
+            new Plan.Act(new Operation.RestartDocker(Set.of(), List.of(), Optional.empty()), Reason.OVERLAY_SPLIT);
 
     private final WorldBuilder builder = new WorldBuilder().withLeader(leader(1), manager(2), manager(3));
 

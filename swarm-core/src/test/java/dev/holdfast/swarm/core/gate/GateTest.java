@@ -59,7 +59,7 @@ class GateTest {
     /** An agent counts as absent after this time without a report. */
     private static final int PEER_TIMEOUT_SECONDS = 5;
 
-    private static final Plan.Act RESTART = act(new Operation.RestartDocker(Set.of(), List.of()));
+    private static final Plan.Act RESTART = act(new Operation.RestartDocker(Set.of(), List.of(), Optional.empty()));
     private static final Plan.Act DEMOTE = act(new Operation.Demote("m3"));
     private static final Plan.Act REMOVE = act(new Operation.Remove("m9"));
     private static final Query.Consent CONSENT_QUERY = new Query.RequestDrain("a2");

@@ -85,7 +85,7 @@ final class RecoveryFixture {
     /** The ids of the other nodes whose gossip port accepts connections. */
     Set<String> reachableNodes = Set.of("m2", "m3");
 
-    private String gossipName = "first";
+    String gossipName = "first";
     private Instant loadBalancerCreated = Instant.EPOCH;
     boolean gossipPortOpen = true;
     StandaloneContainer proxy = proxyContainer(true, Instant.EPOCH);
@@ -171,6 +171,15 @@ final class RecoveryFixture {
 
     /** Records a force after the loss of m2 and m3. Whatever its recorded result, m1 is then the only manager. */
     RecoveryFixture force(Result forceResult, Duration duration) {
+        recordForce(forceResult, duration);
+        // The force restarts the gossip and stops the local task. The new leader has no heartbeats from m2 and m3.
+        gossipName = "forced";
+        tasks.set(0, webTask("t1").state(TaskState.PENDING).updatedAt(now()).build());
+        return withReachableManagers(1).withNode(2, NodeState.UNKNOWN).withNode(3, NodeState.UNKNOWN);
+    }
+
+    /** Only writes the force to the journal, while there is no leader. */
+    RecoveryFixture recordForce(Result forceResult, Duration duration) {
         builder.withDocker(SwarmState.NO_LEADER).runRound();
         Set<String> lostNodes = Set.of("m2", "m3");
         Set<String> stoppedTasks = Set.of("t1");
@@ -191,10 +200,7 @@ final class RecoveryFixture {
         builder.stopReports("a2").stopReports("a3").advanceClock(duration);
         builder.apply(new Observation.ActionRecorded(
                 entry.end(forceResult, "", builder.world().now())));
-        // The force restarts the gossip and stops the local task. The new leader has no heartbeats from m2 and m3.
-        gossipName = "forced";
-        tasks.set(0, webTask("t1").state(TaskState.PENDING).updatedAt(now()).build());
-        return withReachableManagers(1).withNode(2, NodeState.UNKNOWN).withNode(3, NodeState.UNKNOWN);
+        return this;
     }
 
     RecoveryFixture withNode(int number, NodeState state) {

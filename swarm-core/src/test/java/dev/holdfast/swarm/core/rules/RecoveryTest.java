@@ -10,6 +10,7 @@ import dev.holdfast.swarm.core.cluster.Availability;
 import dev.holdfast.swarm.core.cluster.DaemonInfo;
 import dev.holdfast.swarm.core.cluster.DockerFault;
 import dev.holdfast.swarm.core.cluster.NodeState;
+import dev.holdfast.swarm.core.cluster.Overlay;
 import dev.holdfast.swarm.core.cluster.SwarmState;
 import dev.holdfast.swarm.core.cluster.TaskState;
 import dev.holdfast.swarm.core.finding.Finding;
@@ -68,11 +69,46 @@ class RecoveryTest {
 
     @Test
     void doesNothingAfterAFailedForceAndAnOrdinaryElection() {
-        assertThat(host.force(Result.FAILURE)
+        assertThat(host.recordForce(Result.FAILURE, Duration.ZERO)
                         .withReachableManagers(3)
                         .runSeconds(200)
                         .actionLog())
                 .isEmpty();
+    }
+
+    @ParameterizedTest
+    @CsvSource({"first, INCOMPLETE, ''", "forced, SUCCESS, restart-engine"})
+    void settlesInterruptedForceByGossipNameOnceAllManagersAreBack(String name, Result result, String actions) {
+        host.recordForce(Result.UNKNOWN, Duration.ZERO).builder.restartAgent();
+        host.gossipName = name;
+
+        assertThat(host.withReachableManagers(3).runSeconds(200).actionLog()).isEqualTo(actions);
+        assertThat(host.builder.world().history().entries().getFirst().result()).isEqualTo(result);
+        assertThat(findingCodes(host)).doesNotContain(FindingCode.REPAIR_REFUSED);
+    }
+
+    @Test
+    void leavesRestartToOperatorIfNothingShowsWhetherTheForceHappened() {
+        host.recordForce(Result.UNKNOWN, Duration.ZERO).builder.restartAgent();
+        host.builder.stub(new Query.InspectOverlay(), new ApiReply.Ok<>(new Overlay(Set.of(), Set.of())));
+
+        assertThat(host.withReachableManagers(3).runSeconds(200).actionLog()).isEmpty();
+        assertThat(host.plan(Rules.RECOVER)).isEqualTo("refuse result-unknown");
+        assertThat(findingCodes(host)).contains(FindingCode.REPAIR_REFUSED);
+        assertThat(findingCodes(host.restartDaemon().runSeconds(10))).doesNotContain(FindingCode.REPAIR_REFUSED);
+    }
+
+    @Test
+    void doesNotCountDrainsThatWereNeverSent() {
+        recoverWithSurvivingWorker();
+        for (int crash = 0; crash < 4; crash++) {
+            workerRequestsDrain();
+            crashDuringNextStep(/* stepTakesEffect= */ false);
+        }
+        workerRequestsDrain();
+        host.runSeconds(5);
+
+        assertThat(replyToWorker()).isInstanceOf(PeerReply.Done.class);
     }
 
     @Test
