@@ -159,6 +159,77 @@ class DataTest {
                 });
     }
 
+    /**
+     * Swarm gives up a worker that finds the new leader late, and replaces its tasks although they run. An agent that is
+     * frozen stands for one that cannot react in time, as during its restart of Docker.
+     */
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void startsNoSecondWriterOnWorkerThatSwarmHasGivenUp(boolean frozen, Lab lab, @TempDir Path data) throws Exception {
+        String name = "a worker finds the healer late" + (frozen ? ", whose agent is frozen" : "");
+        SwarmTrial.run(name, lab, Setup.of(2).withWorkers(1), trial -> {
+            Dockerd survivor = trial.manager(1);
+            AgentProcess agent = trial.agent(survivor);
+            Dockerd worker = trial.cluster().engines().getLast();
+            createSlowWriter(survivor, "slow", survivor, data);
+            createSlowWriter(survivor, "db", worker, data);
+
+            worker.host().exec("ip", "rule", "add", "ipproto", "tcp", "dport", "2377", "prohibit");
+            trial.manager(2).host().link().cut();
+            Await.until(
+                    "the snapshot",
+                    SwarmTrial.REUNION,
+                    () -> survivor.host().read("state/heal-journal.jsonl").contains("\"action\":\"snapshot\""));
+            if (frozen) {
+                agent.process().signalAll("STOP");
+            }
+            Await.until("the worker to be given up", SwarmTrial.REUNION, () -> isListedAs(survivor, "w1", "down"));
+            worker.host().exec("ip", "rule", "del", "ipproto", "tcp", "dport", "2377", "prohibit");
+            Await.until("the worker to be back", SwarmTrial.REUNION, () -> isListedAs(survivor, "w1", "ready"));
+            if (frozen) {
+                Await.holdsFor(
+                        "one writer", SwarmTrial.SOON, () -> tasks(worker).size() <= 1);
+                agent.process().signalAll("CONT");
+            }
+
+            Path log = data.resolve("db");
+            Await.until(
+                    "a new writer",
+                    SwarmTrial.REUNION,
+                    () -> writers(worker, log).size() > 1 && tasks(worker).size() == 1);
+            assertThat(writers(worker, log)).doesNotHaveDuplicates();
+        });
+    }
+
+    /** Starts a service that ignores SIGTERM for a minute, and keeps appending its container's id to a file. */
+    private static void createSlowWriter(Dockerd manager, String name, Dockerd home, Path data) {
+        Swarm.createService(
+                manager,
+                name,
+                List.of(
+                        "--constraint",
+                        "node.hostname==" + home.host().name(),
+                        "--stop-grace-period",
+                        "1m",
+                        "--mount",
+                        "src=" + name + ",dst=/db",
+                        "--mount",
+                        "type=bind,src=" + data + ",dst=/data"),
+                "sh",
+                "-c",
+                "while :; do /bin/busybox hostname >>/data/" + name + "; /bin/busybox sleep 1; done");
+        Await.until(name + " to run", SwarmTrial.RAFT, () -> runs(home, name));
+    }
+
+    /** Returns the containers in the order in which they took turns to write. */
+    private static List<String> writers(Dockerd engine, Path log) {
+        return engine.host().exec("uniq", log.toString()).lines().toList();
+    }
+
+    private static boolean isListedAs(Dockerd manager, String node, String state) {
+        return manager.get("/nodes/" + node).at("/Status/State").asText().equals(state);
+    }
+
     private static boolean hasDbTask(Dockerd manager, String state) {
         return manager.get("/tasks")
                 .valueStream()

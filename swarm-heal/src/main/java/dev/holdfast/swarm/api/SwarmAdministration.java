@@ -80,9 +80,13 @@ public interface SwarmAdministration {
         }
     }
 
-    /** Drains an active node and gives it the label {@code holdfast.drained}, or undoes that. */
+    /** Drains an active node and gives it the label {@code holdfast.drained}, or undoes a drain or pause. */
     @Mutating
     ApiReply<String> setDrained(String nodeId, boolean drained);
+
+    /** Pauses an active node and gives it the label {@code holdfast.paused}. */
+    @Mutating
+    ApiReply<String> pause(String nodeId);
 
     /**
      * Makes Raft write a snapshot. An interrupted call must be retried, because it may have left the snapshot

@@ -105,7 +105,7 @@ record DockerInventory(DockerApi api) {
     /** Removes the role and Holdfast's drain, if the spec has them. */
     private static void removeAutomaticNodeEdits(ObjectNode spec) {
         spec.remove("Role");
-        DockerSwarmAdministration.removeDrain(spec);
+        DockerSwarmAdministration.uncordon(spec);
     }
 
     private static boolean hasDefaultSettings(ObjectNode nodeSpec) {

@@ -109,7 +109,7 @@ record DockerSpecs(DockerApi api) {
 
     private static Spec nodeSpec(String host, ObjectNode node) {
         ObjectNode spec = node.withObject("/Spec");
-        DockerSwarmAdministration.removeDrain(spec);
+        DockerSwarmAdministration.uncordon(spec);
         return specWithJson(Kind.NODE, host, spec.retain("Labels", "Availability"));
     }
 

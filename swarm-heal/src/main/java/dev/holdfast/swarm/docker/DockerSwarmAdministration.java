@@ -23,6 +23,7 @@ import dev.holdfast.swarm.core.cluster.SwarmNode;
 import dev.holdfast.swarm.docker.DockerJson.RawObject;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.function.Consumer;
@@ -40,6 +41,9 @@ public final class DockerSwarmAdministration implements SwarmAdministration {
     private static final Duration TIMEOUT = Duration.ofSeconds(60);
 
     private static final String SAVED_INTERVAL_LABEL = "holdfast.snapshot-interval";
+
+    private static final Map<Availability, String> CORDON_LABELS =
+            Map.of(Availability.DRAIN, SwarmNode.DRAINED, Availability.PAUSE, SwarmNode.PAUSED);
 
     private final DockerApi api;
     private final DockerSwarmGateway swarmGateway;
@@ -124,13 +128,23 @@ public final class DockerSwarmAdministration implements SwarmAdministration {
                     target.set(
                             "Labels", source.path("Labels").isObject() ? source.path("Labels") : target.objectNode());
                     target.put("Availability", text(source, "Availability"));
-                    removeDrain(target);
+                    uncordon(target);
                 }));
     }
 
     @Override
     public ApiReply<String> setDrained(String nodeId, boolean drained) {
-        return api.update("/nodes/" + nodeId, spec -> setDrain(spec, drained));
+        return api.update("/nodes/" + nodeId, spec -> {
+            uncordon(spec);
+            if (drained) {
+                cordon(spec, Availability.DRAIN, SwarmNode.DRAINED);
+            }
+        });
+    }
+
+    @Override
+    public ApiReply<String> pause(String nodeId) {
+        return api.update("/nodes/" + nodeId, spec -> cordon(spec, Availability.PAUSE, SwarmNode.PAUSED));
     }
 
     /**
@@ -160,22 +174,22 @@ public final class DockerSwarmAdministration implements SwarmAdministration {
         spec.withObject("/Raft").put("SnapshotInterval", original);
     }
 
-    static void setDrain(ObjectNode spec, boolean drained) {
-        removeDrain(spec);
-        if (drained && hasAvailability(spec, Availability.ACTIVE)) {
-            spec.put("Availability", Availability.DRAIN.label());
-            spec.withObject("/Labels").put(SwarmNode.DRAINED, "true");
+    private static void cordon(ObjectNode spec, Availability availability, String label) {
+        if (hasAvailability(spec, Availability.ACTIVE)) {
+            spec.put("Availability", availability.label());
+            spec.withObject("/Labels").put(label, "true");
         }
     }
 
-    /** Undoes a drain by Holdfast. A node that an operator has paused in the meantime stays paused. */
-    static void removeDrain(ObjectNode spec) {
-        if (spec.path("Labels") instanceof ObjectNode labels && labels.has(SwarmNode.DRAINED)) {
-            labels.remove(SwarmNode.DRAINED);
-            if (hasAvailability(spec, Availability.DRAIN)) {
+    /** Undoes a drain or pause by Holdfast. Another availability that an operator has chosen since then stays. */
+    static void uncordon(ObjectNode spec) {
+        CORDON_LABELS.forEach((availability, label) -> {
+            if (spec.path("Labels") instanceof ObjectNode labels
+                    && labels.remove(label) != null
+                    && hasAvailability(spec, availability)) {
                 spec.put("Availability", Availability.ACTIVE.label());
             }
-        }
+        });
     }
 
     private static boolean hasAvailability(ObjectNode nodeSpec, Availability availability) {

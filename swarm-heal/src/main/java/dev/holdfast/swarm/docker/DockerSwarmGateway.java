@@ -270,15 +270,16 @@ public final class DockerSwarmGateway implements SwarmGateway {
                 Optional.ofNullable(node.getManagerStatus()).map(raft -> toManager(raft, id, hostname, address));
         Set<String> labels = new HashSet<>(
                 spec.map(SwarmNodeSpec::getLabels).orElse(Map.of()).keySet());
-        // Hide Holdfast's own drain, so that it neither moves the virtual address nor looks like the operator's
-        // choice.
-        boolean drainedByHoldfast = labels.remove(SwarmNode.DRAINED);
+        // Hide Holdfast's own drain or pause, so that it neither moves the virtual address nor looks like the
+        // operator's choice.
         Availability availability = toEnum(spec.map(SwarmNodeSpec::getAvailability), Availability.UNKNOWN);
+        boolean drainedByHoldfast = labels.remove(SwarmNode.DRAINED) && availability == Availability.DRAIN;
+        boolean pausedByHoldfast = labels.remove(SwarmNode.PAUSED) && availability == Availability.PAUSE;
         return new SwarmNode(
                 id,
                 hostname,
                 toEnum(spec.map(SwarmNodeSpec::getRole), NodeRole.UNKNOWN),
-                drainedByHoldfast && availability == Availability.DRAIN ? Availability.ACTIVE : availability,
+                drainedByHoldfast || pausedByHoldfast ? Availability.ACTIVE : availability,
                 toEnum(status.map(SwarmNodeStatus::getState), NodeState.UNKNOWN),
                 address,
                 node.getVersion() == null ? 0 : orZero(node.getVersion().getIndex()),

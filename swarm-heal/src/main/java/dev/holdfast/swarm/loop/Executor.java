@@ -288,7 +288,9 @@ final class Executor {
             case Operation.Force force -> environment.swarm().forceNewCluster(force.request());
 
             // After a force.
-            case Operation.Drain drain -> drain(drain.nodeIds());
+            case Operation.Drain drain ->
+                changeNodes(drain.nodeIds(), id -> environment.administration().setDrained(id, true));
+            case Operation.Pause pause -> changeNodes(pause.nodeIds(), environment.administration()::pause);
             case Operation.Snapshot _ -> environment.administration().triggerRaftSnapshot();
             case Operation.Activate node -> environment.administration().setDrained(node.subject(), false);
             case Operation.StopContainer container -> environment.services().stop(container.subject());
@@ -371,11 +373,11 @@ final class Executor {
         };
     }
 
-    /** Drains the nodes in turn, and stops at the first failure. */
-    private ApiReply<String> drain(List<String> nodeIds) {
+    /** Changes the nodes in turn, and stops at the first failure. */
+    private ApiReply<String> changeNodes(List<String> nodeIds, Function<String, ApiReply<String>> change) {
         ApiReply<String> reply = new ApiReply.Ok<>("done");
         for (String id : nodeIds) {
-            reply = environment.administration().setDrained(id, true);
+            reply = change.apply(id);
             if (!(reply instanceof ApiReply.Ok<String>)) {
                 break;
             }

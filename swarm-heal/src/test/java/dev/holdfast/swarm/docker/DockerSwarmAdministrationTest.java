@@ -272,12 +272,16 @@ class DockerSwarmAdministrationTest {
             other,            active, true,  drain,  true
             holdfast.drained, drain,  false, active, false
             holdfast.drained, pause,  false, pause,  false
+            holdfast.paused,  pause,  false, active, false
+            holdfast.paused,  drain,  false, drain,  false
+            holdfast.paused,  pause,  true,  drain,  true
             """)
     void labelsAndUndoesOwnDrain(String label, String before, boolean drain, String after, boolean labelled) {
         stubNode(label, before);
         administration.setDrained("w1", drain);
         assertThat(docker.requests().getLast())
                 .contains("\"Availability\":\"" + after)
+                .doesNotContain("holdfast.paused")
                 .matches(sent -> sent.contains("holdfast.drained") == labelled);
     }
 

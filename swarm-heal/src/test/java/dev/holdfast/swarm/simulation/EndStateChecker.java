@@ -289,8 +289,8 @@ final class EndStateChecker {
             addViolation(
                     Violation.Kind.UNFINISHED_REPAIR, docker + " has lost its labels", exemptionForLostLabels(host));
         }
-        if (node.isDrainedByHoldfast()) {
-            addViolation(Violation.Kind.UNFINISHED_REPAIR, docker + " stays drained");
+        if (node.isDrainedByHoldfast() || node.isPaused()) {
+            addViolation(Violation.Kind.UNFINISHED_REPAIR, docker + " stays drained or paused");
         }
         if (docker.branch.drainedByOperator.contains(host) && !node.isDrainedByOperator()) {
             addViolation(Violation.Kind.UNFINISHED_REPAIR, docker + " has lost the operator's drain");

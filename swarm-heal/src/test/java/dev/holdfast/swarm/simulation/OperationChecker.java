@@ -48,6 +48,7 @@ final class OperationChecker {
         DEMOTE("demote"),
         REMOVE("remove"),
         DRAIN("drain"),
+        PAUSE("pause"),
         SNAPSHOT("snapshot"),
         ACTIVATE("activate"),
         STOP_CONTAINER("stop-container"),
@@ -133,7 +134,8 @@ final class OperationChecker {
         simulation.recordActivity();
         String description = "%s: %s %s".formatted(host, change, subject);
         // A single journal entry announces a whole batch of pins or drains.
-        boolean batched = change == Change.PIN || change == Change.UNPIN || change == Change.DRAIN;
+        boolean batched =
+                change == Change.PIN || change == Change.UNPIN || change == Change.DRAIN || change == Change.PAUSE;
         JsonNode entry = batched ? openEntries.get(host.process) : openEntries.remove(host.process);
         if (entry == null || !entry.path("action").asText().equals(change.action)) {
             simulation.reportViolation(Violation.Kind.NOT_JOURNALED, description + ", after " + entry);
@@ -187,7 +189,7 @@ final class OperationChecker {
         boolean restarted = journal.contains(Change.RESTART.action);
         return switch (change) {
             case FORCE, RESET, REMOVE_LINK, LEAVE, DEMOTE, REMOVE -> false;
-            case DRAIN, SNAPSHOT, RESTART -> forced;
+            case DRAIN, PAUSE, SNAPSHOT, RESTART -> forced;
             case START_SERVICE -> forced || restarted;
             case START_CONTAINER, STOP_CONTAINER -> restarted;
             case JOIN, ABORT_JOIN, COPY_LABELS, ATTACH -> journal.contains(Change.LEAVE.action);

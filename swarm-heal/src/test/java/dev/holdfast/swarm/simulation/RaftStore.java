@@ -68,6 +68,10 @@ record RaftStore(long index, List<Node> nodes, List<Service> services, List<Task
             return isDrainedByHoldfast() || isDrainedByOperator();
         }
 
+        boolean isPaused() {
+            return labels.contains(SwarmNode.PAUSED);
+        }
+
         boolean isDrainedByOperator() {
             return labels.contains(OPERATOR_DRAIN);
         }

@@ -54,6 +54,8 @@ public record Scenario(
         STANDALONE,
         /** The agents are configured with {@code rejoin = off}. */
         NO_REJOIN,
+        /** A container that ignores SIGTERM runs for up to a minute, as with a long {@code stop_grace_period}. */
+        SLOW_STOPS,
         /** The Swarm has autolock enabled, so forcing breaks the node. Only hand-written scenarios use this trait. */
         AUTOLOCK
     }

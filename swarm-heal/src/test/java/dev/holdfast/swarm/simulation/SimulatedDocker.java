@@ -289,12 +289,18 @@ final class SimulatedDocker {
     void stop(RaftStore.Task task) {
         if (!isStopping(task)) {
             stopSignalTimes.put(task.id(), host.wallClock());
-            long duration = host.random.nextInt(3) == 0 ? KILL_TIMEOUT : simulation.randomMillis(0, 3000);
+            long duration = host.random.nextInt(3) == 0 ? killTimeout() : simulation.randomMillis(0, 3000);
             simulation.time.schedule(simulation.time.now() + duration, process, () -> {
                 containers.remove(task);
                 host.emitDockerEvent(Query.EventType.CONTAINER);
             });
         }
+    }
+
+    private long killTimeout() {
+        return simulation.scenario.has(Scenario.Trait.SLOW_STOPS)
+                ? simulation.randomMillis(KILL_TIMEOUT, 60_000)
+                : KILL_TIMEOUT;
     }
 
     boolean isStopping(RaftStore.Task task) {

@@ -267,7 +267,9 @@ final class SimulatedDockerApi implements SwarmGateway, ServiceGateway, SwarmAdm
                 node.labels().contains(RaftStore.Node.USER_LABEL) ? Set.of(RaftStore.Node.USER_LABEL) : Set.of(),
                 manager,
                 new SwarmNode.Traits(
-                        node.isDrainedByHoldfast() ? Map.of("node.labels." + SwarmNode.DRAINED, "true") : Map.of(),
+                        Stream.of(SwarmNode.DRAINED, SwarmNode.PAUSED)
+                                .filter(node.labels()::contains)
+                                .collect(Collectors.toMap(label -> "node.labels." + label, _ -> "true")),
                         Placements.Resources.ZERO));
     }
 
@@ -655,8 +657,18 @@ final class SimulatedDockerApi implements SwarmGateway, ServiceGateway, SwarmAdm
                     if (drained && SimulatedRaft.hasSession(docker.branch, node)) {
                         simulation.dataChecker.onTasksStopped(node.host().docker);
                     }
-                    return store.with(node.withLabel(SwarmNode.DRAINED, drained && !node.isDrainedByOperator()));
+                    return store.with(node.withLabel(SwarmNode.PAUSED, false)
+                            .withLabel(SwarmNode.DRAINED, drained && !node.isDrainedByOperator()));
                 }));
+    }
+
+    @Override
+    public ApiReply<String> pause(String nodeId) {
+        return commitIfValid(
+                Change.PAUSE,
+                nodeId,
+                store -> store.findNode(nodeId)
+                        .map(node -> store.with(node.withLabel(SwarmNode.PAUSED, !node.isDrained()))));
     }
 
     @Override

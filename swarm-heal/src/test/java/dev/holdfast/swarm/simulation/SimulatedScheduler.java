@@ -162,7 +162,7 @@ final class SimulatedScheduler {
 
     private void assignNode(RaftBranch branch, RaftStore.Task task, RaftStore.Service service) {
         List<RaftStore.Node> eligible = branch.store.nodes().stream()
-                .filter(node -> node.isReady() && !node.isDrained() && service.allows(node))
+                .filter(node -> node.isReady() && !node.isDrained() && !node.isPaused() && service.allows(node))
                 .toList();
         if (!eligible.isEmpty()) {
             branch.store = branch.store.with(task.assignedTo(

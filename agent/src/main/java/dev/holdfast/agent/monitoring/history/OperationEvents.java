@@ -166,10 +166,11 @@ final class OperationEvents {
             case Operation.Remove _ -> Optional.of("removes the node " + node);
             case Operation.Pin pin -> Optional.of("pins " + Operation.ServicePin.describe(pin.pins()));
             case Operation.Unpin unpin -> Optional.of("unpins " + Operation.ServicePin.describe(unpin.pins()));
-            case Operation.Drain drain ->
-                Optional.of(drain.nodeIds().stream()
+            case Operation.Drain _, Operation.Pause _ ->
+                Optional.of(operation.nodeIds().stream()
                         .map(world.persistentState().taskMap()::hostOf)
-                        .collect(Collectors.joining(", ", "drains ", "")));
+                        .collect(Collectors.joining(
+                                ", ", operation instanceof Operation.Drain ? "drains " : "pauses ", "")));
             case Operation.Activate _ -> Optional.of("makes the node " + node + " active again");
             case Operation.Snapshot _,
                     Operation.AbortJoin _,

@@ -12,7 +12,7 @@ import java.util.Set;
  * @param id the Swarm node id
  * @param hostname the host name as Docker reports it; empty until the node has first connected
  * @param role the desired role; see {@link #membership} for the actual one
- * @param availability the availability that the operator chose; a drain by Holdfast does not show here
+ * @param availability the availability that the operator chose; a drain or pause by Holdfast does not show here
  * @param address the IP address from which the node connects to the leader; empty until it has done so
  * @param version the Raft index of the node's last change
  * @param labels the keys of the operator's node labels
@@ -33,6 +33,9 @@ public record SwarmNode(
 
     /** The label of a node that Holdfast has drained. */
     public static final String DRAINED = "holdfast.drained";
+
+    /** The label of a node that Holdfast has paused. */
+    public static final String PAUSED = "holdfast.paused";
 
     /** The order of node ids that breaks ties between agents. An agent without a node id comes first. */
     public static final Comparator<Optional<String>> ID_ORDER = Comparator.comparing(id -> id.orElse(""));
@@ -136,5 +139,15 @@ public record SwarmNode(
     /** Returns whether Holdfast has drained the node, which {@link #availability} and {@link #labels} do not show. */
     public boolean isDrainedByHoldfast() {
         return traits.attributes().containsKey("node.labels." + DRAINED);
+    }
+
+    /** Returns whether Holdfast has drained or paused the node, so that it takes no new tasks. */
+    public boolean isCordoned() {
+        return isDrainedByHoldfast() || traits.attributes().containsKey("node.labels." + PAUSED);
+    }
+
+    /** Returns whether Holdfast or an operator has drained the node. */
+    public boolean isDrained() {
+        return isDrainedByHoldfast() || availability == Availability.DRAIN;
     }
 }

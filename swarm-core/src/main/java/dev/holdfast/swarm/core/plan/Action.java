@@ -31,6 +31,8 @@ public enum Action implements LabelledEnum {
     // After a force.
     /** Drains the lost nodes, and a node whose Docker is about to restart. */
     DRAIN(Operation.Drain.class, Scope.DOCKER, new Limit(60, Duration.ofMillis(250)), Step.CONTINUES, Risk.STOPS_TASKS),
+    /** Pauses the other surviving nodes that run services with data. Their tasks keep running. */
+    PAUSE(Operation.Pause.class, Scope.DOCKER, new Limit(60, Duration.ofMillis(250)), Step.CONTINUES),
     /** Sets the Swarm's snapshot interval to 1 and back. The snapshot saves an election after the restart. */
     SNAPSHOT(Operation.Snapshot.class, Scope.DOCKER, new Limit(60, Duration.ofMillis(250)), Step.CONTINUES),
     /** Restarts Docker on the host that has forced, and on a node that the force has cut off. */
@@ -41,7 +43,7 @@ public enum Action implements LabelledEnum {
             Step.CONTINUES,
             Risk.STOPS_TASKS,
             Risk.COSTS_A_VOTE),
-    /** Makes a drained node active again, once its old tasks have ended. */
+    /** Makes a drained or paused node active again, once its old tasks have ended. */
     ACTIVATE(Operation.Activate.class, Scope.DOCKER, new Limit(60, Duration.ofMillis(250)), Step.CONTINUES),
     /** Starts a container that the restart has left stopped. */
     START_CONTAINER(Operation.StartContainer.class, Scope.DOCKER, new Limit(20, Duration.ofSeconds(2)), Step.CONTINUES),

@@ -34,6 +34,11 @@ public sealed interface Operation {
         return Set.of();
     }
 
+    /** Returns the ids of the nodes that the operation drains or pauses. */
+    default List<String> nodeIds() {
+        return List.of();
+    }
+
     default Action action() {
         return Action.of(this);
     }
@@ -72,6 +77,9 @@ public sealed interface Operation {
     /** Drains these nodes, in this order. */
     record Drain(List<String> nodeIds, Set<String> tasks) implements Operation {}
 
+    /** Keeps new tasks off these nodes, without stopping their current ones. */
+    record Pause(List<String> nodeIds) implements Operation {}
+
     /** Makes Raft write a snapshot. */
     record Snapshot() implements Operation {}
 
@@ -84,7 +92,7 @@ public sealed interface Operation {
     record RestartDocker(Set<String> tasks, List<StandaloneContainer> containers, Optional<String> daemonRunId)
             implements Operation {}
 
-    /** Reactivates a node that Holdfast has drained. The subject is the node id. */
+    /** Reactivates a node that Holdfast has drained or paused. The subject is the node id. */
     record Activate(String subject) implements Operation {}
 
     /** Stops a standalone container. The subject is the container id. */

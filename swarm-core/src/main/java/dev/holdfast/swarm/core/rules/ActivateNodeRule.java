@@ -26,7 +26,7 @@ import java.util.Set;
 import java.util.stream.Collectors;
 
 /**
- * Makes a node active again that Holdfast drained during the {@link Recovery} from
+ * Makes a node active again that Holdfast drained or paused during the {@link Recovery} from
  * {@code docker swarm init --force-new-cluster}. Once the node is ready, the rule waits for two things, each
  * with a timeout: a planned restart of Docker on the node, and the end of the node's old tasks.
  *
@@ -55,7 +55,7 @@ final class ActivateNodeRule implements Rule {
         }
         Plan planWithoutAction = Plan.nothingToDo();
         List<Plan.Act> actions = new ArrayList<>();
-        for (SwarmNode node : readyDrainedNodes(world)) {
+        for (SwarmNode node : readyCordonedNodes(world)) {
             Optional<Plan> wait = findReasonToWait(node, workload, world);
             if (wait.isPresent()) {
                 planWithoutAction = wait.get();
@@ -94,9 +94,9 @@ final class ActivateNodeRule implements Rule {
         return Optional.empty();
     }
 
-    private static List<SwarmNode> readyDrainedNodes(World world) {
+    private static List<SwarmNode> readyCordonedNodes(World world) {
         return world.nodes().stream()
-                .filter(node -> node.isDrainedByHoldfast() && node.isReady())
+                .filter(node -> node.isCordoned() && node.isReady())
                 .toList();
     }
 
@@ -111,17 +111,18 @@ final class ActivateNodeRule implements Rule {
                 // This host ended its drain, yet a later poll shows a drain. That one must be another host's.
                 return Optional.empty();
             }
-            if (entry.wasExecuted()
-                    && entry.operation() instanceof Operation.Drain drain
-                    && drain.nodeIds().contains(nodeId)) {
+            if (entry.wasExecuted() && entry.operation().nodeIds().contains(nodeId)) {
                 return Optional.of(entry.endedAt());
             }
         }
         return Optional.empty();
     }
 
-    /** Returns whether the node was drained for a restart of Docker that has not happened yet. */
+    /** Returns whether the node was drained or paused for a restart of Docker that has not happened yet. */
     private static boolean awaitsRestart(SwarmNode node, World world) {
+        if (!node.isDrainedByHoldfast()) {
+            return Recovery.isInProgress(world);
+        }
         if (!world.isOwnNode(node.id())) {
             return DrainRequests.awaitsRestart(node, world);
         }
@@ -141,7 +142,7 @@ final class ActivateNodeRule implements Rule {
 
     private static Set<String> findRunningServices(SwarmNode node, Workload workload, World world) {
         Set<String> serviceIds = workload.tasks().stream()
-                .filter(task -> task.isOn(node.id()))
+                .filter(task -> task.isOn(node.id()) && (node.isDrained() || !task.isWanted()))
                 .filter(task -> task.state() == TaskState.RUNNING || task.state() == TaskState.STARTING)
                 .map(SwarmTask::serviceId)
                 .collect(Collectors.toCollection(HashSet::new));
@@ -155,7 +156,8 @@ final class ActivateNodeRule implements Rule {
 
     private static List<AgentReport> reportsFrom(SwarmNode node, World world) {
         return world.peerReports(KnownPeers.PRESENCE_TIMEOUT).stream()
-                .filter(report -> report.isFromNode(node.id()))
+                // An agent also lists the tasks that a paused node is meant to keep.
+                .filter(report -> report.isFromNode(node.id()) && node.isDrained())
                 .toList();
     }
 
@@ -184,7 +186,7 @@ final class ActivateNodeRule implements Rule {
 
     @Override
     public List<PollRequest> pollRequests(World world) {
-        if (readyDrainedNodes(world).isEmpty()) {
+        if (readyCordonedNodes(world).isEmpty()) {
             return List.of();
         }
         return List.of(new PollRequest(new Query.ListServices(), POLL_INTERVAL));

@@ -1,6 +1,5 @@
 package dev.holdfast.swarm.core.rules;
 
-import dev.holdfast.swarm.core.cluster.Availability;
 import dev.holdfast.swarm.core.cluster.SwarmNode;
 import dev.holdfast.swarm.core.cluster.SwarmService;
 import dev.holdfast.swarm.core.cluster.SwarmTask;
@@ -10,7 +9,6 @@ import dev.holdfast.swarm.core.data.DataSafety;
 import dev.holdfast.swarm.core.peer.PeerReply;
 import dev.holdfast.swarm.core.peer.PeerRequest;
 import dev.holdfast.swarm.core.plan.Action;
-import dev.holdfast.swarm.core.plan.Operation;
 import dev.holdfast.swarm.core.plan.Plan;
 import dev.holdfast.swarm.core.reason.Reason;
 import dev.holdfast.swarm.core.services.NetworkCheck;
@@ -71,7 +69,7 @@ public final class DrainRequests {
         return Recovery.of(world).stream()
                 .flatMap(recovery -> recovery.steps().executed(Action.DRAIN).stream())
                 .filter(step -> step.act().reason() == Reason.OVERLAY_SPLIT
-                        && ((Operation.Drain) step.operation()).nodeIds().contains(node.id()));
+                        && step.operation().nodeIds().contains(node.id()));
     }
 
     private static Stream<String> agentsRequestingDrain(World world) {
@@ -118,7 +116,7 @@ public final class DrainRequests {
     static Plan planDrain(World world) {
         List<SwarmNode> nodes = findCutOffNodes(world).stream()
                 .filter(node ->
-                        !isDrained(node) && findDrainBlocker(node, world).isEmpty())
+                        !node.isDrained() && findDrainBlocker(node, world).isEmpty())
                 .toList();
         Set<String> tasks = nodes.stream()
                 .flatMap(node -> runningTasks(node, world))
@@ -129,10 +127,6 @@ public final class DrainRequests {
 
     private static Stream<SwarmTask> runningTasks(SwarmNode node, World world) {
         return world.workload().orElseThrow().tasks().stream().filter(task -> task.isRunning() && task.isOn(node.id()));
-    }
-
-    private static boolean isDrained(SwarmNode node) {
-        return node.isDrainedByHoldfast() || node.availability() == Availability.DRAIN;
     }
 
     /** Returns a refusal if a drain would stop a service for good, endanger its data, or was tried too often. */
@@ -166,7 +160,7 @@ public final class DrainRequests {
         if (node == null) {
             return PeerReply.refused(Reason.NOTHING_TO_REPAIR);
         }
-        if (!isDrained(node)) {
+        if (!node.isDrained()) {
             return findDrainBlocker(node, world)
                     .map(plan -> PeerReply.refused(plan.reason(), plan.detail()))
                     .orElseGet(() -> PeerReply.refused(Reason.OLD_TASKS_RUN));

@@ -56,6 +56,12 @@ final class RecoverRule implements Rule {
         }
         return switch (recovery.phase()) {
             case DRAIN -> planDrain(recovery.nodesToDrain(), StoppedTasks.localTaskIds(world), Reason.RECOVERING);
+            case PAUSE ->
+                new Plan.Act(
+                        new Operation.Pause(recovery.nodesToPause().stream()
+                                .map(SwarmNode::id)
+                                .toList()),
+                        Reason.OLD_TASKS_RUN);
             case SNAPSHOT -> new Plan.Act(new Operation.Snapshot(), Reason.RECOVERING);
             case RESTART -> {
                 Plan restart = planRestart(recovery, world);

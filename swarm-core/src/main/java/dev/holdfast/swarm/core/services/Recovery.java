@@ -13,6 +13,7 @@ import dev.holdfast.swarm.core.world.ActionHistory;
 import dev.holdfast.swarm.core.world.KnownPeers;
 import dev.holdfast.swarm.core.world.Outcomes;
 import dev.holdfast.swarm.core.world.Query;
+import dev.holdfast.swarm.core.world.TaskMap;
 import dev.holdfast.swarm.core.world.World;
 import java.time.Duration;
 import java.util.Comparator;
@@ -54,6 +55,11 @@ public record Recovery(World world, ActionHistory.Entry forceEntry, Operation.Fo
          * restarted leader replaces the lost tasks at once instead of waiting 30 s for their nodes.
          */
         DRAIN,
+        /**
+         * Pause the surviving nodes with data. Swarm gives up a node that takes 30 s to find a new leader, and when it
+         * appears after all, starts the new tasks beside the old ones. A drain would come too late during the restart.
+         */
+        PAUSE,
         /** Write a Raft snapshot, which saves an election after the restart. */
         SNAPSHOT,
         /** Run the command that restarts Docker. */
@@ -122,6 +128,9 @@ public record Recovery(World world, ActionHistory.Entry forceEntry, Operation.Fo
         if (!nodesToDrain().isEmpty()) {
             return Phase.DRAIN;
         }
+        if (!nodesToPause().isEmpty()) {
+            return Phase.PAUSE;
+        }
         if (needsSnapshot()) {
             return Phase.SNAPSHOT;
         }
@@ -144,7 +153,7 @@ public record Recovery(World world, ActionHistory.Entry forceEntry, Operation.Fo
         return world.nodes().stream()
                 .filter(node -> node.isActive() && !node.isDrainedByHoldfast())
                 .filter(this::needsDrain)
-                .filter(node -> !wasAlreadyHandled(node))
+                .filter(node -> !wasDone(Action.DRAIN, node))
                 .sorted(Comparator.comparing(node -> !isSelf(node)))
                 .toList();
     }
@@ -168,16 +177,23 @@ public record Recovery(World world, ActionHistory.Entry forceEntry, Operation.Fo
         return node.state() == NodeState.DOWN && forceEntry.endedAt().isYoungerThan(NODE_LOSS_WINDOW, world.now());
     }
 
-    /**
-     * Returns whether this recovery has already drained or activated the node. Each node is drained only once, so
-     * that an operator can activate it again.
-     */
-    private boolean wasAlreadyHandled(SwarmNode node) {
-        return steps.entries().stream()
-                .filter(ActionHistory.Entry::succeeded)
-                .anyMatch(step -> step.operation().equals(new Operation.Activate(node.id()))
-                        || (step.operation() instanceof Operation.Drain drain
-                                && drain.nodeIds().contains(node.id())));
+    /** Returns the nodes to pause now: those that Swarm may still give up while a task writes to their data. */
+    public List<SwarmNode> nodesToPause() {
+        List<TaskMap.Service> services = world.persistentState().taskMap().services();
+        return world.nodes().stream()
+                .filter(node -> world.docker().isSoleManager() && (node.isUnknown() || isRestartNeededAndPossible()))
+                .filter(node -> node.isActive() && !node.isCordoned() && !isSelf(node))
+                .filter(node -> !wasDone(Action.DRAIN, node) && !wasDone(Action.PAUSE, node))
+                .filter(node -> services.stream()
+                        .anyMatch(service -> service.spec().localData()
+                                && service.runningOn().contains(node.id())))
+                .toList();
+    }
+
+    /** Each node is drained or paused only once, so that an operator can activate it again. */
+    private boolean wasDone(Action action, SwarmNode node) {
+        return steps.executed(action).stream()
+                .anyMatch(step -> step.succeeded() && step.operation().nodeIds().contains(node.id()));
     }
 
     /**

@@ -58,9 +58,12 @@ public final class Outcomes {
             case Operation.Drain drain
             when unknown && world.hasLeader() ->
                 successIf(nodes(drain.nodeIds(), world).allMatch(SwarmNode::isDrainedByHoldfast));
+            case Operation.Pause pause
+            when unknown && world.hasLeader() ->
+                successIf(nodes(pause.nodeIds(), world).allMatch(SwarmNode::isCordoned));
             case Operation.Activate(String id)
             when unknown && world.hasLeader() ->
-                successIf(world.node(id).filter(SwarmNode::isDrainedByHoldfast).isEmpty());
+                successIf(world.node(id).filter(SwarmNode::isCordoned).isEmpty());
             default -> entry.result();
         };
     }
