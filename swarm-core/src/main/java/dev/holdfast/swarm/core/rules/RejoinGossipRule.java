@@ -91,8 +91,8 @@ public final class RejoinGossipRule implements Rule {
     }
 
     /**
-     * Returns the agent of the manager that has recently forced, unless this host has since restarted Docker or
-     * given up on the restart.
+     * Returns the agent of the manager that has recently forced, unless this host has since gossiped with it,
+     * restarted Docker or given up on the restart.
      */
     private static Optional<AgentReport> findRecentHealer(World world) {
         if (!world.hasLeader() && !world.docker().is(SwarmState.WORKER)) {
@@ -105,7 +105,13 @@ public final class RejoinGossipRule implements Rule {
                 .filter(report -> report.seesLeader() && hasForcedRecently(report))
                 .filter(report -> runsOnKnownManager(report, world))
                 .min(recoveringFirst.thenComparing(RejoinGossipRule::forceAge))
-                .filter(report -> mayRestart(forceAge(report), world));
+                .filter(report -> !wasSeenSinceForce(report, world) && mayRestart(forceAge(report), world));
+    }
+
+    /** Once this node has found the healer, a later gap in the gossip has another cause, such as a loose cable. */
+    private static boolean wasSeenSinceForce(AgentReport healer, World world) {
+        Timestamp seenAt = world.transientState().seenInGossip().get(healer.agent());
+        return seenAt != null && seenAt.isYoungerThan(forceAge(healer), world.now());
     }
 
     /**

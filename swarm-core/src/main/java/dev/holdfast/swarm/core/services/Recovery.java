@@ -171,10 +171,12 @@ public record Recovery(World world, ActionHistory.Entry forceEntry, Operation.Fo
 
     /** Returns whether the node was unreachable at the force and has not returned, or went down soon afterwards. */
     private boolean isLost(SwarmNode node) {
+        boolean justForced = forceEntry.endedAt().isYoungerThan(NODE_LOSS_WINDOW, world.now());
         if (force.lostNodes().contains(node.id())) {
-            return !node.isReady();
+            boolean isFirstDrain = steps.executed(Action.DRAIN).stream().noneMatch(ActionHistory.Entry::succeeded);
+            return !node.isReady() && (justForced || isFirstDrain);
         }
-        return node.state() == NodeState.DOWN && forceEntry.endedAt().isYoungerThan(NODE_LOSS_WINDOW, world.now());
+        return node.state() == NodeState.DOWN && justForced;
     }
 
     /** Returns the nodes to pause now: those that Swarm may still give up while a task writes to their data. */

@@ -4,8 +4,10 @@ import dev.holdfast.swarm.core.plan.Plan;
 import dev.holdfast.swarm.core.reason.Reason;
 import dev.holdfast.swarm.core.time.Timed;
 import dev.holdfast.swarm.core.time.Timestamp;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.stream.Collectors;
 
 /**
@@ -23,6 +25,8 @@ import java.util.stream.Collectors;
  * @param nodeTimers how long each node has had its health and membership
  * @param stableSince how long the nodes and services have been unchanged
  * @param partition whether this manager may be on the wrong side of a network partition
+ * @param seenInGossip by agent, when its host was last among this daemon's gossip peers, with a leader and no repair
+ *     under way
  */
 public record TransientState(
         Timestamp startedAt,
@@ -35,7 +39,8 @@ public record TransientState(
         SignsOfLife signsOfLife,
         NodeTimers nodeTimers,
         StableSince stableSince,
-        PartitionDetector partition) {
+        PartitionDetector partition,
+        Map<String, Timestamp> seenInGossip) {
 
     static TransientState initial(Timestamp now, PersistentState persistentState) {
         return new TransientState(
@@ -49,7 +54,8 @@ public record TransientState(
                 SignsOfLife.EMPTY,
                 NodeTimers.initial(now),
                 StableSince.initial(now),
-                PartitionDetector.restore(persistentState.partition(), now));
+                PartitionDetector.restore(persistentState.partition(), now),
+                Map.of());
     }
 
     /** Returns since when a rule has been proposing the action, or {@code now} if the proposal is new. */
@@ -74,7 +80,8 @@ public record TransientState(
                 signsOfLife.update(observation, world),
                 nodeTimers.update(observation),
                 stableSince.update(observation, world),
-                partition.update(observation, world));
+                partition.update(observation, world),
+                observation.asResultOf(new Query.ListGossipPeers()).isPresent() ? updateGossip(world) : seenInGossip);
     }
 
     private List<Timed<Plan.Act>> updatePendingActions(Observation observation, Timestamp now) {
@@ -96,5 +103,16 @@ public record TransientState(
         }
         return round.refusals().stream()
                 .collect(Collectors.toMap(reason -> reason, reason -> refusals.getOrDefault(reason, now)));
+    }
+
+    private Map<String, Timestamp> updateGossip(World world) {
+        Set<String> peers = world.successfulResult(new Query.ListGossipPeers()).orElse(Set.of());
+        Map<String, Timestamp> seen = new HashMap<>(seenInGossip);
+        world.peerReports(KnownPeers.PRESENCE_TIMEOUT).stream()
+                .filter(report ->
+                        report.seesLeader() && report.healing().intent().isEmpty())
+                .filter(report -> report.swarm().nodeAddress().stream().anyMatch(peers::contains))
+                .forEach(report -> seen.put(report.agent(), world.now()));
+        return seen;
     }
 }

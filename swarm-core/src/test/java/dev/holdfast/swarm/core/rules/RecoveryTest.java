@@ -334,6 +334,27 @@ class RecoveryTest {
         assertThat(host.runSeconds(10).actionLog()).isEqualTo(FULL_RECOVERY + "; drain host4; activate host4");
     }
 
+    @ParameterizedTest
+    @CsvSource({"1680, nothing-to-do as-it-should-be", "40, wait grace"})
+    void blamesMissingHealerOnlyOnForceSinceItWasLastInGossip(int forceAgeSeconds, String expectedPlan) {
+        ManagerReportBuilder healer = new ManagerReportBuilder(2).leader("m1");
+        host.builder.receiveReports(healer.forcedSecondsAgo(60).build());
+        host.runSeconds(1).builder.advanceClock(Duration.ofMinutes(27));
+
+        host.gossipPeers = Set.of("10.0.0.1", "10.0.0.3");
+        host.builder.receiveReports(healer.forcedSecondsAgo(forceAgeSeconds).build());
+
+        assertThat(host.runSeconds(5).plan(Rules.REJOIN_GOSSIP)).isEqualTo(expectedPlan);
+    }
+
+    @Test
+    void doesNotDrainReturnedNodeThatFailsAgainMuchLater() {
+        host.force().withNode(2, NodeState.READY).runSeconds(10).builder.advanceClock(Duration.ofMinutes(28));
+
+        assertThat(host.withNode(2, NodeState.DOWN).runSeconds(10).actionLog())
+                .isEqualTo("drain host1, host3; snapshot; restart-engine; activate host1");
+    }
+
     @Test
     void refusesToDrainWorkerThatIsInGossip() {
         recoverWithSurvivingWorker();
