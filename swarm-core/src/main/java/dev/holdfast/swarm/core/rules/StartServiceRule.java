@@ -2,6 +2,7 @@ package dev.holdfast.swarm.core.rules;
 
 import dev.holdfast.swarm.core.cluster.SwarmService;
 import dev.holdfast.swarm.core.cluster.SwarmTask;
+import dev.holdfast.swarm.core.cluster.TaskState;
 import dev.holdfast.swarm.core.cluster.Workload;
 import dev.holdfast.swarm.core.data.DataSafety;
 import dev.holdfast.swarm.core.plan.Action;
@@ -50,6 +51,7 @@ final class StartServiceRule implements Rule {
         for (SwarmService service : workload.services()) {
             List<SwarmTask> tasks = tasksOf.apply(service);
             boolean startDue = tasks.stream()
+                    .filter(task -> stoppedBy.containsKey(task) && !mayLackDatabase(task, workload))
                     .map(stoppedBy::get)
                     .anyMatch(stop -> stop != null && isStartDue(service, stop, world));
             if (startDue && StoppedTasks.mayStart(service, tasks, stoppedBy.keySet())) {
@@ -65,6 +67,18 @@ final class StartServiceRule implements Rule {
                 .filter(action -> !wouldBeRefused(action, world))
                 .findFirst()
                 .orElse(actions.getFirst());
+    }
+
+    /** Returns whether the task failed by itself, and might do so again because a service with data has yet to start. */
+    private static boolean mayLackDatabase(SwarmTask task, Workload workload) {
+        if (task.state() != TaskState.FAILED || task.hasLostContainer()) {
+            return false;
+        }
+        return workload.services().stream()
+                .filter(SwarmService::localData)
+                .map(SwarmTask.byService(workload.tasks()))
+                .flatMap(List::stream)
+                .anyMatch(other -> other.desiredState() == TaskState.RUNNING && !other.isRunning());
     }
 
     private static boolean wouldBeRefused(Plan.Act action, World world) {

@@ -57,7 +57,12 @@ public final class StoppedTasks {
         Map<SwarmTask, ActionHistory.Entry> unreplaced = new HashMap<>();
         for (SwarmTask task : affectedTasks) {
             List<SwarmTask> slot = slotOf.apply(task);
-            if (hasEnded(task) && isLastInSlot(task, slot)) {
+            // Leaders date tasks by their own clocks, so an earlier task that Swarm has shut down may look newer.
+            boolean exitedOnOurStop = task.state() == TaskState.COMPLETE && entriesByTaskId.containsKey(task.id());
+            List<SwarmTask> rivals = slot.stream()
+                    .filter(other -> !exitedOnOurStop || !wasDrained(other))
+                    .toList();
+            if (hasEnded(task) && isLastInSlot(task, rivals)) {
                 findStoppingAction(task, slot, entriesByTaskId).ifPresent(entry -> unreplaced.put(task, entry));
             }
         }
@@ -77,9 +82,10 @@ public final class StoppedTasks {
 
     private static Optional<ActionHistory.Entry> findStoppingAction(
             SwarmTask task, List<SwarmTask> slot, Map<String, ActionHistory.Entry> entriesByTaskId) {
-        // If a force stops a task and Swarm replaces it, the following drain or restart ends the replacement too. The
-        // journal may name only the first task, so the whole slot is searched.
-        boolean mayBeReplacement = task.hasLostContainer() || wasDrained(task);
+        // If a force stops a task and Swarm replaces it, the following drain or restart ends the replacement too, or
+        // it fails for want of another service. The journal may name only the first task, so the whole slot is
+        // searched.
+        boolean mayBeReplacement = task.state() != TaskState.COMPLETE;
         List<SwarmTask> candidates = mayBeReplacement ? slot : List.of(task);
         return candidates.stream()
                 .map(candidate -> entriesByTaskId.get(candidate.id()))

@@ -44,6 +44,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 
 /**
  * Test fixture for the rules that clean up after a force ({@code docker swarm init --force-new-cluster}). It
@@ -80,6 +81,7 @@ final class RecoveryFixture {
     final List<Plan.Act> executed = new ArrayList<>();
     final List<SwarmTask> tasks = new ArrayList<>(List.of(webTask("t1").build()));
     SwarmService web = webService().build();
+    List<SwarmService> otherServices = List.of();
 
     Set<String> gossipPeers = Set.of("10.0.0.1", "10.0.0.2", "10.0.0.3");
     /** The ids of the other nodes whose gossip port accepts connections. */
@@ -119,7 +121,9 @@ final class RecoveryFixture {
             case Query.ProbeManager _ -> new ProbeHistory.ProbeResult(ProbeOutcome.SILENT, List.of(), Optional.empty());
             case Query.ProbeWitness(Witness witness) -> new Witness.ProbeResult(witness, Witness.Outcome.ANSWERED, "");
             case Query.InspectOverlay _ -> new ApiReply.Ok<>(overlay());
-            case Query.ListServices _ -> new ApiReply.Ok<>(new Workload(List.of(web), List.copyOf(tasks), true));
+            case Query.ListServices _ ->
+                new ApiReply.Ok<>(new Workload(
+                        Stream.concat(Stream.of(web), otherServices.stream()).toList(), List.copyOf(tasks), true));
             case Query.CheckServicesAsClient _ -> new ApiReply.Ok<>(List.of());
             case Query.ListStandaloneContainers _ -> new ApiReply.Ok<>(List.of(proxy));
 

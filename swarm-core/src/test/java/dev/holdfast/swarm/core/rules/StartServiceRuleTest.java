@@ -2,6 +2,7 @@ package dev.holdfast.swarm.core.rules;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.holdfast.swarm.core.ServiceBuilder;
 import dev.holdfast.swarm.core.TaskBuilder;
 import dev.holdfast.swarm.core.cluster.SwarmTask;
 import dev.holdfast.swarm.core.cluster.TaskState;
@@ -11,6 +12,7 @@ import dev.holdfast.swarm.core.plan.Result;
 import dev.holdfast.swarm.core.reason.Reason;
 import dev.holdfast.swarm.core.services.StoppedTasks;
 import java.time.Duration;
+import java.util.List;
 import org.junit.jupiter.api.Test;
 
 /**
@@ -132,6 +134,37 @@ class StartServiceRuleTest {
 
         assertThat(host.count(Action.START_SERVICE)).isEqualTo(1);
         assertThat(describeMissingTasks()).isEmpty();
+    }
+
+    @Test
+    void startsServiceThatUsedUpItsAttemptsOnceItsDatabaseRuns() {
+        host.force().runSeconds(RECOVERY_SECONDS);
+        letOriginalTaskExitWithZero();
+        host.tasks.add(replacement()
+                .desired(TaskState.SHUTDOWN)
+                .state(TaskState.FAILED)
+                .build());
+        host.otherServices = List.of(new ServiceBuilder("db").withLocalData().build());
+        host.tasks.add(new TaskBuilder("d", "db").state(TaskState.PENDING).build());
+        host.runSeconds(30).builder.advanceClock(Duration.ofHours(5));
+        assertThat(host.runSeconds(30).count(Action.START_SERVICE)).isZero();
+
+        host.tasks.set(2, new TaskBuilder("d", "db").build());
+
+        assertThat(host.runSeconds(30).count(Action.START_SERVICE)).isEqualTo(1);
+    }
+
+    @Test
+    void startsServiceWhoseEarlierTaskWasDatedByFastClock() {
+        host.force();
+        host.tasks.add(RecoveryFixture.webTask("earlier")
+                .desired(TaskState.SHUTDOWN)
+                .state(TaskState.SHUTDOWN)
+                .updatedAt(host.now().plus(Duration.ofHours(1)))
+                .build());
+        letOriginalTaskExitWithZero();
+
+        assertThat(host.runSeconds(30).count(Action.START_SERVICE)).isEqualTo(1);
     }
 
     @Test
