@@ -23,6 +23,8 @@ public enum DockerFault {
     ADDRESS_NOT_REACHED("using its advertised address"),
     /** The node can't listen on its address. */
     ADDRESS_NOT_LOCAL("cannot assign requested address"),
+    /** An evicted manager cannot enter Raft again, because it keeps asking the lost manager that it once joined. */
+    JOIN_ADDRESS_DEAD("can't initialize raft node.*error while dialing"),
     /** Docker reports the state {@code active} but no node id. The pattern never matches a message. */
     NODE_LOST("(?!)");
 

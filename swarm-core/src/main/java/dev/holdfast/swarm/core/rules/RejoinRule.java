@@ -223,9 +223,11 @@ final class RejoinRule implements Rule {
         return GRACE.plus(extension);
     }
 
-    /** Returns whether the node's Raft files are damaged or its certificate has expired. Waiting repairs neither. */
+    /** Returns whether the node has a fault that Docker does not repair by itself. */
     private static boolean hasPermanentFault(World world) {
-        return hasFault(world, DockerFault.RAFT_STATE_DAMAGED) || hasFault(world, DockerFault.CERTIFICATE_EXPIRED);
+        return hasFault(world, DockerFault.RAFT_STATE_DAMAGED)
+                || hasFault(world, DockerFault.CERTIFICATE_EXPIRED)
+                || hasFault(world, DockerFault.JOIN_ADDRESS_DEAD);
     }
 
     /** Returns the request for readmission, which another agent must grant before this node leaves or joins. */

@@ -327,4 +327,14 @@ class DiagnosisTest {
         assertThat(commands(broken(EXPIRED_CERTIFICATE), manager().withLeaderAt("b")))
                 .containsSubsequence("docker node inspect --pretty m1", "docker node rm m1");
     }
+
+    @Test
+    void recognizesNodeThatKeepsDialingLostManager() {
+        String dialError = " = \"transport: Error while dialing dial tcp 10.77.0.11:2377: connect: no route to host\"";
+        String message =
+                "manager stopped: can't initialize raft node: rpc error: code = Unavailable desc = connection error: desc";
+
+        assertThat(DockerFault.fromMessage(message + dialError)).contains(DockerFault.JOIN_ADDRESS_DEAD);
+        assertThat(DockerFault.fromMessage(UNREACHABLE_ADDRESS + dialError)).contains(DockerFault.ADDRESS_NOT_REACHED);
+    }
 }

@@ -333,10 +333,11 @@ class RejoinRuleTest {
             REACHABLE,           ,                    120, STAY_REACHED_BY_LEADER
             WORKER,              ,                    120, STAY_OUT_ON_PURPOSE
             ,                    ,                    120, REFUSE_NO_NODE_ID_AND_NO_LEADER
-            # Damaged Raft files and expired certificates are permanent, so their grace period is only 30 s.
+            # The first three faults are permanent, so their grace period is only 30 s.
             UNREACHABLE,         RAFT_STATE_DAMAGED,  29,  WAIT_FOR_GRACE_PERIOD
             UNREACHABLE,         RAFT_STATE_DAMAGED,  30,  LEAVE_BROKEN_NODE
             UNREACHABLE,         CERTIFICATE_EXPIRED, 30,  LEAVE_BROKEN_NODE
+            MANAGER_NOT_IN_RAFT, JOIN_ADDRESS_DEAD,   30,  LEAVE_BROKEN_NODE
             UNREACHABLE,         CLOCK_WRONG,         120, REFUSE_CLOCK_WRONG
             """)
     void decidesByFaultIfBrokenDockerHasNoNodeId(Kind status, DockerFault fault, int seconds, Decision expected) {
