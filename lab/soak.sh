@@ -13,7 +13,7 @@ soak() {
     soak_shop "${@:2}"
     return
   fi
-  local part=vrrp minutes=10 engine='' seed=$((RANDOM * 32768 * 32768 + RANDOM * 32768 + RANDOM))
+  local part=vrrp minutes='' engine='' seed=$((RANDOM * 32768 * 32768 + RANDOM * 32768 + RANDOM))
   while [ $# -gt 0 ]; do
     case $1 in
       vrrp | fuzz | simulation | faults | keepalived | attack | swarm | week | ingress | arm64 | release) part=$1 ;;
@@ -45,6 +45,7 @@ soak() {
       ;;
     *) setup ;;
   esac
+  [ "$part" = swarm ] || minutes=${minutes:-10}
   rm -rf "$soak_logs"
   mkdir -p "$soak_logs"
   case $part in vrrp | fuzz) soak_fuzz "$minutes" ;; esac
@@ -52,7 +53,7 @@ soak() {
   case $part in vrrp | faults) soak_faults "$minutes" ;; esac
   case $part in keepalived) soak_schedules lab KeepalivedConfTest 200 $((minutes * 60)) "$seed" ;; esac
   case $part in attack) soak_attack "$minutes" ;; esac
-  case $part in swarm) soak_swarm "$minutes" "$engine" "$seed" ;; esac
+  case $part in swarm) soak_swarm "$minutes" "$engine" ;; esac
   case $part in week) soak_week ;; esac
   case $part in ingress) soak_ingress ;; esac
   case $part in arm64) soak_arm64 ;; esac
@@ -184,41 +185,25 @@ soak_attack() {
     "./mvnw -Pe2e test -pl lab -am -Dgroups=attack -Dholdfast.tests.left-out=fuzz -Dholdfast.home=$root/$image -Dholdfast.attack.seconds=$seconds"
 }
 
-# A round that fails does not end it: the table is to be whole.
+# Goes on where the last part stopped. Trials that failed run again once no other is postponed.
 soak_swarm() {
-  local end=$((SECONDS + $1 * 60)) engine=$2 engine_root='' rounds=0 ran log status table=$root/lab/target/swarm-matrix
+  local minutes=$1 engine=$2 engine_root='' log=$soak_logs/swarm.log status=0 table=$root/lab/target/swarm-matrix${2:+-$2}
+  local progress=$table.progress result counts=''
   [ -z "$engine" ] || engine_root=$(engine_root "$engine") || die "the engine of $engine cannot be had; see above"
-  # The policies alone, against a model of raft: it costs no engine anything, so that the newer ones need not repeat it.
-  [ -n "$engine" ] || soak_schedules swarm-heal "$swarm_simulations" 100000 1 "$3"
   say "dev: building Holdfast"
   build
-  rm -f "$table.json" "$table.md"
-  while [ $rounds -eq 0 ] || [ $SECONDS -lt $end ]; do
-    rounds=$((rounds + 1))
-    say "dev: swarm, round $rounds; the table so far is in ${table#"$root"/}.md"
-    log=$soak_logs/swarm.$rounds.log
-    status=0
-    find . -path '*/target/surefire-reports' -prune -exec rm -rf {} +
-    maven test -pl lab -am -Dgroups=swarm-matrix "$soak_parallelism" -Dholdfast.tests.left-out=fuzz -Dholdfast.home="$root/$image" \
-      -Dholdfast.swarm.matrix="$table" -Dholdfast.engine.root="$engine_root" >"$log" 2>&1 || status=$?
-    ran=$(count_tests)
-    [[ $ran != 0\ passed,\ 0\ failed,* ]] || { status=1; ran="no test ran; is any tagged swarm-matrix?"; }
-    soak_note $status "swarm, round $rounds: $ran" "$log" \
-      "./mvnw -Pe2e test -pl lab -am -Dgroups=swarm-matrix -Dholdfast.tests.left-out=fuzz -Dholdfast.home=$root/$image -Dholdfast.engine.root=$engine_root"
-  done
-}
-
-soak_week() {
-  local log=$soak_logs/week.log status=0
-  unpack_shop
-  say "dev: building Holdfast"
-  build
-  say "dev: a week passes in a quarter of an hour; its log is ${log#"$root"/}"
-  find . -path '*/target/surefire-reports' -prune -exec rm -rf {} +
-  maven test -pl lab -am -Dtest=WeekSoakTest -Dsurefire.failIfNoSpecifiedTests=false -Dholdfast.tests.left-out=fuzz \
-    -Dholdfast.home="$root/$image" >"$log" 2>&1 || status=$?
-  grep '^week: ' "$log" || status=1
-  soak_note $status "week: $(count_tests)" "$log" "./dev soak week"
+  mkdir -p lab/target
+  [ -e "$progress" ] || rm -f "$table.json" "$table.md"
+  touch "$progress"
+  grep -q '^postponed ' "$progress" || sed -i '/^failed /d' "$progress"
+  sed -i '/^postponed /d' "$progress"
+  say "dev: the table so far is in ${table#"$root"/}.md; to start over, remove ${progress#"$root"/}"
+  maven test -pl lab -am -Dgroups=swarm-matrix "$soak_parallelism" -Dholdfast.tests.left-out=fuzz -Dholdfast.home="$root/$image" \
+    -Dholdfast.swarm.matrix="$table" -Dholdfast.engine.root="$engine_root" \
+    ${minutes:+"-Dholdfast.swarm.deadline=$(($(date +%s) + minutes * 60))"} >"$log" 2>&1 || status=$?
+  for result in passed failed postponed; do counts+=", $(grep -c "^$result " "$progress" || true) $result"; done
+  if [ ! -s "$progress" ] || grep -q '^failed ' "$progress"; then status=1; fi
+  soak_note $status "swarm, all parts so far:${counts#,}" "$log" "./dev soak swarm${engine:+ --engine $engine}"
 }
 
 # It has options and a summary of its own.

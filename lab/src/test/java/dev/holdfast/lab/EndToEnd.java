@@ -11,5 +11,5 @@ import org.junit.jupiter.api.extension.ExtendWith;
 @Target(ElementType.TYPE)
 @Retention(RetentionPolicy.RUNTIME)
 @Tag("e2e")
-@ExtendWith(LabExtension.class)
+@ExtendWith({LabExtension.class, MatrixProgress.class})
 public @interface EndToEnd {}
