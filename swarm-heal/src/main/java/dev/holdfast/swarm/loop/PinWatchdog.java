@@ -52,8 +52,7 @@ public record PinWatchdog(SwarmGateway swarm, ServiceGateway services, HealClock
         while (forcedAt.isYoungerThan(TIMEOUT, clock.timestamp())) {
             SwarmSnapshot snapshot = poll();
             // If other managers remain, the force has failed, and the old quorum may have moved the services since.
-            boolean healed = snapshot.selfIsLeader() && snapshot.managers().size() == 1;
-            if (!healed) {
+            if (!snapshot.isSoleManager()) {
                 clock.sleep(POLL_INTERVAL.toNanos());
                 continue;
             }

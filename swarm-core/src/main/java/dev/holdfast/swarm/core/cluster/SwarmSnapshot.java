@@ -120,7 +120,12 @@ public record SwarmSnapshot(
         return Optional.empty();
     }
 
-    /** Returns whether this node is the leader, which is the only proof that forcing a new cluster succeeded. */
+    /** Returns whether this node is the leader and the only manager. */
+    public boolean isSoleManager() {
+        return selfIsLeader() && managers.size() == 1;
+    }
+
+    /** Returns whether this node is the leader. */
     public boolean selfIsLeader() {
         return state == SwarmState.HAS_LEADER
                 && leader().filter(manager -> isOwnNode(manager.id())).isPresent();

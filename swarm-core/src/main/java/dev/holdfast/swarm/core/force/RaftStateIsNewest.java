@@ -30,6 +30,15 @@ import java.util.Optional;
  * </ol>
  */
 final class RaftStateIsNewest implements OverridableCondition {
+    /** What another host's Raft state means for a force here. */
+    private enum Standing {
+        /** It has a greater index and can heal, or it has a later epoch: the result of a force must not be forked. */
+        SHOULD_HEAL,
+        /** It kept working without this node but cannot heal. A force here would lose its changes. */
+        NEEDS_REPAIR,
+        /** It is not newer, or has not reported for {@code swarm.heal.hold}. */
+        NO_OBSTACLE
+    }
 
     @Override
     public String description() {
@@ -40,7 +49,7 @@ final class RaftStateIsNewest implements OverridableCondition {
     public Optional<Plan> findObjection(World world) {
         return findHostWithNewerState(world)
                 .map(host -> deferTo(host, world))
-                .or(() -> refuseIfBlockedHostIsNewer(world))
+                .or(() -> findNewest(Standing.NEEDS_REPAIR, world).map(host -> refuseUntilRepaired(host.report())))
                 .or(() -> waitIfLostHostIsNewer(world));
     }
 
@@ -48,25 +57,31 @@ final class RaftStateIsNewest implements OverridableCondition {
      * Returns the host with the newest Raft state, or empty if no host's state is strictly newer than the local one.
      */
     static Optional<KnownPeers.Peer> findHostWithNewerState(World world) {
-        // An agent that has not reported for the hold time (swarm.heal.hold) counts as lost.
+        return findNewest(Standing.SHOULD_HEAL, world);
+    }
+
+    private static Optional<KnownPeers.Peer> findNewest(Standing standing, World world) {
         return world.peers().all().stream()
-                .filter(host -> host.reportedAt().isYoungerThan(SwarmSnapshot.MAX_AGE, world.now())
-                        || host.reportedAt().isYoungerThan(world.config().heal().hold(), world.now()))
-                .filter(host ->
-                        takesPrecedence(host.report(), world.stateVersion()) && world.isSameCluster(host.report()))
+                .filter(host -> classify(host, world) == standing)
                 .max(Comparator.comparing(KnownPeers.Peer::report, HealerSelection.BY_RAFT_STATE));
     }
 
-    /**
-     * Returns whether the agent's state takes precedence. A later epoch always does, because the result of a force
-     * must not be forked. A greater index does only if that host can heal; otherwise a dead leader could never be
-     * replaced.
-     */
-    private static boolean takesPrecedence(AgentReport report, StateVersion own) {
+    private static Standing classify(KnownPeers.Peer host, World world) {
+        AgentReport report = host.report();
+        StateVersion own = world.stateVersion();
+        boolean isFresh = host.reportedAt().isYoungerThan(SwarmSnapshot.MAX_AGE, world.now());
+        boolean isLost = !isFresh
+                && host.reportedAt().hasReachedAge(world.config().heal().hold(), world.now());
+        if (isLost || report.stateVersion().compareTo(own) <= 0 || !world.isSameCluster(report)) {
+            return Standing.NO_OBSTACLE;
+        }
         boolean canHeal =
                 report.runsWithoutLeader() && report.healing().blocker().isEmpty();
-        return report.stateVersion().epoch() > own.epoch()
-                || (canHeal && report.stateVersion().compareTo(own) > 0);
+        if (canHeal || report.stateVersion().epoch() > own.epoch()) {
+            return Standing.SHOULD_HEAL;
+        }
+        boolean isBlocked = isFresh && (report.isOutOfOrder() || report.runsWithoutLeader());
+        return isBlocked && !onlySeemsNewer(report, world) ? Standing.NEEDS_REPAIR : Standing.NO_OBSTACLE;
     }
 
     /** Leaves the force to the host with the newer state, and explains what that host is doing. */
@@ -87,18 +102,6 @@ final class RaftStateIsNewest implements OverridableCondition {
         return refuse(
                 report,
                 "its engine is " + report.swarm().state().map(SwarmState::name).orElse("not known yet"));
-    }
-
-    /** Refuses if a manager kept working without this node but cannot heal. A force here would lose its changes. */
-    private static Optional<Plan> refuseIfBlockedHostIsNewer(World world) {
-        StateVersion own = world.stateVersion();
-        return world.clusterReports(SwarmSnapshot.MAX_AGE).stream()
-                .filter(report -> report.isOutOfOrder() || report.runsWithoutLeader())
-                .filter(report -> report.stateVersion().epoch() >= own.epoch()
-                        && report.stateVersion().index() > own.index()
-                        && !onlySeemsNewer(report, world))
-                .findFirst()
-                .map(RaftStateIsNewest::refuseUntilRepaired);
     }
 
     /**

@@ -88,7 +88,7 @@ public record ServiceHealth(
      */
     private static Optional<ServiceHealth> withoutServiceList(World world, SwarmSnapshot snapshot) {
         StableSince stableSince = world.transientState().stableSince();
-        Timestamp lastListed = stableSince.replicaCounts().receivedAt();
+        Timestamp lastListed = stableSince.runningServices().receivedAt();
         Timestamp nodesChanged = stableSince.readyNodes().unchangedSince();
         if (Timestamp.later(lastListed, nodesChanged).isYoungerThan(SERVICE_LIST_TIMEOUT, world.now())) {
             return Optional.empty();

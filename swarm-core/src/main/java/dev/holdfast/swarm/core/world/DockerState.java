@@ -52,10 +52,7 @@ public record DockerState(Optional<Timed<PollResult>> lastPoll, Timestamp leader
 
     /** Returns whether this node is the leader and the only manager. */
     public boolean isSoleManager() {
-        return snapshotWithLeader()
-                .filter(snapshot ->
-                        snapshot.selfIsLeader() && snapshot.managers().size() == 1)
-                .isPresent();
+        return snapshot().filter(SwarmSnapshot::isSoleManager).isPresent();
     }
 
     /** Returns whether the latest poll is recent. This is false before the first poll and while Docker hangs. */

@@ -1,9 +1,11 @@
 package dev.holdfast.swarm.core.world;
 
+import dev.holdfast.swarm.core.cluster.Manager;
 import dev.holdfast.swarm.core.cluster.SwarmSnapshot;
 import dev.holdfast.swarm.core.cluster.SwarmState;
 import dev.holdfast.swarm.core.peer.ForeignForce;
 import dev.holdfast.swarm.core.time.Timed;
+import java.util.List;
 import java.util.Optional;
 
 /**
@@ -61,12 +63,17 @@ public record PersistentState(
         SwarmSnapshot snapshot = poll.get().value().snapshot();
         // A locked node is in a Swarm, although Docker reports no id for it.
         boolean inSwarm = snapshot.nodeId().isPresent() || snapshot.state() == SwarmState.LOCKED;
+        List<Manager> previousManagers = knownManagers.managersFor(snapshot.nodeId());
+        LeaderWait previousWait = world.transientState().leaderWait();
+        long previousEpoch = raftState.version().epoch();
+        Optional<ForeignForce> detected = ForeignForceDetector.detect(previousManagers, previousWait, poll.get())
+                .filter(_ -> !ForeignForceDetector.mayBeOwnForce(previousEpoch, world));
         PersistentState next = new PersistentState(
                 everInSwarm || inSwarm,
                 poll.get().value().dataFolder().orElse(dataFolder),
                 isPoll ? knownManagers.update(snapshot) : knownManagers,
-                raftState.update(completed, poll.get(), world),
-                isPoll ? ForeignForceDetector.findLatest(poll.get(), world) : foreignForce,
+                isPoll ? raftState.update(poll.get(), detected.isPresent(), world) : raftState,
+                isPoll ? detected.or(() -> ForeignForceDetector.findLatest(foreignForce, world)) : foreignForce,
                 oneWayPartition.update(observation, world),
                 taskMap.update(completed.query(), world),
                 nodeRoles.update(completed, snapshot, world),

@@ -50,16 +50,14 @@ public record RaftState(Optional<String> nodeId, Optional<String> clusterId, Sta
         return logReadable && missing > MAX_ENTRIES_IN_FLIGHT ? missing : 0;
     }
 
-    RaftState update(Observation.QueryCompleted<?> completed, Timed<DockerState.PollResult> poll, World world) {
+    /** Returns the state after a poll, which may have revealed that an operator or a script has forced this node. */
+    RaftState update(Timed<DockerState.PollResult> poll, boolean forcedByOthers, World world) {
         SwarmSnapshot snapshot = poll.value().snapshot();
-        if (!(completed.query() instanceof Query.PollDocker)) {
-            return this;
-        }
         return switch (snapshot.state()) {
             // Docker deletes the Raft data of a node that becomes a worker.
             case WORKER -> withoutData(snapshot.nodeId(), clusterId);
             case INACTIVE -> poll.wasUnchangedFor(INACTIVE_DEBOUNCE) ? INITIAL : this;
-            case HAS_LEADER -> updateWithLeader(poll, world);
+            case HAS_LEADER -> updateWithLeader(poll, forcedByOthers, world);
             default -> {
                 boolean sameNode =
                         snapshot.nodeId().isEmpty() || snapshot.nodeId().equals(nodeId);
@@ -68,14 +66,17 @@ public record RaftState(Optional<String> nodeId, Optional<String> clusterId, Sta
         };
     }
 
-    private RaftState updateWithLeader(Timed<DockerState.PollResult> poll, World world) {
+    private RaftState updateWithLeader(Timed<DockerState.PollResult> poll, boolean forcedByOthers, World world) {
         SwarmSnapshot snapshot = poll.value().snapshot();
         Optional<String> cluster = snapshot.cluster().map(ClusterFacts::id).or(() -> clusterId);
         boolean sameIdentity = snapshot.nodeId().equals(nodeId) && (clusterId.isEmpty() || cluster.equals(clusterId));
         RaftState previous = sameIdentity ? this : INITIAL;
         Optional<Long> indexOnDisk = findIndexOnDisk(poll, world);
-        long observedEpoch =
-                snapshot.selfIsLeader() ? ownEpoch(poll, world) : epochOfLeader(poll, cluster, world.peers());
+        // Only a justified force counts, or one on an isolated manager would make its old state outrank the real Swarm.
+        long ownEpoch = forcedByOthers && wasJustified(snapshot, world)
+                ? Math.min(version.epoch() + 1, StateVersion.MAX_EPOCH)
+                : world.history().forcedEpoch(world.nodeId());
+        long observedEpoch = snapshot.selfIsLeader() ? ownEpoch : epochOfLeader(poll, cluster, world.peers());
         long epoch = Math.max(previous.version.epoch(), observedEpoch);
         // A force may continue from older state, so the index of the previous epoch does not carry over.
         long rememberedIndex = epoch > previous.version.epoch() ? 0 : previous.version.index();
@@ -101,15 +102,17 @@ public record RaftState(Optional<String> nodeId, Optional<String> clusterId, Sta
                 .filter(index -> index > 0);
     }
 
-    /** Returns the epoch that a force on this node has started, whether an operator or the agent ran it. */
-    private long ownEpoch(Timed<DockerState.PollResult> poll, World world) {
-        // An operator's force counts only if the agent might have forced too. Otherwise a force on an isolated
-        // manager would make its outdated state outrank the real Swarm.
-        if (ForeignForceDetector.detectsForce(poll, world)
-                && ForeignForceDetector.wasJustified(poll.value().snapshot(), world)) {
-            return Math.min(version.epoch() + 1, StateVersion.MAX_EPOCH);
-        }
-        return world.history().forcedEpoch(world.nodeId());
+    /**
+     * Returns whether the agent might have run an operator's force itself: the leader was lost, this host was not
+     * isolated, and no newer state is known. Otherwise the real Swarm may still be running elsewhere.
+     */
+    private boolean wasJustified(SwarmSnapshot snapshot, World world) {
+        LeaderWait leaderWait = world.transientState().leaderWait();
+        boolean peerIsAhead = world.clusterReports(SwarmSnapshot.MAX_AGE).stream()
+                .anyMatch(report -> report.seesLeader() || report.stateVersion().compareTo(version) > 0);
+        boolean newerStateExists =
+                peerIsAhead || leaderWait.newerState().isPresent() || snapshot.raftIndex() < version.index();
+        return leaderWait.leaderLost() && leaderWait.cutOffSince().isEmpty() && !newerStateExists;
     }
 
     /** Returns the epoch that the leader's agent reported before the poll, or 0 without a trustworthy report. */

@@ -1,6 +1,5 @@
 package dev.holdfast.swarm.core.world;
 
-import dev.holdfast.swarm.core.cluster.SwarmService;
 import dev.holdfast.swarm.core.cluster.SwarmSnapshot;
 import dev.holdfast.swarm.core.cluster.SwarmTask;
 import dev.holdfast.swarm.core.cluster.Workload;
@@ -14,15 +13,12 @@ import java.util.stream.Collectors;
  * Docker daemon, so service checks wait until the Swarm has been stable for some time.
  *
  * @param readyNodes the ids of the ready nodes; empty while there is no leader
- * @param replicaCounts the id and replica count of each service. A rolling update also restarts this timer; a placement
- *     constraint added by Holdfast does not
  * @param runningServices the ids of the services that have a running task
  */
-public record StableSince(
-        Timed<Set<String>> readyNodes, Timed<Set<String>> replicaCounts, Timed<Set<String>> runningServices) {
+public record StableSince(Timed<Set<String>> readyNodes, Timed<Set<String>> runningServices) {
 
     static StableSince initial(Timestamp now) {
-        return new StableSince(Timed.at(now, Set.of()), Timed.at(now, Set.of()), Timed.at(now, Set.of()));
+        return new StableSince(Timed.at(now, Set.of()), Timed.at(now, Set.of()));
     }
 
     StableSince update(Observation observation, World world) {
@@ -32,7 +28,7 @@ public record StableSince(
                     .snapshotWithLeader()
                     .map(SwarmSnapshot::readyNodeIds)
                     .orElse(Set.of());
-            return new StableSince(advance(readyNodes, ready, now), replicaCounts, runningServices);
+            return new StableSince(advance(readyNodes, ready, now), runningServices);
         }
         return observation
                 .asResultOf(new Query.ListServices())
@@ -42,18 +38,12 @@ public record StableSince(
     }
 
     private StableSince withWorkload(Workload workload, Timestamp now) {
-        Set<String> counts = workload.services().stream()
-                .map(service -> service.id() + " " + service.replicas())
-                .collect(Collectors.toSet());
+
         Set<String> running = workload.tasks().stream()
                 .filter(SwarmTask::isRunning)
                 .map(SwarmTask::serviceId)
                 .collect(Collectors.toSet());
-        boolean updating = workload.services().stream().anyMatch(SwarmService::updating);
-        return new StableSince(
-                readyNodes,
-                updating ? Timed.at(now, counts) : advance(replicaCounts, counts, now),
-                advance(runningServices, running, now));
+        return new StableSince(readyNodes, advance(runningServices, running, now));
     }
 
     /** Returns the new value, keeping the previous "unchanged since" time if the value is the same. */
