@@ -9,7 +9,7 @@ import dev.holdfast.swarm.core.peer.PeerRequest;
 import dev.holdfast.swarm.core.plan.Action;
 import dev.holdfast.swarm.core.plan.Plan;
 import dev.holdfast.swarm.core.reason.Reason;
-import dev.holdfast.swarm.core.rules.DrainRequests;
+import dev.holdfast.swarm.core.recovery.DrainRequests;
 import dev.holdfast.swarm.core.rules.Rules;
 import dev.holdfast.swarm.core.time.Timestamp;
 import dev.holdfast.swarm.core.whatif.Forecaster;

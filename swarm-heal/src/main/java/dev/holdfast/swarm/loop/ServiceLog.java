@@ -1,7 +1,7 @@
 package dev.holdfast.swarm.loop;
 
 import dev.holdfast.swarm.core.gate.Round;
-import dev.holdfast.swarm.core.services.Recovery;
+import dev.holdfast.swarm.core.recovery.Recovery;
 import dev.holdfast.swarm.core.services.ServiceHealth;
 import dev.holdfast.swarm.core.time.Timed;
 import dev.holdfast.swarm.core.time.Timestamp;

@@ -13,7 +13,7 @@ import dev.holdfast.swarm.core.cluster.SwarmSnapshot;
 import dev.holdfast.swarm.core.cluster.Workload;
 import dev.holdfast.swarm.core.config.Witness;
 import dev.holdfast.swarm.core.peer.PeerRequest;
-import dev.holdfast.swarm.core.rules.RejoinGossipRule;
+import dev.holdfast.swarm.core.recovery.RejoinGossipRule;
 import dev.holdfast.swarm.core.time.Timestamp;
 import dev.holdfast.swarm.core.world.DockerState;
 import dev.holdfast.swarm.core.world.Observation;

@@ -3,7 +3,7 @@ package dev.holdfast.agent.cluster.heal;
 import dev.holdfast.agent.failover.track.LatestSwarmSnapshot;
 import dev.holdfast.swarm.core.cluster.SwarmSnapshot;
 import dev.holdfast.swarm.core.gate.Round;
-import dev.holdfast.swarm.core.services.Recovery;
+import dev.holdfast.swarm.core.recovery.Recovery;
 import dev.holdfast.swarm.core.world.ActionHistory;
 import dev.holdfast.swarm.core.world.AddressTracking;
 import dev.holdfast.swarm.loop.HealListener;

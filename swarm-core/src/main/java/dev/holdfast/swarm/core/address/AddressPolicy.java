@@ -7,8 +7,7 @@ import dev.holdfast.swarm.core.peer.AddressReport.ElectionRole;
 import dev.holdfast.swarm.core.peer.AddressReport.Kind;
 import dev.holdfast.swarm.core.peer.AddressReport.Router;
 import dev.holdfast.swarm.core.peer.AgentReport;
-import dev.holdfast.swarm.core.rules.RejoinGossipRule;
-import dev.holdfast.swarm.core.time.Timed;
+import dev.holdfast.swarm.core.recovery.RejoinGossipRule;
 import dev.holdfast.swarm.core.time.Timestamp;
 import dev.holdfast.swarm.core.world.AddressTracking;
 import dev.holdfast.swarm.core.world.AddressTracking.Assessment;
@@ -87,7 +86,8 @@ public final class AddressPolicy {
     /** Returns the addresses that this host holds, and whose ports answer on no host that would take them over. */
     public static List<String> servedOnlyHere(World world) {
         return world.addressTracking().routers().stream()
-                .filter(router -> router.role() == ElectionRole.HOLDER && new AddressPolicy(world).servesBetterThanAllPeers(router))
+                .filter(router -> router.role() == ElectionRole.HOLDER
+                        && new AddressPolicy(world).servesBetterThanAllPeers(router))
                 .map(Router::address)
                 .toList();
     }
@@ -98,9 +98,11 @@ public final class AddressPolicy {
         List<Map.Entry<String, AddressReport>> successors = peers.entrySet().stream()
                 .filter(peer -> peer.getValue().roleFor(router.address()) != ElectionRole.OUT)
                 .toList();
-        return !successors.isEmpty() && successors.stream().allMatch(peer -> followsContainers
-                ? peer.getValue().claimStateFor(router.address()) == State.DOWN
-                : ports.hasBetterPortsThan(peer.getKey(), router, clusterPorts));
+        return !successors.isEmpty()
+                && successors.stream()
+                        .allMatch(peer -> followsContainers
+                                ? peer.getValue().claimStateFor(router.address()) == State.DOWN
+                                : ports.hasBetterPortsThan(peer.getKey(), router, clusterPorts));
     }
 
     /** Returns whether the agent has registered its name and its VRRP routers, which it does shortly after it starts. */
@@ -141,9 +143,12 @@ public final class AddressPolicy {
     private static SortedMap<String, AddressReport> probedPeers(World world) {
         SortedMap<String, AddressReport> peers = peerReports(world);
         for (KnownPeers.Peer peer : world.peers().all()) {
-            if (peer.shutDownAt().filter(time -> time.isYoungerThan(AGENT_RESTART_TIME, world.now())).isPresent()) {
+            if (peer.shutDownAt()
+                    .filter(time -> time.isYoungerThan(AGENT_RESTART_TIME, world.now()))
+                    .isPresent()) {
                 List<Router> routers = peer.report().serving().routers().stream()
-                        .map(router -> new Router(router.address(), router.kind(), ElectionRole.OUT, router.hostAddress()))
+                        .map(router ->
+                                new Router(router.address(), router.kind(), ElectionRole.OUT, router.hostAddress()))
                         .toList();
                 peers.put(peer.name(), new AddressReport(routers, List.of(), Optional.empty(), List.of(), List.of()));
             }
@@ -169,7 +174,8 @@ public final class AddressPolicy {
                 new AddressReport(
                         previous.routers(),
                         localClaims,
-                        ports.clusterPorts(), ServicePorts.updating(world),
+                        ports.clusterPorts(),
+                        ServicePorts.updating(world),
                         ports.localProbeResults()));
     }
 
@@ -199,7 +205,8 @@ public final class AddressPolicy {
         State state = AddressReport.bestState(localClaims.stream());
         List<Integer> claimedPorts =
                 AddressReport.limitPorts(localClaims.stream().flatMap(claim -> claim.ports().stream()));
-        Optional<List<Integer>> relevantPorts = lastClaimed.isPresent() ? Optional.of(claimedPorts) : ports.clusterPorts();
+        Optional<List<Integer>> relevantPorts =
+                lastClaimed.isPresent() ? Optional.of(claimedPorts) : ports.clusterPorts();
         PortStatus portStatus = ports.compareWithPeers(router, relevantPorts, state, previousAssessment.portStatus());
         Verdict verdict = rateByContainers(router, state, claimedPorts, lastClaimed.isPresent(), previousAssessment)
                 .or(() -> rateByOverlay(router))
@@ -235,7 +242,7 @@ public final class AddressPolicy {
             Router router,
             State state,
             List<Integer> claimedPorts,
-boolean claimedLately,
+            boolean claimedLately,
             Assessment previousAssessment) {
         if (router.kind() == Kind.CONFIGURED || state == State.READY) {
             return Optional.empty();
@@ -262,9 +269,10 @@ boolean claimedLately,
     /** Returns whether a peer that could take the address has a better container, and ports that are no worse. */
     private boolean hasBetterPeer(Router router, State localState, List<Integer> claimedPorts) {
         return peers.entrySet().stream()
-                .anyMatch(peer -> peer.getValue().claimStateFor(router.address()).isBetterThan(localState)
-                        && peer.getValue().roleFor(router.address()).isCandidate()
-                        && !ports.hasBetterPortsThan(peer.getKey(), router, claimedPorts));
+                .anyMatch(
+                        peer -> peer.getValue().claimStateFor(router.address()).isBetterThan(localState)
+                                && peer.getValue().roleFor(router.address()).isCandidate()
+                                && !ports.hasBetterPortsThan(peer.getKey(), router, claimedPorts));
     }
 
     /**
@@ -310,10 +318,11 @@ boolean claimedLately,
             String portList = portStatus.missingPorts().stream()
                     .map(port -> "port " + port)
                     .collect(Collectors.joining(", "));
-            String cause = ports.isUpdatingHere(portStatus.missingPorts()) ? "an update is replacing its task at " : "the other hosts get no answer at ";
+            String cause = ports.isUpdatingHere(portStatus.missingPorts())
+                    ? "an update is replacing its task at "
+                    : "the other hosts get no answer at ";
             boolean stillWorse = portStatus.comparison() == PortComparison.BEHIND;
-            return new Verdict(
-                    Fitness.OUTDONE, cause + portList, /* handOver= */ stillWorse);
+            return new Verdict(Fitness.OUTDONE, cause + portList, /* handOver= */ stillWorse);
         }
         if (portStatus.proven() || router.kind() == Kind.SERVICE) {
             return new Verdict(Fitness.FIT, "it can serve", /* handOver= */ false);

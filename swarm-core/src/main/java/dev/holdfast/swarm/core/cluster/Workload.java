@@ -8,4 +8,12 @@ import java.util.List;
  * @param includesEndedTasks whether {@code tasks} includes ended tasks; false if the task history is too large to
  *     read
  */
-public record Workload(List<SwarmService> services, List<SwarmTask> tasks, boolean includesEndedTasks) {}
+public record Workload(List<SwarmService> services, List<SwarmTask> tasks, boolean includesEndedTasks) {
+    /** Returns whether any service uses an overlay network, and so depends on the gossip between the nodes. */
+    public boolean usesOverlay() {
+        return services.stream()
+                        .flatMap(service -> service.ports().stream())
+                        .anyMatch(SwarmService.PublishedPort::ingress)
+                || tasks.stream().anyMatch(task -> task.isRunning() && task.onOverlay());
+    }
+}

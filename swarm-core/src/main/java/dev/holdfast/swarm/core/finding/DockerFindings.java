@@ -5,7 +5,7 @@ import dev.holdfast.swarm.core.cluster.Quorum;
 import dev.holdfast.swarm.core.cluster.SwarmSnapshot;
 import dev.holdfast.swarm.core.force.Diagnosis;
 import dev.holdfast.swarm.core.plan.Plan;
-import dev.holdfast.swarm.core.services.Recovery;
+import dev.holdfast.swarm.core.recovery.Recovery;
 import dev.holdfast.swarm.core.time.Timed;
 import dev.holdfast.swarm.core.world.DockerState;
 import dev.holdfast.swarm.core.world.World;

@@ -8,7 +8,7 @@ import dev.holdfast.swarm.core.peer.ForeignForce;
 import dev.holdfast.swarm.core.plan.Action;
 import dev.holdfast.swarm.core.plan.Plan;
 import dev.holdfast.swarm.core.reason.Reason;
-import dev.holdfast.swarm.core.services.Recovery;
+import dev.holdfast.swarm.core.recovery.Recovery;
 import dev.holdfast.swarm.core.world.Query;
 import dev.holdfast.swarm.core.world.StorageStatus;
 import dev.holdfast.swarm.core.world.World;

@@ -13,7 +13,7 @@ import dev.holdfast.swarm.core.peer.StateVersion;
 import dev.holdfast.swarm.core.plan.Operation;
 import dev.holdfast.swarm.core.plan.Plan;
 import dev.holdfast.swarm.core.reason.Reason;
-import dev.holdfast.swarm.core.services.StoppedTasks;
+import dev.holdfast.swarm.core.recovery.StoppedTasks;
 import dev.holdfast.swarm.core.world.Query;
 import dev.holdfast.swarm.core.world.World;
 import java.net.InetAddress;

@@ -8,7 +8,7 @@ import dev.holdfast.swarm.core.force.HealBlockers;
 import dev.holdfast.swarm.core.peer.AddressReport;
 import dev.holdfast.swarm.core.peer.AgentReport;
 import dev.holdfast.swarm.core.plan.Action;
-import dev.holdfast.swarm.core.services.Recovery;
+import dev.holdfast.swarm.core.recovery.Recovery;
 import dev.holdfast.swarm.core.world.LocalFacts;
 import dev.holdfast.swarm.core.world.Query;
 import dev.holdfast.swarm.core.world.World;

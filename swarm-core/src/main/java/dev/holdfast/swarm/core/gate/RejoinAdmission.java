@@ -7,7 +7,7 @@ import dev.holdfast.swarm.core.cluster.SwarmSnapshot;
 import dev.holdfast.swarm.core.peer.PeerReply;
 import dev.holdfast.swarm.core.plan.Plan;
 import dev.holdfast.swarm.core.reason.Reason;
-import dev.holdfast.swarm.core.rules.RemoveOldNodeRule;
+import dev.holdfast.swarm.core.rejoin.RemoveOldNodeRule;
 import dev.holdfast.swarm.core.rules.Rules;
 import dev.holdfast.swarm.core.world.Readmission;
 import dev.holdfast.swarm.core.world.World;

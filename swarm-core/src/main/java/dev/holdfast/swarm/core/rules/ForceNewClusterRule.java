@@ -9,6 +9,7 @@ import dev.holdfast.swarm.core.plan.Plan;
 import dev.holdfast.swarm.core.reason.Reason;
 import dev.holdfast.swarm.core.world.OperatorRequest;
 import dev.holdfast.swarm.core.world.PollRequest;
+import dev.holdfast.swarm.core.world.Rule;
 import dev.holdfast.swarm.core.world.World;
 import java.util.ArrayList;
 import java.util.List;

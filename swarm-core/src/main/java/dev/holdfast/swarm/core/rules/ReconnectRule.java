@@ -11,6 +11,7 @@ import dev.holdfast.swarm.core.plan.Plan;
 import dev.holdfast.swarm.core.reason.Reason;
 import dev.holdfast.swarm.core.world.PollRequest;
 import dev.holdfast.swarm.core.world.Query;
+import dev.holdfast.swarm.core.world.Rule;
 import dev.holdfast.swarm.core.world.World;
 import java.time.Duration;
 import java.util.ArrayList;

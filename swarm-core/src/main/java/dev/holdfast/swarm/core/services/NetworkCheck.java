@@ -5,7 +5,6 @@ import dev.holdfast.swarm.core.cluster.CheckResult.Kind;
 import dev.holdfast.swarm.core.cluster.LoadBalancer;
 import dev.holdfast.swarm.core.cluster.Overlay;
 import dev.holdfast.swarm.core.cluster.SwarmNode;
-import dev.holdfast.swarm.core.cluster.SwarmService;
 import dev.holdfast.swarm.core.cluster.SwarmSnapshot;
 import dev.holdfast.swarm.core.cluster.Workload;
 import dev.holdfast.swarm.core.world.Query;
@@ -58,7 +57,7 @@ public final class NetworkCheck {
         List<CheckResult> checks = new ArrayList<>();
         List<LoadBalancer> stale = world.persistentState().loadBalancerGossip().findStale(overlay);
         checkLoadBalancers(snapshot, workload, stale).ifPresent(checks::add);
-        if (usesOverlay(workload)) {
+        if (workload.usesOverlay()) {
             checks.addAll(checkGossipPeers(snapshot, overlay, reachableNodeIds));
         }
         return List.copyOf(checks);
@@ -102,14 +101,6 @@ public final class NetworkCheck {
             }
         }
         return checks;
-    }
-
-    /** Returns whether any service uses an overlay network, and so depends on the gossip between the nodes. */
-    public static boolean usesOverlay(Workload workload) {
-        return workload.services().stream()
-                        .flatMap(service -> service.ports().stream())
-                        .anyMatch(SwarmService.PublishedPort::ingress)
-                || workload.tasks().stream().anyMatch(task -> task.isRunning() && task.onOverlay());
     }
 
     /**

@@ -9,6 +9,7 @@ import dev.holdfast.swarm.core.cluster.SwarmSnapshot;
 import dev.holdfast.swarm.core.cluster.SwarmTask;
 import dev.holdfast.swarm.core.cluster.TaskState;
 import dev.holdfast.swarm.core.cluster.Workload;
+import dev.holdfast.swarm.core.recovery.StoppedTasks;
 import dev.holdfast.swarm.core.world.World;
 import java.time.Duration;
 import java.time.Instant;

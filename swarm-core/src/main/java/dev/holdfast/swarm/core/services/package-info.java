@@ -1,7 +1,6 @@
 /**
- * Evaluates the health of the Swarm's services (tasks, published ports and overlay networks), and tracks the
- * recovery from the side effects of {@code docker swarm init --force-new-cluster}. The entry points are
- * {@link dev.holdfast.swarm.core.services.ServiceHealth} and {@link dev.holdfast.swarm.core.services.Recovery}.
+ * Evaluates the health of the Swarm's services (tasks, published ports and overlay networks). The entry point is
+ * {@link dev.holdfast.swarm.core.services.ServiceHealth}.
  */
 @NullMarked
 package dev.holdfast.swarm.core.services;

@@ -10,7 +10,7 @@ import dev.holdfast.swarm.core.plan.Action;
 import dev.holdfast.swarm.core.plan.Plan;
 import dev.holdfast.swarm.core.plan.Result;
 import dev.holdfast.swarm.core.reason.Reason;
-import dev.holdfast.swarm.core.services.StoppedTasks;
+import dev.holdfast.swarm.core.recovery.StoppedTasks;
 import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.Test;

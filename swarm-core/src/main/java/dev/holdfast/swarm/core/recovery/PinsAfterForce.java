@@ -1,4 +1,4 @@
-package dev.holdfast.swarm.core.rules;
+package dev.holdfast.swarm.core.recovery;
 
 import dev.holdfast.swarm.core.cluster.SwarmNode;
 import dev.holdfast.swarm.core.cluster.SwarmTask;
@@ -6,7 +6,6 @@ import dev.holdfast.swarm.core.cluster.Workload;
 import dev.holdfast.swarm.core.data.DataSafety;
 import dev.holdfast.swarm.core.plan.Action;
 import dev.holdfast.swarm.core.plan.Operation;
-import dev.holdfast.swarm.core.services.Recovery;
 import dev.holdfast.swarm.core.world.ActionHistory;
 import dev.holdfast.swarm.core.world.Query;
 import dev.holdfast.swarm.core.world.TaskMap;

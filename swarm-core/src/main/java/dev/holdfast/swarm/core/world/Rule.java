@@ -1,16 +1,13 @@
-package dev.holdfast.swarm.core.rules;
+package dev.holdfast.swarm.core.world;
 
 import dev.holdfast.swarm.core.plan.Plan;
-import dev.holdfast.swarm.core.world.PollRequest;
-import dev.holdfast.swarm.core.world.Query;
-import dev.holdfast.swarm.core.world.World;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 
 /**
  * Proposes one kind of repair, such as forcing a new cluster or removing a leaked network link. Each
- * reconciliation round evaluates all {@link Rules} against the {@link World}, the immutable snapshot of what the
+ * reconciliation round evaluates all rules against the {@link World}, the immutable snapshot of what the
  * agent knows.
  *
  * <p>Rules are stateless and perform no I/O. A proposed action runs only if the

@@ -1,4 +1,4 @@
-package dev.holdfast.swarm.core.rules;
+package dev.holdfast.swarm.core.recovery;
 
 import dev.holdfast.swarm.core.cluster.Manager;
 import dev.holdfast.swarm.core.cluster.SwarmState;
@@ -8,13 +8,12 @@ import dev.holdfast.swarm.core.plan.Action;
 import dev.holdfast.swarm.core.plan.Plan;
 import dev.holdfast.swarm.core.reason.LabelledEnum;
 import dev.holdfast.swarm.core.reason.Reason;
-import dev.holdfast.swarm.core.services.DaemonRestart;
-import dev.holdfast.swarm.core.services.Recovery;
 import dev.holdfast.swarm.core.time.Timestamp;
 import dev.holdfast.swarm.core.world.ActionHistory;
 import dev.holdfast.swarm.core.world.KnownPeers;
 import dev.holdfast.swarm.core.world.PollRequest;
 import dev.holdfast.swarm.core.world.Query;
+import dev.holdfast.swarm.core.world.Rule;
 import dev.holdfast.swarm.core.world.World;
 import java.time.Duration;
 import java.util.ArrayList;

@@ -1,16 +1,16 @@
-package dev.holdfast.swarm.core.rules;
+package dev.holdfast.swarm.core.recovery;
 
 import dev.holdfast.swarm.core.cluster.StandaloneContainer;
 import dev.holdfast.swarm.core.plan.Operation;
 import dev.holdfast.swarm.core.plan.Plan;
 import dev.holdfast.swarm.core.plan.Result;
 import dev.holdfast.swarm.core.reason.Reason;
-import dev.holdfast.swarm.core.services.Recovery;
 import dev.holdfast.swarm.core.time.Timed;
 import dev.holdfast.swarm.core.world.ActionHistory;
 import dev.holdfast.swarm.core.world.DockerState;
 import dev.holdfast.swarm.core.world.PollRequest;
 import dev.holdfast.swarm.core.world.Query;
+import dev.holdfast.swarm.core.world.Rule;
 import dev.holdfast.swarm.core.world.World;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -27,7 +27,7 @@ import java.util.Optional;
  * its overlay network exists. It also starts a stopped container with the restart policy {@code always}, which
  * may take the port or the volume of the service that has replaced it.
  */
-final class RestoreContainersRule implements Rule {
+public final class RestoreContainersRule implements Rule {
     /**
      * A container that starts or stops within this time after a restart is assumed to do so because of the restart.
      */

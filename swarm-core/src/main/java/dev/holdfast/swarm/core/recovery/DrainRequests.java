@@ -1,4 +1,4 @@
-package dev.holdfast.swarm.core.rules;
+package dev.holdfast.swarm.core.recovery;
 
 import dev.holdfast.swarm.core.cluster.SwarmNode;
 import dev.holdfast.swarm.core.cluster.SwarmService;
@@ -11,8 +11,6 @@ import dev.holdfast.swarm.core.peer.PeerRequest;
 import dev.holdfast.swarm.core.plan.Action;
 import dev.holdfast.swarm.core.plan.Plan;
 import dev.holdfast.swarm.core.reason.Reason;
-import dev.holdfast.swarm.core.services.NetworkCheck;
-import dev.holdfast.swarm.core.services.Recovery;
 import dev.holdfast.swarm.core.time.Timed;
 import dev.holdfast.swarm.core.world.ActionHistory;
 import dev.holdfast.swarm.core.world.Observation;
@@ -107,8 +105,7 @@ public final class DrainRequests {
         Workload workload = world.workload().orElseThrow();
         boolean overlayTaskIsPending = workload.tasks().stream()
                 .anyMatch(task -> task.isWanted() && task.state() == TaskState.PENDING && task.onOverlay());
-        boolean restartHelps =
-                wasDrainedOnRequest(node, world) || NetworkCheck.usesOverlay(workload) || overlayTaskIsPending;
+        boolean restartHelps = wasDrainedOnRequest(node, world) || workload.usesOverlay() || overlayTaskIsPending;
         return restartHelps ? Optional.of(node) : Optional.empty();
     }
 

@@ -1,4 +1,4 @@
-package dev.holdfast.swarm.core.rules;
+package dev.holdfast.swarm.core.rejoin;
 
 import dev.holdfast.swarm.core.cluster.AdvertiseAddress;
 import dev.holdfast.swarm.core.cluster.ApiReply;
@@ -24,6 +24,7 @@ import dev.holdfast.swarm.core.time.Timestamp;
 import dev.holdfast.swarm.core.world.DockerState;
 import dev.holdfast.swarm.core.world.PollRequest;
 import dev.holdfast.swarm.core.world.Query;
+import dev.holdfast.swarm.core.world.Rule;
 import dev.holdfast.swarm.core.world.World;
 import java.net.InetAddress;
 import java.time.Duration;
@@ -50,7 +51,7 @@ import java.util.stream.Stream;
  * lives on beside the result of that command on another host. It has a lower epoch ({@code STALE_FORK}), or the
  * same epoch if both hosts ran the command ({@code SECOND_FORK}).
  */
-final class RejoinRule implements Rule {
+public final class RejoinRule implements Rule {
     /** Default grace period. Returning managers were measured to need up to 57 s to rejoin by themselves. */
     private static final Duration GRACE = Duration.ofMinutes(2);
     /** Grace period for permanent faults, just long enough to rule out a single wrong poll. */

@@ -1,4 +1,4 @@
-package dev.holdfast.swarm.core.rules;
+package dev.holdfast.swarm.core.recovery;
 
 import dev.holdfast.swarm.core.data.DataSafety;
 import dev.holdfast.swarm.core.plan.Operation;
@@ -7,6 +7,7 @@ import dev.holdfast.swarm.core.world.ActionHistory;
 import dev.holdfast.swarm.core.world.PollRequest;
 import dev.holdfast.swarm.core.world.Query;
 import dev.holdfast.swarm.core.world.Readmission;
+import dev.holdfast.swarm.core.world.Rule;
 import dev.holdfast.swarm.core.world.World;
 import java.time.Duration;
 import java.util.HashSet;
@@ -23,7 +24,7 @@ import java.util.Set;
  * leader, so its pins are added afterwards; {@link PinsAfterForce} selects them. And a node that is about to
  * leave and rejoin cannot update services itself, so this manager pins them on its behalf.
  */
-final class PinRule implements Rule {
+public final class PinRule implements Rule {
 
     private static final Duration RETRY_INTERVAL = Duration.ofMillis(250);
     private static final Duration POLL_INTERVAL = Duration.ofSeconds(15);

@@ -1,4 +1,4 @@
-package dev.holdfast.swarm.core.rules;
+package dev.holdfast.swarm.core.rejoin;
 
 import dev.holdfast.swarm.core.cluster.OwnNode;
 import dev.holdfast.swarm.core.cluster.SwarmSnapshot;

@@ -1,4 +1,4 @@
-package dev.holdfast.swarm.core.rules;
+package dev.holdfast.swarm.core.recovery;
 
 import dev.holdfast.swarm.core.cluster.Manager;
 import dev.holdfast.swarm.core.cluster.SwarmNode;
@@ -9,11 +9,11 @@ import dev.holdfast.swarm.core.plan.Action;
 import dev.holdfast.swarm.core.plan.Operation;
 import dev.holdfast.swarm.core.plan.Plan;
 import dev.holdfast.swarm.core.reason.Reason;
-import dev.holdfast.swarm.core.services.Recovery;
 import dev.holdfast.swarm.core.time.Timestamp;
 import dev.holdfast.swarm.core.world.PollRequest;
 import dev.holdfast.swarm.core.world.Query;
 import dev.holdfast.swarm.core.world.Readmission;
+import dev.holdfast.swarm.core.world.Rule;
 import dev.holdfast.swarm.core.world.TaskMap;
 import dev.holdfast.swarm.core.world.World;
 import java.time.Duration;
@@ -26,7 +26,7 @@ import java.util.Set;
  * {@link PinRule} keeps a service on the host that has its data. Every manager applies this rule, because the host
  * that added a pin may be gone.
  */
-final class UnpinRule implements Rule {
+public final class UnpinRule implements Rule {
 
     /** How long after an action the leader may still list a stopped task as running. */
     private static final Duration SETTLE_TIME = Duration.ofSeconds(45);

@@ -1,4 +1,4 @@
-package dev.holdfast.swarm.core.rules;
+package dev.holdfast.swarm.core.recovery;
 
 import dev.holdfast.swarm.core.cluster.SwarmNode;
 import dev.holdfast.swarm.core.cluster.SwarmSnapshot;
@@ -10,12 +10,12 @@ import dev.holdfast.swarm.core.peer.AgentReport;
 import dev.holdfast.swarm.core.plan.Operation;
 import dev.holdfast.swarm.core.plan.Plan;
 import dev.holdfast.swarm.core.reason.Reason;
-import dev.holdfast.swarm.core.services.Recovery;
 import dev.holdfast.swarm.core.time.Timestamp;
 import dev.holdfast.swarm.core.world.ActionHistory;
 import dev.holdfast.swarm.core.world.KnownPeers;
 import dev.holdfast.swarm.core.world.PollRequest;
 import dev.holdfast.swarm.core.world.Query;
+import dev.holdfast.swarm.core.world.Rule;
 import dev.holdfast.swarm.core.world.World;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -34,7 +34,7 @@ import java.util.stream.Collectors;
  * volumes, and their shutdown would remove the new task's overlay network. Every manager applies this rule,
  * because the host that drained the node may be gone.
  */
-final class ActivateNodeRule implements Rule {
+public final class ActivateNodeRule implements Rule {
     /** Timeout for old tasks, because Docker may never report the end of a task. */
     private static final Duration MAX_WAIT_FOR_TASKS = Duration.ofSeconds(30);
 

@@ -1,4 +1,4 @@
-package dev.holdfast.swarm.core.services;
+package dev.holdfast.swarm.core.recovery;
 
 import dev.holdfast.swarm.core.cluster.ClusterFacts;
 import dev.holdfast.swarm.core.cluster.DaemonInfo;

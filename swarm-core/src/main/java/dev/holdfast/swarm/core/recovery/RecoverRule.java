@@ -1,4 +1,4 @@
-package dev.holdfast.swarm.core.rules;
+package dev.holdfast.swarm.core.recovery;
 
 import dev.holdfast.swarm.core.cluster.Excerpt;
 import dev.holdfast.swarm.core.cluster.Quorum;
@@ -6,12 +6,10 @@ import dev.holdfast.swarm.core.cluster.SwarmNode;
 import dev.holdfast.swarm.core.plan.Operation;
 import dev.holdfast.swarm.core.plan.Plan;
 import dev.holdfast.swarm.core.reason.Reason;
-import dev.holdfast.swarm.core.services.DaemonRestart;
-import dev.holdfast.swarm.core.services.Recovery;
-import dev.holdfast.swarm.core.services.StoppedTasks;
 import dev.holdfast.swarm.core.time.Timestamp;
 import dev.holdfast.swarm.core.world.PollRequest;
 import dev.holdfast.swarm.core.world.Query;
+import dev.holdfast.swarm.core.world.Rule;
 import dev.holdfast.swarm.core.world.World;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -26,7 +24,7 @@ import java.util.Set;
  * <p>The later steps have their own rules ({@link ActivateNodeRule}, {@link StartServiceRule},
  * {@link UnpinRule}), because other hosts need them too.
  */
-final class RecoverRule implements Rule {
+public final class RecoverRule implements Rule {
     /**
      * How long drained tasks get to stop before the restart. The restart itself kills a task after 10 s, whatever
      * its stop grace period is.

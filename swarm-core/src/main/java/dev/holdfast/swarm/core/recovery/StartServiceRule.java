@@ -1,4 +1,4 @@
-package dev.holdfast.swarm.core.rules;
+package dev.holdfast.swarm.core.recovery;
 
 import dev.holdfast.swarm.core.cluster.SwarmService;
 import dev.holdfast.swarm.core.cluster.SwarmTask;
@@ -9,11 +9,10 @@ import dev.holdfast.swarm.core.plan.Action;
 import dev.holdfast.swarm.core.plan.Operation;
 import dev.holdfast.swarm.core.plan.Plan;
 import dev.holdfast.swarm.core.reason.Reason;
-import dev.holdfast.swarm.core.services.Recovery;
-import dev.holdfast.swarm.core.services.StoppedTasks;
 import dev.holdfast.swarm.core.world.ActionHistory;
 import dev.holdfast.swarm.core.world.PollRequest;
 import dev.holdfast.swarm.core.world.Query;
+import dev.holdfast.swarm.core.world.Rule;
 import dev.holdfast.swarm.core.world.World;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -24,7 +23,7 @@ import java.util.Map;
  * Restarts the services whose tasks Holdfast stopped while it healed the Swarm, and that Swarm does not replace
  * because of their restart policy. {@link StoppedTasks} finds these tasks.
  */
-final class StartServiceRule implements Rule {
+public final class StartServiceRule implements Rule {
 
     private static final int MAX_ATTEMPTS = 3;
     private static final Duration FAST_POLL_INTERVAL = Duration.ofSeconds(5);

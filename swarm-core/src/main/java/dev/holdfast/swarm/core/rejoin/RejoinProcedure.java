@@ -1,4 +1,4 @@
-package dev.holdfast.swarm.core.rules;
+package dev.holdfast.swarm.core.rejoin;
 
 import dev.holdfast.swarm.core.cluster.AdvertiseAddress;
 import dev.holdfast.swarm.core.cluster.NetworkAttachment;
@@ -38,7 +38,7 @@ import java.util.stream.Stream;
  * @param leave the leave operation, which carries the old node's identity and settings
  * @param steps the journal entries since the leave
  */
-record RejoinProcedure(World world, ActionHistory.Entry leaveEntry, Operation.Leave leave, ActionHistory steps) {
+public record RejoinProcedure(World world, ActionHistory.Entry leaveEntry, Operation.Leave leave, ActionHistory steps) {
     /** Time for Docker to complete a leave or a join, which continues even after the API call has timed out. */
     private static final Duration DOCKER_TIMEOUT = Duration.ofMinutes(2);
     /**
@@ -50,7 +50,7 @@ record RejoinProcedure(World world, ActionHistory.Entry leaveEntry, Operation.Le
     private static final int MAX_LABEL_ATTEMPTS = 5;
 
     /** Returns the rejoin that has begun and not ended, if there is one. */
-    static Optional<RejoinProcedure> findInProgress(World world) {
+    public static Optional<RejoinProcedure> findInProgress(World world) {
         ActionHistory.Entry leaveEntry =
                 world.history().lastExecuted(Action.LEAVE).orElse(null);
         if (leaveEntry == null) {

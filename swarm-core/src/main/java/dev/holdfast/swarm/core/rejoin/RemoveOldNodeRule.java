@@ -1,4 +1,4 @@
-package dev.holdfast.swarm.core.rules;
+package dev.holdfast.swarm.core.rejoin;
 
 import dev.holdfast.swarm.core.cluster.Excerpt;
 import dev.holdfast.swarm.core.cluster.NodeState;
@@ -18,6 +18,7 @@ import dev.holdfast.swarm.core.world.NodeTimers;
 import dev.holdfast.swarm.core.world.PollRequest;
 import dev.holdfast.swarm.core.world.Query;
 import dev.holdfast.swarm.core.world.Readmission;
+import dev.holdfast.swarm.core.world.Rule;
 import dev.holdfast.swarm.core.world.World;
 import java.time.Duration;
 import java.util.List;

@@ -1,0 +1,5 @@
+/** All that follows a force. */
+@NullMarked
+package dev.holdfast.swarm.core.recovery;
+
+import org.jspecify.annotations.NullMarked;
