@@ -7,7 +7,7 @@ import dev.holdfast.swarm.core.cluster.SwarmSnapshot;
 import dev.holdfast.swarm.core.peer.PeerReply;
 import dev.holdfast.swarm.core.plan.Plan;
 import dev.holdfast.swarm.core.reason.Reason;
-import dev.holdfast.swarm.core.rejoin.RemoveOldNodeRule;
+import dev.holdfast.swarm.core.rejoin.RejoinRule;
 import dev.holdfast.swarm.core.rules.Rules;
 import dev.holdfast.swarm.core.world.Readmission;
 import dev.holdfast.swarm.core.world.World;
@@ -54,9 +54,9 @@ public sealed interface RejoinAdmission {
         }
         // Rejoining stops the node's tasks and changes its id. That must not separate a service from its data, or
         // break a placement constraint.
-        Optional<Plan> blocker = RemoveOldNodeRule.findLeaveBlocker(world, nodeId);
-        if (blocker.isPresent()) {
-            return refusalFor(blocker.get());
+        Optional<Plan> prerequisite = RejoinRule.planBeforeLeave(world, nodeId);
+        if (prerequisite.isPresent()) {
+            return refusalFor(prerequisite.get());
         }
         // The former node still counts towards the quorum, so one more member could put the majority at risk.
         if (Readmission.mustDemoteFirst(world, nodeId)) {
@@ -74,11 +74,11 @@ public sealed interface RejoinAdmission {
                 .toList();
     }
 
-    private static Refused refusalFor(Plan blocker) {
-        return switch (blocker) {
+    private static Refused refusalFor(Plan prerequisite) {
+        return switch (prerequisite) {
             case Plan.Refuse refusal -> new Refused(refusal.reason(), refusal.detail());
             case Plan.Act preparation -> new Refused(Reason.CHANGE_UNDER_WAY, preparation.explanation());
-            default -> new Refused(Reason.CHANGE_UNDER_WAY, blocker.detail());
+            default -> new Refused(Reason.CHANGE_UNDER_WAY, prerequisite.detail());
         };
     }
 

@@ -10,10 +10,14 @@ import dev.holdfast.swarm.core.cluster.Manager;
 import dev.holdfast.swarm.core.cluster.NodeSetup;
 import dev.holdfast.swarm.core.cluster.OwnNode;
 import dev.holdfast.swarm.core.cluster.SwarmInventory;
+import dev.holdfast.swarm.core.cluster.SwarmNode;
+import dev.holdfast.swarm.core.cluster.SwarmService;
 import dev.holdfast.swarm.core.cluster.SwarmSnapshot;
 import dev.holdfast.swarm.core.cluster.SwarmState;
+import dev.holdfast.swarm.core.cluster.Workload;
 import dev.holdfast.swarm.core.config.HealConfig;
 import dev.holdfast.swarm.core.config.SwarmConfig;
+import dev.holdfast.swarm.core.data.DataSafety;
 import dev.holdfast.swarm.core.peer.AgentReport;
 import dev.holdfast.swarm.core.peer.PeerReply;
 import dev.holdfast.swarm.core.peer.PeerRequest;
@@ -32,6 +36,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /**
@@ -287,5 +292,35 @@ public final class RejoinRule implements Rule {
     static Plan refuseUnusableAddress(AdvertiseAddress.Unusable address) {
         return new Plan.Refuse(
                 Reason.ADVERTISE_ADDRESS_UNKNOWN, address.reason().text() + ": " + address.detail());
+    }
+
+    /**
+     * Returns, on the manager that is asked for readmission, what must come before the node leaves: pins for its
+     * services, a wait or a refusal. Returns empty if it may leave now.
+     */
+    public static Optional<Plan> planBeforeLeave(World world, String nodeId) {
+        // A node that is down or has already left has no tasks to protect.
+        if (world.node(nodeId).filter(SwarmNode::isReady).isEmpty()) {
+            return Optional.empty();
+        }
+        Workload workload = world.successfulResult(new Query.ListServices()).orElse(null);
+        if (workload == null) {
+            return Optional.of(new Plan.Wait(Reason.STALE_EVIDENCE, "the services are not listed yet", world.now()));
+        }
+        List<String> constrained = workload.services().stream()
+                .filter(service -> service.wantsTasks() && requiresNodeId(service, nodeId))
+                .map(SwarmService::name)
+                .toList();
+        if (constrained.isEmpty()) {
+            return DataSafety.checkLeave(world, nodeId);
+        }
+        String detail = Excerpt.join(", ", constrained)
+                + " is pinned to this node's id, which a rejoin changes; use a node.hostname constraint instead";
+        return Optional.of(new Plan.Refuse(Reason.NOT_READMITTED, detail));
+    }
+
+    private static boolean requiresNodeId(SwarmService service, String nodeId) {
+        String nodeIdConstraint = "(?i)\\s*node\\.id\\s*==\\s*" + Pattern.quote(nodeId) + "\\s*";
+        return service.template().constraints().stream().anyMatch(constraint -> constraint.matches(nodeIdConstraint));
     }
 }

@@ -1,14 +1,10 @@
 package dev.holdfast.swarm.core.rejoin;
 
-import dev.holdfast.swarm.core.cluster.Excerpt;
 import dev.holdfast.swarm.core.cluster.NodeState;
 import dev.holdfast.swarm.core.cluster.Quorum;
 import dev.holdfast.swarm.core.cluster.SwarmNode;
-import dev.holdfast.swarm.core.cluster.SwarmService;
 import dev.holdfast.swarm.core.cluster.SwarmSnapshot;
-import dev.holdfast.swarm.core.cluster.Workload;
 import dev.holdfast.swarm.core.config.HealConfig;
-import dev.holdfast.swarm.core.data.DataSafety;
 import dev.holdfast.swarm.core.plan.Operation;
 import dev.holdfast.swarm.core.plan.Plan;
 import dev.holdfast.swarm.core.reason.Reason;
@@ -24,7 +20,6 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
-import java.util.regex.Pattern;
 
 /**
  * Removes the old entry from {@code docker node ls} when a host leaves and joins again under a new node id.
@@ -78,39 +73,9 @@ public final class RemoveOldNodeRule implements Rule {
         return fallback;
     }
 
-    /**
-     * Returns why a node that asks to be readmitted must not leave yet, or empty if it may leave. The result can also
-     * be an action that must come first: pinning services to the host that has their data.
-     */
-    public static Optional<Plan> findLeaveBlocker(World world, String nodeId) {
-        // A node that is down or has already left has no tasks to protect.
-        if (world.node(nodeId).filter(SwarmNode::isReady).isEmpty()) {
-            return Optional.empty();
-        }
-        Workload workload = world.successfulResult(new Query.ListServices()).orElse(null);
-        if (workload == null) {
-            return Optional.of(new Plan.Wait(Reason.STALE_EVIDENCE, "the services are not listed yet", world.now()));
-        }
-        List<String> constrained = workload.services().stream()
-                .filter(service -> service.wantsTasks() && requiresNodeId(service, nodeId))
-                .map(SwarmService::name)
-                .toList();
-        if (constrained.isEmpty()) {
-            return DataSafety.checkLeave(world, nodeId);
-        }
-        String detail = Excerpt.join(", ", constrained)
-                + " is pinned to this node's id, which a rejoin changes; use a node.hostname constraint instead";
-        return Optional.of(new Plan.Refuse(Reason.NOT_READMITTED, detail));
-    }
-
-    private static boolean requiresNodeId(SwarmService service, String nodeId) {
-        String nodeIdConstraint = "(?i)\\s*node\\.id\\s*==\\s*" + Pattern.quote(nodeId) + "\\s*";
-        return service.template().constraints().stream().anyMatch(constraint -> constraint.matches(nodeIdConstraint));
-    }
-
     private static Plan planBeforeJoin(World world, SwarmNode node) {
         boolean mustDemote = node.isManagerByRole() && Readmission.mustDemoteFirst(world, node.id());
-        if (!mustDemote || findLeaveBlocker(world, node.id()).isPresent()) {
+        if (!mustDemote || RejoinRule.planBeforeLeave(world, node.id()).isPresent()) {
             return Plan.nothingToDo();
         }
         String detail =
