@@ -13,6 +13,8 @@ import dev.holdfast.swarm.core.config.HealMode;
 import dev.holdfast.swarm.core.gate.Gate;
 import dev.holdfast.swarm.core.plan.Action;
 import dev.holdfast.swarm.core.plan.Operation;
+import dev.holdfast.swarm.core.recovery.Recovery;
+import dev.holdfast.swarm.core.world.ActionHistory;
 import java.time.Instant;
 import java.util.List;
 import java.util.Random;
@@ -72,5 +74,18 @@ class ArchitectureTest {
     void definesAnActionForEveryOperation() {
         assertThat(Stream.of(Action.values()).<Class<?>>map(Action::operationType))
                 .containsExactlyInAnyOrder(Operation.class.getPermittedSubclasses());
+    }
+
+    @Test
+    void readsJournalForRecoveryRulesOnlyInRecovery() {
+        noClasses()
+                .that()
+                .resideInAPackage("..recovery")
+                .and()
+                .doNotBelongToAnyOf(Recovery.class)
+                .should()
+                .accessClassesThat()
+                .areAssignableTo(ActionHistory.class)
+                .check(CLASSES);
     }
 }

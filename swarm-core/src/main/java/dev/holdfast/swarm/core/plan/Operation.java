@@ -39,6 +39,11 @@ public sealed interface Operation {
         return List.of();
     }
 
+    /** Returns the pins that the operation plans, adds or removes. */
+    default List<ServicePin> pins() {
+        return List.of();
+    }
+
     default Action action() {
         return Action.of(this);
     }

@@ -11,7 +11,6 @@ import dev.holdfast.swarm.core.plan.Operation;
 import dev.holdfast.swarm.core.plan.Plan;
 import dev.holdfast.swarm.core.reason.Reason;
 import dev.holdfast.swarm.core.time.Timestamp;
-import dev.holdfast.swarm.core.world.ActionHistory;
 import dev.holdfast.swarm.core.world.KnownPeers;
 import dev.holdfast.swarm.core.world.PollRequest;
 import dev.holdfast.swarm.core.world.Query;
@@ -19,6 +18,7 @@ import dev.holdfast.swarm.core.world.Rule;
 import dev.holdfast.swarm.core.world.World;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
@@ -35,17 +35,6 @@ import java.util.stream.Collectors;
  * because the host that drained the node may be gone.
  */
 public final class ActivateNodeRule implements Rule {
-    /** Timeout for old tasks, because Docker may never report the end of a task. */
-    private static final Duration MAX_WAIT_FOR_TASKS = Duration.ofSeconds(30);
-
-    /** Longer timeout for old tasks that write to local data. */
-    private static final Duration MAX_WAIT_FOR_WRITERS = Duration.ofMinutes(5);
-    /** Timeout for a pending restart of Docker on the node, so that the node does not stay drained forever. */
-    private static final Duration MAX_WAIT_FOR_RESTART = Duration.ofSeconds(90);
-    /** Delay before this host ends another host's drain. Only that host knows whether a restart is still pending. */
-    private static final Duration FOREIGN_DRAIN_GRACE = Duration.ofMinutes(1);
-
-    private static final Duration POLL_INTERVAL = Duration.ofSeconds(1);
 
     @Override
     public Plan decide(World world) {
@@ -59,25 +48,21 @@ public final class ActivateNodeRule implements Rule {
             Optional<Plan> wait = findReasonToWait(node, workload, world);
             if (wait.isPresent()) {
                 planWithoutAction = wait.get();
-                continue;
-            }
-            Plan.Act activate = new Plan.Act(new Operation.Activate(node.id()), Reason.OLD_TASKS_ENDED, node.name());
-            // This host's own drains come first, because they have no grace period.
-            if (findOwnDrainTime(node.id(), world).isPresent()) {
-                actions.addFirst(activate);
             } else {
-                actions.addLast(activate);
+                actions.add(new Plan.Act(new Operation.Activate(node.id()), Reason.OLD_TASKS_ENDED, node.name()));
             }
         }
+        // This host's own drains come first, because they have no grace period.
+        actions.sort(Comparator.comparing(action -> gracePeriod(action, world)));
         return actions.isEmpty() ? planWithoutAction : Rule.firstWithinLimit(actions, world);
     }
 
     private static Optional<Plan> findReasonToWait(SwarmNode node, Workload workload, World world) {
         Timestamp readySince = world.transientState().nodeTimers().healthSince(node);
-        Timestamp drainedAt = findOwnDrainTime(node.id(), world).orElse(readySince);
+        Timestamp drainedAt = Recovery.findOwnDrainTime(node.id(), world).orElse(readySince);
         Timestamp waitingSince = Timestamp.later(readySince, drainedAt);
 
-        Timestamp restartDeadline = waitingSince.plus(MAX_WAIT_FOR_RESTART);
+        Timestamp restartDeadline = waitingSince.plus(Timing.STEP);
         if (awaitsRestart(node, world) && world.now().isBefore(restartDeadline)) {
             return Optional.of(new Plan.Wait(Reason.RECOVERING, node.name(), restartDeadline));
         }
@@ -100,24 +85,6 @@ public final class ActivateNodeRule implements Rule {
                 .toList();
     }
 
-    /** Returns when this host drained the node, or empty if the current drain was made by another host. */
-    private static Optional<Timestamp> findOwnDrainTime(String nodeId, World world) {
-        Timestamp polledAt = world.docker().lastPoll().orElseThrow().requestedAt();
-        for (ActionHistory.Entry entry : world.history().entries().reversed()) {
-            boolean activatedBeforePoll = entry.succeeded()
-                    && entry.operation().equals(new Operation.Activate(nodeId))
-                    && !polledAt.isBefore(entry.endedAt());
-            if (activatedBeforePoll) {
-                // This host ended its drain, yet a later poll shows a drain. That one must be another host's.
-                return Optional.empty();
-            }
-            if (entry.wasExecuted() && entry.operation().nodeIds().contains(nodeId)) {
-                return Optional.of(entry.endedAt());
-            }
-        }
-        return Optional.empty();
-    }
-
     /** Returns whether the node was drained or paused for a restart of Docker that has not happened yet. */
     private static boolean awaitsRestart(SwarmNode node, World world) {
         if (!node.isDrainedByHoldfast()) {
@@ -126,17 +93,16 @@ public final class ActivateNodeRule implements Rule {
         if (!world.isOwnNode(node.id())) {
             return DrainRequests.awaitsRestart(node, world);
         }
-        return Recovery.of(world)
-                .filter(recovery -> recovery.phase() != Recovery.Phase.ACTIVATE)
-                .isPresent();
+        return Recovery.of(world).stream().anyMatch(recovery -> recovery.phase() != Recovery.Phase.ACTIVATE);
     }
 
     /** Returns whether tasks still run on a drained node, or its agent has yet to report whether they do. */
     static boolean mayRunOldTasks(SwarmNode node, Workload workload, World world) {
         // An agent lists its tasks only after it has noticed that its old leader is gone.
         boolean taskListPending = reportsFrom(node, world).stream()
-                .anyMatch(
-                        report -> report.containers().runningServices().isEmpty() && followsOtherLeader(report, world));
+                .filter(report -> report.containers().runningServices().isEmpty() && report.seesLeader())
+                .anyMatch(report ->
+                        !report.swarm().leaderId().equals(world.docker().lastLeaderId()));
         return taskListPending || !findRunningServices(node, workload, world).isEmpty();
     }
 
@@ -169,19 +135,12 @@ public final class ActivateNodeRule implements Rule {
         Set<String> runningServices = findRunningServices(node, workload, world);
         if (world.isOwnNode(node.id())) {
             // For this node, the local containers are more current than the leader's task list.
-            Optional<List<TaskContainer>> containers = world.successfulResult(new Query.ListTaskContainers());
-            if (containers.isPresent()) {
-                runningServices.retainAll(TaskContainer.serviceIds(containers.get()));
-            }
+            world.successfulResult(new Query.ListTaskContainers())
+                    .ifPresent(containers -> runningServices.retainAll(TaskContainer.serviceIds(containers)));
         }
         boolean writesLocalData = workload.services().stream()
                 .anyMatch(service -> service.localData() && runningServices.contains(service.id()));
-        return writesLocalData ? MAX_WAIT_FOR_WRITERS : MAX_WAIT_FOR_TASKS;
-    }
-
-    private static boolean followsOtherLeader(AgentReport report, World world) {
-        Optional<String> ownLeaderId = world.docker().lastLeaderId();
-        return report.seesLeader() && !report.swarm().leaderId().equals(ownLeaderId);
+        return writesLocalData ? Timing.WRITER_STOP : Timing.TASK_STOP;
     }
 
     @Override
@@ -189,11 +148,11 @@ public final class ActivateNodeRule implements Rule {
         if (readyCordonedNodes(world).isEmpty()) {
             return List.of();
         }
-        return List.of(new PollRequest(new Query.ListServices(), POLL_INTERVAL));
+        return List.of(new PollRequest(new Query.ListServices(), Timing.POLL_FAST));
     }
 
     @Override
     public Duration gracePeriod(Plan.Act action, World world) {
-        return findOwnDrainTime(action.subject(), world).isPresent() ? Duration.ZERO : FOREIGN_DRAIN_GRACE;
+        return Recovery.findOwnDrainTime(action.subject(), world).isPresent() ? Duration.ZERO : Timing.FOREIGN_DRAIN;
     }
 }

@@ -8,7 +8,6 @@ import dev.holdfast.swarm.core.cluster.Workload;
 import dev.holdfast.swarm.core.data.DataSafety;
 import dev.holdfast.swarm.core.peer.PeerReply;
 import dev.holdfast.swarm.core.peer.PeerRequest;
-import dev.holdfast.swarm.core.plan.Action;
 import dev.holdfast.swarm.core.plan.Plan;
 import dev.holdfast.swarm.core.reason.Reason;
 import dev.holdfast.swarm.core.time.Timed;
@@ -17,7 +16,6 @@ import dev.holdfast.swarm.core.world.Observation;
 import dev.holdfast.swarm.core.world.PollRequest;
 import dev.holdfast.swarm.core.world.Query;
 import dev.holdfast.swarm.core.world.World;
-import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
@@ -38,36 +36,23 @@ import java.util.stream.Stream;
  * <p>Requests are served only as part of the {@link Recovery} from a recent force.
  */
 public final class DrainRequests {
-    private static final Duration GOSSIP_POLL_INTERVAL = Duration.ofSeconds(3);
-    private static final int MAX_DRAINS_PER_NODE = 3;
 
     private DrainRequests() {}
 
     static List<PollRequest> pollRequests(World world) {
         boolean handlesRequest = agentsRequestingDrain(world).findAny().isPresent()
                 || world.nodes().stream().anyMatch(node -> wasDrainedOnRequest(node, world));
-        return handlesRequest ? List.of(new PollRequest(new Query.ListGossipPeers(), GOSSIP_POLL_INTERVAL)) : List.of();
+        return handlesRequest ? List.of(new PollRequest(new Query.ListGossipPeers(), Timing.POLL_NORMAL)) : List.of();
     }
 
     /** Returns whether a node that was drained at its own request has not rejoined the gossip yet. */
     static boolean awaitsRestart(SwarmNode node, World world) {
-        return wasDrainedOnRequest(node, world)
-                && world.successfulResult(new Query.ListGossipPeers())
-                        .filter(node::isAtAnyOf)
-                        .isEmpty();
+        return wasDrainedOnRequest(node, world) && !node.isAtAnyOf(world.gossipPeers());
     }
 
     private static boolean wasDrainedOnRequest(SwarmNode node, World world) {
         return node.isDrainedByHoldfast()
-                && requestedDrains(node, world).findAny().isPresent();
-    }
-
-    /** Returns the node's requested drains since the force. In the journal, their reason is {@code OVERLAY_SPLIT}. */
-    private static Stream<ActionHistory.Entry> requestedDrains(SwarmNode node, World world) {
-        return Recovery.of(world).stream()
-                .flatMap(recovery -> recovery.steps().executed(Action.DRAIN).stream())
-                .filter(step -> step.act().reason() == Reason.OVERLAY_SPLIT
-                        && step.operation().nodeIds().contains(node.id()));
+                && Recovery.requestedDrains(node, world).findAny().isPresent();
     }
 
     private static Stream<String> agentsRequestingDrain(World world) {
@@ -77,32 +62,21 @@ public final class DrainRequests {
                 .map(Observation.PeerRequested::agent);
     }
 
-    /** Returns the nodes whose agents request a drain and that are missing from this host's gossip too. */
-    private static List<SwarmNode> findCutOffNodes(World world) {
-        return agentsRequestingDrain(world)
-                .flatMap(agent -> findCutOffNode(agent, world).stream())
-                .toList();
-    }
-
     /** Returns the agent's node if a restart would help it. An agent may ask only for the node at its own address. */
     private static Optional<SwarmNode> findCutOffNode(String agent, World world) {
-        if (Recovery.of(world).isEmpty() || world.workload().isEmpty()) {
-            return Optional.empty();
-        }
+        Workload workload = Recovery.of(world).flatMap(_ -> world.workload()).orElse(null);
         SwarmNode node = world.peers()
                 .findByName(agent)
                 .flatMap(host -> host.report().nodeId())
                 .flatMap(world::node)
+                .filter(own -> world.peers().isAt(agent, own.hostAddress()))
+                .filter(own -> RejoinGossipRule.isMissingFromGossip(own.hostAddress(), world))
                 .orElse(null);
-        if (node == null || !world.peers().isAt(agent, node.hostAddress())) {
-            return Optional.empty();
-        }
-        if (!RejoinGossipRule.isMissingFromGossip(node.hostAddress(), world)) {
+        if (node == null || workload == null) {
             return Optional.empty();
         }
         // A restart is pointless if no service uses an overlay network, unless the drain itself has stopped the last
         // such task. A pending task counts too: its host may return only after the recovery has ended.
-        Workload workload = world.workload().orElseThrow();
         boolean overlayTaskIsPending = workload.tasks().stream()
                 .anyMatch(task -> task.isWanted() && task.state() == TaskState.PENDING && task.onOverlay());
         boolean restartHelps = wasDrainedOnRequest(node, world) || workload.usesOverlay() || overlayTaskIsPending;
@@ -111,7 +85,8 @@ public final class DrainRequests {
 
     /** Returns one drain for all requesting nodes that still need it and can be drained safely. */
     static Plan planDrain(World world) {
-        List<SwarmNode> nodes = findCutOffNodes(world).stream()
+        List<SwarmNode> nodes = agentsRequestingDrain(world)
+                .flatMap(agent -> findCutOffNode(agent, world).stream())
                 .filter(node ->
                         !node.isDrained() && findDrainBlocker(node, world).isEmpty())
                 .toList();
@@ -140,7 +115,10 @@ public final class DrainRequests {
                         Reason.CANNOT_RESTART, "it would end " + service.name() + ", whose restart policy is none"));
             }
         }
-        if (requestedDrains(node, world).filter(ActionHistory.Entry::succeeded).count() >= MAX_DRAINS_PER_NODE) {
+        if (Recovery.requestedDrains(node, world)
+                        .filter(ActionHistory.Entry::succeeded)
+                        .count()
+                >= Recovery.MAX_ATTEMPTS) {
             return Optional.of(new Plan.Refuse(Reason.LIMIT_REACHED, "drain"));
         }
         // A drain stops the same tasks as leaving the Swarm would, so the same check of their data applies.

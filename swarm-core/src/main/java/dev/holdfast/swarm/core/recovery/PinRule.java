@@ -1,17 +1,23 @@
 package dev.holdfast.swarm.core.recovery;
 
+import dev.holdfast.swarm.core.cluster.SwarmNode;
+import dev.holdfast.swarm.core.cluster.SwarmTask;
 import dev.holdfast.swarm.core.data.DataSafety;
-import dev.holdfast.swarm.core.plan.Operation;
+import dev.holdfast.swarm.core.plan.Action;
+import dev.holdfast.swarm.core.plan.Operation.ServicePin;
 import dev.holdfast.swarm.core.plan.Plan;
-import dev.holdfast.swarm.core.world.ActionHistory;
+import dev.holdfast.swarm.core.world.Outcomes;
 import dev.holdfast.swarm.core.world.PollRequest;
 import dev.holdfast.swarm.core.world.Query;
 import dev.holdfast.swarm.core.world.Readmission;
 import dev.holdfast.swarm.core.world.Rule;
+import dev.holdfast.swarm.core.world.TaskMap;
 import dev.holdfast.swarm.core.world.World;
-import java.time.Duration;
-import java.util.HashSet;
+import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 
@@ -21,72 +27,112 @@ import java.util.Set;
  *
  * <p>Normally the pins are added automatically before an action that stops tasks. This rule covers the two
  * actions for which that is impossible. A force ({@code docker swarm init --force-new-cluster}) starts without a
- * leader, so its pins are added afterwards; {@link PinsAfterForce} selects them. And a node that is about to
+ * leader, so its pins are added afterwards. And a node that is about to
  * leave and rejoin cannot update services itself, so this manager pins them on its behalf.
+ *
+ * <p>Services cannot be updated without a leader, so a force only records its <em>planned</em> pins in the journal.
+ * Afterwards, the pins are added in two steps:
+ * <ol>
+ * <li>The planned pins to this host are added at once, because Swarm replaces this host's tasks within seconds.
+ * <li>All other pins wait for the list of services, which shows where each service is now.
+ * </ol>
  */
 public final class PinRule implements Rule {
-
-    private static final Duration RETRY_INTERVAL = Duration.ofMillis(250);
-    private static final Duration POLL_INTERVAL = Duration.ofSeconds(15);
-
     @Override
     public Plan decide(World world) {
-        if (!world.hasLeader()) {
-            return Plan.nothingToDo();
-        }
-        Optional<PinsAfterForce> afterForce = PinsAfterForce.of(world);
-        if (afterForce.isPresent()) {
-            Optional<Plan> plan = DataSafety.planPins(afterForce.get().findDuePins());
-            if (plan.isPresent()) {
-                return plan.get();
-            }
-        }
-        return areServicesListed(world) ? planPinsForLeavingNode(world) : Plan.nothingToDo();
+        return findForce(world)
+                .flatMap(force -> DataSafety.planPins(findDuePins(force, world)))
+                .orElseGet(() -> planPinsForLeavingNode(world));
     }
 
     private static Plan planPinsForLeavingNode(World world) {
-        for (String nodeId : Readmission.rejoiningNodeIds(world)) {
-            // The safety check either passes, refuses the leave, or returns an action that adds the missing pins.
-            Optional<Plan> checkResult = DataSafety.checkLeave(world, nodeId);
-            if (checkResult.isPresent() && checkResult.get() instanceof Plan.Act addPins) {
-                return addPins;
-            }
-        }
-        return Plan.nothingToDo();
+        // The safety check either passes, refuses the leave, or returns an action that adds the missing pins.
+        return Readmission.rejoiningNodeIds(world).stream()
+                .flatMap(nodeId -> DataSafety.checkLeave(world, nodeId).stream())
+                .filter(Plan.Act.class::isInstance)
+                .findFirst()
+                .orElseGet(Plan::nothingToDo);
     }
 
     @Override
     public List<PollRequest> pollRequests(World world) {
-        if (!world.hasLeader()) {
+        Recovery force = findForce(world).orElse(null);
+        // A rule's queries are repeated before its action runs, which would delay the urgent pins.
+        if (!world.hasLeader()
+                || (force != null && !findUrgentPins(force, world).isEmpty())) {
             return List.of();
         }
-        Optional<PinsAfterForce> afterForce = PinsAfterForce.of(world);
-        if (afterForce.isPresent() && afterForce.get().canPinWithoutServiceList()) {
-            // A rule's queries are repeated before its action runs, which would delay these pins.
-            return List.of();
+        boolean urgent = force != null
+                && force.isYoungerThan(Timing.RESCHEDULE)
+                && world.workload().isEmpty();
+        return List.of(new PollRequest(new Query.ListServices(), urgent ? Timing.POLL_URGENT : Timing.POLL_SLOW));
+    }
+
+    /** Returns this host's last force if it may still need pins. Even an interrupted one may have stopped tasks. */
+    private static Optional<Recovery> findForce(World world) {
+        return Recovery.afterLastForce(world)
+                .filter(last -> world.docker().isSoleManager()
+                        || (world.hasLeader() && !last.forceEntry().failed() && last.isYoungerThan(Outcomes.MAX_AGE)));
+    }
+
+    /** Returns the pins of step 1, which is attempted only once. */
+    private static List<ServicePin> findUrgentPins(Recovery last, World world) {
+        boolean due =
+                last.forceEntry().succeeded() && !last.hasTried(Action.PIN) && last.isYoungerThan(Timing.RESCHEDULE);
+        Optional<String> thisHost = world.self().flatMap(SwarmNode::hostname);
+        return last.force().pins().stream()
+                .filter(pin -> due && thisHost.equals(Optional.of(pin.host())))
+                .toList();
+    }
+
+    /** Returns the pins to add now. In step 2, a service is pinned to its current host, unless it should move back. */
+    private static List<ServicePin> findDuePins(Recovery last, World world) {
+        List<ServicePin> pins = new ArrayList<>(findUrgentPins(last, world));
+        if (!pins.isEmpty() || world.workload().isEmpty()) {
+            return pins;
         }
-        boolean justForced = afterForce.isPresent() && afterForce.get().isWithinRescheduleWindow();
-        Duration interval = justForced && !areServicesListed(world) ? RETRY_INTERVAL : POLL_INTERVAL;
-        return List.of(new PollRequest(new Query.ListServices(), interval));
-    }
-
-    private static boolean areServicesListed(World world) {
-        return world.successfulResult(new Query.ListServices()).isPresent();
-    }
-
-    /** Returns the ids of the services that this host has pinned and not unpinned since. */
-    static Set<String> servicesPinnedByThisHost(ActionHistory history) {
-        Set<String> ids = new HashSet<>();
-        for (ActionHistory.Entry entry : history.entries()) {
-            if (entry.wasExecuted() && entry.operation() instanceof Operation.Pin operation) {
-                operation.pins().forEach(pin -> ids.add(pin.serviceId()));
-            } else if (entry.wasExecuted() && entry.operation() instanceof Operation.Force force) {
-                // If the agent died during the force, its watchdog process has applied these pins.
-                force.pins().forEach(pin -> ids.add(pin.serviceId()));
-            } else if (entry.succeeded() && entry.operation() instanceof Operation.Unpin unpin) {
-                unpin.pins().forEach(pin -> ids.remove(pin.serviceId()));
+        TaskMap taskMap = world.persistentState().taskMap();
+        Map<String, TaskMap.Service> services = new HashMap<>();
+        taskMap.services().forEach(service -> services.put(service.spec().id(), service));
+        Map<String, ServicePin> plannedPins = new HashMap<>();
+        last.outstandingPins().forEach(pin -> plannedPins.put(pin.serviceId(), pin));
+        Set<String> pinnedBefore = Recovery.pinnedServices(world);
+        for (ServicePin current : DataSafety.pinsForForce(world)) {
+            TaskMap.Service service = Objects.requireNonNull(services.get(current.serviceId()));
+            ServicePin planned = plannedPins.get(current.serviceId());
+            // A deploy or a rollback may have removed its pin, or the agent did not know the service when it forced.
+            boolean lacksPin = pinnedBefore.contains(current.serviceId()) || last.isYoungerThan(Timing.RESCHEDULE);
+            if (planned != null) {
+                pins.add(!planned.equals(current) && shouldMoveBack(service, planned.host(), last) ? planned : current);
+            } else if (lacksPin
+                    && !taskMap.isRunning(service)
+                    && !service.spec().isPinReleased()) {
+                pins.add(current);
             }
         }
-        return ids;
+        return pins;
+    }
+
+    /** Returns whether a service that has started on another host should return to its data on the planned host. */
+    private static boolean shouldMoveBack(TaskMap.Service service, String plannedHost, Recovery last) {
+        boolean operatorAcceptsNewHost =
+                service.spec().isDataAbandonedOn(plannedHost) || service.spec().isPinReleased();
+        // Unless the force is known to have happened, the move may be Swarm's own, and is not undone.
+        if (operatorAcceptsNewHost || !last.forceEntry().succeeded() || !last.isYoungerThan(Timing.AFTERMATH)) {
+            return false;
+        }
+        World world = last.world();
+        TaskMap taskMap = world.persistentState().taskMap();
+        boolean fitsPlannedHost = taskMap.nodes().values().stream()
+                .anyMatch(node -> service.isAllowedOn(node.id()) && node.host().equals(plannedHost));
+        // A task that is older than the force had already moved before the leader was lost. So had one on a node that
+        // has
+        // been away since, whatever its clock has recorded.
+        boolean startedAfterForce = world.workload().orElseThrow().tasks().stream()
+                .filter(task -> task.serviceId().equals(service.spec().id()) && task.isRunning())
+                .filter(task -> task.nodeId().flatMap(world::node).stream().noneMatch(last::isAway))
+                .map(SwarmTask::timestamp)
+                .anyMatch(last.forceEntry().startedAt().wall()::isBefore);
+        return fitsPlannedHost && startedAfterForce;
     }
 }

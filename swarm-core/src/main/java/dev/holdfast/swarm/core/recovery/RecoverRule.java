@@ -1,7 +1,9 @@
 package dev.holdfast.swarm.core.recovery;
 
+import dev.holdfast.swarm.core.cluster.DaemonInfo;
 import dev.holdfast.swarm.core.cluster.Excerpt;
 import dev.holdfast.swarm.core.cluster.Quorum;
+import dev.holdfast.swarm.core.cluster.StandaloneContainer;
 import dev.holdfast.swarm.core.cluster.SwarmNode;
 import dev.holdfast.swarm.core.plan.Operation;
 import dev.holdfast.swarm.core.plan.Plan;
@@ -25,24 +27,13 @@ import java.util.Set;
  * {@link UnpinRule}), because other hosts need them too.
  */
 public final class RecoverRule implements Rule {
-    /**
-     * How long drained tasks get to stop before the restart. The restart itself kills a task after 10 s, whatever
-     * its stop grace period is.
-     */
-    private static final Duration TASK_STOP_TIMEOUT = Duration.ofSeconds(30);
-
-    private static final Duration FAST_POLL_INTERVAL = Duration.ofMillis(500);
-    private static final Duration IDLE_POLL_INTERVAL = Duration.ofSeconds(30);
 
     @Override
     public Plan decide(World world) {
-        return Recovery.of(world)
-                .map(recovery -> planNextStep(recovery, world))
-                .orElseGet(
-                        () -> Recovery.isInDoubt(world) ? new Plan.Refuse(Reason.RESULT_UNKNOWN) : Plan.nothingToDo());
-    }
-
-    private static Plan planNextStep(Recovery recovery, World world) {
+        Recovery recovery = Recovery.of(world).orElse(null);
+        if (recovery == null) {
+            return Recovery.isInDoubt(world) ? new Plan.Refuse(Reason.RESULT_UNKNOWN) : Plan.nothingToDo();
+        }
         // The steps need a leader. The exception is a stuck daemon: the force has stopped its Swarm node without
         // starting a new one, so it gets no leader until it restarts.
         if (!world.hasLeader() && !recovery.isStuck()) {
@@ -54,25 +45,18 @@ public final class RecoverRule implements Rule {
         }
         return switch (recovery.phase()) {
             case DRAIN -> planDrain(recovery.nodesToDrain(), StoppedTasks.localTaskIds(world), Reason.RECOVERING);
-            case PAUSE ->
-                new Plan.Act(
-                        new Operation.Pause(recovery.nodesToPause().stream()
-                                .map(SwarmNode::id)
-                                .toList()),
-                        Reason.OLD_TASKS_RUN);
+            case PAUSE -> new Plan.Act(new Operation.Pause(recovery.nodesToPause()), Reason.OLD_TASKS_RUN);
             case SNAPSHOT -> new Plan.Act(new Operation.Snapshot(), Reason.RECOVERING);
             case RESTART -> {
                 Plan restart = planRestart(recovery, world);
                 yield wouldRestartCostQuorum(world) ? planRequestedDrainOr(restart, world) : restart;
             }
             case AWAIT_RESTART -> new Plan.Wait(Reason.RECOVERING, "until Docker has restarted", world.now());
-            case ACTIVATE, DONE -> {
-                if (recovery.needsRestart()) {
-                    // The recovery skips a needed restart only if something blocks it.
-                    yield planRequestedDrainOr(recovery.findRestartBlocker().orElseThrow(), world);
-                }
-                yield DrainRequests.planDrain(world);
-            }
+            // The recovery skips a needed restart only if something blocks it.
+            case ACTIVATE, DONE ->
+                planRequestedDrainOr(
+                        recovery.needsRestart() ? recovery.findRestartBlocker().orElseThrow() : Plan.nothingToDo(),
+                        world);
         };
     }
 
@@ -96,12 +80,12 @@ public final class RecoverRule implements Rule {
     }
 
     private static Plan planRestart(Recovery recovery, World world) {
-        Timestamp stopDeadline = recovery.lastProgress().plus(TASK_STOP_TIMEOUT);
+        Timestamp stopDeadline = recovery.lastProgress().plus(Timing.TASK_STOP);
         boolean tasksAreStopping = recovery.isDrained() && !world.containers().isEmpty();
         if (tasksAreStopping && world.now().isBefore(stopDeadline)) {
             return new Plan.Wait(Reason.OLD_TASKS_RUN, stopDeadline);
         }
-        return DaemonRestart.plan(world, Reason.RECOVERING);
+        return restartDocker(world, Reason.RECOVERING);
     }
 
     @Override
@@ -110,13 +94,39 @@ public final class RecoverRule implements Rule {
         if (recovery == null) {
             return List.of();
         }
-        Duration interval = Recovery.isInProgress(world) ? FAST_POLL_INTERVAL : IDLE_POLL_INTERVAL;
+        Duration interval = Recovery.isInProgress(world) ? Timing.POLL_URGENT : Timing.POLL_SLOW;
         List<PollRequest> requests = new ArrayList<>(DrainRequests.pollRequests(world));
         requests.add(new PollRequest(new Query.PollDocker(), interval));
         requests.add(new PollRequest(new Query.InspectDaemon(), interval));
         if (recovery.phase() == Recovery.Phase.RESTART) {
-            requests.addAll(DaemonRestart.pollRequests(interval));
+            requests.addAll(restartPollRequests(interval));
         }
         return List.copyOf(requests);
+    }
+
+    /**
+     * Returns the restart action, or the reason to wait or refuse. The action records the standalone containers, so
+     * that their state can be restored afterwards.
+     */
+    static Plan restartDocker(World world, Reason reason) {
+        List<StandaloneContainer> containers =
+                world.successfulResult(new Query.ListStandaloneContainers()).orElse(null);
+        DaemonInfo daemon = world.successfulResult(new Query.InspectDaemon()).orElse(null);
+        if (containers == null || daemon == null) {
+            return new Plan.Wait(Reason.STALE_EVIDENCE, world.now());
+        }
+        List<StandaloneContainer> affected = containers.stream()
+                .filter(container -> container.running() || container.startsWithDaemon())
+                .toList();
+        Operation restart = new Operation.RestartDocker(StoppedTasks.localTaskIds(world), affected, daemon.runId());
+        return Recovery.checkRestartable(world).orElse(new Plan.Act(restart, reason));
+    }
+
+    /** Returns the queries whose results {@link #restartDocker} needs. */
+    static List<PollRequest> restartPollRequests(Duration interval) {
+        return List.of(
+                new PollRequest(new Query.InspectDaemon(), interval),
+                new PollRequest(new Query.ListTaskContainers(), interval),
+                new PollRequest(new Query.ListStandaloneContainers(), interval));
     }
 }

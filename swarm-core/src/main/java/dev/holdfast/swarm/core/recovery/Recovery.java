@@ -1,25 +1,36 @@
 package dev.holdfast.swarm.core.recovery;
 
+import dev.holdfast.swarm.core.cluster.ClusterFacts;
+import dev.holdfast.swarm.core.cluster.DaemonInfo;
 import dev.holdfast.swarm.core.cluster.NodeState;
+import dev.holdfast.swarm.core.cluster.StandaloneContainer;
 import dev.holdfast.swarm.core.cluster.SwarmNode;
+import dev.holdfast.swarm.core.cluster.SwarmService;
 import dev.holdfast.swarm.core.cluster.SwarmSnapshot;
 import dev.holdfast.swarm.core.peer.AgentReport;
 import dev.holdfast.swarm.core.plan.Action;
 import dev.holdfast.swarm.core.plan.Operation;
+import dev.holdfast.swarm.core.plan.Operation.ServicePin;
 import dev.holdfast.swarm.core.plan.Plan;
 import dev.holdfast.swarm.core.reason.Reason;
 import dev.holdfast.swarm.core.time.Timestamp;
 import dev.holdfast.swarm.core.world.ActionHistory;
+import dev.holdfast.swarm.core.world.ActionHistory.Entry;
 import dev.holdfast.swarm.core.world.KnownPeers;
 import dev.holdfast.swarm.core.world.Outcomes;
 import dev.holdfast.swarm.core.world.Query;
 import dev.holdfast.swarm.core.world.TaskMap;
 import dev.holdfast.swarm.core.world.World;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.Comparator;
+import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.stream.Stream;
 
 /**
  * Tracks the cleanup after this agent has run {@code docker swarm init --force-new-cluster} (a force). The steps
@@ -32,19 +43,15 @@ import java.util.Set;
  * <p>The phase is not stored. It is derived from the journal and from Docker's state, so the sequence resumes
  * after a crash of the agent. {@link Outcomes} settles what an interrupted step has done.
  *
+ * <p>No other class of this package reads the journal. The static methods answer for the steps that any host takes.
+ *
  * @param forceEntry the journal entry of the force
  * @param force the operation of that entry
  * @param steps the journal entries since the force
  */
-public record Recovery(World world, ActionHistory.Entry forceEntry, Operation.Force force, ActionHistory steps) {
-    /** Time after which unfinished steps are left to the operator. */
-    public static final Duration MAX_DURATION = Outcomes.MAX_AGE;
-    /** A node that goes down within this time after the force counts as lost, and is drained too. */
-    private static final Duration NODE_LOSS_WINDOW = Duration.ofMinutes(5);
-    /** Time without progress after which other rules stop waiting for the recovery. */
-    private static final Duration STALL_TIMEOUT = Duration.ofSeconds(90);
+public record Recovery(World world, Entry forceEntry, Operation.Force force, ActionHistory steps) {
 
-    private static final int MAX_ATTEMPTS = 3;
+    static final int MAX_ATTEMPTS = 3;
     private static final Set<Action> STEP_ACTIONS =
             Set.of(Action.DRAIN, Action.SNAPSHOT, Action.RESTART_DOCKER, Action.ACTIVATE);
 
@@ -76,30 +83,43 @@ public record Recovery(World world, ActionHistory.Entry forceEntry, Operation.Fo
      * to have changed the node, or if the node has left the Swarm since.
      */
     public static Optional<Recovery> of(World world) {
-        return afterLastForce(world).filter(recovery -> recovery.forceEntry.succeeded() || recovery.isStuck());
+        return afterLastForce(world)
+                .filter(Recovery::isOpen)
+                .filter(recovery -> recovery.forceEntry.succeeded() || recovery.isStuck());
     }
 
     /** Returns whether Docker may need a restart, after a force of which its state does not tell whether it happened. */
-    public static boolean isInDoubt(World world) {
+    static boolean isInDoubt(World world) {
         return Outcomes.isUnknown(Action.FORCE, world)
                 && world.result(new Query.InspectOverlay()).isPresent()
-                && afterLastForce(world).filter(Recovery::needsRestart).isPresent();
+                && afterLastForce(world)
+                        .filter(last -> last.isOpen() && last.needsRestart())
+                        .isPresent();
     }
 
-    private static Optional<Recovery> afterLastForce(World world) {
-        ActionHistory.Entry entry = world.history().lastExecuted(Action.FORCE).orElse(null);
-        if (entry == null || entry.endedAt().hasReachedAge(MAX_DURATION, world.now())) {
-            return Optional.empty();
-        }
-        ActionHistory steps = world.history().after(entry);
-        Recovery recovery = new Recovery(world, entry, (Operation.Force) entry.operation(), steps);
-        return steps.lastExecuted(Action.LEAVE).isEmpty() ? Optional.of(recovery) : Optional.empty();
+    /** Returns the state since this host's last force, however old it is and whatever came of it. */
+    static Optional<Recovery> afterLastForce(World world) {
+        ActionHistory history = world.history();
+        return history.lastExecuted(Action.FORCE)
+                .map(entry -> new Recovery(world, entry, (Operation.Force) entry.operation(), history.after(entry)));
+    }
+
+    private boolean isOpen() {
+        return isYoungerThan(Outcomes.MAX_AGE) && !hasTried(Action.LEAVE);
+    }
+
+    boolean isYoungerThan(Duration age) {
+        return forceEntry.endedAt().isYoungerThan(age, world.now());
+    }
+
+    boolean hasTried(Action action) {
+        return steps.lastExecuted(action).isPresent();
     }
 
     /** Returns whether a recovery is making progress, so that a further step may stop or start this host's tasks. */
     public static boolean isInProgress(World world) {
         return of(world)
-                .filter(recovery -> recovery.lastProgress().isYoungerThan(STALL_TIMEOUT, world.now())
+                .filter(recovery -> recovery.lastProgress().isYoungerThan(Timing.STEP, world.now())
                         && recovery.phase() != Phase.DONE)
                 .isPresent();
     }
@@ -109,17 +129,14 @@ public record Recovery(World world, ActionHistory.Entry forceEntry, Operation.Fo
      * force or recovery, and no other agent has a leader.
      */
     public static boolean shouldKeepVip(World world) {
-        boolean forcing = world.history()
-                .running()
-                .filter(running -> running.action() == Action.FORCE)
-                .isPresent();
+        boolean forcing = world.history().running().stream().anyMatch(entry -> entry.action() == Action.FORCE);
         return !world.hasLeader()
                 && (forcing || isInProgress(world))
                 && world.clusterReports(KnownPeers.PRESENCE_TIMEOUT).stream().noneMatch(AgentReport::seesLeader);
     }
 
     /** Returns whether the force stopped the Swarm node without starting a new one, which only a restart repairs. */
-    public boolean isStuck() {
+    boolean isStuck() {
         return world.docker().snapshot().filter(SwarmSnapshot::isStuck).isPresent();
     }
 
@@ -144,58 +161,55 @@ public record Recovery(World world, ActionHistory.Entry forceEntry, Operation.Fo
     }
 
     /** Returns whether Holdfast has drained this node. */
-    public boolean isDrained() {
+    boolean isDrained() {
         return world.self().filter(SwarmNode::isDrainedByHoldfast).isPresent();
     }
 
     /** Returns the nodes to drain now. This node comes first, or Swarm would move the others' tasks to it. */
-    public List<SwarmNode> nodesToDrain() {
+    List<SwarmNode> nodesToDrain() {
         return world.nodes().stream()
                 .filter(node -> node.isActive() && !node.isDrainedByHoldfast())
-                .filter(this::needsDrain)
-                .filter(node -> !wasDone(Action.DRAIN, node))
-                .sorted(Comparator.comparing(node -> !isSelf(node)))
+                .filter(node -> needsDrain(node) && !wasDone(Action.DRAIN, node))
+                .sorted(Comparator.comparing(node -> !world.isOwnNode(node.id())))
                 .toList();
     }
 
+    /** Another node is drained if it has been away since the force, or went down soon afterwards. */
     private boolean needsDrain(SwarmNode node) {
-        if (isSelf(node)) {
+        if (world.isOwnNode(node.id())) {
             return isRestartNeededAndPossible() && world.docker().isSoleManager();
         }
-        return isLost(node);
+        return isYoungerThan(Timing.AFTERMATH)
+                ? isAway(node) || node.state() == NodeState.DOWN
+                : isAway(node) && done(Action.DRAIN).isEmpty();
     }
 
-    private boolean isSelf(SwarmNode node) {
-        return world.isOwnNode(node.id());
-    }
-
-    /** Returns whether the node was unreachable at the force and has not returned, or went down soon afterwards. */
-    private boolean isLost(SwarmNode node) {
-        boolean justForced = forceEntry.endedAt().isYoungerThan(NODE_LOSS_WINDOW, world.now());
-        if (force.lostNodes().contains(node.id())) {
-            boolean isFirstDrain = steps.executed(Action.DRAIN).stream().noneMatch(ActionHistory.Entry::succeeded);
-            return !node.isReady() && (justForced || isFirstDrain);
-        }
-        return node.state() == NodeState.DOWN && justForced;
+    /** Returns whether the node showed no sign of life at the force, and is not back. */
+    boolean isAway(SwarmNode node) {
+        return force.lostNodes().contains(node.id()) && !node.isReady();
     }
 
     /** Returns the nodes to pause now: those that Swarm may still give up while a task writes to their data. */
-    public List<SwarmNode> nodesToPause() {
+    List<String> nodesToPause() {
         List<TaskMap.Service> services = world.persistentState().taskMap().services();
         return world.nodes().stream()
                 .filter(node -> world.docker().isSoleManager() && (node.isUnknown() || isRestartNeededAndPossible()))
-                .filter(node -> node.isActive() && !node.isCordoned() && !isSelf(node))
+                .filter(node -> node.isActive() && !node.isCordoned() && !world.isOwnNode(node.id()))
                 .filter(node -> !wasDone(Action.DRAIN, node) && !wasDone(Action.PAUSE, node))
                 .filter(node -> services.stream()
                         .anyMatch(service -> service.spec().localData()
                                 && service.runningOn().contains(node.id())))
+                .map(SwarmNode::id)
                 .toList();
     }
 
     /** Each node is drained or paused only once, so that an operator can activate it again. */
     private boolean wasDone(Action action, SwarmNode node) {
-        return steps.executed(action).stream()
-                .anyMatch(step -> step.succeeded() && step.operation().nodeIds().contains(node.id()));
+        return done(action).stream().anyMatch(step -> step.operation().nodeIds().contains(node.id()));
+    }
+
+    private List<Entry> done(Action action) {
+        return steps.executed(action).stream().filter(Entry::succeeded).toList();
     }
 
     /**
@@ -203,25 +217,22 @@ public record Recovery(World world, ActionHistory.Entry forceEntry, Operation.Fo
      * interrupted attempt is repeated to restore the interval, even if no restart follows.
      */
     private boolean needsSnapshot() {
-        List<ActionHistory.Entry> attempts = steps.executed(Action.SNAPSHOT);
+        List<Entry> attempts = steps.executed(Action.SNAPSHOT);
         if (attempts.isEmpty()) {
             return world.docker().isSoleManager() && isRestartNeededAndPossible();
         }
-        long failures = attempts.stream().filter(ActionHistory.Entry::failed).count();
+        long failures = attempts.stream().filter(Entry::failed).count();
         return world.hasLeader() && !attempts.getLast().succeeded() && failures < MAX_ATTEMPTS;
     }
 
     private boolean isRestartUnderWay() {
-        boolean commandJustRan = steps.lastExecuted(Action.RESTART_DOCKER)
-                .filter(restart -> restart.succeeded()
-                        && restart.endedAt().isYoungerThan(Outcomes.DAEMON_STOP_TIMEOUT, world.now()))
-                .isPresent();
+        boolean commandJustRan = done(Action.RESTART_DOCKER).stream()
+                .anyMatch(restart -> restart.endedAt().isYoungerThan(Outcomes.DAEMON_STOP_TIMEOUT, world.now()));
         return (commandJustRan || isRestartUnknown()) && force.daemonRunId().isPresent() && !hasDaemonRestarted();
     }
 
     private boolean isRestartUnknown() {
-        return steps.lastExecuted(Action.RESTART_DOCKER).isPresent()
-                && Outcomes.isUnknown(Action.RESTART_DOCKER, world);
+        return hasTried(Action.RESTART_DOCKER) && Outcomes.isUnknown(Action.RESTART_DOCKER, world);
     }
 
     private boolean isRestartNeededAndPossible() {
@@ -229,9 +240,8 @@ public record Recovery(World world, ActionHistory.Entry forceEntry, Operation.Fo
     }
 
     /** Returns whether the daemon process that was forced still has to be restarted. */
-    public boolean needsRestart() {
-        return !hasDaemonRestarted()
-                && steps.executed(Action.RESTART_DOCKER).stream().noneMatch(ActionHistory.Entry::succeeded);
+    boolean needsRestart() {
+        return !hasDaemonRestarted() && done(Action.RESTART_DOCKER).isEmpty();
     }
 
     private boolean hasDaemonRestarted() {
@@ -242,17 +252,15 @@ public record Recovery(World world, ActionHistory.Entry forceEntry, Operation.Fo
     }
 
     /** Returns a refusal if the restart is impossible or has failed too often, and so is left to the operator. */
-    public Optional<Plan> findRestartBlocker() {
-        List<ActionHistory.Entry> failed = steps.executed(Action.RESTART_DOCKER).stream()
-                .filter(ActionHistory.Entry::failed)
+    Optional<Plan> findRestartBlocker() {
+        List<Entry> failed = steps.executed(Action.RESTART_DOCKER).stream()
+                .filter(Entry::failed)
                 .toList();
         if (failed.size() >= MAX_ATTEMPTS) {
             return Optional.of(
                     new Plan.Refuse(Reason.CANNOT_RESTART, failed.getLast().message()));
         }
-        return isRestartUnknown()
-                ? Optional.of(new Plan.Refuse(Reason.RESULT_UNKNOWN))
-                : DaemonRestart.findBlocker(world);
+        return isRestartUnknown() ? Optional.of(new Plan.Refuse(Reason.RESULT_UNKNOWN)) : checkRestartable(world);
     }
 
     /** Returns when the latest step ended, or when the force ended if there is no step yet. */
@@ -262,5 +270,119 @@ public record Recovery(World world, ActionHistory.Entry forceEntry, Operation.Fo
                 .findFirst()
                 .orElse(forceEntry)
                 .endedAt();
+    }
+
+    /** Returns the pins that the force has planned and this agent has not added. An unpin makes the plan obsolete. */
+    List<ServicePin> outstandingPins() {
+        List<ServicePin> pins = new ArrayList<>(hasTried(Action.UNPIN) ? List.of() : force.pins());
+        done(Action.PIN).stream()
+                .flatMap(step -> step.operation().pins().stream())
+                .forEach(added -> pins.removeIf(pin -> pin.serviceId().equals(added.serviceId())));
+        return pins;
+    }
+
+    /** Returns the ids of the services that this host, or its watchdog, has pinned and not unpinned since. */
+    static Set<String> pinnedServices(World world) {
+        Set<String> ids = new HashSet<>();
+        for (Entry entry : world.history().entries()) {
+            if (entry.wasExecuted() && entry.action() != Action.UNPIN) {
+                entry.operation().pins().forEach(pin -> ids.add(pin.serviceId()));
+            } else if (entry.succeeded()) {
+                entry.operation().pins().forEach(pin -> ids.remove(pin.serviceId()));
+            }
+        }
+        return ids;
+    }
+
+    /** Returns this host's attempts that have ended within the given time, oldest first. */
+    static Stream<Entry> attemptsWithin(Duration age, World world) {
+        return world.history().entries().stream()
+                .filter(entry -> entry.wasExecuted() && entry.endedAt().isYoungerThan(age, world.now()));
+    }
+
+    /** Returns the node's requested drains since the force. In the journal, their reason is {@code OVERLAY_SPLIT}. */
+    static Stream<Entry> requestedDrains(SwarmNode node, World world) {
+        return of(world).stream()
+                .flatMap(recovery -> recovery.steps().executed(Action.DRAIN).stream())
+                .filter(step -> step.act().reason() == Reason.OVERLAY_SPLIT
+                        && step.operation().nodeIds().contains(node.id()));
+    }
+
+    /** Returns when this host drained the node, or empty if the current drain was made by another host. */
+    static Optional<Timestamp> findOwnDrainTime(String nodeId, World world) {
+        Timestamp polledAt = world.docker().lastPoll().orElseThrow().requestedAt();
+        for (Entry entry : world.history().entries().reversed()) {
+            boolean activatedBeforePoll = entry.succeeded()
+                    && entry.operation().equals(new Operation.Activate(nodeId))
+                    && !polledAt.isBefore(entry.endedAt());
+            if (activatedBeforePoll) {
+                // This host ended its drain, yet a later poll shows a drain. That one must be another host's.
+                return Optional.empty();
+            }
+            if (entry.wasExecuted() && entry.operation().nodeIds().contains(nodeId)) {
+                return Optional.of(entry.endedAt());
+            }
+        }
+        return Optional.empty();
+    }
+
+    /** Maps each task id in the journal to the latest action that was going to stop the task. */
+    static Map<String, Entry> stopsByTaskId(World world) {
+        Map<String, Entry> entriesByTaskId = new HashMap<>();
+        attemptsWithin(Timing.RETENTION, world)
+                .forEach(entry -> entry.operation().tasks().forEach(id -> entriesByTaskId.put(id, entry)));
+        return entriesByTaskId;
+    }
+
+    /** Returns whether a first start or a retry is due since the step that stopped the service. */
+    static boolean isStartDue(SwarmService service, Entry stop, World world) {
+        List<Entry> attempts = world.history().after(stop).executed(Action.START_SERVICE).stream()
+                .filter(entry -> entry.operation().subject().equals(service.id()))
+                .toList();
+        boolean mayRetry = attempts.stream().filter(Entry::wasAnswered).count() < MAX_ATTEMPTS && !service.updating();
+        return attempts.isEmpty()
+                || (mayRetry && attempts.getLast().endedAt().hasReachedAge(Timing.TASK_LIST_LAG, world.now()));
+    }
+
+    /** Returns the state that the containers had before a recent restart, by id. Restored containers are left out. */
+    static Map<String, StandaloneContainer> containersBeforeRestart(World world) {
+        Map<String, StandaloneContainer> before = new HashMap<>();
+        for (Entry entry : attemptsWithin(Timing.SIDE_EFFECTS, world).toList()) {
+            // A command that fails may have stopped the daemon. If that kept running, any change is intentional.
+            boolean disturbed = entry.failed()
+                    && world.docker().lastPoll().stream()
+                            .anyMatch(poll -> entry.startedAt().isBefore(poll.unchangedSince()));
+            if (entry.operation() instanceof Operation.RestartDocker restart
+                    && (entry.mayHaveSucceeded() || disturbed)) {
+                // After several restarts, the state before the first one counts.
+                restart.containers().forEach(container -> before.putIfAbsent(container.id(), container));
+            } else if (entry.succeeded() && entry.act().reason() == Reason.CHANGED_BY_RESTART) {
+                // The container has been restored. Its id is the action's subject.
+                before.remove(entry.act().subject());
+            }
+        }
+        return before;
+    }
+
+    /** Returns whether no restart may have worked since another host's force, and attempts are left. */
+    static boolean mayRestart(Duration forceAge, World world) {
+        return restartsWithin(forceAge, world).noneMatch(Entry::mayHaveSucceeded)
+                && restartsWithin(forceAge, world).filter(Entry::failed).count() < MAX_ATTEMPTS;
+    }
+
+    static Stream<Entry> restartsWithin(Duration age, World world) {
+        return attemptsWithin(age, world).filter(entry -> entry.action() == Action.RESTART_DOCKER);
+    }
+
+    /** Returns a refusal if the daemon cannot be restarted or would not work afterwards. */
+    static Optional<Plan> checkRestartable(World world) {
+        Optional<String> obstacle =
+                world.successfulResult(new Query.InspectDaemon()).flatMap(DaemonInfo::startError);
+        if (world.config().heal().restartCommand().isEmpty()) {
+            obstacle = Optional.of("swarm.heal.restart-engine names no command");
+        } else if (world.cluster().filter(ClusterFacts::autolock).isPresent()) {
+            obstacle = Optional.of("it would start locked");
+        }
+        return obstacle.map(text -> new Plan.Refuse(Reason.CANNOT_RESTART, text));
     }
 }

@@ -4,13 +4,12 @@ import dev.holdfast.swarm.core.cluster.Manager;
 import dev.holdfast.swarm.core.cluster.SwarmState;
 import dev.holdfast.swarm.core.peer.AgentReport;
 import dev.holdfast.swarm.core.peer.PeerReply;
-import dev.holdfast.swarm.core.plan.Action;
 import dev.holdfast.swarm.core.plan.Plan;
 import dev.holdfast.swarm.core.reason.LabelledEnum;
 import dev.holdfast.swarm.core.reason.Reason;
 import dev.holdfast.swarm.core.time.Timestamp;
-import dev.holdfast.swarm.core.world.ActionHistory;
 import dev.holdfast.swarm.core.world.KnownPeers;
+import dev.holdfast.swarm.core.world.Outcomes;
 import dev.holdfast.swarm.core.world.PollRequest;
 import dev.holdfast.swarm.core.world.Query;
 import dev.holdfast.swarm.core.world.Rule;
@@ -20,6 +19,7 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 
 /**
  * Restarts Docker on a node that was cut off from the overlay networks when another host, the <em>healer</em>,
@@ -36,21 +36,13 @@ import java.util.Optional;
  * </ol>
  */
 public final class RejoinGossipRule implements Rule {
-    /** Grace period for a worker. A daemon that knows the healer finds it unaided, because it retries every minute. */
-    private static final Duration WORKER_GRACE = Duration.ofSeconds(65);
-    /** Grace period for a manager. A returning manager was measured to need up to 77 s. */
-    private static final Duration MANAGER_GRACE = Duration.ofSeconds(90);
-
-    private static final Duration GOSSIP_POLL_INTERVAL = Duration.ofSeconds(3);
-    private static final Duration RESTART_POLL_INTERVAL = Duration.ofSeconds(15);
-    private static final int MAX_ATTEMPTS = 3;
 
     @Override
     public Plan decide(World world) {
         if (findHealerMissingFromGossip(world).isEmpty()) {
             return Plan.nothingToDo();
         }
-        return DaemonRestart.plan(world, Reason.OVERLAY_SPLIT);
+        return RecoverRule.restartDocker(world, Reason.OVERLAY_SPLIT);
     }
 
     @Override
@@ -60,9 +52,9 @@ public final class RejoinGossipRule implements Rule {
             return List.of();
         }
         List<PollRequest> requests =
-                new ArrayList<>(List.of(new PollRequest(new Query.ListGossipPeers(), GOSSIP_POLL_INTERVAL)));
+                new ArrayList<>(List.of(new PollRequest(new Query.ListGossipPeers(), Timing.POLL_NORMAL)));
         if (isMissingFromGossip(healer.swarm().nodeAddress(), world)) {
-            requests.addAll(DaemonRestart.pollRequests(RESTART_POLL_INTERVAL));
+            requests.addAll(RecoverRule.restartPollRequests(Timing.POLL_SLOW));
         }
         return List.copyOf(requests);
     }
@@ -70,12 +62,12 @@ public final class RejoinGossipRule implements Rule {
     @Override
     public Duration gracePeriod(Plan.Act action, World world) {
         // After an earlier attempt, the grace period has passed once, and the node may still be drained.
-        if (findRecentHealer(world)
-                .filter(healer -> !restartsSince(forceAge(healer), world).isEmpty())
-                .isPresent()) {
+        Duration forceAge =
+                findRecentHealer(world).map(RejoinGossipRule::forceAge).orElse(Duration.ZERO);
+        if (Recovery.restartsWithin(forceAge, world).findAny().isPresent()) {
             return Duration.ZERO;
         }
-        return world.persistentState().nodeRoles().wasManager() ? MANAGER_GRACE : WORKER_GRACE;
+        return world.persistentState().nodeRoles().wasManager() ? Timing.MANAGER_GOSSIP : Timing.WORKER_GOSSIP;
     }
 
     @Override
@@ -101,10 +93,10 @@ public final class RejoinGossipRule implements Rule {
         Comparator<AgentReport> recoveringFirst =
                 Comparator.comparing(report -> !report.healing().forces().recovering());
         return world.peerReports(KnownPeers.PRESENCE_TIMEOUT).stream()
-                .filter(report -> report.seesLeader() && hasForcedRecently(report))
+                .filter(report -> report.seesLeader() && forceAge(report).compareTo(Outcomes.MAX_AGE) < 0)
                 .filter(report -> runsOnKnownManager(report, world))
                 .min(recoveringFirst.thenComparing(RejoinGossipRule::forceAge))
-                .filter(report -> !wasSeenSinceForce(report, world) && mayRestart(forceAge(report), world));
+                .filter(report -> !wasSeenSinceForce(report, world) && Recovery.mayRestart(forceAge(report), world));
     }
 
     /** Once this node has found the healer, a later gap in the gossip has another cause, such as a loose cable. */
@@ -124,27 +116,13 @@ public final class RejoinGossipRule implements Rule {
                         .anyMatch(manager -> address.equals(Optional.of(manager.host())));
     }
 
-    private static boolean hasForcedRecently(AgentReport report) {
-        boolean hasForced = report.healing().forces().secondsSinceForce().isPresent();
-        return hasForced && forceAge(report).compareTo(Recovery.MAX_DURATION) < 0;
-    }
-
-    /** Returns the time since the last force of an agent that has forced. */
+    /** Returns the time since the agent's last force. Without one, the result is too old to matter. */
     private static Duration forceAge(AgentReport healer) {
-        return Duration.ofSeconds(healer.healing().forces().secondsSinceForce().orElseThrow());
-    }
-
-    /** Returns whether no restart has succeeded since the force, and attempts are left. */
-    private static boolean mayRestart(Duration forceAge, World world) {
-        List<ActionHistory.Entry> attempts = restartsSince(forceAge, world);
-        return attempts.stream().filter(ActionHistory.Entry::failed).count() < MAX_ATTEMPTS
-                && attempts.stream().noneMatch(ActionHistory.Entry::mayHaveSucceeded);
-    }
-
-    private static List<ActionHistory.Entry> restartsSince(Duration forceAge, World world) {
-        return world.history().executed(Action.RESTART_DOCKER).stream()
-                .filter(restart -> restart.endedAt().isYoungerThan(forceAge, world.now()))
-                .toList();
+        return healer.healing()
+                .forces()
+                .secondsSinceForce()
+                .map(Duration::ofSeconds)
+                .orElse(Outcomes.MAX_AGE);
     }
 
     /**
@@ -152,10 +130,8 @@ public final class RejoinGossipRule implements Rule {
      * daemon has no gossip at all, or the Swarm has no ingress network.
      */
     static boolean isMissingFromGossip(Optional<String> address, World world) {
-        return world.successfulResult(new Query.ListGossipPeers())
-                .filter(peers ->
-                        !peers.isEmpty() && address.filter(peers::contains).isEmpty())
-                .isPresent();
+        Set<String> peers = world.gossipPeers();
+        return !peers.isEmpty() && address.filter(peers::contains).isEmpty();
     }
 
     /** Interprets the healer's reply on the requesting node. Returns empty if the node may restart Docker. */
@@ -163,14 +139,10 @@ public final class RejoinGossipRule implements Rule {
         if (reply instanceof PeerReply.Done) {
             return Optional.empty();
         }
-        Optional<Reason> reason = Optional.empty();
-        if (reply instanceof PeerReply.Refused refused) {
-            reason = LabelledEnum.parse(Reason.class, refused.reason());
-        }
-        if (reason.isEmpty()) {
-            return Optional.of(new Plan.Wait(Reason.OVERLAY_SPLIT, reply.describeFailure(), now));
-        }
-        Plan objection = switch (reason.get()) {
+        String label = reply instanceof PeerReply.Refused refused ? refused.reason() : "";
+        Plan objection = switch (LabelledEnum.parse(Reason.class, label).orElse(Reason.OVERLAY_SPLIT)) {
+            // There is no answer that this agent understands.
+            case OVERLAY_SPLIT -> new Plan.Wait(Reason.OVERLAY_SPLIT, reply.describeFailure(), now);
             // The healer finds that no restart is needed.
             case NOTHING_TO_REPAIR -> Plan.nothingToDo();
             // The drain is under way.

@@ -6,7 +6,6 @@ import dev.holdfast.swarm.core.cluster.TaskContainer;
 import dev.holdfast.swarm.core.cluster.TaskState;
 import dev.holdfast.swarm.core.world.ActionHistory;
 import dev.holdfast.swarm.core.world.World;
-import java.time.Duration;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
@@ -27,12 +26,6 @@ import java.util.stream.Collectors;
  */
 public final class StoppedTasks {
 
-    /** A task that ends within this time after the start of an action counts as stopped by that action. */
-    public static final Duration STOP_WINDOW = Duration.ofMinutes(3);
-
-    /** Older journal entries are ignored. */
-    private static final Duration RETENTION = Duration.ofDays(30);
-
     private StoppedTasks() {}
 
     /** Returns the ids of the tasks on this host. An action that stops them records the ids in the journal. */
@@ -42,10 +35,8 @@ public final class StoppedTasks {
 
     /** Returns the tasks that were stopped and not replaced, each with the journal entry of the responsible action. */
     public static Map<SwarmTask, ActionHistory.Entry> findUnreplaced(World world, List<SwarmTask> tasks) {
-        Map<String, ActionHistory.Entry> entriesByTaskId = indexJournalByTaskId(world);
-        if (entriesByTaskId.isEmpty()) {
-            return Map.of();
-        }
+        Map<String, ActionHistory.Entry> entriesByTaskId = Recovery.stopsByTaskId(world);
+
         Set<String> affectedServiceIds = tasks.stream()
                 .filter(task -> entriesByTaskId.containsKey(task.id()))
                 .map(SwarmTask::serviceId)
@@ -69,17 +60,6 @@ public final class StoppedTasks {
         return Map.copyOf(unreplaced);
     }
 
-    /** Maps each task id in the journal to the latest action that was going to stop the task. */
-    private static Map<String, ActionHistory.Entry> indexJournalByTaskId(World world) {
-        Map<String, ActionHistory.Entry> entriesByTaskId = new HashMap<>();
-        for (ActionHistory.Entry entry : world.history().entries()) {
-            if (entry.wasExecuted() && entry.endedAt().isYoungerThan(RETENTION, world.now())) {
-                entry.operation().tasks().forEach(id -> entriesByTaskId.put(id, entry));
-            }
-        }
-        return entriesByTaskId;
-    }
-
     private static Optional<ActionHistory.Entry> findStoppingAction(
             SwarmTask task, List<SwarmTask> slot, Map<String, ActionHistory.Entry> entriesByTaskId) {
         // If a force stops a task and Swarm replaces it, the following drain or restart ends the replacement too, or
@@ -92,7 +72,7 @@ public final class StoppedTasks {
                 .filter(Objects::nonNull)
                 .max(Comparator.comparing(ActionHistory.Entry::startedAt))
                 .filter(entry ->
-                        task.timestamp().isBefore(entry.startedAt().wall().plus(STOP_WINDOW)));
+                        task.timestamp().isBefore(entry.startedAt().wall().plus(Timing.SIDE_EFFECTS)));
     }
 
     /**

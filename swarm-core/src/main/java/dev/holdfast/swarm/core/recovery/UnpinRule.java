@@ -3,9 +3,7 @@ package dev.holdfast.swarm.core.recovery;
 import dev.holdfast.swarm.core.cluster.Manager;
 import dev.holdfast.swarm.core.cluster.SwarmNode;
 import dev.holdfast.swarm.core.cluster.SwarmService;
-import dev.holdfast.swarm.core.cluster.SwarmSnapshot;
 import dev.holdfast.swarm.core.data.DataSafety;
-import dev.holdfast.swarm.core.plan.Action;
 import dev.holdfast.swarm.core.plan.Operation;
 import dev.holdfast.swarm.core.plan.Plan;
 import dev.holdfast.swarm.core.reason.Reason;
@@ -28,50 +26,28 @@ import java.util.Set;
  */
 public final class UnpinRule implements Rule {
 
-    /** How long after an action the leader may still list a stopped task as running. */
-    private static final Duration SETTLE_TIME = Duration.ofSeconds(45);
-
-    /** How long a pin is kept for a pending action that may need it. */
-    private static final Duration PENDING_ACTION_TIMEOUT = Duration.ofMinutes(10);
-
-    private static final Duration POLL_INTERVAL = Duration.ofSeconds(15);
-    private static final Duration OWN_PIN_GRACE = Duration.ofSeconds(15);
-
-    /** Longer grace period for another host's pin, because only that host knows which actions are still pending. */
-    private static final Duration FOREIGN_PIN_GRACE = Duration.ofMinutes(5);
-
-    // The reason of an action records whether this host or another one added the pins.
-    private static final Reason OWN_PINS = Reason.PIN_NO_LONGER_NEEDED;
-    private static final Reason FOREIGN_PINS = Reason.PIN_LEFT_OVER;
-
     @Override
     public Plan decide(World world) {
-        SwarmSnapshot snapshot = world.docker().snapshotWithLeader().orElse(null);
-        if (snapshot == null || world.successfulResult(new Query.ListServices()).isEmpty()) {
-            return Plan.nothingToDo();
-        }
-        List<Operation.ServicePin> removablePins = findRemovablePins(snapshot, world);
+        List<Operation.ServicePin> removablePins = world.workload().isPresent() ? findRemovablePins(world) : List.of();
         if (removablePins.isEmpty() || Recovery.isInProgress(world) || mayRescheduleTasks(world)) {
             return Plan.nothingToDo();
         }
-        Set<String> pinnedByThisHost = PinRule.servicesPinnedByThisHost(world.history());
+        Set<String> pinnedByThisHost = Recovery.pinnedServices(world);
         List<Operation.ServicePin> ownPins = removablePins.stream()
                 .filter(pin -> pinnedByThisHost.contains(pin.serviceId()))
                 .toList();
         // Own and foreign pins have different grace periods, so one action never mixes them.
-        return ownPins.isEmpty() ? planUnpin(removablePins, FOREIGN_PINS) : planUnpin(ownPins, OWN_PINS);
-    }
-
-    private static Plan planUnpin(List<Operation.ServicePin> pins, Reason reason) {
+        List<Operation.ServicePin> pins = ownPins.isEmpty() ? removablePins : ownPins;
+        Reason reason = ownPins.isEmpty() ? Reason.PIN_LEFT_OVER : Reason.PIN_NO_LONGER_NEEDED;
         return new Plan.Act(new Operation.Unpin(pins), reason, Operation.ServicePin.describe(pins));
     }
 
-    private static List<Operation.ServicePin> findRemovablePins(SwarmSnapshot snapshot, World world) {
+    private static List<Operation.ServicePin> findRemovablePins(World world) {
         List<Operation.ServicePin> pins = new ArrayList<>();
         for (TaskMap.Service service : world.persistentState().taskMap().services()) {
             SwarmService spec = service.spec();
             String pinnedHost = spec.labels().get(SwarmService.PIN_LABEL);
-            if (pinnedHost != null && isSettled(service, pinnedHost, snapshot, world)) {
+            if (pinnedHost != null && isSettled(service, pinnedHost, world)) {
                 pins.add(new Operation.ServicePin(spec.id(), spec.name(), pinnedHost));
             }
         }
@@ -79,7 +55,7 @@ public final class UnpinRule implements Rule {
     }
 
     /** Returns whether the service runs steadily where it belongs, on nodes that will stay in the Swarm. */
-    private static boolean isSettled(TaskMap.Service service, String pinnedHost, SwarmSnapshot snapshot, World world) {
+    private static boolean isSettled(TaskMap.Service service, String pinnedHost, World world) {
         TaskMap taskMap = world.persistentState().taskMap();
         if (!taskMap.isRunning(service) || service.spec().updating()) {
             return false;
@@ -88,12 +64,11 @@ public final class UnpinRule implements Rule {
         boolean correctlyPlaced = service.spec().isPinReleased()
                 || service.runningOn().stream()
                         .allMatch(nodeId -> taskMap.hostOf(nodeId).equals(pinnedHost));
-        return correctlyPlaced
-                && service.runningOn().stream().allMatch(nodeId -> willStayInSwarm(nodeId, snapshot, world));
+        return correctlyPlaced && service.runningOn().stream().allMatch(nodeId -> willStayInSwarm(nodeId, world));
     }
 
-    private static boolean willStayInSwarm(String nodeId, SwarmSnapshot snapshot, World world) {
-        SwarmNode node = snapshot.node(nodeId).orElse(null);
+    private static boolean willStayInSwarm(String nodeId, World world) {
+        SwarmNode node = world.node(nodeId).orElse(null);
         if (node == null || Readmission.rejoiningNodeIds(world).contains(nodeId)) {
             return false;
         }
@@ -106,7 +81,7 @@ public final class UnpinRule implements Rule {
         Timestamp lastChange = Timestamp.later(
                 world.transientState().nodeTimers().membershipSince(node),
                 world.transientState().stableSince().readyNodes().unchangedSince());
-        return lastChange.hasReachedAge(PENDING_ACTION_TIMEOUT, world.now());
+        return lastChange.hasReachedAge(Timing.PENDING_ACTION, world.now());
     }
 
     /** Returns whether a recent or pending action of this host may still cause Swarm to reschedule tasks. */
@@ -115,23 +90,18 @@ public final class UnpinRule implements Rule {
                 .anyMatch(pending -> DataSafety.movesTasks(pending.value().action()));
         // A proposed action that moves tasks needs the pins. It may stay blocked forever, so it only extends the wait
         // after the last executed action.
-        Duration window = movePending ? PENDING_ACTION_TIMEOUT : SETTLE_TIME;
-        return world.history().entries().stream()
-                .filter(entry -> entry.wasExecuted() && affectsPlacement(entry.action()))
-                .anyMatch(entry -> entry.endedAt().isYoungerThan(window, world.now()));
-    }
-
-    private static boolean affectsPlacement(Action action) {
-        return action == Action.PIN || action == Action.UNPIN || DataSafety.movesTasks(action);
+        Duration window = movePending ? Timing.PENDING_ACTION : Timing.TASK_STOP.plus(Timing.TASK_LIST_LAG);
+        return Recovery.attemptsWithin(window, world)
+                .anyMatch(entry -> !entry.operation().pins().isEmpty() || DataSafety.movesTasks(entry.action()));
     }
 
     @Override
     public List<PollRequest> pollRequests(World world) {
-        return world.hasLeader() ? List.of(new PollRequest(new Query.ListServices(), POLL_INTERVAL)) : List.of();
+        return world.hasLeader() ? List.of(new PollRequest(new Query.ListServices(), Timing.POLL_SLOW)) : List.of();
     }
 
     @Override
     public Duration gracePeriod(Plan.Act action, World world) {
-        return action.reason() == OWN_PINS ? OWN_PIN_GRACE : FOREIGN_PIN_GRACE;
+        return action.reason() == Reason.PIN_NO_LONGER_NEEDED ? Timing.TASK_LIST_LAG : Timing.AFTERMATH;
     }
 }

@@ -1,4 +1,22 @@
-/** All that follows a force. */
+/**
+ * All that follows a force ({@code docker swarm init --force-new-cluster}). The <em>healer</em> is the host that forced.
+ * {@code Recovery} reads the journal for the rules, and {@code Timing} has their durations.
+ *
+ * <table>
+ * <caption>The steps, in order</caption>
+ * <tr><th>Step <th>Host <th>Done when
+ * <tr><td>Pin <td>the healer <td>each service with data is tied to its host
+ * <tr><td>Drain <td>the healer <td>its node and the lost nodes have been drained once
+ * <tr><td>Pause <td>the healer <td>the other nodes with data have been paused once
+ * <tr><td>Snapshot <td>the healer <td>Raft has written one, or three attempts have failed
+ * <tr><td>Restart Docker <td>the healer <td>a new daemon runs, or the restart is left to the operator
+ * <tr><td>Restore containers <td>a host that has restarted <td>they are as before, or three minutes have passed
+ * <tr><td>Activate <td>the healer, later any manager <td>no ready node is drained or paused by Holdfast
+ * <tr><td>Start services <td>the host that stopped them <td>they have tasks again, or after three attempts
+ * <tr><td>Rejoin the gossip <td>each other node <td>it has seen the healer there, or has restarted Docker
+ * <tr><td>Unpin <td>the healer, later any manager <td>no service that runs with its data has a pin
+ * </table>
+ */
 @NullMarked
 package dev.holdfast.swarm.core.recovery;
 

@@ -144,7 +144,7 @@ public record RejoinProcedure(World world, ActionHistory.Entry leaveEntry, Opera
     }
 
     private Stream<ActionHistory.Entry> completedAttempts(Action action) {
-        return steps.executed(action).stream().filter(entry -> entry.succeeded() || entry.failed());
+        return steps.executed(action).stream().filter(ActionHistory.Entry::wasAnswered);
     }
 
     private Plan planJoin() {

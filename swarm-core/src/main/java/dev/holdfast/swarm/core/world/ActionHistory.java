@@ -79,6 +79,11 @@ public record ActionHistory(List<Entry> entries) {
             return result == Result.FAILURE;
         }
 
+        /** Returns whether the attempt ran to its end, and so counts towards a limit of attempts. */
+        public boolean wasAnswered() {
+            return succeeded() || failed();
+        }
+
         /** Returns whether a success cannot be ruled out, so that a destructive operation must not be repeated. */
         public boolean mayHaveSucceeded() {
             return succeeded() || result == Result.UNKNOWN;

@@ -7,7 +7,6 @@ import dev.holdfast.swarm.core.time.Timestamp;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
 import java.util.stream.Collectors;
 
 /**
@@ -106,12 +105,12 @@ public record TransientState(
     }
 
     private Map<String, Timestamp> updateGossip(World world) {
-        Set<String> peers = world.successfulResult(new Query.ListGossipPeers()).orElse(Set.of());
+
         Map<String, Timestamp> seen = new HashMap<>(seenInGossip);
         world.peerReports(KnownPeers.PRESENCE_TIMEOUT).stream()
                 .filter(report ->
                         report.seesLeader() && report.healing().intent().isEmpty())
-                .filter(report -> report.swarm().nodeAddress().stream().anyMatch(peers::contains))
+                .filter(report -> report.swarm().nodeAddress().stream().anyMatch(world.gossipPeers()::contains))
                 .forEach(report -> seen.put(report.agent(), world.now()));
         return seen;
     }

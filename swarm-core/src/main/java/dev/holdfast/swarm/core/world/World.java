@@ -20,6 +20,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.stream.Stream;
 
 /**
@@ -148,6 +149,11 @@ public record World(
     /** Returns the service containers on this host, or an empty list if Docker has not listed them. */
     public List<TaskContainer> containers() {
         return successfulResult(new Query.ListTaskContainers()).orElse(List.of());
+    }
+
+    /** Returns the addresses with which this daemon gossips, or none if Docker has not listed them. */
+    public Set<String> gossipPeers() {
+        return successfulResult(new Query.ListGossipPeers()).orElse(Set.of());
     }
 
     /** Returns the version of this node's Raft state. */

@@ -10,7 +10,6 @@ import dev.holdfast.swarm.core.plan.Action;
 import dev.holdfast.swarm.core.plan.Plan;
 import dev.holdfast.swarm.core.plan.Result;
 import dev.holdfast.swarm.core.reason.Reason;
-import dev.holdfast.swarm.core.recovery.StoppedTasks;
 import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.Test;
@@ -215,7 +214,7 @@ class StartServiceRuleTest {
     void doesNotStartServiceThatCompletesLongAfterForce() {
         host.force();
         // Only a task that ends within the stop window counts as stopped by the agent.
-        Duration wellPastStopWindow = StoppedTasks.STOP_WINDOW.plusSeconds(20);
+        Duration wellPastStopWindow = Duration.ofMinutes(3).plusSeconds(20);
         host.runSeconds((int) wellPastStopWindow.toSeconds());
         letOriginalTaskExitWithZero();
 
