@@ -43,6 +43,9 @@ public final class SampleFactory {
         if (plainType.isEnum()) {
             return plainType.getEnumConstants()[0];
         }
+        if (plainType.isInterface() && plainType.isSealed()) {
+            return valueOf(plainType.getPermittedSubclasses()[0], name);
+        }
         return switch (plainType.getSimpleName()) {
             case "String" -> name + "-ü"; // the umlaut tests the file's encoding
             case "boolean" -> true;

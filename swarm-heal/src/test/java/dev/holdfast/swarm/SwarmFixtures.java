@@ -177,7 +177,7 @@ public final class SwarmFixtures {
         return new SwarmService(
                 /* id= */ name,
                 name,
-                replicas,
+                new SwarmService.Mode.Replicated(replicas),
                 /* labels= */ Map.of(),
                 ports,
                 /* version= */ 1,

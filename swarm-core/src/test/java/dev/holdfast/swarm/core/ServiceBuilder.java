@@ -6,6 +6,10 @@ import java.util.Map;
 
 /** Builds a {@link SwarmService} for tests. The default is a stateless service with one replica, whose id is its name. */
 public final class ServiceBuilder {
+    // In the tables of tests, these stand in the column for the number of replicas.
+    public static final int GLOBAL = -1;
+    public static final int JOB = -2;
+
     private final String name;
     private int replicas = 1;
     private Map<String, String> labels = Map.of();
@@ -60,7 +64,7 @@ public final class ServiceBuilder {
         return new SwarmService(
                 name,
                 name,
-                replicas,
+                mode(replicas),
                 labels,
                 ports,
                 version,
@@ -68,5 +72,13 @@ public final class ServiceBuilder {
                 localData,
                 oneShot,
                 SwarmService.Template.of(constraints));
+    }
+
+    public static SwarmService.Mode mode(int replicas) {
+        return switch (replicas) {
+            case GLOBAL -> new SwarmService.Mode.Global();
+            case JOB -> new SwarmService.Mode.Job();
+            default -> new SwarmService.Mode.Replicated(replicas);
+        };
     }
 }

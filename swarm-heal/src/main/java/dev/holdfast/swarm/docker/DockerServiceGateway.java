@@ -337,7 +337,7 @@ public final class DockerServiceGateway implements ServiceGateway {
         return new SwarmService(
                 text(service.getId()),
                 text(service.spec().getName()),
-                replicas(service),
+                toMode(service),
                 holdfastLabels(service),
                 ports,
                 service.getVersion() == null ? 0 : orZero(service.getVersion().getIndex()),
@@ -366,14 +366,15 @@ public final class DockerServiceGateway implements ServiceGateway {
     }
 
     /**
-     * Returns the replica count or the marker of another mode. docker-java has no job modes, so every unknown mode
+     * Returns the service's mode. docker-java has no job modes, so every unknown mode
      * counts as a job, whose tasks Holdfast ignores.
      */
-    static int replicas(ServiceModel service) {
+    private static SwarmService.Mode toMode(ServiceModel service) {
         ServiceModeConfig mode = Objects.requireNonNullElseGet(service.spec().getMode(), ServiceModeConfig::new);
         if (mode.getReplicated() != null) {
-            return Math.clamp(mode.getReplicated().getReplicas(), 0, Integer.MAX_VALUE);
+            return new SwarmService.Mode.Replicated(
+                    Math.clamp(mode.getReplicated().getReplicas(), 0, Integer.MAX_VALUE));
         }
-        return mode.getGlobal() != null ? SwarmService.GLOBAL : SwarmService.JOB;
+        return mode.getGlobal() != null ? new SwarmService.Mode.Global() : new SwarmService.Mode.Job();
     }
 }

@@ -5,6 +5,7 @@ import static java.nio.file.StandardOpenOption.SYNC;
 import static java.nio.file.StandardOpenOption.WRITE;
 
 import com.fasterxml.jackson.annotation.JsonAutoDetect;
+import com.fasterxml.jackson.annotation.JsonTypeInfo;
 import com.fasterxml.jackson.annotation.PropertyAccessor;
 import com.fasterxml.jackson.core.JacksonException;
 import com.fasterxml.jackson.core.JsonParser;
@@ -16,6 +17,7 @@ import com.fasterxml.jackson.databind.json.JsonMapper;
 import com.fasterxml.jackson.databind.module.SimpleModule;
 import com.fasterxml.jackson.databind.ser.std.ToStringSerializer;
 import com.fasterxml.jackson.datatype.jdk8.Jdk8Module;
+import dev.holdfast.swarm.core.cluster.SwarmService;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.RandomAccessFile;
@@ -54,6 +56,8 @@ public interface StateFolder {
     /** The mapper for state files. It ignores unknown fields, but rejects a file with a missing field. */
     JsonMapper JSON = JsonMapper.builder()
             .addModule(new Jdk8Module())
+            .addMixIn(SwarmService.Mode.class, NamedSubtypes.class)
+            .registerSubtypes(SwarmService.Mode.class.getPermittedSubclasses())
             .enable(DeserializationFeature.FAIL_ON_MISSING_CREATOR_PROPERTIES)
             .disable(SerializationFeature.FAIL_ON_EMPTY_BEANS)
             .visibility(PropertyAccessor.IS_GETTER, JsonAutoDetect.Visibility.NONE)
@@ -69,6 +73,10 @@ public interface StateFolder {
                     }))
             .disable(DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES)
             .build();
+
+    /** Makes {@link #JSON} write which record of a sealed type a value is. */
+    @JsonTypeInfo(use = JsonTypeInfo.Id.SIMPLE_NAME, property = "type")
+    interface NamedSubtypes {}
 
     /** Returns the file's content, or empty if the file does not exist. */
     Optional<byte[]> read(String name) throws IOException;

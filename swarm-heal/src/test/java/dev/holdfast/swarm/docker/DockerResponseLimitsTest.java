@@ -8,7 +8,6 @@ import dev.holdfast.swarm.core.cluster.ApiReply;
 import dev.holdfast.swarm.core.cluster.ConnectionFault;
 import dev.holdfast.swarm.core.cluster.DockerReplies;
 import dev.holdfast.swarm.core.cluster.SwarmClassifier;
-import dev.holdfast.swarm.core.cluster.SwarmService;
 import dev.holdfast.swarm.core.cluster.SwarmSnapshot;
 import dev.holdfast.swarm.core.cluster.SwarmState;
 import dev.holdfast.swarm.core.cluster.TaskContainer;
@@ -218,8 +217,7 @@ class DockerResponseLimitsTest {
                     "ContainerSpec":{"Groups":["audio"],"Mounts":[{"Type":"cluster"}]}}}}]""");
         DockerServiceGateway gateway = new DockerServiceGateway(api.client());
         assertThat(gateway.listTasks().describe()).contains("desiredState=RUNNING, state=UNKNOWN");
-        assertThat(gateway.listServices().describe())
-                .contains("replicas=" + SwarmService.JOB, "protocol=unknown, port=443");
+        assertThat(gateway.listServices().describe()).contains("mode=Job", "protocol=unknown, port=443");
         assertThat(DockerSwarmGateway.listNodes(api).describe()).contains("role=UNKNOWN");
     }
 

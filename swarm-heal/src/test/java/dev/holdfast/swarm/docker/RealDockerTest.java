@@ -14,7 +14,6 @@ import dev.holdfast.swarm.core.cluster.NodeSetup;
 import dev.holdfast.swarm.core.cluster.Placements;
 import dev.holdfast.swarm.core.cluster.Secret;
 import dev.holdfast.swarm.core.cluster.SwarmClassifier;
-import dev.holdfast.swarm.core.cluster.SwarmService;
 import dev.holdfast.swarm.core.cluster.SwarmSnapshot;
 import dev.holdfast.swarm.core.cluster.SwarmState;
 import dev.holdfast.swarm.core.cluster.TaskContainer;
@@ -205,11 +204,7 @@ class RealDockerTest {
                         .containsPattern("state=RUNNING[^]]*onOverlay=true"));
 
         assertThat(services.listServices().describe())
-                .contains(
-                        "replicas=" + SwarmService.JOB,
-                        "protocol=udp, port=53, ingress=true",
-                        "localData=true",
-                        "sharedData=true");
+                .contains("mode=Job", "protocol=udp, port=53, ingress=true", "localData=true", "sharedData=true");
         ApiReply<Workload> workload = services.listServices()
                 .flatMap(listed -> services.listTasks().map(tasks -> new Workload(listed, tasks, true)));
         assertThat(workload.map(current -> Placements.of(current, snapshot.nodes()))

@@ -365,7 +365,7 @@ final class SimulatedDockerApi implements SwarmGateway, ServiceGateway, SwarmAdm
         return new SwarmService(
                 service.id(),
                 service.id(),
-                Bits.count(service.spec().hosts()),
+                new SwarmService.Mode.Replicated(Bits.count(service.spec().hosts())),
                 service.labels(),
                 List.of(),
                 service.version(),

@@ -429,7 +429,7 @@ class EventDetectorTest {
         SwarmService spec = new SwarmService(
                 name,
                 name,
-                /* replicas= */ 1,
+                new SwarmService.Mode.Replicated(1),
                 Map.of(SwarmService.PIN_LABEL, "b"),
                 /* ports= */ List.of(),
                 /* version= */ 1,

@@ -83,7 +83,7 @@ class WhatIfTest {
         return new SwarmService(
                 name,
                 name,
-                replicas,
+                new SwarmService.Mode.Replicated(replicas),
                 /* labels= */ Map.of(),
                 /* ports= */ List.of(),
                 /* version= */ 1,

@@ -43,7 +43,8 @@ final class ServicePorts {
     private static List<Integer> choose(World world) {
         List<Integer> webPorts = tcpPorts(world, (_, port) -> WEB_PORTS.contains(port.port()));
         return webPorts.isEmpty()
-                ? tcpPorts(world, (service, port) -> port.ingress() || service.replicas() == SwarmService.GLOBAL)
+                ? tcpPorts(
+                        world, (service, port) -> port.ingress() || service.mode() instanceof SwarmService.Mode.Global)
                 : webPorts;
     }
 
@@ -57,7 +58,8 @@ final class ServicePorts {
 
     /** A label has no effect until its address is allowed. */
     private static boolean claimsAddress(SwarmService service, World world) {
-        List<String> addresses = service.addressLabel().map(Claimant::parseAddresses).orElse(List.of());
+        List<String> addresses =
+                service.addressLabel().map(Claimant::parseAddresses).orElse(List.of());
         return world.addressTracking().routers().stream()
                 .anyMatch(router -> router.kind() != Kind.CONFIGURED && addresses.contains(router.address()));
     }

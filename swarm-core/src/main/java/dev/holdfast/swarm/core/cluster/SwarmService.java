@@ -14,7 +14,6 @@ import java.util.Set;
  * data. Without a pin, Swarm would restart the service on another host with an empty volume.
  *
  * @param id the Swarm service id
- * @param replicas the desired number of tasks, or {@link #GLOBAL} or {@link #JOB} for the other service modes
  * @param labels the service's {@code holdfast.*} labels, and the {@link #CLAIM_KEY} entry
  * @param ports the published ports
  * @param version the Raft index of the service's last change
@@ -25,7 +24,7 @@ import java.util.Set;
 public record SwarmService(
         String id,
         String name,
-        int replicas,
+        Mode mode,
         Map<String, String> labels,
         List<PublishedPort> ports,
         long version,
@@ -51,17 +50,24 @@ public record SwarmService(
     /** The label that {@link #isEssential} reads. */
     public static final String ESSENTIAL_LABEL = "holdfast.essential";
 
-    /** The replica count that marks a global service. */
-    public static final int GLOBAL = -1;
-
-    /** The replica count that marks a job, whose tasks end by themselves. */
-    public static final int JOB = -2;
     /** The key under which {@link #labels} stores the containers' {@value Claimant#LABEL} label. */
     public static final String CLAIM_KEY = "container:" + Claimant.LABEL;
 
     public SwarmService {
         labels = Map.copyOf(labels);
         ports = List.copyOf(ports);
+    }
+
+    /** How Swarm decides on the number of tasks. */
+    public sealed interface Mode {
+        /** A fixed number of tasks, on any nodes. */
+        record Replicated(int replicas) implements Mode {}
+
+        /** One task on each node. */
+        record Global() implements Mode {}
+
+        /** Tasks that end by themselves. */
+        record Job() implements Mode {}
     }
 
     /**
@@ -104,14 +110,19 @@ public record SwarmService(
         return Optional.ofNullable(labels.get(CLAIM_KEY));
     }
 
+    /** Returns the desired number of replicas. A global service or a job has none. */
+    public int replicas() {
+        return mode instanceof Mode.Replicated(int replicas) ? replicas : 0;
+    }
+
     /** Returns whether the service should always have running tasks. */
     public boolean wantsTasks() {
-        return replicas != 0 && replicas != JOB;
+        return replicas() > 0 || mode instanceof Mode.Global;
     }
 
     /** Returns whether Swarm could reschedule a task to a host without its data, unless a constraint prevents that. */
     public boolean canMoveAwayFromData() {
-        return localData && replicas > 0 && !oneShot;
+        return localData && replicas() > 0 && !oneShot;
     }
 
     /** Returns whether the labels allow a task to start without its predecessor's data. */
@@ -170,7 +181,7 @@ public record SwarmService(
         return new SwarmService(
                 id,
                 name,
-                replicas,
+                mode,
                 kept,
                 /* ports= */ List.of(),
                 /* version= */ 0,

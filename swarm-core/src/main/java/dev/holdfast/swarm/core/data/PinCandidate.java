@@ -1,13 +1,14 @@
 package dev.holdfast.swarm.core.data;
 
-import dev.holdfast.swarm.core.world.DataNodes;
+import dev.holdfast.swarm.core.cluster.SwarmService;
 import dev.holdfast.swarm.core.reason.LabelledEnum;
+import dev.holdfast.swarm.core.world.DataNodes;
+import dev.holdfast.swarm.core.world.TaskMap;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Stream;
-import dev.holdfast.swarm.core.cluster.SwarmService;
-import dev.holdfast.swarm.core.world.TaskMap;
+
 /**
  * A service as {@code holdfast pin} sees it. That command adds a constraint which belongs to the user from then on:
  * unlike the pin of a heal, no rule removes it.
@@ -67,12 +68,15 @@ public record PinCandidate(
                 .filter(candidate -> candidate.spec().id().equals(spec.id()))
                 .findFirst();
         DataNodes data = service.map(taskMap::dataNodesOf).orElse(DataNodes.EMPTY);
-        Status status = classify(spec, service.filter(placed -> isAtRisk(placed, taskMap)).isPresent(), data);
-        List<String> hosts = Stream.concat(data.current().stream(), data.former().stream()).toList();
+        Status status = classify(
+                spec, service.filter(placed -> isAtRisk(placed, taskMap)).isPresent(), data);
+        List<String> hosts =
+                Stream.concat(data.current().stream(), data.former().stream()).toList();
         Optional<String> pin = status.needsPin() && hosts.size() == 1
                 ? Optional.of(taskMap.constraintFor(hosts.getFirst()))
                 : Optional.empty();
-        return new PinCandidate(spec.id(), spec.name(), status, hosts, spec.template().constraints(), pin, details);
+        return new PinCandidate(
+                spec.id(), spec.name(), status, hosts, spec.template().constraints(), pin, details);
     }
 
     private static boolean isAtRisk(TaskMap.Service service, TaskMap taskMap) {
@@ -86,7 +90,9 @@ public record PinCandidate(
             if (spec.hasUnsavedConstraint()) {
                 return Status.NOT_IN_STACK_FILE;
             }
-            boolean notStarted = spec.localData() && spec.replicas() >= 0 && data.current().isEmpty();
+            boolean notStarted = spec.localData()
+                    && spec.mode() instanceof SwarmService.Mode.Replicated
+                    && data.current().isEmpty();
             return notStarted ? Status.NOT_STARTED : Status.SAFE;
         }
         if (data.current().size() != 1) {
@@ -95,7 +101,8 @@ public record PinCandidate(
         if (!data.former().isEmpty()) {
             return Status.MOVED;
         }
-        if (spec.addressLabel().isPresent() || spec.ports().stream().anyMatch(port -> ENTRY_PORTS.contains(port.port()))) {
+        if (spec.addressLabel().isPresent()
+                || spec.ports().stream().anyMatch(port -> ENTRY_PORTS.contains(port.port()))) {
             return Status.ENTRY_POINT;
         }
         return spec.updating() ? Status.UPDATING : Status.AT_RISK;

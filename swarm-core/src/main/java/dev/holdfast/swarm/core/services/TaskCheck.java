@@ -145,8 +145,8 @@ public record TaskCheck(Map<String, SwarmNode> unreadyNodes, Set<SwarmTask> stop
 
     private TaskSummary summarize(SwarmService service, List<SwarmTask> tasks) {
         var slotOf = SwarmTask.bySlot(tasks);
-        boolean global = service.replicas() == SwarmService.GLOBAL;
-        boolean globalOrJob = global || service.replicas() == SwarmService.JOB;
+        boolean global = service.mode() instanceof SwarmService.Mode.Global;
+        boolean globalOrJob = global || service.mode() instanceof SwarmService.Mode.Job;
         long running = tasks.stream()
                 .filter(task -> task.isRunning() && !task.isOnAnyOf(unreadyNodes.keySet()))
                 .count();
@@ -154,8 +154,7 @@ public record TaskCheck(Map<String, SwarmNode> unreadyNodes, Set<SwarmTask> stop
         long betweenRuns = tasks.stream()
                 .filter(task -> isBetweenRuns(task, slotOf.apply(task)))
                 .count();
-        // A job's replica count is a negative marker, so it has no desired tasks.
-        long desired = global ? countDesiredGlobalTasks(tasks, scheduled) : Math.max(0, service.replicas());
+        long desired = global ? countDesiredGlobalTasks(tasks, scheduled) : service.replicas();
 
         Collection<SwarmTask> newest = newestPerSlot(tasks);
         boolean failed = globalOrJob && scheduled == 0 && hasLastTaskFailed(newest);

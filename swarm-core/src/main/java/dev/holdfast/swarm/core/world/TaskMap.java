@@ -388,7 +388,7 @@ public record TaskMap(
 
         Map<String, DataNodes> result = new TreeMap<>();
         for (SwarmService spec : workload.services()) {
-            boolean replicated = spec.replicas() >= 0;
+            boolean replicated = spec.mode() instanceof SwarmService.Mode.Replicated;
             // A service that is scaled to zero is not among the new services, so its spec decides.
             boolean hasLocalData = hasLocalDataById.getOrDefault(spec.id(), spec.localData());
             if (replicated && hasLocalData) {

@@ -1,13 +1,10 @@
 package dev.holdfast.swarm.core.address;
 
-import java.util.HashSet;
 import static dev.holdfast.swarm.core.world.AddressTracking.Fitness.FIT;
 import static dev.holdfast.swarm.core.world.AddressTracking.Fitness.OUTDONE;
 import static dev.holdfast.swarm.core.world.AddressTracking.Fitness.UNFIT;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import org.junit.jupiter.params.provider.ValueSource;
-import java.util.stream.IntStream;
 import dev.holdfast.swarm.core.ForceFixtures;
 import dev.holdfast.swarm.core.NodeBuilder;
 import dev.holdfast.swarm.core.ServiceBuilder;
@@ -41,11 +38,13 @@ import dev.holdfast.swarm.core.world.Query;
 import java.net.InetAddress;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -53,6 +52,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.MethodSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /**
  * Tests how hosts rate their {@link Fitness} to hold a virtual address: {@code FIT}, {@code OUTDONE} if another host
@@ -180,7 +180,10 @@ class AddressPolicyTest {
                         .forEach(other ->
                                 builder.receiveReports(AgentReportFactory.create(other.name, other.builder.world())));
                 var router = new AddressReport.Router(VIP, kind, node.role, Optional.of(node.lanAddress));
-                builder.apply(new Observation.RoutersChanged(node.name, Stream.concat(Stream.of(router), otherRouters.stream()).toList()))
+                builder.apply(new Observation.RoutersChanged(
+                                node.name,
+                                Stream.concat(Stream.of(router), otherRouters.stream())
+                                        .toList()))
                         .runRound();
                 builder.apply(new Observation.AddressesAssessed(AddressPolicy.evaluate(builder.world())));
             }
@@ -237,32 +240,19 @@ class AddressPolicyTest {
 
     private static Claimant container(
             String service, Optional<String> taskId, State state, List<Claimant.Binding> bindings) {
-        return new Claimant(
-                service,
-                taskId,
-                VIP,
-                /* inherited= */ false,
-                state,
-                /* isolated= */ true,
-                bindings);
+        return new Claimant(service, taskId, VIP, /* inherited= */ false, state, /* isolated= */ true, bindings);
     }
 
     /** Returns a ready container on the host's network. */
     private static Claimant onHostNetwork(String service, String taskId, String label, boolean labelFromImage) {
         return new Claimant(
-                service,
-                Optional.of(taskId),
-                label,
-                labelFromImage,
-                State.READY,
-                /* isolated= */ false,
-                List.of());
+                service, Optional.of(taskId), label, labelFromImage, State.READY, /* isolated= */ false, List.of());
     }
 
     /** Makes the address claimable, and starts a ready container that claims the address on every host. */
     private void claimAddressOnAllHosts(Kind addressKind) {
         kind = addressKind;
-        deployWeb(SwarmService.GLOBAL, /* ingress= */ false, Map.of(SwarmService.CLAIM_KEY, VIP));
+        deployWeb(ServiceBuilder.GLOBAL, /* ingress= */ false, Map.of(SwarmService.CLAIM_KEY, VIP));
         nodes.forEach(node -> node.setContainers(webContainer(node.name, State.READY)));
         assertThat(runSeconds(STARTUP_SECONDS)).containsExactly(FIT, FIT, FIT);
         assertThat(a.findings()).isEmpty();
@@ -277,7 +267,11 @@ class AddressPolicyTest {
     @BeforeEach
     void startHealthyCluster() {
         a.builder.withLeader(NodeBuilder.leader(1), NodeBuilder.worker(2), NodeBuilder.worker(3));
-        deployWeb(SwarmService.GLOBAL, /* ingress= */ false, Map.of(), webTaskOn("m1").build());
+        deployWeb(
+                ServiceBuilder.GLOBAL,
+                /* ingress= */ false,
+                Map.of(),
+                webTaskOn("m1").build());
         assertThat(runSeconds(STARTUP_SECONDS)).containsExactly(FIT, FIT, FIT);
     }
 
@@ -313,9 +307,14 @@ class AddressPolicyTest {
     }
 
     @ParameterizedTest
-    @ValueSource(ints = {SwarmService.GLOBAL, 2})
+    @ValueSource(ints = {ServiceBuilder.GLOBAL, 2})
     void downgradesWithoutWarningIfHostHasNoTask(int replicas) {
-        deployWeb(replicas, /* ingress= */ false, Map.of(), webTaskOn("m2").build(), webTaskOn("m3").build());
+        deployWeb(
+                replicas,
+                /* ingress= */ false,
+                Map.of(),
+                webTaskOn("m2").build(),
+                webTaskOn("m3").build());
         a.openPorts = NO_PORTS;
         assertThat(runSeconds(WARNING_SECONDS)).containsExactly(OUTDONE, FIT, FIT);
         assertThat(a.findings()).isEmpty();
@@ -325,7 +324,7 @@ class AddressPolicyTest {
     @CsvSource({
         // replicas, ingress, essential, fitness of a host whose ports are closed
         "2, true, true, OUTDONE",
-        SwarmService.GLOBAL + ", false, true, OUTDONE",
+        ServiceBuilder.GLOBAL + ", false, true, OUTDONE",
         "2, false, true, OUTDONE",
         "0, true, true, FIT",
         "2, true, false, FIT"
@@ -342,7 +341,7 @@ class AddressPolicyTest {
     @ValueSource(ints = {80, 443})
     void ignoresAllOtherPortsWhileThereIsAWebServer(int webPort) {
         int[] lowPorts = IntStream.rangeClosed(53, 53 + AddressReport.MAX_PORTS).toArray();
-        SwarmService dns = inHostMode("dns", SwarmService.GLOBAL, lowPorts).build();
+        SwarmService dns = inHostMode("dns", ServiceBuilder.GLOBAL, lowPorts).build();
         a.openPorts = NO_PORTS;
         b.openPorts = Set.of(webPort);
         c.openPorts = Set.of(53);
@@ -373,9 +372,17 @@ class AddressPolicyTest {
 
     @Test
     void doesNotMistakeWebPageOfServiceWithItsOwnAddressForTheProxy() {
-        otherRouters = List.of(new AddressReport.Router("10.0.0.53", Kind.SERVICE, ElectionRole.STANDBY, Optional.empty()));
+        otherRouters =
+                List.of(new AddressReport.Router("10.0.0.53", Kind.SERVICE, ElectionRole.STANDBY, Optional.empty()));
         deploy(List.of(inHostMode("web", 1, 80).build()));
-        Claimant pihole = new Claimant("pihole", Optional.empty(), "10.0.0.53", /* inherited= */ false, State.READY, /* isolated= */ true, PORT_80);
+        Claimant pihole = new Claimant(
+                "pihole",
+                Optional.empty(),
+                "10.0.0.53",
+                /* inherited= */ false,
+                State.READY,
+                /* isolated= */ true,
+                PORT_80);
         a.setContainers(pihole);
         c.setContainers(pihole);
 
@@ -447,16 +454,27 @@ class AddressPolicyTest {
 
     @Test
     void handsOverBeforeUpdateStopsUnlabelledTask() {
-        List<SwarmService> web = List.of(inHostMode("web", SwarmService.GLOBAL, 80).updating().build());
-        SwarmTask replacement = new TaskBuilder("new", "web").nodeId("m1").state(TaskState.READY).build();
-        deploy(web, webTaskOn("m1").desired(TaskState.SHUTDOWN).build(), replacement, webTaskOn("m3").build());
+        List<SwarmService> web =
+                List.of(inHostMode("web", ServiceBuilder.GLOBAL, 80).updating().build());
+        SwarmTask replacement = new TaskBuilder("new", "web")
+                .nodeId("m1")
+                .state(TaskState.READY)
+                .build();
+        deploy(
+                web,
+                webTaskOn("m1").desired(TaskState.SHUTDOWN).build(),
+                replacement,
+                webTaskOn("m3").build());
         assertThat(runSeconds(1)).containsExactly(OUTDONE, FIT, FIT);
         moveAddressTo(b);
         runSeconds(WARNING_SECONDS);
         assertThat(a.findings()).isEmpty();
 
         // The worker hears of its turn from the manager, which need not wait for its own recovery.
-        deploy(web, webTaskOn("m2").desired(TaskState.SHUTDOWN).build(), webTaskOn("m3").build());
+        deploy(
+                web,
+                webTaskOn("m2").desired(TaskState.SHUTDOWN).build(),
+                webTaskOn("m3").build());
         assertThat(runSeconds(1)).containsExactly(FIT, OUTDONE, FIT);
         assertThat(b.assessment().lastHandOver()).isPresent();
     }
@@ -466,7 +484,9 @@ class AddressPolicyTest {
         runOnlyProxyOnB();
         moveAddressTo(b);
         runSeconds(STARTUP_SECONDS);
-        deploy(List.of(inHostMode("web", 1, 80, 443).updating().build()), webTaskOn("m2").desired(TaskState.SHUTDOWN).build());
+        deploy(
+                List.of(inHostMode("web", 1, 80, 443).updating().build()),
+                webTaskOn("m2").desired(TaskState.SHUTDOWN).build());
 
         runSeconds(STEADY_STATE_SECONDS);
 
@@ -627,7 +647,7 @@ class AddressPolicyTest {
                 .slot(0)
                 .desired(TaskState.SHUTDOWN)
                 .build();
-        deployWeb(SwarmService.GLOBAL, /* ingress= */ false, Map.of(SwarmService.CLAIM_KEY, VIP), stopping);
+        deployWeb(ServiceBuilder.GLOBAL, /* ingress= */ false, Map.of(SwarmService.CLAIM_KEY, VIP), stopping);
         assertThat(runSeconds(1)).containsExactly(FIT, OUTDONE, FIT);
         assertThat(b.assessment().lastHandOver()).isPresent();
         List<String> holders = List.of("b");
@@ -658,11 +678,13 @@ class AddressPolicyTest {
 
         assertThat(runSeconds(STARTUP_SECONDS)).containsOnly(FIT);
         assertThat(AddressFindings.of(a.builder.world()))
-                .containsExactly(new Finding(
-                        FindingCode.ADDRESS_CLAIMED_TWICE,
-                        VIP,
-                        "dns and web claim 10.0.0.70 but publish different ports. Clients reach only those on the host that holds it.",
-                        List.of("Publish the same ports, or give each service its own address after: sudo holdfast address allow ADDRESS")));
+                .containsExactly(
+                        new Finding(
+                                FindingCode.ADDRESS_CLAIMED_TWICE,
+                                VIP,
+                                "dns and web claim 10.0.0.70 but publish different ports. Clients reach only those on the host that holds it.",
+                                List.of(
+                                        "Publish the same ports, or give each service its own address after: sudo holdfast address allow ADDRESS")));
     }
 
     @Test

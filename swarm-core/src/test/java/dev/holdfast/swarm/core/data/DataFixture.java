@@ -175,7 +175,7 @@ final class DataFixture {
         return new SwarmService(
                 serviceId,
                 /* name= */ "db",
-                replicas,
+                ServiceBuilder.mode(replicas),
                 labels,
                 ports,
                 /* version= */ 1,
@@ -312,7 +312,8 @@ final class DataFixture {
     /** Polls, and returns db as {@code holdfast pin} sees it. */
     PinCandidate pinCandidate() {
         var details = new PinCandidate.Details(Optional.empty(), List.of(), /* startFirst= */ false);
-        return PinCandidate.of(dbService(), details, poll().builder.world().persistentState().taskMap());
+        return PinCandidate.of(
+                dbService(), details, poll().builder.world().persistentState().taskMap());
     }
 
     Outage outage() {

@@ -3,13 +3,13 @@ package dev.holdfast.swarm.core.data;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.holdfast.swarm.core.NodeBuilder;
+import dev.holdfast.swarm.core.ServiceBuilder;
 import dev.holdfast.swarm.core.WorldBuilder;
 import dev.holdfast.swarm.core.cluster.ApiReply;
 import dev.holdfast.swarm.core.cluster.Availability;
 import dev.holdfast.swarm.core.cluster.DataLocation;
 import dev.holdfast.swarm.core.cluster.NodeSetup;
 import dev.holdfast.swarm.core.cluster.OwnNode;
-import dev.holdfast.swarm.core.cluster.SwarmService;
 import dev.holdfast.swarm.core.cluster.SwarmState;
 import dev.holdfast.swarm.core.cluster.TaskState;
 import dev.holdfast.swarm.core.config.HealMode;
@@ -95,7 +95,7 @@ class DataSafetyTest {
 
     @Test
     void doesNotPinGlobalService() {
-        swarm.replicas = SwarmService.GLOBAL;
+        swarm.replicas = ServiceBuilder.GLOBAL;
         swarm.runsOn("m1", "m3").poll().loseLeaderButReach("m2");
         assertForceAllowedWithoutPins();
     }

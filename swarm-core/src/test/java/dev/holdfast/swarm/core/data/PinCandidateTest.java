@@ -1,21 +1,22 @@
 package dev.holdfast.swarm.core.data;
 
-import org.junit.jupiter.params.provider.Arguments;
-import java.util.function.Consumer;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.holdfast.swarm.core.ServiceBuilder;
+import dev.holdfast.swarm.core.cluster.SwarmService;
+import dev.holdfast.swarm.core.cluster.TaskState;
+import dev.holdfast.swarm.core.data.PinCandidate.Status;
 import dev.holdfast.swarm.core.finding.DataFindings;
 import dev.holdfast.swarm.core.finding.Finding;
 import dev.holdfast.swarm.core.finding.FindingCode;
-import org.junit.jupiter.params.provider.MethodSource;
-import java.util.Optional;
-import org.junit.jupiter.params.ParameterizedTest;
 import dev.holdfast.swarm.core.rules.Rules;
+import java.util.Optional;
+import java.util.function.Consumer;
 import java.util.stream.Stream;
-import dev.holdfast.swarm.core.cluster.SwarmService;
-import dev.holdfast.swarm.core.cluster.TaskState;
 import org.junit.jupiter.api.Test;
-import static org.assertj.core.api.Assertions.assertThat;
-
-import dev.holdfast.swarm.core.data.PinCandidate.Status;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.Arguments;
+import org.junit.jupiter.params.provider.MethodSource;
 
 /** Tests which services {@code holdfast pin} offers to pin, and to which host. */
 class PinCandidateTest {
@@ -28,9 +29,12 @@ class PinCandidateTest {
                 pinnable("a database", Status.AT_RISK, _ -> {}),
                 pinnable("on any manager", Status.AT_RISK, db -> db.constraints.add("node.role==manager")),
                 pinnable("pinned only by a heal", Status.AT_RISK, db -> db.pinnedTo("host3")),
-                pinnable("a job whose next run is planned elsewhere", Status.AT_RISK, db -> db.removeTasks()
-                        .addTask("m3", TaskState.SHUTDOWN, TaskState.COMPLETE)
-                        .addTask("m2", TaskState.READY, TaskState.WAITING)),
+                pinnable(
+                        "a job whose next run is planned elsewhere",
+                        Status.AT_RISK,
+                        db -> db.removeTasks()
+                                .addTask("m3", TaskState.SHUTDOWN, TaskState.COMPLETE)
+                                .addTask("m2", TaskState.READY, TaskState.WAITING)),
                 pinnable("port 5432", Status.AT_RISK, publishes("tcp", 5432)),
                 pinnable("port 53", Status.ENTRY_POINT, publishes("udp", 53)),
                 pinnable("port 80", Status.ENTRY_POINT, publishes("tcp", 80)),
@@ -40,11 +44,15 @@ class PinCandidateTest {
                 notPinnable("two replicas", Status.SEVERAL_HOSTS, db -> db.runsOn("m2", "m3").replicas = 2),
                 notPinnable("moved already", Status.MOVED, db -> db.poll().runsOn("m2")),
                 notPinnable("never started", Status.NOT_STARTED, DataFixture::removeTasks),
-                notPinnable("scaled to zero", Status.NOT_STARTED, db -> db.poll().removeTasks().replicas = 0),
+                notPinnable(
+                        "scaled to zero", Status.NOT_STARTED, db -> db.poll().removeTasks().replicas = 0),
                 notPinnable("constrained", Status.SAFE, db -> db.constraints.add(ON_HOST3)),
-                notPinnable("global", Status.SAFE, db -> db.replicas = SwarmService.GLOBAL),
+                notPinnable("global", Status.SAFE, db -> db.replicas = ServiceBuilder.GLOBAL),
                 notPinnable("no local data", Status.SAFE, db -> db.localVolume = false),
-                notPinnable("a finished migration", Status.SAFE, db -> db.removeTasks().addTask("m3", TaskState.SHUTDOWN, TaskState.COMPLETE)));
+                notPinnable(
+                        "a finished migration",
+                        Status.SAFE,
+                        db -> db.removeTasks().addTask("m3", TaskState.SHUTDOWN, TaskState.COMPLETE)));
     }
 
     private static Consumer<DataFixture> publishes(String protocol, int port) {
@@ -63,7 +71,9 @@ class PinCandidateTest {
     @MethodSource("services")
     void classifiesService(Consumer<DataFixture> change, Status status, Optional<String> pin) {
         change.accept(swarm);
-        assertThat(swarm.pinCandidate()).extracting(PinCandidate::status, PinCandidate::pin).containsExactly(status, pin);
+        assertThat(swarm.pinCandidate())
+                .extracting(PinCandidate::status, PinCandidate::pin)
+                .containsExactly(status, pin);
     }
 
     @Test

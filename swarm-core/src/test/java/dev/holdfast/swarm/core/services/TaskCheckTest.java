@@ -140,7 +140,7 @@ class TaskCheckTest {
     void acceptsWaitingPeriodicTaskUnlessLastRunFailed() {
         addTask(READY, WAITING, secondsAgo(600));
         addTask(SHUTDOWN, COMPLETE, secondsAgo(601));
-        assertThat(checkWithReplicas(SwarmService.GLOBAL)).containsExactly("good: web 0/1, waits for its next run");
+        assertThat(checkWithReplicas(ServiceBuilder.GLOBAL)).containsExactly("good: web 0/1, waits for its next run");
         addTask(SHUTDOWN, FAILED, secondsAgo(500), "exit 1");
         assertThat(checkWithReplicas(1)).containsExactly("bad: web 0/1 (last error, 8 min ago: exit 1)");
     }
@@ -169,7 +169,7 @@ class TaskCheckTest {
     void countsRestartingGlobalTaskAsMissing() {
         addTask(READY, READY, secondsAgo(1));
         addTask(SHUTDOWN, FAILED, secondsAgo(2), "exit 1");
-        assertThat(checkWithReplicas(SwarmService.GLOBAL)).containsExactly("bad: web 0/1 (last error: exit 1)");
+        assertThat(checkWithReplicas(ServiceBuilder.GLOBAL)).containsExactly("bad: web 0/1 (last error: exit 1)");
     }
 
     @Test
@@ -182,12 +182,12 @@ class TaskCheckTest {
                 .updatedAt(secondsAgo(900))
                 .build());
         addTask(SHUTDOWN, FAILED, secondsAgo(500), "exit 1");
-        assertThat(checkWithReplicas(SwarmService.GLOBAL))
+        assertThat(checkWithReplicas(ServiceBuilder.GLOBAL))
                 .as("the failed task's node may no longer be eligible")
                 .containsExactly("good: web 1/1");
         addTask(SHUTDOWN, COMPLETE, secondsAgo(100));
         stoppedByHealing = Set.of(tasks.getLast());
-        assertThat(checkWithReplicas(SwarmService.GLOBAL))
+        assertThat(checkWithReplicas(ServiceBuilder.GLOBAL))
                 .singleElement()
                 .asString()
                 .startsWith("bad: web 1/2")
@@ -198,20 +198,20 @@ class TaskCheckTest {
     void countsGlobalTaskOnOnlyLostHostAsMissing() {
         // Swarm has given up the task, but its lost host never reported the shutdown.
         addTask(SHUTDOWN, RUNNING, secondsAgo(500));
-        assertThat(checkWithReplicas(SwarmService.GLOBAL)).containsExactly("bad: web 0/1");
+        assertThat(checkWithReplicas(ServiceBuilder.GLOBAL)).containsExactly("bad: web 0/1");
     }
 
     @Test
     void reportsJobOnlyWhileItFails() {
         addTask(COMPLETE, RUNNING, secondsAgo(1));
-        assertThat(checkWithReplicas(SwarmService.JOB)).isEmpty();
+        assertThat(checkWithReplicas(ServiceBuilder.JOB)).isEmpty();
         addTask(SHUTDOWN, FAILED, secondsAgo(7), "exit 1");
         addTask(SHUTDOWN, FAILED, secondsAgo(14), "exit 1");
-        assertThat(checkWithReplicas(SwarmService.JOB))
+        assertThat(checkWithReplicas(ServiceBuilder.JOB))
                 .containsExactly("bad: web, fails again and again (last error: exit 1)");
         // Without the running task, the job has failed for good.
         tasks.removeFirst();
-        assertThat(checkWithReplicas(SwarmService.JOB)).containsExactly("bad: web, failed (last error: exit 1)");
+        assertThat(checkWithReplicas(ServiceBuilder.JOB)).containsExactly("bad: web, failed (last error: exit 1)");
     }
 
     @Test
@@ -230,7 +230,7 @@ class TaskCheckTest {
     @Test
     void reportsDeadPortOfCompletedOrUnplacedService() {
         ports = List.of(new SwarmService.PublishedPort("tcp", 80, /* ingress= */ true));
-        assertThat(checkWithReplicas(SwarmService.GLOBAL))
+        assertThat(checkWithReplicas(ServiceBuilder.GLOBAL))
                 .containsExactly("bad: web, no node takes a task, so its port is dead");
         addTask(SHUTDOWN, COMPLETE, secondsAgo(7));
         assertThat(checkWithReplicas(1)).containsExactly("bad: web 0/1, done, so its port is dead");
@@ -239,7 +239,7 @@ class TaskCheckTest {
 
     @Test
     void mentionsThatGlobalServiceFitsNoNode() {
-        assertThat(checkWithReplicas(SwarmService.GLOBAL)).containsExactly("good: web, no node takes a task");
+        assertThat(checkWithReplicas(ServiceBuilder.GLOBAL)).containsExactly("good: web, no node takes a task");
     }
 
     @Test
@@ -247,7 +247,7 @@ class TaskCheckTest {
         addTask(SHUTDOWN, COMPLETE, secondsAgo(50));
         addTask(SHUTDOWN, FAILED, secondsAgo(7), "exit 1");
         assertThat(checkWithReplicas(1)).containsExactly("bad: web 0/1 (last error: exit 1)" + GIVEN_UP);
-        assertThat(checkWithReplicas(SwarmService.GLOBAL)).containsExactly("bad: web, failed (last error: exit 1)");
+        assertThat(checkWithReplicas(ServiceBuilder.GLOBAL)).containsExactly("bad: web, failed (last error: exit 1)");
         slot = 2;
         addTask(SHUTDOWN, COMPLETE, secondsAgo(1));
         assertThat(checkWithReplicas(2)).containsExactly("bad: web 0/2 (last error: exit 1)" + GIVEN_UP);
