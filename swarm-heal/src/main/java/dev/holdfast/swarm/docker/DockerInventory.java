@@ -98,7 +98,7 @@ record DockerInventory(DockerApi api) {
     private static void removeAutomaticServiceEdits(ObjectNode spec) {
         if (spec.path("TaskTemplate") instanceof ObjectNode template) {
             template.remove("ForceUpdate");
-            DockerServiceGateway.removePin(spec);
+            DockerPins.removePin(spec);
         }
     }
 

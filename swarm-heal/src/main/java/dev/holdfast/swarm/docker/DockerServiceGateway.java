@@ -3,7 +3,6 @@ package dev.holdfast.swarm.docker;
 import static dev.holdfast.swarm.docker.DockerApi.filter;
 import static dev.holdfast.swarm.docker.DockerJson.instant;
 import static dev.holdfast.swarm.docker.DockerJson.name;
-import static dev.holdfast.swarm.docker.DockerJson.nonEmpty;
 import static dev.holdfast.swarm.docker.DockerJson.orEmpty;
 import static dev.holdfast.swarm.docker.DockerJson.orZero;
 import static dev.holdfast.swarm.docker.DockerJson.text;
@@ -16,7 +15,6 @@ import com.github.dockerjava.api.model.ServiceModeConfig;
 import com.github.dockerjava.api.model.ServiceRestartCondition;
 import com.github.dockerjava.api.model.ServiceUpdateState;
 import com.github.dockerjava.api.model.ServiceUpdateStatus;
-import com.github.dockerjava.api.model.TaskStatus;
 import dev.holdfast.swarm.api.ServiceGateway;
 import dev.holdfast.swarm.core.cluster.ApiReply;
 import dev.holdfast.swarm.core.cluster.CheckResult;
@@ -29,15 +27,11 @@ import dev.holdfast.swarm.core.cluster.StandaloneContainer;
 import dev.holdfast.swarm.core.cluster.SwarmService;
 import dev.holdfast.swarm.core.cluster.SwarmTask;
 import dev.holdfast.swarm.core.cluster.TaskContainer;
-import dev.holdfast.swarm.core.cluster.TaskState;
 import dev.holdfast.swarm.docker.DockerJson.ServiceModel;
 import dev.holdfast.swarm.docker.DockerJson.TaskModel;
 import java.net.HttpURLConnection;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.time.Instant;
-import java.util.ArrayList;
-import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -46,9 +40,8 @@ import java.util.Optional;
 import java.util.Set;
 
 /**
- * Implements {@link ServiceGateway} with the Docker HTTP API. It converts services and tasks to Holdfast's
- * model, and edits service specs to add and remove pins (placement constraints that keep a service on the host
- * with its data).
+ * Implements {@link ServiceGateway} with the Docker HTTP API. It converts services to Holdfast's model, and
+ * leaves tasks to {@link DockerTasks} and pins to {@link DockerPins}.
  */
 public final class DockerServiceGateway implements ServiceGateway {
 
@@ -57,25 +50,6 @@ public final class DockerServiceGateway implements ServiceGateway {
 
     /** The timeout of {@link #keepVolumes}. It is short because the repair of the Swarm waits for these calls. */
     private static final Duration KEEP_VOLUMES_TIMEOUT = Duration.ofSeconds(5);
-
-    /**
-     * A field of {@code UpdateConfig} whose unsafe value is replaced while a service is pinned. A label records the
-     * replacement.
-     */
-    private record UpdateOverride(String field, String unsafe, String safe) {
-        String label() {
-            return SwarmService.PIN_LABEL + "." + unsafe;
-        }
-    }
-
-    /**
-     * Swarm treats adding a pin as a service update, and two update settings would defeat the pin. With
-     * {@code start-first}, an unpinned pending task may start on any host until a pinned task runs. With
-     * {@code rollback}, the first failed task would remove the pin.
-     */
-    private static final List<UpdateOverride> OVERRIDES_WHILE_PINNED = List.of(
-            new UpdateOverride("Order", "start-first", "stop-first"),
-            new UpdateOverride("FailureAction", "rollback", "pause"));
 
     private final DockerApi api;
     /** Set for good once the full task list was too large to read. From then on, ended tasks are omitted. */
@@ -106,59 +80,17 @@ public final class DockerServiceGateway implements ServiceGateway {
 
     @Override
     public ApiReply<String> pin(String serviceId, String host) {
-        ApiReply<String> reply = api.updateService(serviceId, spec -> addPin(spec, host));
+        ApiReply<String> reply = api.updateService(serviceId, spec -> DockerPins.addPin(spec, host));
         if (reply instanceof ApiReply.Refused<String>) {
             // The agent and its watchdog process may race for the same pin. The retry then finds the pin in place.
-            return api.updateService(serviceId, spec -> addPin(spec, host));
+            return api.updateService(serviceId, spec -> DockerPins.addPin(spec, host));
         }
         return reply;
     }
 
-    /** Pins the spec to the host, in place of any earlier pin. Labels record the edits for {@link #removePin}. */
-    static void addPin(ObjectNode spec, String host) {
-        removePin(spec);
-        spec.withObject("/Labels").put(SwarmService.PIN_LABEL, host);
-        spec.withArray("/TaskTemplate/Placement/Constraints").add(SwarmService.constraintFor(host));
-        for (UpdateOverride setting : OVERRIDES_WHILE_PINNED) {
-            if (text(spec.path("UpdateConfig"), setting.field()).equals(setting.unsafe())) {
-                spec.withObject("/UpdateConfig").put(setting.field(), setting.safe());
-                spec.withObject("/Labels").put(setting.label(), "suspended");
-            }
-        }
-    }
-
     @Override
     public ApiReply<String> unpin(String serviceId) {
-        return api.updateService(serviceId, DockerServiceGateway::removePin);
-    }
-
-    /** Undoes {@link #addPin}. */
-    static void removePin(ObjectNode spec) {
-        if (!(spec.path("Labels") instanceof ObjectNode labels)) {
-            return;
-        }
-        for (UpdateOverride setting : OVERRIDES_WHILE_PINNED) {
-            if (labels.has(setting.label())) {
-                labels.remove(setting.label());
-                spec.withObject("/UpdateConfig").put(setting.field(), setting.unsafe());
-            }
-        }
-        JsonNode pinnedHost = labels.remove(SwarmService.PIN_LABEL);
-        if (pinnedHost != null) {
-            removeConstraint(spec, SwarmService.constraintFor(pinnedHost.asText()));
-        }
-    }
-
-    /** Removes only the last occurrence of the constraint, because an identical earlier one is the user's. */
-    private static void removeConstraint(ObjectNode spec, String constraint) {
-        if (spec.at("/TaskTemplate/Placement/Constraints") instanceof ArrayNode constraints) {
-            List<String> expressions =
-                    constraints.valueStream().map(JsonNode::asText).toList();
-            constraints.remove(expressions.lastIndexOf(constraint));
-            if (constraints.isEmpty()) {
-                spec.withObject("/TaskTemplate/Placement").remove("Constraints");
-            }
-        }
+        return api.updateService(serviceId, DockerPins::removePin);
     }
 
     @Override
@@ -179,62 +111,7 @@ public final class DockerServiceGateway implements ServiceGateway {
 
     private ApiReply<List<SwarmTask>> readTasks() {
         String path = taskHistoryTooLarge ? "/tasks" + WITHOUT_ENDED_TASKS : "/tasks";
-        return api.list(path, TaskModel.class, DockerServiceGateway::toListedTask)
-                .map(DockerServiceGateway::withOrderedTimestamps);
-    }
-
-    /** A task together with its creation time, which is needed only to order the tasks of a slot. */
-    record ListedTask(Instant created, SwarmTask task) {}
-
-    /** Converts a task. Ids and errors are interned, because thousands of tasks share a few values. */
-    static ListedTask toListedTask(TaskModel task) {
-        // Users run a task periodically by giving it a restart delay of a minute or more. Between runs, Docker holds
-        // the next task in the state "ready". It is reported as WAITING, so that it does not look stuck.
-        boolean awaitsRestart = task.restartDelay().toMinutes() > 0 && task.desired() == TaskState.READY;
-        return new ListedTask(
-                instant(task.getCreatedAt()),
-                new SwarmTask(
-                        text(task.getId()),
-                        text(task.getServiceId()).intern(),
-                        nonEmpty(text(task.getNodeId())).map(String::intern),
-                        task.slot(),
-                        task.desired(),
-                        awaitsRestart ? TaskState.WAITING : task.state(),
-                        TaskErrors.summarize(text(task.status().map(TaskStatus::getErr)))
-                                .map(String::intern),
-                        instant(text(task.status().map(TaskStatus::getTimestamp))),
-                        task.attachments.valueStream().anyMatch(DockerServiceGateway::hasOverlayAddress)));
-    }
-
-    /**
-     * Caps each task's timestamp so that it precedes the next task in the same slot. A restarted node reports its
-     * ended tasks again, with new timestamps and in any order. Without the cap, a task that was replaced long ago
-     * could look like the slot's latest one. Returns the newest task first.
-     */
-    static List<SwarmTask> withOrderedTimestamps(List<ListedTask> list) {
-        List<ListedTask> newestFirst = new ArrayList<>(list);
-        newestFirst.sort(Comparator.comparing(ListedTask::created).reversed());
-        Map<String, Instant> timestampCapBySlot = new HashMap<>();
-        List<SwarmTask> tasks = new ArrayList<>();
-        for (ListedTask listed : newestFirst) {
-            SwarmTask task = listed.task();
-            String slot = task.serviceId() + " " + task.slotKey();
-            Instant timestamp = earlier(task.timestamp(), timestampCapBySlot.getOrDefault(slot, Instant.MAX));
-            timestampCapBySlot.put(slot, earlier(timestamp, listed.created()).minusNanos(1));
-            tasks.add(task.withTimestamp(timestamp));
-        }
-        return List.copyOf(tasks);
-    }
-
-    private static Instant earlier(Instant first, Instant second) {
-        return first.isBefore(second) ? first : second;
-    }
-
-    /** Returns whether a task's network attachment has an address on an overlay network other than ingress. */
-    private static boolean hasOverlayAddress(JsonNode attachment) {
-        boolean overlay = attachment.at("/Network/DriverState/Name").asText().equals("overlay");
-        boolean ingress = attachment.at("/Network/Spec/Ingress").asBoolean();
-        return overlay && !ingress && !attachment.at("/Addresses/0").asText("").isEmpty();
+        return api.list(path, TaskModel.class, DockerTasks::toListedTask).map(DockerTasks::withOrderedTimestamps);
     }
 
     @Override

@@ -145,7 +145,7 @@ record DockerSpecs(DockerApi api) {
     }
 
     private static Spec serviceSpec(ObjectNode spec, Map<String, String> networkNames) {
-        DockerServiceGateway.removePin(spec);
+        DockerPins.removePin(spec);
         spec.withObject("/TaskTemplate").remove("ForceUpdate");
         for (ObjectNode attachment : objectsAt(spec, "/TaskTemplate/Networks")) {
             String networkId = text(attachment, "Target");

@@ -1,15 +1,15 @@
 package dev.holdfast.swarm.docker;
 
-import dev.holdfast.swarm.core.cluster.ApiReply;
-import java.util.HashMap;
-import java.util.Map;
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import java.util.Optional;
-import dev.holdfast.swarm.core.data.PinCandidate;
-import dev.holdfast.swarm.docker.DockerJson.ServiceModel;
-import dev.holdfast.swarm.core.cluster.SwarmService;
 import com.github.dockerjava.api.model.UpdateConfig;
 import com.github.dockerjava.api.model.UpdateOrder;
+import dev.holdfast.swarm.core.cluster.ApiReply;
+import dev.holdfast.swarm.core.cluster.SwarmService;
+import dev.holdfast.swarm.core.data.PinCandidate;
+import dev.holdfast.swarm.docker.DockerJson.ServiceModel;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.Optional;
 
 /** The Docker requests of {@code holdfast pin}. The healing loop makes none of them. */
 public final class DockerUserPins {
@@ -25,14 +25,18 @@ public final class DockerUserPins {
     public ApiReply<Map<String, PinCandidate.Details>> listDetails() {
         MountClassifier mounts = MountClassifier.ofThisHost(api);
         Map<String, PinCandidate.Details> details = new HashMap<>();
-        return api.forEach("/services", ServiceModel.class, service -> details.put(DockerJson.text(service.getId()), toDetails(service, mounts)))
+        return api.forEach(
+                        "/services",
+                        ServiceModel.class,
+                        service -> details.put(DockerJson.text(service.getId()), toDetails(service, mounts)))
                 .map(_ -> details);
     }
 
     private static PinCandidate.Details toDetails(ServiceModel service, MountClassifier mounts) {
         UpdateConfig update = service.spec().getUpdateConfig();
         return new PinCandidate.Details(
-                Optional.ofNullable(DockerJson.orEmpty(service.spec().getLabels()).get(STACK_LABEL)),
+                Optional.ofNullable(
+                        DockerJson.orEmpty(service.spec().getLabels()).get(STACK_LABEL)),
                 mounts.dataSources(service),
                 update != null && update.getOrder() == UpdateOrder.START_FIRST);
     }
@@ -44,7 +48,7 @@ public final class DockerUserPins {
 
     static void addConstraint(ObjectNode spec, String constraint) {
         // If the label of a heal's pin stayed, the recovery would take this constraint for its own and remove it.
-        DockerServiceGateway.removePin(spec);
+        DockerPins.removePin(spec);
         spec.withArray("/TaskTemplate/Placement/Constraints")
                 .removeIf(existing -> existing.asText().equals(constraint))
                 .add(constraint);

@@ -84,7 +84,7 @@ class DockerServiceGatewayTest {
             """)
     void keepsOnlyKnownPhrasesOfTaskError(String error, String expected) throws Exception {
         var task = DockerJson.JSON.readValue("{\"Status\":{\"Err\":\"" + error + "\"}}", DockerJson.TaskModel.class);
-        assertThat(DockerServiceGateway.toListedTask(task).task().error().orElse(""))
+        assertThat(DockerTasks.toListedTask(task).task().error().orElse(""))
                 .isEqualTo(expected.replace("HINT", "see docker service ps --no-trunc"));
     }
 
@@ -94,8 +94,8 @@ class DockerServiceGatewayTest {
         TaskModel[] listed = DockerJson.JSON.readValue("""
                 [{"ID":"old","Slot":1,"CreatedAt":"2026-12-26T04:06:34Z","Status":{"Timestamp":"2026-12-26T04:07:51.3819Z"}},
                  {"ID":"new","Slot":1,"CreatedAt":"2026-12-26T04:06:35Z","Status":{"Timestamp":"2026-12-26T04:07:51.3816Z"}}]""", TaskModel[].class);
-        List<SwarmTask> tasks = DockerServiceGateway.withOrderedTimestamps(
-                Stream.of(listed).map(DockerServiceGateway::toListedTask).toList());
+        List<SwarmTask> tasks = DockerTasks.withOrderedTimestamps(
+                Stream.of(listed).map(DockerTasks::toListedTask).toList());
         assertThat(tasks.stream().sorted(Comparator.comparing(SwarmTask::timestamp)))
                 .extracting(SwarmTask::id)
                 .containsExactly("old", "new");
@@ -151,11 +151,11 @@ class DockerServiceGatewayTest {
         ObjectNode original = DockerJson.JSON.readValue("""
                 {"Labels":{},"TaskTemplate":{"Placement":{}},"UpdateConfig":{"Order":"%s","FailureAction":"%s"}}""".formatted(order, onFailure), ObjectNode.class);
         ObjectNode spec = original.deepCopy();
-        DockerServiceGateway.addPin(spec, "a");
+        DockerPins.addPin(spec, "a");
         // Pinning again must not lose the original settings.
-        DockerServiceGateway.addPin(spec, "b");
+        DockerPins.addPin(spec, "b");
         assertThat(spec.path("UpdateConfig").toString()).contains("stop-first", whilePinned);
-        DockerServiceGateway.removePin(spec);
+        DockerPins.removePin(spec);
         assertThat(spec).isEqualTo(original);
     }
 
@@ -190,7 +190,7 @@ class DockerServiceGatewayTest {
     void keepsUserConstraintsWhenRemovingPin(String label, String host, int remainingConstraints) throws Exception {
         ObjectNode spec = DockerJson.JSON.readValue("""
         {"Labels":{"%s":"%s"},"TaskTemplate":{"Placement":{"Constraints":["node.hostname==a","node.hostname==a"]}}}""".formatted(label, host), ObjectNode.class);
-        DockerServiceGateway.removePin(spec);
+        DockerPins.removePin(spec);
         assertThat(spec.at("/TaskTemplate/Placement/Constraints")).hasSize(remainingConstraints);
         assertThat(spec.toString()).doesNotContain("holdfast");
     }
@@ -208,7 +208,7 @@ class DockerServiceGatewayTest {
         String json = """
                 {"NetworksAttachments":[{"Network":{"DriverState":{"Name":"%s"},"Spec":{"Ingress":%s}},"Addresses":%s}]}
                 """.formatted(driver, ingress, addresses);
-        SwarmTask task = DockerServiceGateway.toListedTask(DockerJson.JSON.readValue(json, TaskModel.class))
+        SwarmTask task = DockerTasks.toListedTask(DockerJson.JSON.readValue(json, TaskModel.class))
                 .task();
         assertThat(task.onOverlay()).isEqualTo(onOverlay);
     }

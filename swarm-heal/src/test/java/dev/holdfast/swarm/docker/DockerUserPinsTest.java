@@ -14,11 +14,11 @@ class DockerUserPinsTest {
                 {"Labels": {"com.docker.stack.namespace": "shop"}, "UpdateConfig": {"Order": "start-first"},
                  "TaskTemplate": {"Placement": {"Constraints": ["node.role==manager"]}}}""");
         if (healCameFirst) {
-            DockerServiceGateway.addPin(spec, "a");
+            DockerPins.addPin(spec, "a");
         }
         DockerUserPins.addConstraint(spec, "node.hostname==a");
-        DockerServiceGateway.addPin(spec, "a");
-        DockerServiceGateway.removePin(spec);
+        DockerPins.addPin(spec, "a");
+        DockerPins.removePin(spec);
 
         assertThat(spec).isEqualTo(DockerJson.JSON.readTree("""
                 {"Labels": {"com.docker.stack.namespace": "shop", "holdfast.add-to-stack-file": "node.hostname==a"},

@@ -6,7 +6,7 @@ import java.util.List;
 import java.util.function.Function;
 
 /**
- * Exposes the package-private {@link DockerServiceGateway#withOrderedTimestamps} to the simulation, so that simulated tasks
+ * Exposes the package-private {@link DockerTasks#withOrderedTimestamps} to the simulation, so that simulated tasks
  * get the same correction of their timestamps as real ones.
  */
 public final class TaskTimestamps {
@@ -14,8 +14,8 @@ public final class TaskTimestamps {
 
     public static <T> List<SwarmTask> withOrderedTimestamps(
             List<T> tasks, Function<T, Instant> creationTime, Function<T, SwarmTask> toTask) {
-        return DockerServiceGateway.withOrderedTimestamps(tasks.stream()
-                .map(task -> new DockerServiceGateway.ListedTask(creationTime.apply(task), toTask.apply(task)))
+        return DockerTasks.withOrderedTimestamps(tasks.stream()
+                .map(task -> new DockerTasks.ListedTask(creationTime.apply(task), toTask.apply(task)))
                 .toList());
     }
 }
