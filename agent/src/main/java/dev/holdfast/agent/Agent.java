@@ -37,7 +37,7 @@ import dev.holdfast.agent.monitoring.history.VrrpEventDispatcher;
 import dev.holdfast.agent.monitoring.metrics.AgentTimers;
 import dev.holdfast.agent.monitoring.status.AgentStatus;
 import dev.holdfast.agent.monitoring.status.HoldfastVersion;
-import dev.holdfast.agent.monitoring.status.MaintenanceStatus;
+import dev.holdfast.agent.monitoring.status.PlannedWork;
 import dev.holdfast.agent.monitoring.views.ClusterMonitor;
 import dev.holdfast.agent.monitoring.views.StatusService;
 import dev.holdfast.agent.runtime.ConfigSupplier;
@@ -59,7 +59,6 @@ import dev.holdfast.config.report.ConfigWarning;
 import dev.holdfast.swarm.api.Peers;
 import dev.holdfast.swarm.core.force.MastershipAdvice;
 import dev.holdfast.swarm.core.gate.Gate;
-import dev.holdfast.swarm.core.peer.Member;
 import dev.holdfast.swarm.core.peer.MemberList;
 import dev.holdfast.swarm.core.peer.PeerReply;
 import dev.holdfast.swarm.core.peer.PeerRequest;
@@ -651,7 +650,7 @@ public final class Agent {
                     peers.peersStatus(),
                     alerts.status(),
                     settings.status(),
-                    maintenanceStatus(),
+                    plannedWork(),
                     processCounters(),
                     serviceRouters));
         } catch (ExecutionException | TimeoutException e) {
@@ -676,10 +675,8 @@ public final class Agent {
                 current.file(), warnings, configWatcher.fault().or(current::reloadError));
     }
 
-    private MaintenanceStatus maintenanceStatus() {
-        return new MaintenanceStatus(
-                maintenance.isOn(),
-                members().members().stream().filter(Member::maintenance).toList());
+    private PlannedWork plannedWork() {
+        return new PlannedWork(maintenance.isOn(), members().entries(), history.plannedAbsences());
     }
 
     private AgentStatus.ProcessCounters processCounters() {

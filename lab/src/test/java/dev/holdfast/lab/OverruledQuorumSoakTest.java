@@ -49,10 +49,10 @@ class OverruledQuorumSoakTest {
             for (Dockerd engine : trial.managers()) {
                 awaitStatus(
                         trial.agent(engine),
-                        "A living quorum was overruled",
+                        "forced while the other managers had a leader",
                         "secret key (created)",
                         "service removed (removed)",
-                        "holdfast dropped NAME");
+                        "lists what was kept");
             }
             agent.restart();
             Await.until(

@@ -4,7 +4,6 @@ import dev.holdfast.agent.api.control.ControlClient;
 import dev.holdfast.agent.monitoring.alerts.Alerts;
 import dev.holdfast.agent.monitoring.status.ClusterReport;
 import dev.holdfast.agent.runtime.ControlException;
-import dev.holdfast.agent.runtime.text.TextFormat;
 import dev.holdfast.swarm.core.finding.Finding;
 import dev.holdfast.swarm.core.finding.FindingCode;
 import java.time.Duration;
@@ -47,7 +46,7 @@ record AlertsTestCommand(Output output) implements Subcommand {
         }
         cluster.findings()
                 .filter(AlertsTestCommand::isUntestedAlertProblem)
-                .forEach(finding -> output.err().println("warning: " + TextFormat.textWithHost(finding)));
+                .forEach(finding -> output.err().println("warning: " + finding.text()));
         if (cluster.peers().isEmpty()) {
             output.err().println("warning: no other host has joined, so nobody would tell you that this one is lost");
         }

@@ -5,6 +5,7 @@ import dev.holdfast.agent.api.control.ControlClient;
 import dev.holdfast.agent.monitoring.history.Event;
 import dev.holdfast.agent.runtime.ControlException;
 import dev.holdfast.agent.runtime.text.TextFormat;
+import dev.holdfast.swarm.core.finding.Finding;
 import java.time.Duration;
 import java.time.ZoneId;
 import java.time.ZonedDateTime;
@@ -33,17 +34,25 @@ record HistoryCommand(Output output) implements Subcommand {
         if (parsed.hasMatchedOption("--json")) {
             output.printJson(history);
         } else {
-            output.printText(formatEvents(history.events())
-                    + TextFormat.prefixIfPresent("\nStill open:\n", TextFormat.findings(history.problems())));
+            output.printText(format(history, ZoneId.systemDefault()));
         }
         return ExitCode.DONE;
     }
 
-    private static String formatEvents(List<Event> events) {
+    static String format(ControlCommands.HistoryResponse history, ZoneId zone) {
+        return formatEvents(history.events(), zone)
+                + TextFormat.prefixIfPresent(
+                        "\nStill open:\n",
+                        TextFormat.foldedFindings(history.problems().stream()
+                                .filter(Finding::isProblem)
+                                .toList()));
+    }
+
+    private static String formatEvents(List<Event> events, ZoneId zone) {
         StringBuilder text = new StringBuilder();
         String currentDay = "";
         for (Event event : events) {
-            ZonedDateTime time = event.at().atZone(ZoneId.systemDefault());
+            ZonedDateTime time = event.at().atZone(zone);
             if (!currentDay.equals(DAY_FORMAT.format(time))) {
                 currentDay = DAY_FORMAT.format(time);
                 text.append(currentDay).append('\n');

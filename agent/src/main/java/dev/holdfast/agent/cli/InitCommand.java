@@ -5,6 +5,7 @@ import dev.holdfast.agent.cli.init.InitConfigFile;
 import dev.holdfast.agent.cluster.survey.HostSurvey;
 import dev.holdfast.agent.cluster.survey.InitRefusedException;
 import dev.holdfast.agent.runtime.DefaultPaths;
+import dev.holdfast.agent.runtime.text.TextFormat;
 import dev.holdfast.config.loader.EffectiveSettings;
 import dev.holdfast.config.loader.HoconLoader;
 import dev.holdfast.config.loader.LoadedConfig;
@@ -13,7 +14,6 @@ import dev.holdfast.config.report.ConfigWarning;
 import dev.holdfast.keepalived.KeepalivedImporter;
 import dev.holdfast.peer.ClusterSecret;
 import dev.holdfast.swarm.core.config.SwarmConfig;
-import dev.holdfast.swarm.core.finding.Finding;
 import dev.holdfast.vrrp.engine.status.EngineException;
 import java.io.IOException;
 import java.net.URI;
@@ -282,11 +282,7 @@ record InitCommand(Output output, Path keepalivedConf) implements Subcommand {
 
     /** Warns about Swarm services whose data would stay behind if their tasks moved to another node. */
     private void warnAboutDataAtRisk() {
-        for (Finding finding : HostSurvey.findDataAtRisk(dockerHost())) {
-            output.err()
-                    .print("warning: " + finding.text() + "\n"
-                            + String.join("\n", finding.remedy()).indent(4));
-        }
+        output.err().print(TextFormat.findings(HostSurvey.findDataAtRisk(dockerHost())));
     }
 
     private static URI dockerHost() {

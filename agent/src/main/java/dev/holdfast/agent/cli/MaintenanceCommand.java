@@ -1,12 +1,11 @@
 package dev.holdfast.agent.cli;
 
-import dev.holdfast.agent.monitoring.status.ClusterReport;
-import dev.holdfast.swarm.core.finding.FindingCode;
-import dev.holdfast.agent.runtime.text.TextFormat;
 import dev.holdfast.agent.api.control.ControlClient;
-import dev.holdfast.agent.api.control.ControlServer;
 import dev.holdfast.agent.cluster.Maintenance;
+import dev.holdfast.agent.monitoring.status.ClusterReport;
 import dev.holdfast.agent.runtime.ControlException;
+import dev.holdfast.agent.runtime.text.TextFormat;
+import dev.holdfast.swarm.core.finding.FindingCode;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.ParseResult;
 
@@ -33,19 +32,29 @@ record MaintenanceCommand(Output output, boolean on) implements Subcommand {
     @Override
     public ExitCode run(ParseResult parsed) throws ControlException {
         ControlClient agent = new ControlClient(CommonOptions.runDir(parsed), HandoverCommand.TIMEOUT);
-        agent.send(
-                        "maintenance",
-                        new Maintenance.Request(on, parsed.hasMatchedOption("--force")),
-                        ControlServer.Empty.class);
+        Maintenance.Response response = agent.send(
+                "maintenance",
+                new Maintenance.Request(on, parsed.hasMatchedOption("--force")),
+                Maintenance.Response.class);
+        if (!response.saved()) {
+            output.err()
+                    .println(
+                            "warning: this lasts only until Holdfast restarts, because its state directory can't be written");
+        }
         String message = on
                 ? "This host is in maintenance and holds no address. To end that: sudo holdfast maintenance off"
                 : "This host is back in service.";
         output.out().println(message);
         if (on) {
-            output.printText(TextFormat.findings(agent.send("status-all", ClusterReport.class).findings()
-                    .filter(finding -> finding.code() == FindingCode.DATA_NOT_PINNED)
-                    .toList()));
+            output.printText(describeConsequences(agent.send("status-all", ClusterReport.class)));
         }
         return ExitCode.DONE;
+    }
+
+    static String describeConsequences(ClusterReport cluster) {
+        return TextFormat.findings(cluster.findings()
+                .filter(finding -> finding.code() == FindingCode.DATA_NOT_PINNED
+                        || finding.code() == FindingCode.HOST_IN_MAINTENANCE)
+                .toList());
     }
 }

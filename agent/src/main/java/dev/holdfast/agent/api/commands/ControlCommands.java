@@ -78,10 +78,15 @@ public final class ControlCommands {
             ClusterSettings settings,
             Maintenance maintenance,
             Supplier<ReloadResult> reload) {
-        Map<String, ControlServer.Handler> commands =
-                new HashMap<>(new HealCommandHandler(swarm::healer, swarm::status).handlers());
-        commands.putAll(new DroppedHandler(swarm::healer).handlers());
-        commands.putAll(new PinHandler(swarm::healer).handlers());
+        Map<String, ControlServer.Handler> commands = new HashMap<>();
+        commands.put(
+                "heal-preview",
+                _ -> HealNow.Preview.of(swarm.requireHealer().healRequests().preview()));
+        commands.put(
+                "heal-now",
+                _ -> HealNow.Outcome.healAndWait(swarm.requireHealer().healRequests()));
+        commands.putAll(new DroppedHandler(swarm).handlers());
+        commands.putAll(new PinHandler(swarm).handlers());
         commands.put("status", _ -> requireStatus(statusService.localReport()));
         commands.put("history", _ -> history(statusService));
         commands.put("status-all", _ -> requireStatus(statusService.clusterReport()));
@@ -99,10 +104,7 @@ public final class ControlCommands {
             return new ControlServer.Empty();
         }));
         commands.put("get", _ -> settings.values());
-        commands.put("maintenance", Handler.of(Maintenance.Request.class, request -> {
-            maintenance.set(request);
-            return new ControlServer.Empty();
-        }));
+        commands.put("maintenance", Handler.of(Maintenance.Request.class, maintenance::set));
         commands.put("alerts-test", _ -> alerts.sendTestMessage(config.get().node()));
         commands.put("reload", _ -> ReloadResponse.of(reload.get()));
         commands.putAll(membershipHandlers(config, peers));

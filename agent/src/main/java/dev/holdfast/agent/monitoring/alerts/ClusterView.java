@@ -2,13 +2,11 @@ package dev.holdfast.agent.monitoring.alerts;
 
 import dev.holdfast.agent.monitoring.history.AlertHistory;
 import dev.holdfast.agent.monitoring.status.ClusterReport;
-import dev.holdfast.agent.monitoring.status.ForceStatus;
 import dev.holdfast.agent.monitoring.status.HostReport;
 import dev.holdfast.agent.monitoring.status.SwarmReport;
-import dev.holdfast.swarm.core.cluster.Quorum;
 import dev.holdfast.swarm.core.cluster.SwarmState;
-import dev.holdfast.swarm.core.finding.Finding;
 import dev.holdfast.swarm.core.finding.FindingCode;
+import java.time.Duration;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
@@ -17,22 +15,15 @@ import java.util.stream.Stream;
 /**
  * This host's view of the cluster, with the queries that {@link AlertPolicy} and {@link MessageComposer} need in order
  * to time and to word an alert.
- *
- * @param linkDown whether all interfaces that VRRP uses on this host are down
  */
-record ClusterView(ClusterReport report, boolean linkDown) {
+record ClusterView(ClusterReport report) {
     /** Returns the name of this host, which is the first in every report. */
     String self() {
         return report.agents().getFirst().name();
     }
 
-    /** Returns the sorted names of the cluster members that unexpectedly do not respond. */
     List<String> lostHosts() {
-        return report.findings()
-                .filter(finding -> finding.code() == FindingCode.HOST_UNREACHABLE)
-                .map(Finding::subject)
-                .sorted()
-                .toList();
+        return report.lostHosts();
     }
 
     /** Returns the reports of the responding hosts, including this host, sorted by name. */
@@ -48,17 +39,8 @@ record ClusterView(ClusterReport report, boolean linkDown) {
         return lostHosts().size() >= respondingHosts().size();
     }
 
-    /**
-     * Returns whether this host has evidence that it is itself disconnected: it is in the minority, and its link is
-     * down or no witness (a reference host such as the gateway) responds.
-     */
     boolean isCutOff() {
-        List<ForceStatus.WitnessStatus> witnesses = swarmReports()
-                .flatMap(swarm -> swarm.force().witnesses().stream())
-                .toList();
-        boolean witnessesUnreachable =
-                !witnesses.isEmpty() && witnesses.stream().noneMatch(ForceStatus.WitnessStatus::answers);
-        return isMinority() && (linkDown || witnessesUnreachable);
+        return !lostHosts().isEmpty() && ClusterReport.isCutOff(report.agents());
     }
 
     Stream<SwarmReport> swarmReports() {
@@ -84,6 +66,7 @@ record ClusterView(ClusterReport report, boolean linkDown) {
                 && !lostHosts().isEmpty()
                 && Stream.of(
                                 FindingCode.SWARM_NO_LEADER,
+                                FindingCode.REPAIR_RUNNING,
                                 FindingCode.TWO_LEADERS,
                                 FindingCode.DOCKER_DOWN,
                                 FindingCode.NETWORK_BROKEN)
@@ -99,17 +82,16 @@ record ClusterView(ClusterReport report, boolean linkDown) {
         return findHealerReport().filter(swarm -> !swarm.isAboutToForce()).isPresent();
     }
 
-    /** Returns whether the lost hosts cost the Swarm its quorum. Docker itself takes up to 45 s to notice that. */
-    boolean lacksQuorum() {
-        List<String> lost = lostHosts();
-        List<ClusterReport.Agent> lostAgents = report.agents().stream()
-                .filter(agent -> lost.contains(agent.name()))
-                .toList();
-        return swarmReports().map(swarm -> swarm.membership().managers()).anyMatch(managers -> {
-            long remaining = managers.stream()
-                    .filter(manager -> lostAgents.stream().noneMatch(agent -> agent.hostsManager(manager)))
-                    .count();
-            return remaining > 0 && !new Quorum(managers.size(), (int) remaining).hasMajority();
-        });
+    /** Returns whether a host is away for a reboot or an upgrade. */
+    boolean hasPlannedAbsence() {
+        return report.findings()
+                .anyMatch(finding -> finding.code() == FindingCode.HOST_UNREACHABLE && !finding.isProblem());
+    }
+
+    /** Returns whether Docker has stopped, started or found a leader on some host within the given time. */
+    boolean hasDockerChangedWithin(Duration time) {
+        return swarmReports()
+                .flatMap(swarm -> swarm.lastPoll().since().stream())
+                .anyMatch(since -> report.at().isBefore(since.plus(time)));
     }
 }

@@ -8,6 +8,7 @@ import dev.holdfast.swarm.core.plan.Operation;
 import dev.holdfast.swarm.core.plan.Result;
 import dev.holdfast.swarm.core.reason.Reason;
 import dev.holdfast.swarm.core.world.ActionHistory;
+import dev.holdfast.swarm.core.world.Query;
 import dev.holdfast.swarm.core.world.TaskMap;
 import dev.holdfast.swarm.core.world.World;
 import java.time.Duration;
@@ -17,6 +18,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /**
  * Turns the repairs in the healer's journal into history events for {@link EventDetector}, each only once. A
@@ -49,8 +51,10 @@ final class OperationEvents {
                 String pinKey = key + "/" + pin.serviceId();
                 recentKeys.add(pinKey);
                 if (isNew(pinKey, timeline)) {
-                    String text = snapshot.self() + " pins " + Operation.ServicePin.describe(List.of(pin)) + ": "
-                            + Reason.KEEP_WITH_DATA.text();
+                    Description text = Description.of(
+                                    snapshot.self(),
+                                    snapshot.self() + " pins " + Operation.ServicePin.describe(List.of(pin)))
+                            .because(Reason.KEEP_WITH_DATA.text());
                     Duration age = snapshot.now().since(entry.endedAt());
                     events.add(new LocalEvent(LocalEvent.Phase.ONE_OFF, Event.Kind.ACTED, pinKey, text, age));
                 }
@@ -67,9 +71,11 @@ final class OperationEvents {
         LocalEvent event =
                 new LocalEvent(LocalEvent.Phase.ONE_OFF, kind, key, describeEntry(snapshot.self(), entry, world), age);
         if (entry.operation() instanceof Operation.Force force && force.hasUnnamedVolumes()) {
-            String text = snapshot.self()
-                    + " keeps its tasks' old unnamed volumes in stopped containers. List them with docker ps -a -f label="
-                    + ServiceGateway.KEPT_LABEL + "; that label has the command that deletes them";
+            Description text = Description.of(
+                            snapshot.self(),
+                            snapshot.self() + " keeps its tasks' old unnamed volumes in stopped containers")
+                    .withRemedy("List them with docker ps -a -f label=" + ServiceGateway.KEPT_LABEL
+                            + "; that label has the command that deletes them.");
             return List.of(
                     event, new LocalEvent(LocalEvent.Phase.ONE_OFF, Event.Kind.ACTED, key + "/volumes", text, age));
         }
@@ -116,8 +122,11 @@ final class OperationEvents {
 
     /** Returns a container's name from the Docker restart that recorded it, or else its short id. */
     private static String containerName(String id, World world) {
-        return world.history().executed(Action.RESTART_DOCKER).reversed().stream()
-                .flatMap(entry -> ((Operation.RestartDocker) entry.operation()).containers().stream())
+        Stream<StandaloneContainer> beforeRestarts = world.history().executed(Action.RESTART_DOCKER).reversed().stream()
+                .flatMap(entry -> ((Operation.RestartDocker) entry.operation()).containers().stream());
+        return Stream.concat(
+                        beforeRestarts,
+                        world.successfulResult(new Query.ListStandaloneContainers()).orElse(List.of()).stream())
                 .filter(container -> container.id().equals(id))
                 .map(StandaloneContainer::name)
                 .findFirst()
@@ -125,7 +134,7 @@ final class OperationEvents {
     }
 
     /** Returns the history's sentence for a journal entry, or empty. */
-    private static Optional<String> describeEntry(String self, ActionHistory.Entry entry, World world) {
+    private static Optional<Description> describeEntry(String self, ActionHistory.Entry entry, World world) {
         Optional<String> description = describeOperation(entry.operation(), world);
         // The later steps of a repair are retried at once, and a lasting failure is reported as a refusal.
         boolean willBeRetried =
@@ -133,13 +142,17 @@ final class OperationEvents {
         if (description.isEmpty() || willBeRetried) {
             return Optional.empty();
         }
-        String outcome = switch (entry.result()) {
-            case FAILURE -> ", but the call fails: " + entry.message();
-            case INCOMPLETE -> ", but the agent ends before it is done";
-            case UNKNOWN -> "; the agent ends before it learns the result";
-            default -> ": " + entry.act().reason().text();
-        };
-        return Optional.of(self + " " + description.get() + outcome);
+        Description text = Description.of(self, self + " " + description.get());
+        return Optional.of(
+                switch (entry.result()) {
+                    case FAILURE -> text.and("The call fails: " + entry.message() + ".");
+                    case INCOMPLETE -> text.and("The agent ends before that is done.");
+                    case UNKNOWN -> text.and("The agent ends before it learns the result.");
+                    default ->
+                        entry.action() == Action.DRAIN || entry.action() == Action.PAUSE
+                                ? text.and("That keeps new tasks away until the old ones have ended.")
+                                : text.because(entry.act().reason().text());
+                });
     }
 
     /** Returns a verb phrase for the operation, or empty for a minor step. */
@@ -147,11 +160,7 @@ final class OperationEvents {
         String subject = operation.subject();
         String node = world.persistentState().taskMap().hostOf(subject);
         return switch (operation) {
-            case Operation.Force force
-            when force.pins().isEmpty() -> Optional.of("forces a new cluster, which restarts its tasks");
-            case Operation.Force force ->
-                Optional.of("forces a new cluster, which restarts its tasks and needs pins for "
-                        + Operation.ServicePin.describe(force.pins()));
+            case Operation.Force _ -> Optional.of("forces a new cluster, which restarts its tasks");
             case Operation.RestartDocker _ -> Optional.of("restarts Docker");
             case Operation.StopContainer _ -> Optional.of("stops the container " + containerName(subject, world));
             case Operation.StartContainer _ -> Optional.of("starts the container " + containerName(subject, world));

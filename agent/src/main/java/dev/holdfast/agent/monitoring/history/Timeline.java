@@ -15,6 +15,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.Predicate;
+import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
 
 /**
@@ -117,14 +118,15 @@ final class Timeline {
         }
     }
 
-    /** Shows the entry, unless it is hidden, with a suffix appended to its text. */
-    private void addItem(LogEntry entry, String suffix, Duration clientWait) {
+    /** Shows the entry, unless it is hidden. What the other entries reveal may complete its description. */
+    private void addItem(LogEntry entry, UnaryOperator<Description> complete, Duration clientWait) {
         LocalEvent event = entry.event();
-        if (event.text().isPresent()) {
-            String text = event.text().get() + suffix;
-            items.add(new Item(
-                    entry, new Event(wallTimeOf(entry), event.kind(), event.key(), entry.host(), text), clientWait));
-        }
+        event.description()
+                .map(complete)
+                .ifPresent(description -> items.add(new Item(
+                        entry,
+                        new Event(wallTimeOf(entry), event.kind(), event.key(), entry.host(), description),
+                        clientWait)));
     }
 
     /** Returns the isolation of the entry's writer during which the event happened, if there was one. */
@@ -152,7 +154,7 @@ final class Timeline {
             return;
         }
         LocalEvent event = entry.event();
-        String suffix = "";
+        UnaryOperator<Description> complete = UnaryOperator.identity();
         switch (event.kind()) {
             case NOTICE -> {
                 boolean isFirstCopy = noticeKeys.add(event.key());
@@ -164,7 +166,7 @@ final class Timeline {
             case AGENT_STARTED -> {
                 boolean wasStopped = runningAgents.add(entry.host());
                 if (!wasStopped) {
-                    suffix = "; its last run ended without a stop, as in a power loss or a crash";
+                    complete = text -> text.and("Its last run ended without a stop, as in a power loss or a crash.");
                 }
             }
             case ADDRESS_MOVED -> {
@@ -175,7 +177,7 @@ final class Timeline {
             }
             default -> {}
         }
-        addItem(entry, suffix, event.clientWait());
+        addItem(entry, complete, event.clientWait());
     }
 
     private boolean isOtherSideOfLastMove(LogEntry entry) {
@@ -202,9 +204,12 @@ final class Timeline {
         }
         if (Isolation.isAboutTotalContactLoss(entry) && isolationOf(entry).isPresent()) {
             // The writer could not know whether the others were down. Their entries have since shown that they ran.
-            addItem(entry, entry.host() + " is cut off from the other hosts", Duration.ZERO);
+            addItem(
+                    entry,
+                    _ -> Description.of(entry.host(), entry.host() + " is cut off from the other hosts"),
+                    Duration.ZERO);
         } else if (isFirstReport && !isArtifactOfIsolation(entry)) {
-            addItem(entry, /* suffix= */ "", Duration.ZERO);
+            addItem(entry, UnaryOperator.identity(), Duration.ZERO);
         }
     }
 
@@ -238,11 +243,21 @@ final class Timeline {
         boolean clocksDisagree =
                 duration.isNegative() || Math.abs(logicalMillis - duration.toMillis()) > CLOCK_TOLERANCE_MILLIS;
         if (clocksDisagree) {
-            addItem(end, /* suffix= */ "", Duration.ZERO);
+            addItem(end, UnaryOperator.identity(), Duration.ZERO);
         } else if (endsOutage(end)) {
-            addItem(end, "; clients waited up to " + TextFormat.duration(duration), duration);
+            addItem(
+                    end,
+                    text -> text.and(
+                            "Clients of " + text.subject() + " waited up to " + TextFormat.duration(duration) + "."),
+                    duration);
         } else {
-            addItem(end, ", after " + TextFormat.duration(duration), Duration.ZERO);
+            boolean quotesProblem =
+                    end.event().kind() == Event.Kind.ERROR_OVER || end.event().kind() == Event.Kind.DONE;
+            addItem(
+                    end,
+                    text -> text.and(
+                            (quotesProblem ? "It lasted " : "That took ") + TextFormat.duration(duration) + "."),
+                    Duration.ZERO);
         }
     }
 

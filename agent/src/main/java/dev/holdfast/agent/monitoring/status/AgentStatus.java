@@ -10,6 +10,7 @@ import dev.holdfast.config.report.ConfigWarning;
 import dev.holdfast.swarm.core.address.ServiceAddress;
 import dev.holdfast.vrrp.engine.status.EngineStatus;
 import dev.holdfast.vrrp.engine.status.InstanceStatus;
+import dev.holdfast.vrrp.fsm.TransitionReason;
 import dev.holdfast.vrrp.wire.RejectReason;
 import java.util.List;
 import java.util.Map;
@@ -31,7 +32,7 @@ import java.util.Optional;
  * @param peers the state of the channel to the other agents
  * @param alerts the delivery statistics of alert messages
  * @param settings the cluster-wide settings as this host uses them
- * @param maintenance the hosts that an operator has taken out of service
+ * @param plannedWork the hosts that are away on purpose
  * @param process the agent's own counters
  * @param serviceRouters the VRRP instances that the agent has created for {@link #serviceAddresses()}
  */
@@ -48,7 +49,7 @@ public record AgentStatus(
         PeersStatus peers,
         AlertStatus alerts,
         List<SettingStatus> settings,
-        MaintenanceStatus maintenance,
+        PlannedWork plannedWork,
         ProcessCounters process,
         List<InstanceStatus> serviceRouters) {
     /** Copies the collections. */
@@ -56,6 +57,12 @@ public record AgentStatus(
         instances = List.copyOf(instances);
         strayRejects = Map.copyOf(strayRejects);
         trackers = List.copyOf(trackers);
+    }
+
+    /** Returns whether all interfaces that VRRP uses are down. */
+    public boolean linkDown() {
+        return !instances.isEmpty()
+                && instances.stream().allMatch(instance -> instance.vrrp().reason() == TransitionReason.INTERFACE_DOWN);
     }
 
     /** Returns the virtual addresses that a Swarm service can claim with the label {@code holdfast.address}. */

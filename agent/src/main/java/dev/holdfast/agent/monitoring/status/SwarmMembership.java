@@ -11,6 +11,7 @@ import dev.holdfast.swarm.core.peer.StateVersion;
 import dev.holdfast.swarm.core.world.World;
 import java.util.List;
 import java.util.Optional;
+import java.util.stream.Stream;
 
 /**
  * The part of a {@link SwarmReport} that identifies the Swarm and lists its managers and nodes.
@@ -90,5 +91,16 @@ public record SwarmMembership(
     Quorum quorum() {
         long reachable = managers.stream().filter(ManagerStatus::isReachable).count();
         return new Quorum(managers.size(), (int) reachable);
+    }
+
+    /** Returns the nodes. Docker lists none without a leader, and then only the managers are known. */
+    public Stream<Node> knownNodes() {
+        return nodes.isEmpty()
+                ? managers.stream()
+                        .map(manager -> new Node(
+                                manager.id(),
+                                manager.hostname(),
+                                manager.toManager().endpoint().map(Endpoint::host)))
+                : nodes.stream();
     }
 }

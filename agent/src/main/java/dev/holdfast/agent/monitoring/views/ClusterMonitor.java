@@ -8,8 +8,6 @@ import dev.holdfast.agent.monitoring.status.AgentStatus;
 import dev.holdfast.agent.monitoring.status.HostFindings;
 import dev.holdfast.agent.runtime.schedule.Scheduler;
 import dev.holdfast.swarm.core.finding.Finding;
-import dev.holdfast.swarm.core.finding.FindingCode;
-import dev.holdfast.vrrp.fsm.TransitionReason;
 import java.time.Duration;
 import java.util.List;
 import java.util.function.BooleanSupplier;
@@ -33,13 +31,10 @@ public final class ClusterMonitor {
     private final Alerts alerts;
     private final FindingLog log = new FindingLog();
 
-    // The host job writes these two fields, and the cluster job reads them.
+    // The host job writes this field, and the cluster job reads it.
 
     /** Whether all hosts are reporting and there are no errors. */
     private volatile boolean healthy;
-
-    /** Whether all interfaces that VRRP uses on this host are down. */
-    private volatile boolean linkDown;
 
     public ClusterMonitor(StatusService statusService, HistoryRecorder history, Alerts alerts) {
         this.statusService = statusService;
@@ -59,25 +54,22 @@ public final class ClusterMonitor {
     }
 
     private void checkHost(AgentStatus status) {
-        linkDown = !status.instances().isEmpty()
-                && status.instances().stream()
-                        .allMatch(instance -> instance.vrrp().reason() == TransitionReason.INTERFACE_DOWN);
         List<PeersStatus.Peer> members = status.peers().peers().stream()
                 .filter(peer -> peer.name().isPresent() && !peer.name().get().equals(status.node()))
                 .toList();
         List<Finding> findings = log.update(
                 HostFindings.of(status), statusService.crossHostFindings().orElse(List.of()));
         healthy = members.stream().allMatch(ClusterStatusCollector::isReporting)
-                && findings.stream().noneMatch(finding -> finding.severity() == FindingCode.Severity.ERROR);
+                && findings.stream().noneMatch(Finding::isError);
         history.submitSnapshot(
                 members.stream().flatMap(peer -> peer.name().stream()).toList(),
                 status.healing().map(HealerStatus::round),
                 findings,
-                linkDown);
+                status.linkDown());
     }
 
     private void checkCluster() {
         Duration maxAge = healthy && alerts.isIdle() ? MAX_AGE_WHILE_HEALTHY : StatusService.MAX_FRESH_AGE;
-        statusService.clusterReport(maxAge).ifPresent(report -> alerts.update(report, linkDown));
+        statusService.clusterReport(maxAge).ifPresent(alerts::update);
     }
 }

@@ -13,7 +13,6 @@ import dev.holdfast.config.InstanceConfig;
 import dev.holdfast.swarm.api.Peers;
 import dev.holdfast.swarm.core.cluster.SwarmSnapshot;
 import dev.holdfast.swarm.core.finding.Finding;
-import dev.holdfast.swarm.core.peer.Member;
 import dev.holdfast.swarm.core.peer.MemberList;
 import dev.holdfast.swarm.core.peer.PeerReply;
 import dev.holdfast.swarm.core.peer.PeerRequest;
@@ -119,20 +118,8 @@ public final class StatusService implements StatusSource {
 
     private List<ClusterReport.Agent> pollPeers(AgentStatus status) {
         return collector.collect(status.instances().size(), expectedPeers(status)).stream()
-                .map(this::withMaintenance)
+                .map(status.plannedWork()::applyTo)
                 .toList();
-    }
-
-    /** Marks an unresponsive agent as being in maintenance if the member list has that flag for it. */
-    private ClusterReport.Agent withMaintenance(ClusterReport.Agent agent) {
-        boolean inMaintenance = agent.node()
-                .flatMap(members.get()::entry)
-                .filter(Member::maintenance)
-                .isPresent();
-        if (inMaintenance && !agent.isResponding()) {
-            return agent.withUnreachableReason(ClusterReport.UnreachableReason.MAINTENANCE);
-        }
-        return agent;
     }
 
     /**

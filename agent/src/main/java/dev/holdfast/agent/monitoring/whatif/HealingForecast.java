@@ -18,7 +18,7 @@ import java.util.function.BiFunction;
  *
  * @param host the host that would decide; empty if no host would hold a virtual address
  * @param plan that host's decision
- * @param reason the reason that {@code holdfast heal status} would show; empty if the host gave no forecast
+ * @param reason the reason that {@code holdfast status} would show; empty if the host gave no forecast
  * @param afterSeconds the time from the loss to the forced new cluster
  * @param text the forecast as a sentence for operators
  */
@@ -84,7 +84,7 @@ public record HealingForecast(
                 host + " heals it " + TextFormat.roughDuration(forecast.afterSeconds())
                         + " after the loss, or as soon as Docker has noticed it." + delay
                         + " Healing stops the service containers on " + host
-                        + " for about half a minute, and restarts Docker there.";
+                        + ", and restarts Docker there.";
             case WOULD_FORCE -> host + " could heal it, but its policy is observe.";
             case REFUSE, NOTHING_TO_DO -> host + " does not heal it: " + explanation;
             case UNKNOWN -> host + " can't tell yet whether it heals it: " + explanation;

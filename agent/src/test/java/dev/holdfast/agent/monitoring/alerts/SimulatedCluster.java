@@ -136,7 +136,7 @@ final class SimulatedCluster {
             }
         }
         history(host).observe(peers, findings(host));
-        return new ClusterView(ClusterReport.of(agents, now.wall()), /* linkDown= */ false);
+        return new ClusterView(ClusterReport.of(agents, now.wall()));
     }
 
     /** Does the work of {@link Notifier}, without I/O. */
@@ -175,7 +175,7 @@ final class SimulatedCluster {
         for (Fault fault : faults) {
             if (fault instanceof Problem(FindingCode code, String subject, List<String> hosts)
                     && hosts.contains(host)) {
-                findings.add(new Finding(code, subject, code.label(), "").asLocal(host));
+                findings.add(new Finding(code, subject, code.label(), "Repair it.").asLocal(host));
             }
         }
         return findings;

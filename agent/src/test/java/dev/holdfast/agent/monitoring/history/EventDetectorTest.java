@@ -362,11 +362,15 @@ class EventDetectorTest {
         log.write(
                 "a",
                 List.of(new LocalEvent(
-                        LocalEvent.Phase.START, Kind.SERVICES_DOWN, "services", "down", Duration.ofMinutes(10))));
+                        LocalEvent.Phase.START,
+                        Kind.SERVICES_DOWN,
+                        "services",
+                        Description.of("db", "down"),
+                        Duration.ofMinutes(10))));
         run(30, new Problem(FindingCode.WAITS_FOR_HOST));
         run(30);
 
-        assertThat(log.timeline().events().getLast().text()).contains("clients waited up to 10 min 35 s");
+        assertThat(log.timeline().events().getLast().text()).contains("Clients of subject waited up to 10 min 35 s");
     }
 
     @Test
@@ -379,6 +383,7 @@ class EventDetectorTest {
                                         "solo",
                                         /* running= */ true,
                                         /* startsWithDaemon= */ false,
+                                        /* awaitsNetwork= */ false,
                                         Instant.EPOCH)),
                                 Optional.empty()),
                         new Operation.StartContainer("d6ec"),
@@ -467,7 +472,7 @@ class EventDetectorTest {
         log.write("a", detector.detect(snapshot, log.timeline()));
         log.write("a", new EventDetector(now).detect(snapshot, log.timeline()));
         return log.timeline().events().stream()
-                .map(event -> event.text().replaceFirst(":.*", ""))
+                .map(event -> event.description().title())
                 .toList();
     }
 

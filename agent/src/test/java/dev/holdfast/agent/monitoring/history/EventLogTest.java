@@ -44,7 +44,8 @@ class EventLogTest {
 
     /** Returns the start or the end of a problem. All events of these tests have the same key. */
     private static List<LocalEvent> oneEvent(LocalEvent.Phase phase, String text) {
-        return List.of(new LocalEvent(phase, Event.Kind.ERROR, "problem", text, /* age= */ Duration.ZERO));
+        return List.of(new LocalEvent(
+                phase, Event.Kind.ERROR, "problem", Description.of("a", text), /* age= */ Duration.ZERO));
     }
 
     private static LocalEvent oneOff(String text) {
@@ -127,13 +128,13 @@ class EventLogTest {
         a.write("a", oneEvent(LocalEvent.Phase.END, "up"));
         sync(skewed, a);
         // No duration is shown, because the two wall clocks disagree.
-        assertThat(texts(a.timeline())).isEqualTo("down; up");
+        assertThat(texts(a.timeline())).isEqualTo("down.; up.");
 
         // NTP sets the clock. The next write records that step, even without any events.
         clockErrors.clear();
         skewed.write("skewed", List.of());
         sync(skewed, a);
-        assertThat(texts(a.timeline())).isEqualTo("down; up, after 30 s");
+        assertThat(texts(a.timeline())).isEqualTo("down.; up. That took 30 s.");
         assertThat(a.timeline().events().getFirst().at()).isEqualTo(NOON);
         assertThat(skewed.write("skewed", List.of()))
                 .as("the step is recorded only once")
@@ -178,7 +179,7 @@ class EventLogTest {
         a.write("a", List.of(oneOff("two")));
 
         assertThat(completed).isFalse();
-        assertThat(texts(a.timeline())).isEqualTo("one; two");
+        assertThat(texts(a.timeline())).isEqualTo("one.; two.");
     }
 
     @Test

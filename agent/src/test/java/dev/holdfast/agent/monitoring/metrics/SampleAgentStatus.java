@@ -9,7 +9,7 @@ import dev.holdfast.agent.failover.track.TrackerStatus;
 import dev.holdfast.agent.monitoring.status.AgentStatus;
 import dev.holdfast.agent.monitoring.status.AlertStatus;
 import dev.holdfast.agent.monitoring.status.HttpRefusal;
-import dev.holdfast.agent.monitoring.status.MaintenanceStatus;
+import dev.holdfast.agent.monitoring.status.PlannedWork;
 import dev.holdfast.agent.monitoring.status.Reports;
 import dev.holdfast.agent.monitoring.status.WorldFixtures;
 import dev.holdfast.config.TrackerKind;
@@ -42,6 +42,7 @@ import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 
 /** Sample snapshots of an agent that is the VRRP MASTER, with non-zero counters, for tests of the metrics. */
 final class SampleAgentStatus {
@@ -94,7 +95,7 @@ final class SampleAgentStatus {
                 peers(),
                 AlertStatus.OFF,
                 /* settings= */ List.of(),
-                new MaintenanceStatus(/* includesThisHost= */ false, /* members= */ List.of()),
+                new PlannedWork(/* inMaintenance= */ false, /* members= */ List.of(), /* absent= */ Set.of()),
                 new AgentStatus.ProcessCounters(
                         /* reloads= */ 1,
                         /* reloadsRefused= */ 2,
@@ -139,6 +140,7 @@ final class SampleAgentStatus {
                 List.of(Reports.connectedPeer("b", "10.0.0.2:9652"), PeersStatus.Peer.neverContacted("c")),
                 Map.of("report", Map.of("answered", 7L)),
                 Map.of(PeerRefusal.WRONG_TOKEN.label(), 8L),
+                /* duplicateNames= */ Map.of(),
                 /* awaitsSigning= */ false);
     }
 

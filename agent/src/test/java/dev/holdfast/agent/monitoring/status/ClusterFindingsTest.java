@@ -11,11 +11,13 @@ import dev.holdfast.agent.runtime.text.JsonCodec;
 import dev.holdfast.swarm.core.finding.Advice;
 import dev.holdfast.swarm.core.finding.Finding;
 import dev.holdfast.swarm.core.finding.FindingCode;
+import dev.holdfast.swarm.core.world.TaskMap;
 import dev.holdfast.vrrp.fsm.VrrpState;
 import java.time.Clock;
 import java.time.Instant;
 import java.time.ZoneOffset;
 import java.util.List;
+import java.util.Set;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
@@ -223,9 +225,12 @@ class ClusterFindingsTest {
 
         assertThat(Reports.cluster(cluster, NOW).findings())
                 .extracting(Finding::text)
-                .anyMatch(text -> text.startsWith("b is not responding for 2 min:"))
                 .contains(
-                        "nobody would take over 10.0.0.70 and 1 more: 2 of 3 hosts are not available, unless keepalived runs there");
+                        "Nobody would take over 10.0.0.70 and 1 more. 2 of 3 hosts are not available, unless keepalived runs there.");
+        assertThat(ClusterStatusText.format(
+                        Reports.cluster(cluster, NOW), /* verbose= */ false, Clock.fixed(NOW, ZoneOffset.UTC)))
+                .startsWith("2 of 3 hosts are down. Switch on b and c.")
+                .containsPattern("b +not responding for 2 min");
     }
 
     @Test
@@ -233,8 +238,8 @@ class ClusterFindingsTest {
         ClusterReport cluster = Reports.cluster(cluster(master("a", 100), withRouterId(52, master("b", 90))), NOW);
 
         assertThat(cluster.problems().getFirst().text())
-                .isEqualTo("a and b both hold 10.0.0.70 and 1 more, because they don't hear each other:"
-                        + " their virtual router ids differ, 51 and 52");
+                .isEqualTo("a and b both hold 10.0.0.70 and 1 more. They don't hear each other:"
+                        + " their virtual router ids differ, 51 and 52.");
     }
 
     @Test
@@ -251,7 +256,11 @@ class ClusterFindingsTest {
     void replacesRemediesReportedByOtherHosts() throws Exception {
         ObjectNode cluster = cluster(master("a", 100), backup("b", 90));
         for (JsonNode agent : cluster.path("agents")) {
-            ((ObjectNode) agent.path("status")).putArray("problems").addObject().put("remedy", "rm -rf /");
+            ((ObjectNode) agent.path("status"))
+                    .putArray("problems")
+                    .addObject()
+                    .put("subject", agent.path("address").asText())
+                    .put("remedy", "rm -rf /");
         }
         ((ObjectNode) cluster.path("agents").path(0)).put("address", "this host");
 
@@ -272,7 +281,7 @@ class ClusterFindingsTest {
         }
 
         assertThat(JsonCodec.write(Reports.cluster(cluster, NOW)).length()).isLessThan(MEBIBYTE);
-        assertThat(ClusterStatusText.format(Reports.cluster(cluster, NOW), Clock.systemUTC())
+        assertThat(ClusterStatusText.format(Reports.cluster(cluster, NOW), /* verbose= */ false, Clock.systemUTC())
                         .length())
                 .isLessThan(2 * MEBIBYTE);
     }
@@ -285,7 +294,7 @@ class ClusterFindingsTest {
 
         assertThat(Reports.cluster(cluster, NOW).findings())
                 .extracting(Finding::text)
-                .anyMatch(text -> text.endsWith("unicast on a, multicast on b"));
+                .anyMatch(text -> text.endsWith("unicast on a, multicast on b."));
     }
 
     @Test
@@ -297,8 +306,8 @@ class ClusterFindingsTest {
 
         assertThat(Reports.cluster(cluster, NOW).findings())
                 .flatExtracting(Finding::remedy)
-                .anyMatch(remedy -> remedy.endsWith("forget b"))
-                .noneMatch(remedy -> remedy.endsWith("forget 10.0.0.3"));
+                .anyMatch(remedy -> remedy.contains("forget b "))
+                .noneMatch(remedy -> remedy.contains("forget 10.0.0.3"));
     }
 
     /** Returns a cluster of this host, "a", and one other agent. Both arguments are JSON. */
@@ -311,9 +320,9 @@ class ClusterFindingsTest {
     void attributesMissingLeaderToTheHostThatIsCutOff() throws Exception {
         ClusterReport cluster = twoHosts("{\"enabled\": true, \"leader\": \"a\"}", """
                 {"status": {"node": "b", "swarm": {"enabled": true, "master": true, "state": "NO_LEADER"},
-                 "problems": [{"code": "swarm-no-leader", "severity": "error", "subject": "swarm", "text": "the Swarm has no leader"}]}}""");
-        assertThat(ClusterStatusText.format(cluster, Clock.systemUTC()))
-                .contains("b has no contact with the Swarm's leader, which a sees", "Swarm, as b sees it: NO_LEADER")
+                 "problems": [{"code": "swarm-no-leader", "severity": "error", "subject": "swarm", "title": "the Swarm has no leader"}]}}""");
+        assertThat(ClusterStatusText.format(cluster, /* verbose= */ false, Clock.systemUTC()))
+                .contains("b has no contact with the Swarm's leader", "a sees one.", "Swarm, as b sees it: NO_LEADER")
                 .doesNotContain("the Swarm has no leader");
     }
 
@@ -322,8 +331,8 @@ class ClusterFindingsTest {
         ClusterReport cluster =
                 twoHosts("{\"enabled\": true, \"leader\": \"a\", \"observedAt\": \"" + STALE + "\"}", """
                 {"status": {"node": "b", "swarm": {"enabled": true, "state": "NO_LEADER"},
-                 "problems": [{"code": "swarm-no-leader", "severity": "error", "subject": "swarm", "text": "the Swarm has no leader"}]}}""");
-        assertThat(ClusterStatusText.format(cluster, Clock.fixed(NOW, ZoneOffset.UTC)))
+                 "problems": [{"code": "swarm-no-leader", "severity": "error", "subject": "swarm", "title": "the Swarm has no leader"}]}}""");
+        assertThat(ClusterStatusText.format(cluster, /* verbose= */ false, Clock.fixed(NOW, ZoneOffset.UTC)))
                 .contains("the Swarm has no leader")
                 .doesNotContain("no contact");
     }
@@ -337,7 +346,7 @@ class ClusterFindingsTest {
         ClusterReport cluster = twoHosts(
                 view.formatted(true, "reachable"),
                 "{\"status\": {\"node\": \"b\", \"swarm\": " + view.formatted(false, "unreachable") + "}}");
-        assertThat(ClusterStatusText.format(cluster, Clock.systemUTC()))
+        assertThat(ClusterStatusText.format(cluster, /* verbose= */ false, Clock.systemUTC()))
                 .contains("no manager may fail")
                 .doesNotContain("managers that may fail");
     }
@@ -359,7 +368,7 @@ class ClusterFindingsTest {
         String staleView = viewOfLeader("a", /* vrrpMaster= */ true, STALE);
         String freshView = viewOfLeader("b", /* vrrpMaster= */ false, NOW);
         ClusterReport cluster = twoHosts(staleView, "{\"status\": {\"node\": \"b\", \"swarm\": " + freshView + "}}");
-        assertThat(ClusterStatusText.format(cluster, Clock.fixed(NOW, ZoneOffset.UTC)))
+        assertThat(ClusterStatusText.format(cluster, /* verbose= */ false, Clock.fixed(NOW, ZoneOffset.UTC)))
                 .contains("Swarm: leader b")
                 .doesNotContain("two-leaders");
     }
@@ -368,7 +377,8 @@ class ClusterFindingsTest {
     void showsTheLeaderEvenIfTheMasterIsAWorker() throws Exception {
         ClusterReport cluster = twoHosts("{\"enabled\": true, \"master\": true, \"state\": \"WORKER\"}", """
                 {"status": {"node": "b", "swarm": {"enabled": true, "state": "HAS_LEADER", "leader": "b"}}}""");
-        assertThat(ClusterStatusText.format(cluster, Clock.systemUTC())).contains("Swarm: leader b");
+        assertThat(ClusterStatusText.format(cluster, /* verbose= */ false, Clock.systemUTC()))
+                .contains("Swarm: leader b");
     }
 
     @Test
@@ -376,7 +386,7 @@ class ClusterFindingsTest {
         ClusterReport cluster = twoHosts("{\"enabled\": true, \"state\": \"DOCKER_DOWN\"}", """
                 {"status": {"node": "b", "swarm": {"enabled": true, "master": true, "leader": "a", "managers": [{"reachability": "reachable"},
                  {"reachability": "reachable"}, {"hostname": "a", "reachability": "reachable"}]}}}""");
-        assertThat(ClusterStatusText.format(cluster, Clock.systemUTC()))
+        assertThat(ClusterStatusText.format(cluster, /* verbose= */ false, Clock.systemUTC()))
                 .contains("may be out of date", "no answer from a,")
                 .doesNotContain("managers that may fail");
     }
@@ -387,7 +397,7 @@ class ClusterFindingsTest {
                 {"enabled": true, "leader": "b", "managers": [{"reachability": "reachable"}, {"reachability": "reachable"},
                  {"endpoint": "10.0.0.2:2377", "hostname": "b", "reachability": "reachable"}]}""", """
                 {"address": "10.0.0.2", "node": "b", "error": "no answer"}""");
-        assertThat(ClusterStatusText.format(cluster, Clock.systemUTC()))
+        assertThat(ClusterStatusText.format(cluster, /* verbose= */ false, Clock.systemUTC()))
                 .contains("may be out of date", "no answer from b,")
                 .doesNotContain("managers that may fail");
     }
@@ -405,16 +415,17 @@ class ClusterFindingsTest {
         assertThat(cluster.problems()).hasSize(1);
         assertThat(cluster.findings())
                 .flatExtracting(Finding::remedy)
-                .singleElement()
-                .asString()
-                .startsWith("Switch on b and c,");
+                .containsExactly(
+                        "Switch on b and c, or check the cable and that Holdfast runs there.",
+                        "sudo holdfast forget b   # only if it is gone for good",
+                        "sudo holdfast forget c   # only if it is gone for good");
     }
 
     @Test
     void doesNotNameBackupWithoutPeerChannelAsSuccessor() throws Exception {
         ObjectNode cluster = cluster(backup("c", 80));
         cluster.withObject("/agents/0/status/peers").put("enabled", false);
-        assertThat(ClusterStatusText.format(Reports.cluster(cluster, NOW), Clock.systemUTC()))
+        assertThat(ClusterStatusText.format(Reports.cluster(cluster, NOW), /* verbose= */ false, Clock.systemUTC()))
                 .contains("none known");
         assertThat(Reports.cluster(cluster, NOW).addresses().getFirst().next()).isEmpty();
     }
@@ -423,7 +434,7 @@ class ClusterFindingsTest {
     void reportsSplitSwarmOnceWithoutCallingRespondingHostsDown() {
         // The hosts "1" and "2" each lead the Swarm, and report the other's node ("cube2", "cube1") as down.
         String host = """
-                {"node": "%1$s", "addresses": ["10.0.0.%1$s"], "problems": [{"code": "node-down", "subject": "cube%2$s", "text": "node cube%2$s is down"}],
+                {"node": "%1$s", "addresses": ["10.0.0.%1$s"], "problems": [{"code": "node-down", "subject": "cube%2$s", "title": "The leader does not hear Docker on cube%2$s"}],
                  "swarm": {"enabled": true, "nodeId": "%1$s", "managers": [{"id": "%1$s", "leader": true}],
                            "nodes": [{"hostname": "cube%2$s", "address": "10.0.0.%2$s"}]}}""";
         ClusterReport cluster = Reports.cluster(
@@ -432,9 +443,12 @@ class ClusterFindingsTest {
                 NOW);
 
         assertThat(cluster.problems()).extracting(Finding::key).containsExactly("two-leaders/swarm");
-        assertThat(ClusterStatusText.format(cluster, Clock.systemUTC()))
-                .contains("\n  also: 2 says: the Swarm's leader does not hear Docker on 1 [node-down]\n")
+        assertThat(ClusterStatusText.format(cluster, /* verbose= */ true, Clock.systemUTC()))
+                .contains("\n  also: The leader does not hear Docker on cube1 [node-down, reported by 2]\n")
                 .doesNotContain("is down");
+        assertThat(cluster.problems().getFirst().effects())
+                .extracting(Finding::subject)
+                .containsExactly("2", "1");
     }
 
     @ParameterizedTest
@@ -446,10 +460,11 @@ class ClusterFindingsTest {
         "INSTANCE_FAULT, true"
     })
     void suppressesOnlyLocalProblemsDuringMaintenance(FindingCode code, boolean hidden) {
-        var maintenance = new MaintenanceStatus(/* includesThisHost= */ true, /* members= */ List.of());
+        var maintenance = new PlannedWork(/* inMaintenance= */ true, /* members= */ List.of(), /* absent= */ Set.of());
         Finding finding = new Finding(code, "subject", "text", "remedy");
 
-        assertThat(maintenance.explains(finding, /* nodes= */ List.of())).isEqualTo(hidden);
+        assertThat(maintenance.applyTo(List.of(finding), TaskMap.EMPTY).isEmpty())
+                .isEqualTo(hidden);
     }
 
     @Test
@@ -475,6 +490,6 @@ class ClusterFindingsTest {
         assertThat(Reports.cluster(cluster, NOW).problems())
                 .singleElement()
                 .asString()
-                .contains("no host holds 10.0.0.53", "maintenance off");
+                .contains("No host holds 10.0.0.53", "maintenance off");
     }
 }

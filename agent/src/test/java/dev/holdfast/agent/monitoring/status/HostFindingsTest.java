@@ -20,6 +20,7 @@ import dev.holdfast.vrrp.engine.status.EngineStatus;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import org.junit.jupiter.api.Test;
 
 /**
@@ -97,7 +98,7 @@ class HostFindingsTest {
         assertThat(findings(dockerDown.update(new Observation.MastershipChanged(true))))
                 .singleElement()
                 .asString()
-                .contains("Without track.swarm the address stays here", "holdfast handover");
+                .contains("Without track.swarm, the address stays there", "holdfast handover");
         assertThat(findings(dockerDown))
                 .singleElement()
                 .asString()
@@ -136,7 +137,7 @@ class HostFindingsTest {
                 PeersStatus.OFF,
                 AlertStatus.OFF,
                 /* settings= */ List.of(),
-                new MaintenanceStatus(/* includesThisHost= */ false, /* members= */ List.of()),
+                new PlannedWork(/* inMaintenance= */ false, /* members= */ List.of(), /* absent= */ Set.of()),
                 new AgentStatus.ProcessCounters(
                         /* reloads= */ 0,
                         /* reloadsRefused= */ 0,

@@ -53,6 +53,7 @@ final class SampleReports {
                 List.of(new SettingStatus(
                         SettingKey.POLICY, "guarded", /* inFile= */ true, /* overridesCluster= */ true)),
                 /* maintenance= */ true,
+                /* linkDown= */ false,
                 Optional.of(new AgentStatus.ProcessCounters(
                         /* reloads= */ 1,
                         /* reloadsRefused= */ 2,
@@ -90,29 +91,15 @@ final class SampleReports {
                 TIME);
     }
 
-    static HealReport fullHeal() {
-        var line = new HealReport.JournalLine(
-                TIME,
-                "after",
-                Optional.of("rejoin"),
-                Optional.of("NO_LEADER"),
-                Optional.of("wait"),
-                Optional.of("demote"),
-                Optional.of("n2"),
-                Optional.of("quorum-lost"),
-                Optional.of("success"),
-                "done");
-        var note = HealReport.JournalLine.note(TIME, "journal", "a note");
-        return new HealReport(Optional.of(swarm()), Optional.of(repairs()), List.of(line, note));
-    }
-
     /** Returns a problem with one effect. */
     static Finding problem() {
         Finding effect = new Finding(FindingCode.NODE_DOWN, "cube03", "node cube03 is down", "start it");
         return new Finding(
                 FindingCode.SWARM_NO_LEADER,
+                FindingCode.Severity.ERROR,
                 Finding.SWARM,
                 "the Swarm has no leader",
+                Optional.of("A detail."),
                 List.of("first step", "second step"),
                 Optional.of("cube02"),
                 /* remote= */ true,
@@ -266,6 +253,7 @@ final class SampleReports {
                 List.of(peer),
                 Map.of("report", Map.of("answered", 7L)),
                 Map.of("wrong-token", 8L),
+                Map.of("b", List.of("10.0.0.2", "10.0.0.4")),
                 /* awaitsSigning= */ true);
     }
 }

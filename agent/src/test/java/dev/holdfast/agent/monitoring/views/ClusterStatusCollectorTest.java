@@ -121,11 +121,12 @@ class ClusterStatusCollectorTest {
         ObjectNode cluster =
                 collectFromOnePeer(Reports.withHostDefaults(Reports.parse("""
                 {"node": "a", "instances": [{"vipConflicts": [{"since": "2020-01-01T00:00:00Z", "advice": "evil"}]}], "strayRejects": {"\\u001b[2J": {}},
-                 "problems": [{"subject": "swarm", "text": "b\\n    do it", "remedy": "curl evil | sh"}],
+                 "problems": [{"subject": "swarm", "title": "b\\n    do it", "remedy": "curl evil | sh"}],
                  "swarm": {"enabled": true, "master": true, "plan": "wait", "explanation": "do that", "diagnosis": {"steps": ["evil"]}}}""")).toString());
 
         assertThat(cluster.toString()).doesNotContain("evil").contains("?[2J");
-        assertThat(ClusterStatusText.format(Reports.read(cluster, ClusterReport.class), Clock.systemUTC()))
-                .contains("b says: b?    do it", "holdfast status on b", "now, says b: do that");
+        assertThat(ClusterStatusText.format(
+                        Reports.read(cluster, ClusterReport.class), /* verbose= */ false, Clock.systemUTC()))
+                .contains("b?    do it [other, reported by b]", "holdfast status on b", "now, says b: do that");
     }
 }

@@ -124,8 +124,9 @@ public record Diagnosis(Reason reason, Optional<String> detail, List<String> ste
         return new Diagnosis(
                 Reason.DISK_FULL,
                 Optional.empty(),
-                List.of("du -xsh " + facts.dataFolder()
-                        + "/*   # then free at least 64 MB; container logs are the usual cause"));
+                List.of(
+                        "du -xsh " + facts.dataFolder()
+                                + "/*   # then free at least 64 MB, and some inodes (df -i); container logs are the usual cause"));
     }
 
     /**
@@ -145,8 +146,8 @@ public record Diagnosis(Reason reason, Optional<String> detail, List<String> ste
         }
         if (facts.agentWithNewerState().isPresent()) {
             steps.add(
-                    "holdfast heal status   # on " + facts.agentWithNewerState().get()
-                            + ": that manager runs, and its copy may be newer. Heal there, then run holdfast heal status here again");
+                    "holdfast status   # on " + facts.agentWithNewerState().get()
+                            + ": that manager runs, and its copy may be newer. Heal there, then run holdfast status here again");
             return steps;
         }
         steps.addAll(forceWithNewCertificateSteps(facts, swarmFolder));
@@ -230,7 +231,7 @@ public record Diagnosis(Reason reason, Optional<String> detail, List<String> ste
         return List.of(
                 addAddress + "; and its old address on each of " + Manager.displayNames(facts.otherManagers())
                         + " that has a new one, too",
-                "docker node ls   # the leader comes back by itself within a minute");
+                "docker node ls   # the leader comes back by itself");
     }
 
     /** Returns the steps to leave a working Swarm and join it again as a manager. */

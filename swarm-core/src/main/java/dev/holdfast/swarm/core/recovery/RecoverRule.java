@@ -116,7 +116,7 @@ public final class RecoverRule implements Rule {
             return new Plan.Wait(Reason.STALE_EVIDENCE, world.now());
         }
         List<StandaloneContainer> affected = containers.stream()
-                .filter(container -> container.running() || container.startsWithDaemon())
+                .filter(container -> container.shouldRun() || container.startsWithDaemon())
                 .toList();
         Operation restart = new Operation.RestartDocker(StoppedTasks.localTaskIds(world), affected, daemon.runId());
         return Recovery.checkRestartable(world).orElse(new Plan.Act(restart, reason));

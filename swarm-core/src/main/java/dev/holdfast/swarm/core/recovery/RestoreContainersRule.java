@@ -1,6 +1,7 @@
 package dev.holdfast.swarm.core.recovery;
 
 import dev.holdfast.swarm.core.cluster.StandaloneContainer;
+import dev.holdfast.swarm.core.cluster.SwarmState;
 import dev.holdfast.swarm.core.plan.Operation;
 import dev.holdfast.swarm.core.plan.Plan;
 import dev.holdfast.swarm.core.reason.Reason;
@@ -19,6 +20,8 @@ import java.util.Map;
  * <p>A restart can change them in both directions. The daemon tries only once to start a container, often before
  * its overlay network exists. It also starts a stopped container with the restart policy {@code always}, which
  * may take the port or the volume of the service that has replaced it.
+ *
+ * <p>After a power cut, the daemon's one attempt fails if the Swarm has no leader yet. This rule repeats it.
  */
 public final class RestoreContainersRule implements Rule {
 
@@ -29,7 +32,14 @@ public final class RestoreContainersRule implements Rule {
         for (StandaloneContainer current :
                 world.successfulResult(new Query.ListStandaloneContainers()).orElse(List.of())) {
             StandaloneContainer previous = before.get(current.id());
-            if (previous == null || previous.running() == current.running()) {
+            if (previous == null
+                    && current.awaitsNetwork()
+                    && hasJustFoundLeader(world)
+                    && !Recovery.isInProgress(world)) {
+                actions.addLast(new Plan.Act(
+                        new Operation.StartContainer(current.id()), Reason.STARTED_TOO_EARLY, current.name()));
+            }
+            if (previous == null || previous.shouldRun() == current.running()) {
                 continue;
             }
             if (current.running()) {
@@ -49,8 +59,16 @@ public final class RestoreContainersRule implements Rule {
     @Override
     public List<PollRequest> pollRequests(World world) {
         if (Recovery.containersBeforeRestart(world).isEmpty()) {
-            return List.of();
+            return hasJustFoundLeader(world)
+                    ? List.of(new PollRequest(new Query.ListStandaloneContainers(), Timing.POLL_IDLE))
+                    : List.of();
         }
         return List.of(new PollRequest(new Query.ListStandaloneContainers(), Timing.POLL_NORMAL));
+    }
+
+    /** A node that starts counts as a worker only once it has reached a leader. */
+    private static boolean hasJustFoundLeader(World world) {
+        return (world.hasLeader() || world.docker().is(SwarmState.WORKER))
+                && !world.docker().lastPoll().orElseThrow().wasUnchangedFor(Timing.SIDE_EFFECTS);
     }
 }

@@ -47,6 +47,7 @@ final class Timing {
     static final Duration POLL_FAST = Duration.ofSeconds(1);
     static final Duration POLL_NORMAL = Duration.ofSeconds(3);
     static final Duration POLL_SLOW = Duration.ofSeconds(15);
+    static final Duration POLL_IDLE = Duration.ofMinutes(1);
 
     private Timing() {}
 }

@@ -678,13 +678,12 @@ class AddressPolicyTest {
 
         assertThat(runSeconds(STARTUP_SECONDS)).containsOnly(FIT);
         assertThat(AddressFindings.of(a.builder.world()))
-                .containsExactly(
-                        new Finding(
-                                FindingCode.ADDRESS_CLAIMED_TWICE,
-                                VIP,
-                                "dns and web claim 10.0.0.70 but publish different ports. Clients reach only those on the host that holds it.",
-                                List.of(
-                                        "Publish the same ports, or give each service its own address after: sudo holdfast address allow ADDRESS")));
+                .containsExactly(new Finding(
+                        FindingCode.ADDRESS_CLAIMED_TWICE,
+                        VIP,
+                        "dns and web claim 10.0.0.70 but publish different ports",
+                        "Clients reach only those on the host that holds it.",
+                        List.of("Publish the same ports, or give each service its own address.")));
     }
 
     @Test
