@@ -34,6 +34,7 @@ import com.github.dockerjava.api.model.SwarmSpec;
 import com.github.dockerjava.api.model.Task;
 import com.github.dockerjava.api.model.TaskSpec;
 import com.github.dockerjava.api.model.TaskStatus;
+import com.github.dockerjava.api.model.UpdateConfig;
 import dev.holdfast.swarm.core.cluster.SwarmService;
 import dev.holdfast.swarm.core.cluster.TaskState;
 import java.time.Duration;
@@ -74,7 +75,8 @@ final class DockerJson {
                             "Spec",
                             "NetworksAttachments")),
             entry(TaskStatus.class, Set.of("State", "Timestamp", "Err")),
-            entry(ServiceSpec.class, Set.of("Name", "Labels", "Mode", "TaskTemplate")),
+            entry(ServiceSpec.class, Set.of("Name", "Labels", "Mode", "TaskTemplate", "UpdateConfig")),
+            entry(UpdateConfig.class, Set.of("Order")),
             entry(TaskSpec.class, Set.of("ContainerSpec", "Resources", "RestartPolicy", "Placement", "ForceUpdate")),
             entry(ContainerSpec.class, Set.of("Image", "Labels", "Mounts")),
             entry(
