@@ -15,7 +15,6 @@ import dev.holdfast.swarm.core.plan.Plan;
 import dev.holdfast.swarm.core.reason.Reason;
 import dev.holdfast.swarm.core.time.Timestamp;
 import dev.holdfast.swarm.core.world.ActionHistory;
-import dev.holdfast.swarm.core.world.ActionHistory.Entry;
 import dev.holdfast.swarm.core.world.KnownPeers;
 import dev.holdfast.swarm.core.world.Outcomes;
 import dev.holdfast.swarm.core.world.Query;
@@ -49,7 +48,7 @@ import java.util.stream.Stream;
  * @param force the operation of that entry
  * @param steps the journal entries since the force
  */
-public record Recovery(World world, Entry forceEntry, Operation.Force force, ActionHistory steps) {
+public record Recovery(World world, ActionHistory.Entry forceEntry, Operation.Force force, ActionHistory steps) {
 
     static final int MAX_ATTEMPTS = 3;
     private static final Set<Action> STEP_ACTIONS =
@@ -208,8 +207,10 @@ public record Recovery(World world, Entry forceEntry, Operation.Force force, Act
         return done(action).stream().anyMatch(step -> step.operation().nodeIds().contains(node.id()));
     }
 
-    private List<Entry> done(Action action) {
-        return steps.executed(action).stream().filter(Entry::succeeded).toList();
+    private List<ActionHistory.Entry> done(Action action) {
+        return steps.executed(action).stream()
+                .filter(ActionHistory.Entry::succeeded)
+                .toList();
     }
 
     /**
@@ -217,11 +218,11 @@ public record Recovery(World world, Entry forceEntry, Operation.Force force, Act
      * interrupted attempt is repeated to restore the interval, even if no restart follows.
      */
     private boolean needsSnapshot() {
-        List<Entry> attempts = steps.executed(Action.SNAPSHOT);
+        List<ActionHistory.Entry> attempts = steps.executed(Action.SNAPSHOT);
         if (attempts.isEmpty()) {
             return world.docker().isSoleManager() && isRestartNeededAndPossible();
         }
-        long failures = attempts.stream().filter(Entry::failed).count();
+        long failures = attempts.stream().filter(ActionHistory.Entry::failed).count();
         return world.hasLeader() && !attempts.getLast().succeeded() && failures < MAX_ATTEMPTS;
     }
 
@@ -253,8 +254,8 @@ public record Recovery(World world, Entry forceEntry, Operation.Force force, Act
 
     /** Returns a refusal if the restart is impossible or has failed too often, and so is left to the operator. */
     Optional<Plan> findRestartBlocker() {
-        List<Entry> failed = steps.executed(Action.RESTART_DOCKER).stream()
-                .filter(Entry::failed)
+        List<ActionHistory.Entry> failed = steps.executed(Action.RESTART_DOCKER).stream()
+                .filter(ActionHistory.Entry::failed)
                 .toList();
         if (failed.size() >= MAX_ATTEMPTS) {
             return Optional.of(
@@ -284,7 +285,7 @@ public record Recovery(World world, Entry forceEntry, Operation.Force force, Act
     /** Returns the ids of the services that this host, or its watchdog, has pinned and not unpinned since. */
     static Set<String> pinnedServices(World world) {
         Set<String> ids = new HashSet<>();
-        for (Entry entry : world.history().entries()) {
+        for (ActionHistory.Entry entry : world.history().entries()) {
             if (entry.wasExecuted() && entry.action() != Action.UNPIN) {
                 entry.operation().pins().forEach(pin -> ids.add(pin.serviceId()));
             } else if (entry.succeeded()) {
@@ -295,13 +296,13 @@ public record Recovery(World world, Entry forceEntry, Operation.Force force, Act
     }
 
     /** Returns this host's attempts that have ended within the given time, oldest first. */
-    static Stream<Entry> attemptsWithin(Duration age, World world) {
+    static Stream<ActionHistory.Entry> attemptsWithin(Duration age, World world) {
         return world.history().entries().stream()
                 .filter(entry -> entry.wasExecuted() && entry.endedAt().isYoungerThan(age, world.now()));
     }
 
     /** Returns the node's requested drains since the force. In the journal, their reason is {@code OVERLAY_SPLIT}. */
-    static Stream<Entry> requestedDrains(SwarmNode node, World world) {
+    static Stream<ActionHistory.Entry> requestedDrains(SwarmNode node, World world) {
         return of(world).stream()
                 .flatMap(recovery -> recovery.steps().executed(Action.DRAIN).stream())
                 .filter(step -> step.act().reason() == Reason.OVERLAY_SPLIT
@@ -311,7 +312,7 @@ public record Recovery(World world, Entry forceEntry, Operation.Force force, Act
     /** Returns when this host drained the node, or empty if the current drain was made by another host. */
     static Optional<Timestamp> findOwnDrainTime(String nodeId, World world) {
         Timestamp polledAt = world.docker().lastPoll().orElseThrow().requestedAt();
-        for (Entry entry : world.history().entries().reversed()) {
+        for (ActionHistory.Entry entry : world.history().entries().reversed()) {
             boolean activatedBeforePoll = entry.succeeded()
                     && entry.operation().equals(new Operation.Activate(nodeId))
                     && !polledAt.isBefore(entry.endedAt());
@@ -327,19 +328,21 @@ public record Recovery(World world, Entry forceEntry, Operation.Force force, Act
     }
 
     /** Maps each task id in the journal to the latest action that was going to stop the task. */
-    static Map<String, Entry> stopsByTaskId(World world) {
-        Map<String, Entry> entriesByTaskId = new HashMap<>();
+    static Map<String, ActionHistory.Entry> stopsByTaskId(World world) {
+        Map<String, ActionHistory.Entry> entriesByTaskId = new HashMap<>();
         attemptsWithin(Timing.RETENTION, world)
                 .forEach(entry -> entry.operation().tasks().forEach(id -> entriesByTaskId.put(id, entry)));
         return entriesByTaskId;
     }
 
     /** Returns whether a first start or a retry is due since the step that stopped the service. */
-    static boolean isStartDue(SwarmService service, Entry stop, World world) {
-        List<Entry> attempts = world.history().after(stop).executed(Action.START_SERVICE).stream()
+    static boolean isStartDue(SwarmService service, ActionHistory.Entry stop, World world) {
+        List<ActionHistory.Entry> attempts = world.history().after(stop).executed(Action.START_SERVICE).stream()
                 .filter(entry -> entry.operation().subject().equals(service.id()))
                 .toList();
-        boolean mayRetry = attempts.stream().filter(Entry::wasAnswered).count() < MAX_ATTEMPTS && !service.updating();
+        boolean mayRetry =
+                attempts.stream().filter(ActionHistory.Entry::wasAnswered).count() < MAX_ATTEMPTS
+                        && !service.updating();
         return attempts.isEmpty()
                 || (mayRetry && attempts.getLast().endedAt().hasReachedAge(Timing.TASK_LIST_LAG, world.now()));
     }
@@ -347,7 +350,8 @@ public record Recovery(World world, Entry forceEntry, Operation.Force force, Act
     /** Returns the state that the containers had before a recent restart, by id. Restored containers are left out. */
     static Map<String, StandaloneContainer> containersBeforeRestart(World world) {
         Map<String, StandaloneContainer> before = new HashMap<>();
-        for (Entry entry : attemptsWithin(Timing.SIDE_EFFECTS, world).toList()) {
+        for (ActionHistory.Entry entry :
+                attemptsWithin(Timing.SIDE_EFFECTS, world).toList()) {
             // A command that fails may have stopped the daemon. If that kept running, any change is intentional.
             boolean disturbed = entry.failed()
                     && world.docker().lastPoll().stream()
@@ -366,11 +370,14 @@ public record Recovery(World world, Entry forceEntry, Operation.Force force, Act
 
     /** Returns whether no restart may have worked since another host's force, and attempts are left. */
     static boolean mayRestart(Duration forceAge, World world) {
-        return restartsWithin(forceAge, world).noneMatch(Entry::mayHaveSucceeded)
-                && restartsWithin(forceAge, world).filter(Entry::failed).count() < MAX_ATTEMPTS;
+        return restartsWithin(forceAge, world).noneMatch(ActionHistory.Entry::mayHaveSucceeded)
+                && restartsWithin(forceAge, world)
+                                .filter(ActionHistory.Entry::failed)
+                                .count()
+                        < MAX_ATTEMPTS;
     }
 
-    static Stream<Entry> restartsWithin(Duration age, World world) {
+    static Stream<ActionHistory.Entry> restartsWithin(Duration age, World world) {
         return attemptsWithin(age, world).filter(entry -> entry.action() == Action.RESTART_DOCKER);
     }
 
