@@ -1,6 +1,7 @@
 package dev.holdfast.swarm.core.gate;
 
 import dev.holdfast.swarm.core.cluster.Manager;
+import dev.holdfast.swarm.core.cluster.SwarmNode;
 import dev.holdfast.swarm.core.cluster.SwarmSnapshot;
 import dev.holdfast.swarm.core.cluster.SwarmState;
 import dev.holdfast.swarm.core.cluster.TaskContainer;
@@ -65,9 +66,13 @@ public final class AgentReportFactory {
 
     private static AgentReport.Containers containers(World world) {
         Optional<List<TaskContainer>> containers = world.successfulResult(new Query.ListTaskContainers());
-        // With a leader, Swarm's task list shows what runs where. Only nodes that see none report their services.
+        // With a leader, Swarm's task list shows what runs where. But it lacks what an overruled leader has
+        // started, so a node that Holdfast has drained goes on reporting.
         boolean listsServices = freshSnapshot(world)
-                .filter(snapshot -> snapshot.state() != SwarmState.HAS_LEADER)
+                .filter(snapshot -> snapshot.state() != SwarmState.HAS_LEADER
+                        || snapshot.self()
+                                .filter(SwarmNode::isDrainedByHoldfast)
+                                .isPresent())
                 .isPresent();
         return new AgentReport.Containers(
                 listsServices ? containers.map(TaskContainer::serviceIds) : Optional.empty(),

@@ -63,7 +63,7 @@ public record AgentReport(
      * The task containers on the agent's host. Both components are limited, so that a report fits into one message.
      *
      * @param runningServices the ids of the services that have a container on the host; not reported by a manager
-     *     that sees a leader, or if there are too many
+     *     that sees a leader and that Holdfast has not drained, or if there are too many
      * @param dataLocations where the containers store their data, by service id, if that is known
      */
     public record Containers(Optional<Set<String>> runningServices, Optional<Map<String, DataLocation>> dataLocations) {

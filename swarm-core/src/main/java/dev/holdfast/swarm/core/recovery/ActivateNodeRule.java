@@ -117,6 +117,11 @@ public final class ActivateNodeRule implements Rule {
         for (AgentReport report : reportsFrom(node, world)) {
             report.containers().runningServices().ifPresent(serviceIds::addAll);
         }
+        if (world.isOwnNode(node.id())
+                && node.isDrained()
+                && Recovery.findOwnDrainTime(node.id(), world).isEmpty()) {
+            serviceIds.addAll(TaskContainer.serviceIds(world.containers()));
+        }
         return serviceIds;
     }
 
