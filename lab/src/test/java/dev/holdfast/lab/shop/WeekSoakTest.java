@@ -116,7 +116,9 @@ class WeekSoakTest {
                 .as("maintenance of the proxy's only host")
                 .hasMessageContaining("nobody-takes-over");
         event("maintenance", () -> maintain(homesOf(Store.POSTGRES).getFirst()));
-        softly.assertThat(List.copyOf(messages)).as("messages before the power cut").noneMatch(AlertReceiver.Message::urgent);
+        softly.assertThat(List.copyOf(messages))
+                .as("messages before the power cut")
+                .noneMatch(AlertReceiver.Message::urgent);
         event("power cut", this::cutPower);
 
         orders.forEach(this::checkData);

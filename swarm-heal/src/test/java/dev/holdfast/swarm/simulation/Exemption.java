@@ -4,7 +4,7 @@ import java.util.Optional;
 
 /**
  * A reason why the agents are not at fault for a {@link Violation}, so that the simulation tolerates it. To keep
- * exemptions from hiding bugs, the test fails if an exemption occurs in more than its allowed percentage of
+ * exemptions from hiding bugs, the test fails if an exemption occurs in more than its allowed share of
  * random scenarios.
  *
  * <p>A force is {@code docker swarm init --force-new-cluster}. The witness is a device, usually the gateway,
@@ -14,75 +14,78 @@ import java.util.Optional;
 enum Exemption {
     // The agents lacked information.
     /** A partition left the witness on the minority's side, and no agent of the majority was reachable. */
-    WITNESS_WITH_MINORITY(12),
+    WITNESS_WITH_MINORITY(853),
     /**
      * Without a partition, a quorum or another force was invisible to the forcing host, or arose after its last
      * poll.
      */
-    HIDDEN_QUORUM(2),
+    HIDDEN_QUORUM(104),
     /** A fault took out another manager between the agent's last poll and its operation. */
-    VOTE_LOST_UNSEEN(1),
+    VOTE_LOST_UNSEEN(9),
     /** Enough managers stayed up during a Docker restart, but they could not reach each other. */
-    OTHER_MANAGERS_PARTITIONED(1),
+    OTHER_MANAGERS_PARTITIONED(18),
     /** The wall clock jumped, and after a reboot an agent has no other way to determine the age of its operations. */
-    CLOCK_JUMPED(1),
+    CLOCK_JUMPED(9),
     /** A manager dropped out before its agent could ever save the join token, which no other agent may send. */
-    JOIN_TOKEN_UNSEEN(1),
+    JOIN_TOKEN_UNSEEN(9),
     /** A manager joined just before the leader was lost, so the agent underestimates the size of the quorum. */
-    MEMBER_UNSEEN(1),
+    MEMBER_UNSEEN(9),
     /** A task with data was moving when the leader was lost, so the location of its newest data is unknown. */
-    DATA_MOVING(2),
+    DATA_MOVING(9),
 
     /** No witness on the Swarm's network is reachable, so the host itself may be isolated. */
-    NO_WITNESS(2),
+    NO_WITNESS(87),
     /** A manager is reachable but its agent is not, so that agent may be healing at the same time. */
-    AGENT_UNREACHABLE(2),
+    AGENT_UNREACHABLE(98),
     /** No agent with a writable disk had time to record the change before it was dropped. */
-    CHANGE_UNSEEN(1),
+    CHANGE_UNSEEN(9),
     /** The agent or Docker was unavailable after a restart, so it is unknown who started or stopped a container. */
-    CONTAINER_UNSEEN(2),
+    CONTAINER_UNSEEN(28),
     /** The leader of another Raft branch stopped an {@code on-failure} task, which now appears to have completed. */
-    STOPPED_BY_OTHER_BRANCH(1),
+    STOPPED_BY_OTHER_BRANCH(23),
     /** The leader of another Raft branch started a task on a node that had no agent or was alive during the force. */
-    STARTED_BY_OTHER_BRANCH(1),
+    STARTED_BY_OTHER_BRANCH(23),
 
     // The agents were unable to act.
     /** The forced host was off, paused or without a working agent when it had to act, or to see its force work. */
-    HEALER_UNAVAILABLE(1),
+    HEALER_UNAVAILABLE(18),
     /** Docker was rejecting the agent's requests when Swarm started the task. */
-    CALLS_REFUSED(2),
+    CALLS_REFUSED(32),
     /** Docker responded so slowly that Swarm started the task before it was pinned. */
-    PINS_TOO_SLOW(1),
+    PINS_TOO_SLOW(9),
     /** Swarm started a task while its predecessor was still running, without any agent being involved. */
-    SWARM_OVERLAPS(3),
+    SWARM_OVERLAPS(157),
     /** The repair needs the peer channel or a rejoin, and the configuration disables that feature. */
-    SWITCHED_OFF(10),
+    SWITCHED_OFF(410),
     /** An operator issued the force, and is therefore responsible for the recovery. */
-    FORCED_BY_OPERATOR(2),
+    FORCED_BY_OPERATOR(115),
 
     // The agents reported the problem and left it to the operator.
     /** Docker rejected every attempt at the required operation. */
-    GAVE_UP(2),
+    GAVE_UP(39),
     /** An agent's status lists the dropped change. */
-    CHANGE_REPORTED(10),
+    CHANGE_REPORTED(690),
     /** A service has replicas with separate data on several hosts, which no pin can protect. */
-    REPLICAS_WITH_DATA(2),
+    REPLICAS_WITH_DATA(59),
     /**
      * Another manager has a newer Raft state, and only needs Docker to be started or its agent to be allowed to act.
      */
-    NEWER_STATE_ELSEWHERE(1),
+    NEWER_STATE_ELSEWHERE(18),
     /** Two Swarms have leaders, and abandoning either would lose changes or a working quorum. */
-    FORK_KEPT(1),
+    FORK_KEPT(9),
     /** Another manager returned before Docker was restarted, so the restart would now cost the quorum. */
-    RESTART_COSTS_QUORUM(2),
+    RESTART_COSTS_QUORUM(49),
     /** A rejoined node had no leader for minutes, so the status asks the operator to copy its old entry's labels. */
-    LABELS_LEFT_TO_OPERATOR(1);
+    LABELS_LEFT_TO_OPERATOR(9);
 
-    /** The maximum percentage of random scenarios in which this exemption may occur. */
-    final int maxPercent;
+    /**
+     * In how many of 10,000 random scenarios this exemption may occur: its rate in 4,496 of them, plus about three
+     * standard deviations.
+     */
+    final int maxPerTenThousand;
 
-    Exemption(int maxPercent) {
-        this.maxPercent = maxPercent;
+    Exemption(int maxPerTenThousand) {
+        this.maxPerTenThousand = maxPerTenThousand;
     }
 
     /** Returns this exemption if it applies. */

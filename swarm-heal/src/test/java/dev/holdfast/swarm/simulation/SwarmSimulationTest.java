@@ -42,7 +42,7 @@ class SwarmSimulationTest {
     private static final int MAX_SCENARIOS_PER_FORCE = 20;
 
     /**
-     * An {@link Exemption} excuses a violation that the agents could not prevent, and is allowed in a percentage of
+     * An {@link Exemption} excuses a violation that the agents could not prevent, and is allowed in a share of
      * the scenarios. This many further scenarios are tolerated, because small samples fluctuate.
      */
     private static final int EXEMPTION_TOLERANCE = 3;
@@ -203,7 +203,7 @@ class SwarmSimulationTest {
         for (Exemption exemption : Exemption.values()) {
             assertThat(results.exemptionCounts.getOrDefault(exemption, 0))
                     .as(exemption.name())
-                    .isLessThanOrEqualTo(EXEMPTION_TOLERANCE + count * exemption.maxPercent / 100);
+                    .isLessThanOrEqualTo(EXEMPTION_TOLERANCE + count * exemption.maxPerTenThousand / 10_000);
         }
         return results;
     }
