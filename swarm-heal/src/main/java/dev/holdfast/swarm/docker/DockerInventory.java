@@ -98,14 +98,14 @@ record DockerInventory(DockerApi api) {
     private static void removeAutomaticServiceEdits(ObjectNode spec) {
         if (spec.path("TaskTemplate") instanceof ObjectNode template) {
             template.remove("ForceUpdate");
-            DockerServiceGateway.removePin(spec);
+            DockerPins.removePin(spec);
         }
     }
 
     /** Removes the role and Holdfast's drain, if the spec has them. */
     private static void removeAutomaticNodeEdits(ObjectNode spec) {
         spec.remove("Role");
-        DockerSwarmAdministration.removeDrain(spec);
+        DockerSwarmAdministration.uncordon(spec);
     }
 
     private static boolean hasDefaultSettings(ObjectNode nodeSpec) {

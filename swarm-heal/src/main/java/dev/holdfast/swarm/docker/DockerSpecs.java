@@ -109,7 +109,7 @@ record DockerSpecs(DockerApi api) {
 
     private static Spec nodeSpec(String host, ObjectNode node) {
         ObjectNode spec = node.withObject("/Spec");
-        DockerSwarmAdministration.removeDrain(spec);
+        DockerSwarmAdministration.uncordon(spec);
         return specWithJson(Kind.NODE, host, spec.retain("Labels", "Availability"));
     }
 
@@ -145,7 +145,7 @@ record DockerSpecs(DockerApi api) {
     }
 
     private static Spec serviceSpec(ObjectNode spec, Map<String, String> networkNames) {
-        DockerServiceGateway.removePin(spec);
+        DockerPins.removePin(spec);
         spec.withObject("/TaskTemplate").remove("ForceUpdate");
         for (ObjectNode attachment : objectsAt(spec, "/TaskTemplate/Networks")) {
             String networkId = text(attachment, "Target");

@@ -48,7 +48,7 @@ public final class DockerUserPins {
 
     static void addConstraint(ObjectNode spec, String constraint) {
         // If the label of a heal's pin stayed, the recovery would take this constraint for its own and remove it.
-        DockerServiceGateway.removePin(spec);
+        DockerPins.removePin(spec);
         spec.withArray("/TaskTemplate/Placement/Constraints")
                 .removeIf(existing -> existing.asText().equals(constraint))
                 .add(constraint);

@@ -14,9 +14,9 @@ import dev.holdfast.swarm.core.plan.Operation;
 import dev.holdfast.swarm.core.plan.Plan;
 import dev.holdfast.swarm.core.plan.Result;
 import dev.holdfast.swarm.core.reason.Reason;
-import dev.holdfast.swarm.core.rules.Rule;
 import dev.holdfast.swarm.core.world.ActionHistory;
 import dev.holdfast.swarm.core.world.Query;
+import dev.holdfast.swarm.core.world.Rule;
 import dev.holdfast.swarm.core.world.World;
 import dev.holdfast.swarm.journal.Journal;
 import dev.holdfast.swarm.sense.HealEnvironment;
@@ -288,7 +288,9 @@ final class Executor {
             case Operation.Force force -> environment.swarm().forceNewCluster(force.request());
 
             // After a force.
-            case Operation.Drain drain -> drain(drain.nodeIds());
+            case Operation.Drain drain ->
+                changeNodes(drain.nodeIds(), id -> environment.administration().setDrained(id, true));
+            case Operation.Pause pause -> changeNodes(pause.nodeIds(), environment.administration()::pause);
             case Operation.Snapshot _ -> environment.administration().triggerRaftSnapshot();
             case Operation.Activate node -> environment.administration().setDrained(node.subject(), false);
             case Operation.StopContainer container -> environment.services().stop(container.subject());
@@ -332,7 +334,10 @@ final class Executor {
                 .await(() -> queries.run(new Query.PollDocker()).snapshot().selfIsLeader(), LEADERSHIP_TIMEOUT);
         SwarmSnapshot snapshot = world.get().docker().snapshot().orElseThrow();
         String text = reply.describe() + "; afterwards: " + snapshot.state() + ", " + snapshot.detail();
-        return isLeader ? new ApiReply.Ok<>(text) : new ApiReply.Failed<>(ConnectionFault.NO_ANSWER, text);
+        // After an error, a leader among several managers has won an ordinary election.
+        boolean forced = isLeader
+                && (reply instanceof ApiReply.Ok<String> || snapshot.managers().size() == 1);
+        return forced ? new ApiReply.Ok<>(text) : new ApiReply.Failed<>(ConnectionFault.NO_ANSWER, text);
     }
 
     /**
@@ -368,11 +373,11 @@ final class Executor {
         };
     }
 
-    /** Drains the nodes in turn, and stops at the first failure. */
-    private ApiReply<String> drain(List<String> nodeIds) {
+    /** Changes the nodes in turn, and stops at the first failure. */
+    private ApiReply<String> changeNodes(List<String> nodeIds, Function<String, ApiReply<String>> change) {
         ApiReply<String> reply = new ApiReply.Ok<>("done");
         for (String id : nodeIds) {
-            reply = environment.administration().setDrained(id, true);
+            reply = change.apply(id);
             if (!(reply instanceof ApiReply.Ok<String>)) {
                 break;
             }

@@ -267,7 +267,9 @@ final class SimulatedDockerApi implements SwarmGateway, ServiceGateway, SwarmAdm
                 node.labels().contains(RaftStore.Node.USER_LABEL) ? Set.of(RaftStore.Node.USER_LABEL) : Set.of(),
                 manager,
                 new SwarmNode.Traits(
-                        node.isDrainedByHoldfast() ? Map.of("node.labels." + SwarmNode.DRAINED, "true") : Map.of(),
+                        Stream.of(SwarmNode.DRAINED, SwarmNode.PAUSED)
+                                .filter(node.labels()::contains)
+                                .collect(Collectors.toMap(label -> "node.labels." + label, _ -> "true")),
                         Placements.Resources.ZERO));
     }
 
@@ -363,7 +365,7 @@ final class SimulatedDockerApi implements SwarmGateway, ServiceGateway, SwarmAdm
         return new SwarmService(
                 service.id(),
                 service.id(),
-                Bits.count(service.spec().hosts()),
+                new SwarmService.Mode.Replicated(Bits.count(service.spec().hosts())),
                 service.labels(),
                 List.of(),
                 service.version(),
@@ -471,8 +473,7 @@ final class SimulatedDockerApi implements SwarmGateway, ServiceGateway, SwarmAdm
 
     @Override
     public ApiReply<List<LoadBalancer>> listLoadBalancers(Optional<String> nodeAddress) {
-        return callLeader(
-                store -> simulation.scenario.has(Scenario.Trait.INGRESS) ? List.of(ingressBalancer(store)) : List.of());
+        return callLeader(store -> List.of(ingressBalancer(store)));
     }
 
     private LoadBalancer ingressBalancer(RaftStore store) {
@@ -481,7 +482,10 @@ final class SimulatedDockerApi implements SwarmGateway, ServiceGateway, SwarmAdm
                 "lb" + docker.balancerGeneration,
                 docker.balancerCreated,
                 isGossiping(docker) ? Set.of("g" + docker.gossipGeneration) : Set.of(),
-                store.services().stream().map(RaftStore.Service::id).collect(Collectors.toSet()));
+                store.services().stream()
+                        .filter(_ -> simulation.scenario.has(Scenario.Trait.INGRESS))
+                        .map(RaftStore.Service::id)
+                        .collect(Collectors.toSet()));
     }
 
     @Override
@@ -655,8 +659,18 @@ final class SimulatedDockerApi implements SwarmGateway, ServiceGateway, SwarmAdm
                     if (drained && SimulatedRaft.hasSession(docker.branch, node)) {
                         simulation.dataChecker.onTasksStopped(node.host().docker);
                     }
-                    return store.with(node.withLabel(SwarmNode.DRAINED, drained && !node.isDrainedByOperator()));
+                    return store.with(node.withLabel(SwarmNode.PAUSED, false)
+                            .withLabel(SwarmNode.DRAINED, drained && !node.isDrainedByOperator()));
                 }));
+    }
+
+    @Override
+    public ApiReply<String> pause(String nodeId) {
+        return commitIfValid(
+                Change.PAUSE,
+                nodeId,
+                store -> store.findNode(nodeId)
+                        .map(node -> store.with(node.withLabel(SwarmNode.PAUSED, !node.isDrained()))));
     }
 
     @Override

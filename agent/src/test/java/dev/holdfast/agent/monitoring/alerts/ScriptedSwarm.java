@@ -232,7 +232,7 @@ public final class ScriptedSwarm {
             return new SwarmService(
                     name,
                     name,
-                    1,
+                    new SwarmService.Mode.Replicated(1),
                     labels,
                     List.of(),
                     version,

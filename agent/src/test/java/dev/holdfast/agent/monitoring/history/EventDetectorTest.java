@@ -384,7 +384,8 @@ class EventDetectorTest {
                                         /* running= */ true,
                                         /* startsWithDaemon= */ false,
                                         /* awaitsNetwork= */ false,
-                                        Instant.EPOCH))),
+                                        Instant.EPOCH)),
+                                Optional.empty()),
                         new Operation.StartContainer("d6ec"),
                         new Operation.StopContainer("d6ec")))
                 .contains("a starts the container solo", "a stops the container solo");
@@ -433,7 +434,7 @@ class EventDetectorTest {
         SwarmService spec = new SwarmService(
                 name,
                 name,
-                /* replicas= */ 1,
+                new SwarmService.Mode.Replicated(1),
                 Map.of(SwarmService.PIN_LABEL, "b"),
                 /* ports= */ List.of(),
                 /* version= */ 1,

@@ -7,7 +7,7 @@ import dev.holdfast.swarm.core.peer.AddressReport.ElectionRole;
 import dev.holdfast.swarm.core.peer.AddressReport.Kind;
 import dev.holdfast.swarm.core.peer.AddressReport.Router;
 import dev.holdfast.swarm.core.peer.AgentReport;
-import dev.holdfast.swarm.core.rules.RejoinGossipRule;
+import dev.holdfast.swarm.core.recovery.RejoinGossipRule;
 import dev.holdfast.swarm.core.time.Timestamp;
 import dev.holdfast.swarm.core.world.AddressTracking;
 import dev.holdfast.swarm.core.world.AddressTracking.Assessment;

@@ -43,7 +43,8 @@ final class ServicePorts {
     private static List<Integer> choose(World world) {
         List<Integer> webPorts = tcpPorts(world, (_, port) -> WEB_PORTS.contains(port.port()));
         return webPorts.isEmpty()
-                ? tcpPorts(world, (service, port) -> port.ingress() || service.replicas() == SwarmService.GLOBAL)
+                ? tcpPorts(
+                        world, (service, port) -> port.ingress() || service.mode() instanceof SwarmService.Mode.Global)
                 : webPorts;
     }
 

@@ -84,8 +84,9 @@ Status status = classify(spec, atRisk, data);
             if (spec.hasUnsavedConstraint()) {
                 return Status.NOT_IN_STACK_FILE;
             }
-            boolean notStarted =
-                    spec.localData() && spec.replicas() >= 0 && data.current().isEmpty();
+            boolean notStarted = spec.localData()
+                    && spec.mode() instanceof SwarmService.Mode.Replicated
+                    && data.current().isEmpty();
             return notStarted ? Status.NOT_STARTED : Status.SAFE;
         }
         if (data.current().size() != 1) {

@@ -34,6 +34,16 @@ public sealed interface Operation {
         return Set.of();
     }
 
+    /** Returns the ids of the nodes that the operation drains or pauses. */
+    default List<String> nodeIds() {
+        return List.of();
+    }
+
+    /** Returns the pins that the operation plans, adds or removes. */
+    default List<ServicePin> pins() {
+        return List.of();
+    }
+
     default Action action() {
         return Action.of(this);
     }
@@ -72,6 +82,9 @@ public sealed interface Operation {
     /** Drains these nodes, in this order. */
     record Drain(List<String> nodeIds, Set<String> tasks) implements Operation {}
 
+    /** Keeps new tasks off these nodes, without stopping their current ones. */
+    record Pause(List<String> nodeIds) implements Operation {}
+
     /** Makes Raft write a snapshot. */
     record Snapshot() implements Operation {}
 
@@ -79,10 +92,12 @@ public sealed interface Operation {
      * Restarts Docker.
      *
      * @param containers the standalone containers that the restart may stop or start, in their previous state
+     * @param daemonRunId identifies the run of the daemon that is to end, if known
      */
-    record RestartDocker(Set<String> tasks, List<StandaloneContainer> containers) implements Operation {}
+    record RestartDocker(Set<String> tasks, List<StandaloneContainer> containers, Optional<String> daemonRunId)
+            implements Operation {}
 
-    /** Reactivates a node that Holdfast has drained. The subject is the node id. */
+    /** Reactivates a node that Holdfast has drained or paused. The subject is the node id. */
     record Activate(String subject) implements Operation {}
 
     /** Stops a standalone container. The subject is the container id. */

@@ -252,7 +252,7 @@ class AddressPolicyTest {
     /** Makes the address claimable, and starts a ready container that claims the address on every host. */
     private void claimAddressOnAllHosts(Kind addressKind) {
         kind = addressKind;
-        deployWeb(SwarmService.GLOBAL, /* ingress= */ false, Map.of(SwarmService.CLAIM_KEY, VIP));
+        deployWeb(ServiceBuilder.GLOBAL, /* ingress= */ false, Map.of(SwarmService.CLAIM_KEY, VIP));
         nodes.forEach(node -> node.setContainers(webContainer(node.name, State.READY)));
         assertThat(runSeconds(STARTUP_SECONDS)).containsExactly(FIT, FIT, FIT);
         assertThat(a.findings()).isEmpty();
@@ -268,7 +268,7 @@ class AddressPolicyTest {
     void startHealthyCluster() {
         a.builder.withLeader(NodeBuilder.leader(1), NodeBuilder.worker(2), NodeBuilder.worker(3));
         deployWeb(
-                SwarmService.GLOBAL,
+                ServiceBuilder.GLOBAL,
                 /* ingress= */ false,
                 Map.of(),
                 webTaskOn("m1").build());
@@ -307,7 +307,7 @@ class AddressPolicyTest {
     }
 
     @ParameterizedTest
-    @ValueSource(ints = {SwarmService.GLOBAL, 2})
+    @ValueSource(ints = {ServiceBuilder.GLOBAL, 2})
     void downgradesWithoutWarningIfHostHasNoTask(int replicas) {
         deployWeb(
                 replicas,
@@ -324,7 +324,7 @@ class AddressPolicyTest {
     @CsvSource({
         // replicas, ingress, essential, fitness of a host whose ports are closed
         "2, true, true, OUTDONE",
-        SwarmService.GLOBAL + ", false, true, OUTDONE",
+        ServiceBuilder.GLOBAL + ", false, true, OUTDONE",
         "2, false, true, OUTDONE",
         "0, true, true, FIT",
         "2, true, false, FIT"
@@ -341,7 +341,7 @@ class AddressPolicyTest {
     @ValueSource(ints = {80, 443})
     void ignoresAllOtherPortsWhileThereIsAWebServer(int webPort) {
         int[] lowPorts = IntStream.rangeClosed(53, 53 + AddressReport.MAX_PORTS).toArray();
-        SwarmService dns = inHostMode("dns", SwarmService.GLOBAL, lowPorts).build();
+        SwarmService dns = inHostMode("dns", ServiceBuilder.GLOBAL, lowPorts).build();
         a.openPorts = NO_PORTS;
         b.openPorts = Set.of(webPort);
         c.openPorts = Set.of(53);
@@ -455,7 +455,7 @@ class AddressPolicyTest {
     @Test
     void handsOverBeforeUpdateStopsUnlabelledTask() {
         List<SwarmService> web =
-                List.of(inHostMode("web", SwarmService.GLOBAL, 80).updating().build());
+                List.of(inHostMode("web", ServiceBuilder.GLOBAL, 80).updating().build());
         SwarmTask replacement = new TaskBuilder("new", "web")
                 .nodeId("m1")
                 .state(TaskState.READY)
@@ -647,7 +647,7 @@ class AddressPolicyTest {
                 .slot(0)
                 .desired(TaskState.SHUTDOWN)
                 .build();
-        deployWeb(SwarmService.GLOBAL, /* ingress= */ false, Map.of(SwarmService.CLAIM_KEY, VIP), stopping);
+        deployWeb(ServiceBuilder.GLOBAL, /* ingress= */ false, Map.of(SwarmService.CLAIM_KEY, VIP), stopping);
         assertThat(runSeconds(1)).containsExactly(FIT, OUTDONE, FIT);
         assertThat(b.assessment().lastHandOver()).isPresent();
         List<String> holders = List.of("b");

@@ -175,7 +175,7 @@ final class DataFixture {
         return new SwarmService(
                 serviceId,
                 /* name= */ "db",
-                replicas,
+                ServiceBuilder.mode(replicas),
                 labels,
                 ports,
                 /* version= */ 1,

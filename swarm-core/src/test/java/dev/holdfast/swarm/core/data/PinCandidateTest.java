@@ -2,6 +2,7 @@ package dev.holdfast.swarm.core.data;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.holdfast.swarm.core.ServiceBuilder;
 import dev.holdfast.swarm.core.cluster.SwarmService;
 import dev.holdfast.swarm.core.cluster.TaskState;
 import dev.holdfast.swarm.core.data.PinCandidate.Status;
@@ -46,7 +47,7 @@ class PinCandidateTest {
                 notPinnable(
                         "scaled to zero", Status.NOT_STARTED, db -> db.poll().removeTasks().replicas = 0),
                 notPinnable("constrained", Status.SAFE, db -> db.constraints.add(ON_HOST3)),
-                notPinnable("global", Status.SAFE, db -> db.replicas = SwarmService.GLOBAL),
+                notPinnable("global", Status.SAFE, db -> db.replicas = ServiceBuilder.GLOBAL),
                 notPinnable("no local data", Status.SAFE, db -> db.localVolume = false),
                 pinnable("exited with 0 under on-failure", Status.AT_RISK, db -> db.removeTasks().addTask("m3", TaskState.SHUTDOWN, TaskState.COMPLETE)),
 notPinnable("a finished migration", Status.SAFE, db -> db.removeTasks().addTask("m3", TaskState.SHUTDOWN, TaskState.COMPLETE).oneShot = true));

@@ -21,10 +21,10 @@ import dev.holdfast.swarm.core.plan.Operation;
 import dev.holdfast.swarm.core.plan.Plan;
 import dev.holdfast.swarm.core.plan.Result;
 import dev.holdfast.swarm.core.reason.Reason;
-import dev.holdfast.swarm.core.rules.Rule;
 import dev.holdfast.swarm.core.time.Timestamp;
 import dev.holdfast.swarm.core.world.Observation;
 import dev.holdfast.swarm.core.world.Query;
+import dev.holdfast.swarm.core.world.Rule;
 import dev.holdfast.swarm.core.world.StorageStatus;
 import dev.holdfast.swarm.core.world.World;
 import java.time.Duration;
@@ -59,7 +59,7 @@ class GateTest {
     /** An agent counts as absent after this time without a report. */
     private static final int PEER_TIMEOUT_SECONDS = 5;
 
-    private static final Plan.Act RESTART = act(new Operation.RestartDocker(Set.of(), List.of()));
+    private static final Plan.Act RESTART = act(new Operation.RestartDocker(Set.of(), List.of(), Optional.empty()));
     private static final Plan.Act DEMOTE = act(new Operation.Demote("m3"));
     private static final Plan.Act REMOVE = act(new Operation.Remove("m9"));
     private static final Query.Consent CONSENT_QUERY = new Query.RequestDrain("a2");

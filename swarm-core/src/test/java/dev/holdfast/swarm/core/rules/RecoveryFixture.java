@@ -44,6 +44,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 
 /**
  * Test fixture for the rules that clean up after a force ({@code docker swarm init --force-new-cluster}). It
@@ -80,12 +81,13 @@ final class RecoveryFixture {
     final List<Plan.Act> executed = new ArrayList<>();
     final List<SwarmTask> tasks = new ArrayList<>(List.of(webTask("t1").build()));
     SwarmService web = webService().build();
+    List<SwarmService> otherServices = List.of();
 
     Set<String> gossipPeers = Set.of("10.0.0.1", "10.0.0.2", "10.0.0.3");
     /** The ids of the other nodes whose gossip port accepts connections. */
     Set<String> reachableNodes = Set.of("m2", "m3");
 
-    private String gossipName = "first";
+    String gossipName = "first";
     private Instant loadBalancerCreated = Instant.EPOCH;
     boolean gossipPortOpen = true;
     StandaloneContainer proxy = proxyContainer(true, Instant.EPOCH);
@@ -119,7 +121,9 @@ final class RecoveryFixture {
             case Query.ProbeManager _ -> new ProbeHistory.ProbeResult(ProbeOutcome.SILENT, List.of(), Optional.empty());
             case Query.ProbeWitness(Witness witness) -> new Witness.ProbeResult(witness, Witness.Outcome.ANSWERED, "");
             case Query.InspectOverlay _ -> new ApiReply.Ok<>(overlay());
-            case Query.ListServices _ -> new ApiReply.Ok<>(new Workload(List.of(web), List.copyOf(tasks), true));
+            case Query.ListServices _ ->
+                new ApiReply.Ok<>(new Workload(
+                        Stream.concat(Stream.of(web), otherServices.stream()).toList(), List.copyOf(tasks), true));
             case Query.CheckServicesAsClient _ -> new ApiReply.Ok<>(List.of());
             case Query.ListStandaloneContainers _ -> new ApiReply.Ok<>(List.of(proxy));
 
@@ -172,6 +176,15 @@ final class RecoveryFixture {
 
     /** Records a force after the loss of m2 and m3. Whatever its recorded result, m1 is then the only manager. */
     RecoveryFixture force(Result forceResult, Duration duration) {
+        recordForce(forceResult, duration);
+        // The force restarts the gossip and stops the local task. The new leader has no heartbeats from m2 and m3.
+        gossipName = "forced";
+        tasks.set(0, webTask("t1").state(TaskState.PENDING).updatedAt(now()).build());
+        return withReachableManagers(1).withNode(2, NodeState.UNKNOWN).withNode(3, NodeState.UNKNOWN);
+    }
+
+    /** Only writes the force to the journal, while there is no leader. */
+    RecoveryFixture recordForce(Result forceResult, Duration duration) {
         builder.withDocker(SwarmState.NO_LEADER).runRound();
         Set<String> lostNodes = Set.of("m2", "m3");
         Set<String> stoppedTasks = Set.of("t1");
@@ -192,10 +205,7 @@ final class RecoveryFixture {
         builder.stopReports("a2").stopReports("a3").advanceClock(duration);
         builder.apply(new Observation.ActionRecorded(
                 entry.end(forceResult, "", builder.world().now())));
-        // The force restarts the gossip and stops the local task. The new leader has no heartbeats from m2 and m3.
-        gossipName = "forced";
-        tasks.set(0, webTask("t1").state(TaskState.PENDING).updatedAt(now()).build());
-        return withReachableManagers(1).withNode(2, NodeState.UNKNOWN).withNode(3, NodeState.UNKNOWN);
+        return this;
     }
 
     RecoveryFixture withNode(int number, NodeState state) {

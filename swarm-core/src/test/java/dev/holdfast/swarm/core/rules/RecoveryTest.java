@@ -10,6 +10,7 @@ import dev.holdfast.swarm.core.cluster.Availability;
 import dev.holdfast.swarm.core.cluster.DaemonInfo;
 import dev.holdfast.swarm.core.cluster.DockerFault;
 import dev.holdfast.swarm.core.cluster.NodeState;
+import dev.holdfast.swarm.core.cluster.Overlay;
 import dev.holdfast.swarm.core.cluster.StandaloneContainer;
 import dev.holdfast.swarm.core.cluster.SwarmState;
 import dev.holdfast.swarm.core.cluster.TaskState;
@@ -21,7 +22,8 @@ import dev.holdfast.swarm.core.peer.PeerRequest;
 import dev.holdfast.swarm.core.plan.Action;
 import dev.holdfast.swarm.core.plan.Plan;
 import dev.holdfast.swarm.core.plan.Result;
-import dev.holdfast.swarm.core.services.Recovery;
+import dev.holdfast.swarm.core.recovery.DrainRequests;
+import dev.holdfast.swarm.core.recovery.Recovery;
 import dev.holdfast.swarm.core.world.Observation;
 import dev.holdfast.swarm.core.world.Query;
 import java.time.Duration;
@@ -69,11 +71,46 @@ class RecoveryTest {
 
     @Test
     void doesNothingAfterAFailedForceAndAnOrdinaryElection() {
-        assertThat(host.force(Result.FAILURE)
+        assertThat(host.recordForce(Result.FAILURE, Duration.ZERO)
                         .withReachableManagers(3)
                         .runSeconds(200)
                         .actionLog())
                 .isEmpty();
+    }
+
+    @ParameterizedTest
+    @CsvSource({"first, INCOMPLETE, ''", "forced, SUCCESS, restart-engine"})
+    void settlesInterruptedForceByGossipNameOnceAllManagersAreBack(String name, Result result, String actions) {
+        host.recordForce(Result.UNKNOWN, Duration.ZERO).builder.restartAgent();
+        host.gossipName = name;
+
+        assertThat(host.withReachableManagers(3).runSeconds(200).actionLog()).isEqualTo(actions);
+        assertThat(host.builder.world().history().entries().getFirst().result()).isEqualTo(result);
+        assertThat(findingCodes(host)).doesNotContain(FindingCode.REPAIR_REFUSED);
+    }
+
+    @Test
+    void leavesRestartToOperatorIfNothingShowsWhetherTheForceHappened() {
+        host.recordForce(Result.UNKNOWN, Duration.ZERO).builder.restartAgent();
+        host.builder.stub(new Query.InspectOverlay(), new ApiReply.Ok<>(new Overlay(Set.of(), Set.of())));
+
+        assertThat(host.withReachableManagers(3).runSeconds(200).actionLog()).isEmpty();
+        assertThat(host.plan(Rules.RECOVER)).isEqualTo("refuse result-unknown");
+        assertThat(findingCodes(host)).contains(FindingCode.REPAIR_REFUSED);
+        assertThat(findingCodes(host.restartDaemon().runSeconds(10))).doesNotContain(FindingCode.REPAIR_REFUSED);
+    }
+
+    @Test
+    void doesNotCountDrainsThatWereNeverSent() {
+        recoverWithSurvivingWorker();
+        for (int crash = 0; crash < 4; crash++) {
+            workerRequestsDrain();
+            crashDuringNextStep(/* stepTakesEffect= */ false);
+        }
+        workerRequestsDrain();
+        host.runSeconds(5);
+
+        assertThat(replyToWorker()).isInstanceOf(PeerReply.Done.class);
     }
 
     @Test
@@ -333,6 +370,27 @@ class RecoveryTest {
 
         host.gossipPeers = GOSSIP_WITH_WORKER;
         assertThat(host.runSeconds(10).actionLog()).isEqualTo(FULL_RECOVERY + "; drain host4; activate host4");
+    }
+
+    @ParameterizedTest
+    @CsvSource({"1680, nothing-to-do as-it-should-be", "40, wait grace"})
+    void blamesMissingHealerOnlyOnForceSinceItWasLastInGossip(int forceAgeSeconds, String expectedPlan) {
+        ManagerReportBuilder healer = new ManagerReportBuilder(2).leader("m1");
+        host.builder.receiveReports(healer.forcedSecondsAgo(60).build());
+        host.runSeconds(1).builder.advanceClock(Duration.ofMinutes(27));
+
+        host.gossipPeers = Set.of("10.0.0.1", "10.0.0.3");
+        host.builder.receiveReports(healer.forcedSecondsAgo(forceAgeSeconds).build());
+
+        assertThat(host.runSeconds(5).plan(Rules.REJOIN_GOSSIP)).isEqualTo(expectedPlan);
+    }
+
+    @Test
+    void doesNotDrainReturnedNodeThatFailsAgainMuchLater() {
+        host.force().withNode(2, NodeState.READY).runSeconds(10).builder.advanceClock(Duration.ofMinutes(28));
+
+        assertThat(host.withNode(2, NodeState.DOWN).runSeconds(10).actionLog())
+                .isEqualTo("drain host1, host3; snapshot; restart-engine; activate host1");
     }
 
     @Test

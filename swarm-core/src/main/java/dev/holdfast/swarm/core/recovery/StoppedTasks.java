@@ -1,4 +1,4 @@
-package dev.holdfast.swarm.core.services;
+package dev.holdfast.swarm.core.recovery;
 
 import dev.holdfast.swarm.core.cluster.SwarmService;
 import dev.holdfast.swarm.core.cluster.SwarmTask;
@@ -6,7 +6,6 @@ import dev.holdfast.swarm.core.cluster.TaskContainer;
 import dev.holdfast.swarm.core.cluster.TaskState;
 import dev.holdfast.swarm.core.world.ActionHistory;
 import dev.holdfast.swarm.core.world.World;
-import java.time.Duration;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
@@ -27,12 +26,6 @@ import java.util.stream.Collectors;
  */
 public final class StoppedTasks {
 
-    /** A task that ends within this time after the start of an action counts as stopped by that action. */
-    public static final Duration STOP_WINDOW = Duration.ofMinutes(3);
-
-    /** Older journal entries are ignored. */
-    private static final Duration RETENTION = Duration.ofDays(30);
-
     private StoppedTasks() {}
 
     /** Returns the ids of the tasks on this host. An action that stops them records the ids in the journal. */
@@ -42,10 +35,8 @@ public final class StoppedTasks {
 
     /** Returns the tasks that were stopped and not replaced, each with the journal entry of the responsible action. */
     public static Map<SwarmTask, ActionHistory.Entry> findUnreplaced(World world, List<SwarmTask> tasks) {
-        Map<String, ActionHistory.Entry> entriesByTaskId = indexJournalByTaskId(world);
-        if (entriesByTaskId.isEmpty()) {
-            return Map.of();
-        }
+        Map<String, ActionHistory.Entry> entriesByTaskId = Recovery.stopsByTaskId(world);
+
         Set<String> affectedServiceIds = tasks.stream()
                 .filter(task -> entriesByTaskId.containsKey(task.id()))
                 .map(SwarmTask::serviceId)
@@ -57,36 +48,31 @@ public final class StoppedTasks {
         Map<SwarmTask, ActionHistory.Entry> unreplaced = new HashMap<>();
         for (SwarmTask task : affectedTasks) {
             List<SwarmTask> slot = slotOf.apply(task);
-            if (hasEnded(task) && isLastInSlot(task, slot)) {
+            // Leaders date tasks by their own clocks, so an earlier task that Swarm has shut down may look newer.
+            boolean exitedOnOurStop = task.state() == TaskState.COMPLETE && entriesByTaskId.containsKey(task.id());
+            List<SwarmTask> rivals = slot.stream()
+                    .filter(other -> !exitedOnOurStop || !wasDrained(other))
+                    .toList();
+            if (hasEnded(task) && isLastInSlot(task, rivals)) {
                 findStoppingAction(task, slot, entriesByTaskId).ifPresent(entry -> unreplaced.put(task, entry));
             }
         }
         return Map.copyOf(unreplaced);
     }
 
-    /** Maps each task id in the journal to the latest action that was going to stop the task. */
-    private static Map<String, ActionHistory.Entry> indexJournalByTaskId(World world) {
-        Map<String, ActionHistory.Entry> entriesByTaskId = new HashMap<>();
-        for (ActionHistory.Entry entry : world.history().entries()) {
-            if (entry.wasExecuted() && entry.endedAt().isYoungerThan(RETENTION, world.now())) {
-                entry.operation().tasks().forEach(id -> entriesByTaskId.put(id, entry));
-            }
-        }
-        return entriesByTaskId;
-    }
-
     private static Optional<ActionHistory.Entry> findStoppingAction(
             SwarmTask task, List<SwarmTask> slot, Map<String, ActionHistory.Entry> entriesByTaskId) {
-        // If a force stops a task and Swarm replaces it, the following drain or restart ends the replacement too. The
-        // journal may name only the first task, so the whole slot is searched.
-        boolean mayBeReplacement = task.hasLostContainer() || wasDrained(task);
+        // If a force stops a task and Swarm replaces it, the following drain or restart ends the replacement too, or
+        // it fails for want of another service. The journal may name only the first task, so the whole slot is
+        // searched.
+        boolean mayBeReplacement = task.state() != TaskState.COMPLETE;
         List<SwarmTask> candidates = mayBeReplacement ? slot : List.of(task);
         return candidates.stream()
                 .map(candidate -> entriesByTaskId.get(candidate.id()))
                 .filter(Objects::nonNull)
                 .max(Comparator.comparing(ActionHistory.Entry::startedAt))
                 .filter(entry ->
-                        task.timestamp().isBefore(entry.startedAt().wall().plus(STOP_WINDOW)));
+                        task.timestamp().isBefore(entry.startedAt().wall().plus(Timing.SIDE_EFFECTS)));
     }
 
     /**

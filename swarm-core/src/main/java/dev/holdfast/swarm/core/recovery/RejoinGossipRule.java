@@ -1,28 +1,25 @@
-package dev.holdfast.swarm.core.rules;
+package dev.holdfast.swarm.core.recovery;
 
 import dev.holdfast.swarm.core.cluster.Manager;
 import dev.holdfast.swarm.core.cluster.SwarmState;
 import dev.holdfast.swarm.core.peer.AgentReport;
 import dev.holdfast.swarm.core.peer.PeerReply;
-import dev.holdfast.swarm.core.plan.Action;
 import dev.holdfast.swarm.core.plan.Plan;
-import dev.holdfast.swarm.core.plan.Result;
 import dev.holdfast.swarm.core.reason.LabelledEnum;
 import dev.holdfast.swarm.core.reason.Reason;
-import dev.holdfast.swarm.core.services.DaemonRestart;
-import dev.holdfast.swarm.core.services.Recovery;
 import dev.holdfast.swarm.core.time.Timestamp;
-import dev.holdfast.swarm.core.world.ActionHistory;
 import dev.holdfast.swarm.core.world.KnownPeers;
+import dev.holdfast.swarm.core.world.Outcomes;
 import dev.holdfast.swarm.core.world.PollRequest;
 import dev.holdfast.swarm.core.world.Query;
+import dev.holdfast.swarm.core.world.Rule;
 import dev.holdfast.swarm.core.world.World;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.Collections;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 
 /**
  * Restarts Docker on a node that was cut off from the overlay networks when another host, the <em>healer</em>,
@@ -39,23 +36,13 @@ import java.util.Optional;
  * </ol>
  */
 public final class RejoinGossipRule implements Rule {
-    /** Grace period for a worker. A daemon that knows the healer finds it unaided, because it retries every minute. */
-    private static final Duration WORKER_GRACE = Duration.ofSeconds(65);
-    /** Grace period for a manager. A returning manager was measured to need up to 77 s. */
-    private static final Duration MANAGER_GRACE = Duration.ofSeconds(90);
-    /** Grace period after the agent crashed during the restart. It is short, because the node is still drained. */
-    private static final Duration RESUME_GRACE = Duration.ofSeconds(15);
-
-    private static final Duration GOSSIP_POLL_INTERVAL = Duration.ofSeconds(3);
-    private static final Duration RESTART_POLL_INTERVAL = Duration.ofSeconds(15);
-    private static final int MAX_ATTEMPTS = 3;
 
     @Override
     public Plan decide(World world) {
         if (findHealerMissingFromGossip(world).isEmpty()) {
             return Plan.nothingToDo();
         }
-        return DaemonRestart.plan(world, Reason.OVERLAY_SPLIT);
+        return RecoverRule.restartDocker(world, Reason.OVERLAY_SPLIT);
     }
 
     @Override
@@ -65,25 +52,22 @@ public final class RejoinGossipRule implements Rule {
             return List.of();
         }
         List<PollRequest> requests =
-                new ArrayList<>(List.of(new PollRequest(new Query.ListGossipPeers(), GOSSIP_POLL_INTERVAL)));
+                new ArrayList<>(List.of(new PollRequest(new Query.ListGossipPeers(), Timing.POLL_NORMAL)));
         if (isMissingFromGossip(healer.swarm().nodeAddress(), world)) {
-            requests.addAll(DaemonRestart.pollRequests(RESTART_POLL_INTERVAL));
+            requests.addAll(RecoverRule.restartPollRequests(Timing.POLL_SLOW));
         }
         return List.copyOf(requests);
     }
 
     @Override
     public Duration gracePeriod(Plan.Act action, World world) {
-        // The journal has the result UNKNOWN for an action during which the agent crashed.
-        boolean restartInterrupted = world.history()
-                .lastExecuted(Action.RESTART_DOCKER)
-                .filter(restart -> restart.result() == Result.UNKNOWN
-                        && restart.endedAt().isYoungerThan(MANAGER_GRACE, world.now()))
-                .isPresent();
-        if (restartInterrupted) {
-            return RESUME_GRACE;
+        // After an earlier attempt, the grace period has passed once, and the node may still be drained.
+        Duration forceAge =
+                findRecentHealer(world).map(RejoinGossipRule::forceAge).orElse(Duration.ZERO);
+        if (Recovery.restartsWithin(forceAge, world).findAny().isPresent()) {
+            return Duration.ZERO;
         }
-        return world.persistentState().nodeRoles().wasManager() ? MANAGER_GRACE : WORKER_GRACE;
+        return world.persistentState().nodeRoles().wasManager() ? Timing.MANAGER_GOSSIP : Timing.WORKER_GOSSIP;
     }
 
     @Override
@@ -98,8 +82,8 @@ public final class RejoinGossipRule implements Rule {
     }
 
     /**
-     * Returns the agent of the manager that has recently forced, unless this host has since restarted Docker or
-     * given up on the restart.
+     * Returns the agent of the manager that has recently forced, unless this host has since gossiped with it,
+     * restarted Docker or given up on the restart.
      */
     private static Optional<AgentReport> findRecentHealer(World world) {
         if (!world.hasLeader() && !world.docker().is(SwarmState.WORKER)) {
@@ -109,10 +93,16 @@ public final class RejoinGossipRule implements Rule {
         Comparator<AgentReport> recoveringFirst =
                 Comparator.comparing(report -> !report.healing().forces().recovering());
         return world.peerReports(KnownPeers.PRESENCE_TIMEOUT).stream()
-                .filter(report -> report.seesLeader() && hasForcedRecently(report))
+                .filter(report -> report.seesLeader() && forceAge(report).compareTo(Outcomes.MAX_AGE) < 0)
                 .filter(report -> runsOnKnownManager(report, world))
                 .min(recoveringFirst.thenComparing(RejoinGossipRule::forceAge))
-                .filter(report -> mayRestart(forceAge(report), world));
+                .filter(report -> !wasSeenSinceForce(report, world) && Recovery.mayRestart(forceAge(report), world));
+    }
+
+    /** Once this node has found the healer, a later gap in the gossip has another cause, such as a loose cable. */
+    private static boolean wasSeenSinceForce(AgentReport healer, World world) {
+        Timestamp seenAt = world.transientState().seenInGossip().get(healer.agent());
+        return seenAt != null && seenAt.isYoungerThan(forceAge(healer), world.now());
     }
 
     /**
@@ -126,23 +116,13 @@ public final class RejoinGossipRule implements Rule {
                         .anyMatch(manager -> address.equals(Optional.of(manager.host())));
     }
 
-    private static boolean hasForcedRecently(AgentReport report) {
-        boolean hasForced = report.healing().forces().secondsSinceForce().isPresent();
-        return hasForced && forceAge(report).compareTo(Recovery.MAX_DURATION) < 0;
-    }
-
-    /** Returns the time since the last force of an agent that has forced. */
+    /** Returns the time since the agent's last force. Without one, the result is too old to matter. */
     private static Duration forceAge(AgentReport healer) {
-        return Duration.ofSeconds(healer.healing().forces().secondsSinceForce().orElseThrow());
-    }
-
-    /** Returns whether no restart has succeeded since the force, and attempts are left. */
-    private static boolean mayRestart(Duration forceAge, World world) {
-        List<Result> attempts = world.history().executed(Action.RESTART_DOCKER).stream()
-                .filter(restart -> restart.endedAt().isYoungerThan(forceAge, world.now()))
-                .map(ActionHistory.Entry::result)
-                .toList();
-        return Collections.frequency(attempts, Result.FAILURE) < MAX_ATTEMPTS && !attempts.contains(Result.SUCCESS);
+        return healer.healing()
+                .forces()
+                .secondsSinceForce()
+                .map(Duration::ofSeconds)
+                .orElse(Outcomes.MAX_AGE);
     }
 
     /**
@@ -150,10 +130,8 @@ public final class RejoinGossipRule implements Rule {
      * daemon has no gossip at all, or the Swarm has no ingress network.
      */
     static boolean isMissingFromGossip(Optional<String> address, World world) {
-        return world.successfulResult(new Query.ListGossipPeers())
-                .filter(peers ->
-                        !peers.isEmpty() && address.filter(peers::contains).isEmpty())
-                .isPresent();
+        Set<String> peers = world.gossipPeers();
+        return !peers.isEmpty() && address.filter(peers::contains).isEmpty();
     }
 
     /** Interprets the healer's reply on the requesting node. Returns empty if the node may restart Docker. */
@@ -161,14 +139,10 @@ public final class RejoinGossipRule implements Rule {
         if (reply instanceof PeerReply.Done) {
             return Optional.empty();
         }
-        Optional<Reason> reason = Optional.empty();
-        if (reply instanceof PeerReply.Refused refused) {
-            reason = LabelledEnum.parse(Reason.class, refused.reason());
-        }
-        if (reason.isEmpty()) {
-            return Optional.of(new Plan.Wait(Reason.OVERLAY_SPLIT, reply.describeFailure(), now));
-        }
-        Plan objection = switch (reason.get()) {
+        String label = reply instanceof PeerReply.Refused refused ? refused.reason() : "";
+        Plan objection = switch (LabelledEnum.parse(Reason.class, label).orElse(Reason.OVERLAY_SPLIT)) {
+            // There is no answer that this agent understands.
+            case OVERLAY_SPLIT -> new Plan.Wait(Reason.OVERLAY_SPLIT, reply.describeFailure(), now);
             // The healer finds that no restart is needed.
             case NOTHING_TO_REPAIR -> Plan.nothingToDo();
             // The drain is under way.

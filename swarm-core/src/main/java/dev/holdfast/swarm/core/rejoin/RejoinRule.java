@@ -1,4 +1,4 @@
-package dev.holdfast.swarm.core.rules;
+package dev.holdfast.swarm.core.rejoin;
 
 import dev.holdfast.swarm.core.cluster.AdvertiseAddress;
 import dev.holdfast.swarm.core.cluster.ApiReply;
@@ -10,10 +10,14 @@ import dev.holdfast.swarm.core.cluster.Manager;
 import dev.holdfast.swarm.core.cluster.NodeSetup;
 import dev.holdfast.swarm.core.cluster.OwnNode;
 import dev.holdfast.swarm.core.cluster.SwarmInventory;
+import dev.holdfast.swarm.core.cluster.SwarmNode;
+import dev.holdfast.swarm.core.cluster.SwarmService;
 import dev.holdfast.swarm.core.cluster.SwarmSnapshot;
 import dev.holdfast.swarm.core.cluster.SwarmState;
+import dev.holdfast.swarm.core.cluster.Workload;
 import dev.holdfast.swarm.core.config.HealConfig;
 import dev.holdfast.swarm.core.config.SwarmConfig;
+import dev.holdfast.swarm.core.data.DataSafety;
 import dev.holdfast.swarm.core.peer.AgentReport;
 import dev.holdfast.swarm.core.peer.PeerReply;
 import dev.holdfast.swarm.core.peer.PeerRequest;
@@ -24,6 +28,7 @@ import dev.holdfast.swarm.core.time.Timestamp;
 import dev.holdfast.swarm.core.world.DockerState;
 import dev.holdfast.swarm.core.world.PollRequest;
 import dev.holdfast.swarm.core.world.Query;
+import dev.holdfast.swarm.core.world.Rule;
 import dev.holdfast.swarm.core.world.World;
 import java.net.InetAddress;
 import java.time.Duration;
@@ -31,6 +36,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /**
@@ -50,7 +56,7 @@ import java.util.stream.Stream;
  * lives on beside the result of that command on another host. It has a lower epoch ({@code STALE_FORK}), or the
  * same epoch if both hosts ran the command ({@code SECOND_FORK}).
  */
-final class RejoinRule implements Rule {
+public final class RejoinRule implements Rule {
     /** Default grace period. Returning managers were measured to need up to 57 s to rejoin by themselves. */
     private static final Duration GRACE = Duration.ofMinutes(2);
     /** Grace period for permanent faults, just long enough to rule out a single wrong poll. */
@@ -223,9 +229,11 @@ final class RejoinRule implements Rule {
         return GRACE.plus(extension);
     }
 
-    /** Returns whether the node's Raft files are damaged or its certificate has expired. Waiting repairs neither. */
+    /** Returns whether the node has a fault that Docker does not repair by itself. */
     private static boolean hasPermanentFault(World world) {
-        return hasFault(world, DockerFault.RAFT_STATE_DAMAGED) || hasFault(world, DockerFault.CERTIFICATE_EXPIRED);
+        return hasFault(world, DockerFault.RAFT_STATE_DAMAGED)
+                || hasFault(world, DockerFault.CERTIFICATE_EXPIRED)
+                || hasFault(world, DockerFault.JOIN_ADDRESS_DEAD);
     }
 
     /** Returns the request for readmission, which another agent must grant before this node leaves or joins. */
@@ -284,5 +292,35 @@ final class RejoinRule implements Rule {
     static Plan refuseUnusableAddress(AdvertiseAddress.Unusable address) {
         return new Plan.Refuse(
                 Reason.ADVERTISE_ADDRESS_UNKNOWN, address.reason().text() + ": " + address.detail());
+    }
+
+    /**
+     * Returns, on the manager that is asked for readmission, what must come before the node leaves: pins for its
+     * services, a wait or a refusal. Returns empty if it may leave now.
+     */
+    public static Optional<Plan> planBeforeLeave(World world, String nodeId) {
+        // A node that is down or has already left has no tasks to protect.
+        if (world.node(nodeId).filter(SwarmNode::isReady).isEmpty()) {
+            return Optional.empty();
+        }
+        Workload workload = world.successfulResult(new Query.ListServices()).orElse(null);
+        if (workload == null) {
+            return Optional.of(new Plan.Wait(Reason.STALE_EVIDENCE, "the services are not listed yet", world.now()));
+        }
+        List<String> constrained = workload.services().stream()
+                .filter(service -> service.wantsTasks() && requiresNodeId(service, nodeId))
+                .map(SwarmService::name)
+                .toList();
+        if (constrained.isEmpty()) {
+            return DataSafety.checkLeave(world, nodeId);
+        }
+        String detail = Excerpt.join(", ", constrained)
+                + " is pinned to this node's id, which a rejoin changes; use a node.hostname constraint instead";
+        return Optional.of(new Plan.Refuse(Reason.NOT_READMITTED, detail));
+    }
+
+    private static boolean requiresNodeId(SwarmService service, String nodeId) {
+        String nodeIdConstraint = "(?i)\\s*node\\.id\\s*==\\s*" + Pattern.quote(nodeId) + "\\s*";
+        return service.template().constraints().stream().anyMatch(constraint -> constraint.matches(nodeIdConstraint));
     }
 }

@@ -1,6 +1,5 @@
-package dev.holdfast.swarm.core.rules;
+package dev.holdfast.swarm.core.recovery;
 
-import dev.holdfast.swarm.core.cluster.Availability;
 import dev.holdfast.swarm.core.cluster.SwarmNode;
 import dev.holdfast.swarm.core.cluster.SwarmService;
 import dev.holdfast.swarm.core.cluster.SwarmTask;
@@ -9,19 +8,14 @@ import dev.holdfast.swarm.core.cluster.Workload;
 import dev.holdfast.swarm.core.data.DataSafety;
 import dev.holdfast.swarm.core.peer.PeerReply;
 import dev.holdfast.swarm.core.peer.PeerRequest;
-import dev.holdfast.swarm.core.plan.Action;
-import dev.holdfast.swarm.core.plan.Operation;
 import dev.holdfast.swarm.core.plan.Plan;
-import dev.holdfast.swarm.core.plan.Result;
 import dev.holdfast.swarm.core.reason.Reason;
-import dev.holdfast.swarm.core.services.NetworkCheck;
-import dev.holdfast.swarm.core.services.Recovery;
 import dev.holdfast.swarm.core.time.Timed;
+import dev.holdfast.swarm.core.world.ActionHistory;
 import dev.holdfast.swarm.core.world.Observation;
 import dev.holdfast.swarm.core.world.PollRequest;
 import dev.holdfast.swarm.core.world.Query;
 import dev.holdfast.swarm.core.world.World;
-import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
@@ -42,37 +36,23 @@ import java.util.stream.Stream;
  * <p>Requests are served only as part of the {@link Recovery} from a recent force.
  */
 public final class DrainRequests {
-    private static final Duration GOSSIP_POLL_INTERVAL = Duration.ofSeconds(3);
-    private static final int MAX_DRAINS_PER_NODE = 3;
 
     private DrainRequests() {}
 
     static List<PollRequest> pollRequests(World world) {
         boolean handlesRequest = agentsRequestingDrain(world).findAny().isPresent()
                 || world.nodes().stream().anyMatch(node -> wasDrainedOnRequest(node, world));
-        return handlesRequest ? List.of(new PollRequest(new Query.ListGossipPeers(), GOSSIP_POLL_INTERVAL)) : List.of();
+        return handlesRequest ? List.of(new PollRequest(new Query.ListGossipPeers(), Timing.POLL_NORMAL)) : List.of();
     }
 
     /** Returns whether a node that was drained at its own request has not rejoined the gossip yet. */
     static boolean awaitsRestart(SwarmNode node, World world) {
-        return wasDrainedOnRequest(node, world)
-                && world.successfulResult(new Query.ListGossipPeers())
-                        .filter(node::isAtAnyOf)
-                        .isEmpty();
+        return wasDrainedOnRequest(node, world) && !node.isAtAnyOf(world.gossipPeers());
     }
 
     private static boolean wasDrainedOnRequest(SwarmNode node, World world) {
-        return node.isDrainedByHoldfast() && countRequestedDrains(node, world) > 0;
-    }
-
-    /** Counts the node's requested drains since the force. In the journal, their reason is {@code OVERLAY_SPLIT}. */
-    private static long countRequestedDrains(SwarmNode node, World world) {
-        return Recovery.of(world).stream()
-                .flatMap(recovery -> recovery.steps().executed(Action.DRAIN).stream())
-                .filter(step -> step.result() != Result.FAILURE
-                        && step.act().reason() == Reason.OVERLAY_SPLIT
-                        && ((Operation.Drain) step.operation()).nodeIds().contains(node.id()))
-                .count();
+        return node.isDrainedByHoldfast()
+                && Recovery.requestedDrains(node, world).findAny().isPresent();
     }
 
     private static Stream<String> agentsRequestingDrain(World world) {
@@ -82,44 +62,33 @@ public final class DrainRequests {
                 .map(Observation.PeerRequested::agent);
     }
 
-    /** Returns the nodes whose agents request a drain and that are missing from this host's gossip too. */
-    private static List<SwarmNode> findCutOffNodes(World world) {
-        return agentsRequestingDrain(world)
-                .flatMap(agent -> findCutOffNode(agent, world).stream())
-                .toList();
-    }
-
     /** Returns the agent's node if a restart would help it. An agent may ask only for the node at its own address. */
     private static Optional<SwarmNode> findCutOffNode(String agent, World world) {
-        if (Recovery.of(world).isEmpty() || world.workload().isEmpty()) {
-            return Optional.empty();
-        }
+        Workload workload = Recovery.of(world).flatMap(_ -> world.workload()).orElse(null);
         SwarmNode node = world.peers()
                 .findByName(agent)
                 .flatMap(host -> host.report().nodeId())
                 .flatMap(world::node)
+                .filter(own -> world.peers().isAt(agent, own.hostAddress()))
+                .filter(own -> RejoinGossipRule.isMissingFromGossip(own.hostAddress(), world))
                 .orElse(null);
-        if (node == null || !world.peers().isAt(agent, node.hostAddress())) {
-            return Optional.empty();
-        }
-        if (!RejoinGossipRule.isMissingFromGossip(node.hostAddress(), world)) {
+        if (node == null || workload == null) {
             return Optional.empty();
         }
         // A restart is pointless if no service uses an overlay network, unless the drain itself has stopped the last
         // such task. A pending task counts too: its host may return only after the recovery has ended.
-        Workload workload = world.workload().orElseThrow();
         boolean overlayTaskIsPending = workload.tasks().stream()
                 .anyMatch(task -> task.isWanted() && task.state() == TaskState.PENDING && task.onOverlay());
-        boolean restartHelps =
-                wasDrainedOnRequest(node, world) || NetworkCheck.usesOverlay(workload) || overlayTaskIsPending;
+        boolean restartHelps = wasDrainedOnRequest(node, world) || workload.usesOverlay() || overlayTaskIsPending;
         return restartHelps ? Optional.of(node) : Optional.empty();
     }
 
     /** Returns one drain for all requesting nodes that still need it and can be drained safely. */
     static Plan planDrain(World world) {
-        List<SwarmNode> nodes = findCutOffNodes(world).stream()
+        List<SwarmNode> nodes = agentsRequestingDrain(world)
+                .flatMap(agent -> findCutOffNode(agent, world).stream())
                 .filter(node ->
-                        !isDrained(node) && findDrainBlocker(node, world).isEmpty())
+                        !node.isDrained() && findDrainBlocker(node, world).isEmpty())
                 .toList();
         Set<String> tasks = nodes.stream()
                 .flatMap(node -> runningTasks(node, world))
@@ -130,10 +99,6 @@ public final class DrainRequests {
 
     private static Stream<SwarmTask> runningTasks(SwarmNode node, World world) {
         return world.workload().orElseThrow().tasks().stream().filter(task -> task.isRunning() && task.isOn(node.id()));
-    }
-
-    private static boolean isDrained(SwarmNode node) {
-        return node.isDrainedByHoldfast() || node.availability() == Availability.DRAIN;
     }
 
     /** Returns a refusal if a drain would stop a service for good, endanger its data, or was tried too often. */
@@ -150,7 +115,10 @@ public final class DrainRequests {
                         Reason.CANNOT_RESTART, "it would end " + service.name() + ", whose restart policy is none"));
             }
         }
-        if (countRequestedDrains(node, world) >= MAX_DRAINS_PER_NODE) {
+        if (Recovery.requestedDrains(node, world)
+                        .filter(ActionHistory.Entry::succeeded)
+                        .count()
+                >= Recovery.MAX_ATTEMPTS) {
             return Optional.of(new Plan.Refuse(Reason.LIMIT_REACHED, "drain"));
         }
         // A drain stops the same tasks as leaving the Swarm would, so the same check of their data applies.
@@ -167,7 +135,7 @@ public final class DrainRequests {
         if (node == null) {
             return PeerReply.refused(Reason.NOTHING_TO_REPAIR);
         }
-        if (!isDrained(node)) {
+        if (!node.isDrained()) {
             return findDrainBlocker(node, world)
                     .map(plan -> PeerReply.refused(plan.reason(), plan.detail()))
                     .orElseGet(() -> PeerReply.refused(Reason.OLD_TASKS_RUN));

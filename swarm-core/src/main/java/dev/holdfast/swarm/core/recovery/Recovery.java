@@ -1,0 +1,395 @@
+package dev.holdfast.swarm.core.recovery;
+
+import dev.holdfast.swarm.core.cluster.ClusterFacts;
+import dev.holdfast.swarm.core.cluster.DaemonInfo;
+import dev.holdfast.swarm.core.cluster.NodeState;
+import dev.holdfast.swarm.core.cluster.StandaloneContainer;
+import dev.holdfast.swarm.core.cluster.SwarmNode;
+import dev.holdfast.swarm.core.cluster.SwarmService;
+import dev.holdfast.swarm.core.cluster.SwarmSnapshot;
+import dev.holdfast.swarm.core.peer.AgentReport;
+import dev.holdfast.swarm.core.plan.Action;
+import dev.holdfast.swarm.core.plan.Operation;
+import dev.holdfast.swarm.core.plan.Operation.ServicePin;
+import dev.holdfast.swarm.core.plan.Plan;
+import dev.holdfast.swarm.core.reason.Reason;
+import dev.holdfast.swarm.core.time.Timestamp;
+import dev.holdfast.swarm.core.world.ActionHistory;
+import dev.holdfast.swarm.core.world.KnownPeers;
+import dev.holdfast.swarm.core.world.Outcomes;
+import dev.holdfast.swarm.core.world.Query;
+import dev.holdfast.swarm.core.world.TaskMap;
+import dev.holdfast.swarm.core.world.World;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.stream.Stream;
+
+/**
+ * Tracks the cleanup after this agent has run {@code docker swarm init --force-new-cluster} (a force). The steps
+ * are the {@link Phase}s, and the rules perform them.
+ *
+ * <p>A force always requires a restart of Docker. A forced daemon no longer announces its load balancers,
+ * sometimes loses its overlay network, and would force again by itself if its manager failed. If the restart is
+ * impossible, it is left to the operator, and only the lost nodes are drained.
+ *
+ * <p>The phase is not stored. It is derived from the journal and from Docker's state, so the sequence resumes
+ * after a crash of the agent. {@link Outcomes} settles what an interrupted step has done.
+ *
+ * <p>No other class of this package reads the journal. The static methods answer for the steps that any host takes.
+ *
+ * @param forceEntry the journal entry of the force
+ * @param force the operation of that entry
+ * @param steps the journal entries since the force
+ */
+public record Recovery(World world, ActionHistory.Entry forceEntry, Operation.Force force, ActionHistory steps) {
+
+    static final int MAX_ATTEMPTS = 3;
+    private static final Set<Action> STEP_ACTIONS =
+            Set.of(Action.DRAIN, Action.SNAPSHOT, Action.RESTART_DOCKER, Action.ACTIVATE);
+
+    /** The steps of a recovery, in their normal order. */
+    public enum Phase {
+        /**
+         * Drain this node and the lost nodes. Then no task starts only to be stopped again by the restart, and the
+         * restarted leader replaces the lost tasks at once instead of waiting 30 s for their nodes.
+         */
+        DRAIN,
+        /**
+         * Pause the surviving nodes with data. Swarm gives up a node that takes 30 s to find a new leader, and when it
+         * appears after all, starts the new tasks beside the old ones. A drain would come too late during the restart.
+         */
+        PAUSE,
+        /** Write a Raft snapshot, which saves an election after the restart. */
+        SNAPSHOT,
+        /** Run the command that restarts Docker. */
+        RESTART,
+        /** The restart command has run, but the new daemon has not been observed yet. */
+        AWAIT_RESTART,
+        /** End the drain of this node. The recovery does not wait for the lost nodes, which may stay away for good. */
+        ACTIVATE,
+        DONE
+    }
+
+    /**
+     * Returns the recovery from this node's last force. Returns empty if the force is too old, if it is not known
+     * to have changed the node, or if the node has left the Swarm since.
+     */
+    public static Optional<Recovery> of(World world) {
+        return afterLastForce(world)
+                .filter(Recovery::isOpen)
+                .filter(recovery -> recovery.forceEntry.succeeded() || recovery.isStuck());
+    }
+
+    /** Returns whether Docker may need a restart, after a force of which its state does not tell whether it happened. */
+    static boolean isInDoubt(World world) {
+        return Outcomes.isUnknown(Action.FORCE, world)
+                && world.result(new Query.InspectOverlay()).isPresent()
+                && afterLastForce(world)
+                        .filter(last -> last.isOpen() && last.needsRestart())
+                        .isPresent();
+    }
+
+    /** Returns the state since this host's last force, however old it is and whatever came of it. */
+    static Optional<Recovery> afterLastForce(World world) {
+        ActionHistory history = world.history();
+        return history.lastExecuted(Action.FORCE)
+                .map(entry -> new Recovery(world, entry, (Operation.Force) entry.operation(), history.after(entry)));
+    }
+
+    private boolean isOpen() {
+        return isYoungerThan(Outcomes.MAX_AGE) && !hasTried(Action.LEAVE);
+    }
+
+    boolean isYoungerThan(Duration age) {
+        return forceEntry.endedAt().isYoungerThan(age, world.now());
+    }
+
+    boolean hasTried(Action action) {
+        return steps.lastExecuted(action).isPresent();
+    }
+
+    /** Returns whether a recovery is making progress, so that a further step may stop or start this host's tasks. */
+    public static boolean isInProgress(World world) {
+        return of(world)
+                .filter(recovery -> recovery.lastProgress().isYoungerThan(Timing.STEP, world.now())
+                        && recovery.phase() != Phase.DONE)
+                .isPresent();
+    }
+
+    /**
+     * Returns whether this host should keep its VIPs although Docker is unhealthy: the outage is caused by its own
+     * force or recovery, and no other agent has a leader.
+     */
+    public static boolean shouldKeepVip(World world) {
+        boolean forcing = world.history().running().stream().anyMatch(entry -> entry.action() == Action.FORCE);
+        return !world.hasLeader()
+                && (forcing || isInProgress(world))
+                && world.clusterReports(KnownPeers.PRESENCE_TIMEOUT).stream().noneMatch(AgentReport::seesLeader);
+    }
+
+    /** Returns whether the force stopped the Swarm node without starting a new one, which only a restart repairs. */
+    boolean isStuck() {
+        return world.docker().snapshot().filter(SwarmSnapshot::isStuck).isPresent();
+    }
+
+    /** Returns the step that is due now. */
+    public Phase phase() {
+        if (!nodesToDrain().isEmpty()) {
+            return Phase.DRAIN;
+        }
+        if (!nodesToPause().isEmpty()) {
+            return Phase.PAUSE;
+        }
+        if (needsSnapshot()) {
+            return Phase.SNAPSHOT;
+        }
+        if (isRestartUnderWay()) {
+            return Phase.AWAIT_RESTART;
+        }
+        if (isRestartNeededAndPossible()) {
+            return Phase.RESTART;
+        }
+        return isDrained() ? Phase.ACTIVATE : Phase.DONE;
+    }
+
+    /** Returns whether Holdfast has drained this node. */
+    boolean isDrained() {
+        return world.self().filter(SwarmNode::isDrainedByHoldfast).isPresent();
+    }
+
+    /** Returns the nodes to drain now. This node comes first, or Swarm would move the others' tasks to it. */
+    List<SwarmNode> nodesToDrain() {
+        return world.nodes().stream()
+                .filter(node -> node.isActive() && !node.isDrainedByHoldfast())
+                .filter(node -> needsDrain(node) && !wasDone(Action.DRAIN, node))
+                .sorted(Comparator.comparing(node -> !world.isOwnNode(node.id())))
+                .toList();
+    }
+
+    /** Another node is drained if it has been away since the force, or went down soon afterwards. */
+    private boolean needsDrain(SwarmNode node) {
+        if (world.isOwnNode(node.id())) {
+            return isRestartNeededAndPossible() && world.docker().isSoleManager();
+        }
+        return isYoungerThan(Timing.AFTERMATH)
+                ? isAway(node) || node.state() == NodeState.DOWN
+                : isAway(node) && done(Action.DRAIN).isEmpty();
+    }
+
+    /** Returns whether the node showed no sign of life at the force, and is not back. */
+    boolean isAway(SwarmNode node) {
+        return force.lostNodes().contains(node.id()) && !node.isReady();
+    }
+
+    /** Returns the nodes to pause now: those that Swarm may still give up while a task writes to their data. */
+    List<String> nodesToPause() {
+        List<TaskMap.Service> services = world.persistentState().taskMap().services();
+        return world.nodes().stream()
+                .filter(node -> world.docker().isSoleManager() && (node.isUnknown() || isRestartNeededAndPossible()))
+                .filter(node -> node.isActive() && !node.isCordoned() && !world.isOwnNode(node.id()))
+                .filter(node -> !wasDone(Action.DRAIN, node) && !wasDone(Action.PAUSE, node))
+                .filter(node -> services.stream()
+                        .anyMatch(service -> service.spec().localData()
+                                && service.runningOn().contains(node.id())))
+                .map(SwarmNode::id)
+                .toList();
+    }
+
+    /** Each node is drained or paused only once, so that an operator can activate it again. */
+    private boolean wasDone(Action action, SwarmNode node) {
+        return done(action).stream().anyMatch(step -> step.operation().nodeIds().contains(node.id()));
+    }
+
+    private List<ActionHistory.Entry> done(Action action) {
+        return steps.executed(action).stream()
+                .filter(ActionHistory.Entry::succeeded)
+                .toList();
+    }
+
+    /**
+     * Returns whether a snapshot is due. The step temporarily changes the Swarm's snapshot interval, so an
+     * interrupted attempt is repeated to restore the interval, even if no restart follows.
+     */
+    private boolean needsSnapshot() {
+        List<ActionHistory.Entry> attempts = steps.executed(Action.SNAPSHOT);
+        if (attempts.isEmpty()) {
+            return world.docker().isSoleManager() && isRestartNeededAndPossible();
+        }
+        long failures = attempts.stream().filter(ActionHistory.Entry::failed).count();
+        return world.hasLeader() && !attempts.getLast().succeeded() && failures < MAX_ATTEMPTS;
+    }
+
+    private boolean isRestartUnderWay() {
+        boolean commandJustRan = done(Action.RESTART_DOCKER).stream()
+                .anyMatch(restart -> restart.endedAt().isYoungerThan(Outcomes.DAEMON_STOP_TIMEOUT, world.now()));
+        return (commandJustRan || isRestartUnknown()) && force.daemonRunId().isPresent() && !hasDaemonRestarted();
+    }
+
+    private boolean isRestartUnknown() {
+        return hasTried(Action.RESTART_DOCKER) && Outcomes.isUnknown(Action.RESTART_DOCKER, world);
+    }
+
+    private boolean isRestartNeededAndPossible() {
+        return needsRestart() && findRestartBlocker().isEmpty();
+    }
+
+    /** Returns whether the daemon process that was forced still has to be restarted. */
+    boolean needsRestart() {
+        return !hasDaemonRestarted() && done(Action.RESTART_DOCKER).isEmpty();
+    }
+
+    private boolean hasDaemonRestarted() {
+        return force.daemonRunId().isPresent()
+                && world.successfulResult(new Query.InspectDaemon())
+                        .filter(daemon -> !daemon.runId().equals(force.daemonRunId()))
+                        .isPresent();
+    }
+
+    /** Returns a refusal if the restart is impossible or has failed too often, and so is left to the operator. */
+    Optional<Plan> findRestartBlocker() {
+        List<ActionHistory.Entry> failed = steps.executed(Action.RESTART_DOCKER).stream()
+                .filter(ActionHistory.Entry::failed)
+                .toList();
+        if (failed.size() >= MAX_ATTEMPTS) {
+            return Optional.of(
+                    new Plan.Refuse(Reason.CANNOT_RESTART, failed.getLast().message()));
+        }
+        return isRestartUnknown() ? Optional.of(new Plan.Refuse(Reason.RESULT_UNKNOWN)) : checkRestartable(world);
+    }
+
+    /** Returns when the latest step ended, or when the force ended if there is no step yet. */
+    public Timestamp lastProgress() {
+        return steps.entries().reversed().stream()
+                .filter(step -> step.wasExecuted() && STEP_ACTIONS.contains(step.action()))
+                .findFirst()
+                .orElse(forceEntry)
+                .endedAt();
+    }
+
+    /** Returns the pins that the force has planned and this agent has not added. An unpin makes the plan obsolete. */
+    List<ServicePin> outstandingPins() {
+        List<ServicePin> pins = new ArrayList<>(hasTried(Action.UNPIN) ? List.of() : force.pins());
+        done(Action.PIN).stream()
+                .flatMap(step -> step.operation().pins().stream())
+                .forEach(added -> pins.removeIf(pin -> pin.serviceId().equals(added.serviceId())));
+        return pins;
+    }
+
+    /** Returns the ids of the services that this host, or its watchdog, has pinned and not unpinned since. */
+    static Set<String> pinnedServices(World world) {
+        Set<String> ids = new HashSet<>();
+        for (ActionHistory.Entry entry : world.history().entries()) {
+            if (entry.wasExecuted() && entry.action() != Action.UNPIN) {
+                entry.operation().pins().forEach(pin -> ids.add(pin.serviceId()));
+            } else if (entry.succeeded()) {
+                entry.operation().pins().forEach(pin -> ids.remove(pin.serviceId()));
+            }
+        }
+        return ids;
+    }
+
+    /** Returns this host's attempts that have ended within the given time, oldest first. */
+    static Stream<ActionHistory.Entry> attemptsWithin(Duration age, World world) {
+        return world.history().entries().stream()
+                .filter(entry -> entry.wasExecuted() && entry.endedAt().isYoungerThan(age, world.now()));
+    }
+
+    /** Returns the node's requested drains since the force. In the journal, their reason is {@code OVERLAY_SPLIT}. */
+    static Stream<ActionHistory.Entry> requestedDrains(SwarmNode node, World world) {
+        return of(world).stream()
+                .flatMap(recovery -> recovery.steps().executed(Action.DRAIN).stream())
+                .filter(step -> step.act().reason() == Reason.OVERLAY_SPLIT
+                        && step.operation().nodeIds().contains(node.id()));
+    }
+
+    /** Returns when this host drained the node, or empty if the current drain was made by another host. */
+    static Optional<Timestamp> findOwnDrainTime(String nodeId, World world) {
+        Timestamp polledAt = world.docker().lastPoll().orElseThrow().requestedAt();
+        for (ActionHistory.Entry entry : world.history().entries().reversed()) {
+            boolean activatedBeforePoll = entry.succeeded()
+                    && entry.operation().equals(new Operation.Activate(nodeId))
+                    && !polledAt.isBefore(entry.endedAt());
+            if (activatedBeforePoll) {
+                // This host ended its drain, yet a later poll shows a drain. That one must be another host's.
+                return Optional.empty();
+            }
+            if (entry.wasExecuted() && entry.operation().nodeIds().contains(nodeId)) {
+                return Optional.of(entry.endedAt());
+            }
+        }
+        return Optional.empty();
+    }
+
+    /** Maps each task id in the journal to the latest action that was going to stop the task. */
+    static Map<String, ActionHistory.Entry> stopsByTaskId(World world) {
+        Map<String, ActionHistory.Entry> entriesByTaskId = new HashMap<>();
+        attemptsWithin(Timing.RETENTION, world)
+                .forEach(entry -> entry.operation().tasks().forEach(id -> entriesByTaskId.put(id, entry)));
+        return entriesByTaskId;
+    }
+
+    /** Returns whether a first start or a retry is due since the step that stopped the service. */
+    static boolean isStartDue(SwarmService service, ActionHistory.Entry stop, World world) {
+        List<ActionHistory.Entry> attempts = world.history().after(stop).executed(Action.START_SERVICE).stream()
+                .filter(entry -> entry.operation().subject().equals(service.id()))
+                .toList();
+        boolean mayRetry =
+                attempts.stream().filter(ActionHistory.Entry::wasAnswered).count() < MAX_ATTEMPTS
+                        && !service.updating();
+        return attempts.isEmpty()
+                || (mayRetry && attempts.getLast().endedAt().hasReachedAge(Timing.TASK_LIST_LAG, world.now()));
+    }
+
+    /** Returns the state that the containers had before a recent restart, by id. Restored containers are left out. */
+    static Map<String, StandaloneContainer> containersBeforeRestart(World world) {
+        Map<String, StandaloneContainer> before = new HashMap<>();
+        for (ActionHistory.Entry entry :
+                attemptsWithin(Timing.SIDE_EFFECTS, world).toList()) {
+            // A command that fails may have stopped the daemon. If that kept running, any change is intentional.
+            boolean disturbed = entry.failed()
+                    && world.docker().lastPoll().stream()
+                            .anyMatch(poll -> entry.startedAt().isBefore(poll.unchangedSince()));
+            if (entry.operation() instanceof Operation.RestartDocker restart
+                    && (entry.mayHaveSucceeded() || disturbed)) {
+                // After several restarts, the state before the first one counts.
+                restart.containers().forEach(container -> before.putIfAbsent(container.id(), container));
+            } else if (entry.succeeded() && entry.act().reason() == Reason.CHANGED_BY_RESTART) {
+                // The container has been restored. Its id is the action's subject.
+                before.remove(entry.act().subject());
+            }
+        }
+        return before;
+    }
+
+    /** Returns whether no restart may have worked since another host's force, and attempts are left. */
+    static boolean mayRestart(Duration forceAge, World world) {
+        return restartsWithin(forceAge, world).noneMatch(ActionHistory.Entry::mayHaveSucceeded)
+                && restartsWithin(forceAge, world)
+                                .filter(ActionHistory.Entry::failed)
+                                .count()
+                        < MAX_ATTEMPTS;
+    }
+
+    static Stream<ActionHistory.Entry> restartsWithin(Duration age, World world) {
+        return attemptsWithin(age, world).filter(entry -> entry.action() == Action.RESTART_DOCKER);
+    }
+
+    /** Returns a refusal if the daemon cannot be restarted or would not work afterwards. */
+    static Optional<Plan> checkRestartable(World world) {
+        Optional<String> obstacle =
+                world.successfulResult(new Query.InspectDaemon()).flatMap(DaemonInfo::startError);
+        if (world.config().heal().restartCommand().isEmpty()) {
+            obstacle = Optional.of("swarm.heal.restart-engine names no command");
+        } else if (world.cluster().filter(ClusterFacts::autolock).isPresent()) {
+            obstacle = Optional.of("it would start locked");
+        }
+        return obstacle.map(text -> new Plan.Refuse(Reason.CANNOT_RESTART, text));
+    }
+}
