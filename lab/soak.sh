@@ -206,6 +206,19 @@ soak_swarm() {
   soak_note $status "swarm, all parts so far:${counts#,}" "$log" "./dev soak swarm${engine:+ --engine $engine}"
 }
 
+soak_week() {
+  local log=$soak_logs/week.log status=0
+  unpack_shop
+  say "dev: building Holdfast"
+  build
+  say "dev: a week passes in a quarter of an hour; its log is ${log#"$root"/}"
+  find . -path '*/target/surefire-reports' -prune -exec rm -rf {} +
+  maven test -pl lab -am -Dtest=WeekSoakTest -Dsurefire.failIfNoSpecifiedTests=false -Dholdfast.tests.left-out=fuzz \
+    -Dholdfast.home="$root/$image" >"$log" 2>&1 || status=$?
+  grep '^week: ' "$log" || status=1
+  soak_note $status "week: $(count_tests)" "$log" "./dev soak week"
+}
+
 # It has options and a summary of its own.
 soak_shop() {
   setup lab
