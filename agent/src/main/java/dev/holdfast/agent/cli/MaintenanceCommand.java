@@ -46,7 +46,11 @@ record MaintenanceCommand(Output output, boolean on) implements Subcommand {
                 : "This host is back in service.";
         output.out().println(message);
         if (on) {
-            output.printText(describeConsequences(agent.send("status-all", ClusterReport.class)));
+            try {
+ output.printText(describeConsequences(agent.send("status-all", ClusterReport.class)));
+} catch (ControlException e) {
+ output.err().println("warning: holdfast status shows which services will wait; just now " + e.getMessage());
+}
         }
         return ExitCode.DONE;
     }

@@ -30,9 +30,10 @@ record PinCommand(Output output) implements Subcommand {
     private static final Duration TIMEOUT = Duration.ofMinutes(2);
 
     private static final String PRICE = """
-            A pin keeps a service on the host with its data, and restarts nothing. The price:
+            A pin keeps a service on the host with its data, and restarts nothing that runs. The price:
             - While that host is away, the service waits for it.
             - The next docker service rollback only removes the pin.
+            - A job that waits for its next run may run at once.
             """;
 
     @Override

@@ -115,6 +115,18 @@ class IncidentTextsTest {
     }
 
     @Test
+    void allClearLeavesOutAnEarlierRebootAndASleepingJob() throws IOException {
+        cluster.swarm().deploy("backup", "cube01").withData().tiedTo("cube01").endNightlyRun(TaskState.COMPLETE);
+        start();
+        step("cube02 shuts down", cube02::shutDown, 120);
+        step("it boots", cube02::boot, 300);
+        step("cube01 loses power", cube01::losePower, 240);
+        status(cube03);
+        step("it boots", cube01::boot, 60);
+        finish("reboot-then-death", "cube01 is down");
+    }
+
+    @Test
     void maintenanceNamesWhatWillWait() throws IOException {
         start();
         step("cube02 is drained", () -> cluster.swarm().setDrained("cube02", true), 60);

@@ -95,8 +95,6 @@ class WeekSoakTest {
     private AddressWatch web;
     private AddressWatch dns;
 
-    /** How long no agent ran during the current upgrade. Without one, the proxy's host can't hold the address. */
-    private Duration withoutAgent = Duration.ZERO;
 
     @Test
     void losesNoWriteAndKeepsAddressesWithTheirServices(Lab lab) {
@@ -185,9 +183,9 @@ class WeekSoakTest {
     /** This is all that an upgrade of the package does to a running agent. */
     private void restartAgent(Dockerd engine) {
         machines.agent(engine).terminate();
-        Instant stopped = Instant.now();
+        
         machines.startKeeper(engine);
-        withoutAgent = stopped.until(Instant.now());
+        
     }
 
     /** The host stays away until Swarm has given it up, because only then would Swarm move its services. */
@@ -235,7 +233,7 @@ class WeekSoakTest {
     private void event(String name, Runnable action) {
         System.out.println(Instant.now() + " " + name);
         int earlierMessages = messages.size();
-        withoutAgent = Duration.ZERO;
+        
         action.run();
         awaitHealthy();
         Await.holdsFor("time to pass", SETTLE, () -> true);
@@ -245,7 +243,7 @@ class WeekSoakTest {
         System.out.printf(
                 "week: %-32s away from the proxy %5d ms, from DNS %5d ms; %d messages%n",
                 name, webAway.toMillis(), dnsAway.toMillis(), messages.size() - earlierMessages);
-        softly.assertThat(webAway.minus(withoutAgent)).as("%s: away from the proxy", name).isLessThanOrEqualTo(MAX_TIME_AWAY);
+        softly.assertThat(webAway).as("%s: away from the proxy", name).isLessThanOrEqualTo(MAX_TIME_AWAY);
         softly.assertThat(dnsAway).as("%s: away from DNS", name).isLessThanOrEqualTo(MAX_TIME_AWAY);
     }
 

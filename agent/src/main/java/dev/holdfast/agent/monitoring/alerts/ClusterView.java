@@ -47,13 +47,13 @@ record ClusterView(ClusterReport report) {
         return report.agents().stream().flatMap(agent -> agent.swarm().stream());
     }
 
-    /** Returns the report of the VRRP MASTER, which decides whether to heal. Empty unless the Swarm has no leader. */
+    /** Returns the report of the host that decides whether to heal. Empty unless the Swarm has no leader. */
     Optional<SwarmReport> findHealerReport() {
         if (swarmReports().anyMatch(swarm -> swarm.is(SwarmState.HAS_LEADER))) {
             return Optional.empty();
         }
         return swarmReports()
-                .filter(swarm -> swarm.master() && swarm.is(SwarmState.NO_LEADER))
+                .filter(swarm -> swarm.isResponsible() && swarm.is(SwarmState.NO_LEADER))
                 .findFirst();
     }
 

@@ -1,5 +1,8 @@
 package dev.holdfast.agent.monitoring.alerts;
 
+import dev.holdfast.agent.monitoring.status.ClusterFindings;
+import java.util.Comparator;
+import java.util.Map;
 import dev.holdfast.agent.monitoring.history.AlertHistory;
 import dev.holdfast.agent.monitoring.history.Event;
 import dev.holdfast.agent.monitoring.status.ClusterReport;
@@ -85,11 +88,12 @@ record MessageComposer(ClusterView cluster, AlertHistory history, List<Finding> 
                     + " cut off from the network.");
         }
         lines.addAll(toLines(history.endings().stream().map(Event::text)));
-        lines.addAll(describeAddresses());
+        lines.addAll(describeAddresses("Clients reach %s on %s."));
         // An error may have affected clients in a way that was not measured, so "no outage" requires that none ended.
         boolean onlyHostsReturned = !history.endings().isEmpty()
                 && history.endings().stream().noneMatch(event -> event.kind() == Event.Kind.ERROR_OVER);
         lines.addAll(toLines(history.clientWaits().entrySet().stream()
+.sorted(Map.Entry.comparingByValue(Comparator.reverseOrder()))
                 .map(wait -> "Clients of " + wait.getKey() + " waited up to "
                         + TextFormat.duration(wait.getValue().plusMillis(999)) + ".")));
         if (history.clientWaits().isEmpty() && onlyHostsReturned) {
@@ -112,7 +116,7 @@ record MessageComposer(ClusterView cluster, AlertHistory history, List<Finding> 
         }
         if (cluster.isCutOff()) {
             lines.add("It can't tell what clients notice: the other hosts may be well.");
-            lines.add("To do: Check the cable of " + cluster.self() + ", the switch and the router.");
+            lines.add("To do: " + ClusterFindings.checkCable(cluster.report().agents().getFirst()));
             return;
         }
         lines.addAll(toLines(Stream.concat(Stream.of(mainProblem), problems.stream().filter(finding -> finding.isError() || isNew(finding)))
@@ -122,22 +126,21 @@ record MessageComposer(ClusterView cluster, AlertHistory history, List<Finding> 
                                 : Optional.of(finding.text()))
                         .stream())));
         List<String> impacts = toLines(problems.stream().flatMap(finding -> Advice.impact(finding).stream()));
-        boolean clientsUnaffected = impacts.isEmpty() && findForce().isEmpty();
-        lines.addAll(clientsUnaffected ? describeAddresses() : impacts);
+        // The service behind an address may be among those that are lost.
+        lines.addAll(impacts.isEmpty() && findForce().isEmpty() ? describeAddresses("%s is on %s.") : impacts);
+cluster.report().describeStoppedServices().ifPresent(lines::add);
         describeRepair().ifPresent(lines::add);
         lines.add(describeNextStep(mainProblem));
     }
 
-    private List<String> describeAddresses() {
+    private List<String> describeAddresses(String sentence) {
         Stream<String> shared = cluster.report().addresses().stream()
                 .filter(group -> group.holder().isPresent())
-                .map(group -> "Clients reach " + Excerpt.join(", ", group.addresses()) + " on "
-                        + group.holder().get() + ".");
+                .map(group -> sentence.formatted(Excerpt.join(", ", group.addresses()), group.holder().get()));
         Stream<String> ofServices = cluster.report().agents().getFirst().status().stream()
                 .flatMap(local -> local.vrrp().serviceAddresses().stream())
                 .filter(address -> !address.holders().isEmpty())
-                .map(address -> "Clients reach " + address.address() + " on "
-                        + TextFormat.joinWithAnd(address.holders()) + ".");
+                .map(address -> sentence.formatted(address.address(), TextFormat.joinWithAnd(address.holders())));
         return toLines(Stream.concat(shared, ofServices));
     }
 
@@ -180,7 +183,7 @@ record MessageComposer(ClusterView cluster, AlertHistory history, List<Finding> 
             return "Before it repairs that, Holdfast gives hosts that were shut down time to return.";
         }
         return "Holdfast will repair it" + TextFormat.prefixIfPresent(" in ", delay)
-                + ", if services were lost and a repair is safe.";
+                + ", if that is safe and brings a service back. Otherwise it waits longer for the hosts.";
     }
 
     private Optional<String> formatDelay(SwarmReport swarm) {

@@ -57,13 +57,15 @@ public record AlertHistory(
      * A summary of the messages to one receiver. The times are on the logical clock, and 0 before the first message.
      *
      * @param incidentStart the time after which the events of the latest incident were written
+     * @param firstSent when the first message about that incident was sent
      */
-    private record Deliveries(DeliveryReceipt last, long lastSent, long incidentStart, Set<Integer> sentNoticeIds) {}
+    private record Deliveries(DeliveryReceipt last, long lastSent, long incidentStart, long firstSent, Set<Integer> sentNoticeIds) {}
 
     private static Deliveries replayReceipts(Timeline timeline, String receiver) {
         DeliveryReceipt last = DeliveryReceipt.INITIAL;
         long lastSent = 0;
         long incidentStart = 0;
+long firstSent = 0;
         Set<Integer> sentNoticeIds = new HashSet<>();
         for (LogEntry entry : timeline.entries()) {
             Optional<DeliveryReceipt> receipt = entry.event().receipt();
@@ -71,13 +73,14 @@ public record AlertHistory(
                 if (!last.hasErrors()) {
                     // No incident was open, so one can have started only after the previous message.
                     incidentStart = Math.max(lastSent, entry.logicalTime() - MAX_AGE.toMillis());
+firstSent = entry.logicalTime();
                 }
                 last = receipt.get();
                 lastSent = entry.logicalTime();
                 sentNoticeIds.addAll(last.notices());
             }
         }
-        return new Deliveries(last, lastSent, incidentStart, sentNoticeIds);
+        return new Deliveries(last, lastSent, incidentStart, firstSent, sentNoticeIds);
     }
 
     /** Extracts the history of one receiver. {@code now} is on the logical clock of the event log. */
@@ -89,6 +92,10 @@ public record AlertHistory(
         boolean incidentOpen = deliveries.last().hasErrors();
         List<Timeline.Item> incident = timeline.itemsAfter(incidentOpen ? deliveries.incidentStart() : unreportedSince);
         List<String> cutOffHosts = findCutOffHosts(timeline, incident);
+        if (incidentOpen) {
+            // What had ended before the alarm, such as a planned reboot, is no part of it. A failover is.
+            incident = incident.stream().filter(item -> endsOutage(item) || item.source().logicalTime() > deliveries.firstSent()).toList();
+        }
         boolean unreportedOutage = timeline.itemsAfter(unreportedSince).stream().anyMatch(AlertHistory::endsOutage);
         boolean recovering = timeline.itemsAfter(now - RECOVERY_TIME.toMillis()).stream()
                 .anyMatch(item -> DISTURBANCES.contains(item.event().kind()));

@@ -215,7 +215,8 @@ public final class ClusterFindings {
         }
     }
 
-    static String checkCable(Agent agent) {
+    /** Returns the remedy for a host that is cut off. */
+    public static String checkCable(Agent agent) {
         return "Check the cable of " + agent.name() + ", the switch and the router.";
     }
 

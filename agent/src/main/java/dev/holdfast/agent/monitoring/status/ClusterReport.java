@@ -1,5 +1,7 @@
 package dev.holdfast.agent.monitoring.status;
 
+import dev.holdfast.agent.runtime.text.Printable;
+import dev.holdfast.swarm.core.cluster.SwarmState;
 import static com.fasterxml.jackson.annotation.JsonInclude.Include.NON_ABSENT;
 
 import com.fasterxml.jackson.annotation.JsonInclude;
@@ -275,10 +277,22 @@ public record ClusterReport(
                 .anyMatch(lostHostFindings().toList()::contains);
         lostHostsTitle().filter(_ -> hostsAreLost).ifPresent(title -> text.add(title + "."));
         TextFormat.firstFew(others.stream()).forEach(text::add);
+describeStoppedServices().ifPresent(text::add);
         if (hostsAreLost && !hasOneWayHost() && agents.getFirst().isResponding()) {
             text.add("Switch on " + TextFormat.joinWithAnd(lostHosts()) + ".");
         }
         return Optional.of(text.toString()).filter(sentences -> !sentences.isEmpty());
+    }
+
+    /** Names the services that were lost with the quorum. Without a leader, no finding can. */
+    public Optional<String> describeStoppedServices() {
+        List<SwarmReport> views = agents.stream().flatMap(agent -> agent.swarm().stream()).toList();
+        if (views.stream().anyMatch(swarm -> swarm.is(SwarmState.HAS_LEADER))) {
+            return Optional.empty();
+        }
+        return views.stream().filter(swarm -> swarm.is(SwarmState.NO_LEADER))
+                .flatMap(swarm -> swarm.services().stream()).map(ServicesReport::missing).filter(names -> !names.isEmpty())
+                .findFirst().map(names -> Printable.shortLine("Not running: " + String.join(", ", names) + "."));
     }
 
     /** Returns all agents except the local one. */

@@ -140,7 +140,7 @@ public final class ClusterStatusText {
                         .isPresent())
                 // True sorts after false.
                 .max(Comparator.comparing((Agent agent) -> hasReliableView(agent, now))
-                        .thenComparing(agent -> agent.swarm().orElseThrow().master()));
+                        .thenComparing(agent -> agent.swarm().orElseThrow().isResponsible()));
     }
 
     private static boolean hasReliableView(Agent agent, Instant now) {

@@ -28,7 +28,7 @@ final class HealText {
         swarm.lastPoll().since().ifPresent(since -> text.append(" for " + formatAge(since, now)));
         text.append(prefixIfPresent(": ", swarm.lastPoll().detail()) + "\n");
         text.append(formatStaleWarning(swarm, now));
-        text.append("Role: " + (swarm.master() ? "MASTER" : "not MASTER, so it forces nothing") + "\n");
+        text.append("Role: " + (swarm.master() ? "MASTER" : "not MASTER") + "\n");
         text.append("Policy: " + swarm.policy().label() + "\n");
         text.append("Now: %s [%s]: %s\n"
                 .formatted(plan.kind().label().replace('-', ' '), plan.reasonLabel(), plan.explanation()));

@@ -25,8 +25,8 @@ final class NextStepText {
         if (rejoining && swarm.diagnosis().isPresent() && swarm.policy() != HealMode.OBSERVE) {
             return "unless swarm.heal.rejoin is off, the agent tries to leave and join again by itself";
         }
-        if (!swarm.master()) {
-            return "nothing here; this host only heals when it is MASTER";
+        if (!swarm.isResponsible()) {
+            return "nothing here; this host only heals as MASTER, or when the MASTER asks it to";
         }
         PlanReport plan = swarm.forcePlan();
         if (plan.kind().runs(Action.FORCE)) {

@@ -108,6 +108,11 @@ public record SwarmReport(
                 SwarmMembership.of(world));
     }
 
+    /** Returns whether it falls to this host to heal: as MASTER, or because a MASTER has asked it to. */
+    public boolean isResponsible() {
+        return master || !force.conditions().isEmpty();
+    }
+
     /** Returns whether the latest poll found the given state. */
     public boolean is(SwarmState state) {
         return lastPoll.state().equals(Optional.of(state));

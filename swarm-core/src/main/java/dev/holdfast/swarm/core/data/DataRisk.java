@@ -53,7 +53,7 @@ public record DataRisk(TaskMap.Service service, List<String> dataHosts, Kind kin
     private static boolean isAtRisk(TaskMap.Service service, TaskMap taskMap) {
         SwarmService spec = service.spec();
         List<String> dataHosts = taskMap.dataNodesOf(service).current();
-        // A global service, whose replica count is negative, has tasks that never move.
+        // The tasks of a global service never move.
         boolean hasMovableReplicas = spec.replicas() > 0;
         boolean hasNeverRun = dataHosts.isEmpty();
         if (!spec.localData() || !hasMovableReplicas || spec.isPinned() || hasNeverRun) {

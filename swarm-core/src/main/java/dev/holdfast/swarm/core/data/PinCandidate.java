@@ -98,10 +98,11 @@ Status status = classify(spec, atRisk, data);
         if (spec.updating()) {
 return Status.UPDATING;
 }
-        if (spec.addressLabel().isPresent()
-                || spec.ports().stream().anyMatch(port -> ENTRY_PORTS.contains(port.port()))) {
-            return Status.ENTRY_POINT;
-        }
-        return Status.AT_RISK;
+        return isEntryPoint(spec) ? Status.ENTRY_POINT : Status.AT_RISK;
+    }
+
+    /** Returns whether the service publishes an entry port or claims an address. */
+    public static boolean isEntryPoint(SwarmService spec) {
+        return spec.addressLabel().isPresent() || spec.ports().stream().anyMatch(port -> ENTRY_PORTS.contains(port.port()));
     }
 }

@@ -1,5 +1,6 @@
 package dev.holdfast.swarm.core.finding;
 
+import dev.holdfast.swarm.core.data.PinCandidate;
 import java.util.Comparator;
 import dev.holdfast.swarm.core.cluster.ApiReply;
 import dev.holdfast.swarm.core.cluster.Excerpt;
@@ -75,7 +76,7 @@ public final class DataFindings {
         }
         List<Finding> findings = new ArrayList<>(PlacementFindings.of(world, taskMap));
         findings.addAll(checkDrainedNodes(world, taskMap));
-        checkUnpinnedServices(taskMap).ifPresent(findings::add);
+        checkUnpinnedServices(world, taskMap).ifPresent(findings::add);
         checkStackFiles(taskMap).ifPresent(findings::add);
         Map<FindingCode, List<Finding>> byCode =
                 findings.stream().collect(Collectors.groupingBy(Finding::code, TreeMap::new, Collectors.toList()));
@@ -98,7 +99,7 @@ public final class DataFindings {
                 .toList();
     }
 
-    private static Optional<Finding> checkUnpinnedServices(TaskMap taskMap) {
+    private static Optional<Finding> checkUnpinnedServices(World world, TaskMap taskMap) {
         List<DataRisk> risks = DataRisk.findAll(taskMap).stream().filter(risk -> risk.mayMoveTo(taskMap.nodes().keySet(), taskMap)).toList();
 // The pin of a heal ends, so it does not end the warning.
 Stream<SwarmService> pinnedByHeal = taskMap.services().stream().map(TaskMap.Service::spec).filter(SwarmService::isPinned);
@@ -116,7 +117,11 @@ List<SwarmService> services = Stream.concat(risks.stream().map(DataRisk::spec), 
         if (!unpinnable.isEmpty()) {
             detail += " A heal could not protect " + unpinnable + ", so Holdfast may not heal a lost quorum by itself.";
         }
-        return Optional.of(new Finding(FindingCode.DATA_NOT_PINNED, subject, title, detail, "sudo holdfast pin --all"));
+        List<String> names = services.stream().map(SwarmService::name).toList();
+        boolean allAreLeftOut = world.workload().stream().flatMap(workload -> workload.services().stream())
+                .filter(PinCandidate::isEntryPoint).map(SwarmService::name).toList().containsAll(names);
+        String remedy = allAreLeftOut ? "sudo holdfast pin " + String.join(" ", names) + "   # or label what may start empty holdfast.data=movable" : "sudo holdfast pin --all";
+        return Optional.of(new Finding(FindingCode.DATA_NOT_PINNED, subject, title, detail, remedy));
     }
 
     private static Optional<Finding> checkStackFiles(TaskMap taskMap) {

@@ -70,7 +70,7 @@ public final class Findings {
         findings.replaceAll(finding -> finding.code().isServiceFault() && inessential.contains(finding.subject())
                 ? finding.asNote()
                 : finding);
-        if (isRepairing(world)) {
+        if (Recovery.isHealing(world)) {
             findings.removeIf(finding -> SIDE_EFFECTS_OF_REPAIR.contains(finding.code()));
             findings.add(new Finding(
                     FindingCode.REPAIR_RUNNING,
@@ -82,13 +82,6 @@ public final class Findings {
         return findings;
     }
 
-    private static boolean isRepairing(World world) {
-        return Recovery.isInProgress(world)
-                || world.history()
-                        .running()
-                        .filter(entry -> entry.action() == Action.FORCE)
-                        .isPresent();
-    }
 
     /** Reports a rule that keeps refusing its repair. */
     private static Optional<Finding> checkRefusal(Rules rule, Plan plan, World world, String host) {

@@ -128,10 +128,15 @@ public record Recovery(World world, ActionHistory.Entry forceEntry, Operation.Fo
      * force or recovery, and no other agent has a leader.
      */
     public static boolean shouldKeepVip(World world) {
-        boolean forcing = world.history().running().stream().anyMatch(entry -> entry.action() == Action.FORCE);
+        
         return !world.hasLeader()
-                && (forcing || isInProgress(world))
+                && isHealing(world)
                 && world.clusterReports(KnownPeers.PRESENCE_TIMEOUT).stream().noneMatch(AgentReport::seesLeader);
+    }
+
+    /** Returns whether this host is forcing, or its recovery is in progress. */
+    public static boolean isHealing(World world) {
+        return isInProgress(world) || world.history().running().stream().anyMatch(entry -> entry.action() == Action.FORCE);
     }
 
     /** Returns whether the force stopped the Swarm node without starting a new one, which only a restart repairs. */
